@@ -1,4 +1,5 @@
--- opshost run mysql_ha.doctor [--servers HOSTS]: checks that a switchover and a failover would work.
+-- opshost run mysql_ha.doctor [--servers HOSTS]: checks that a switchover and a failover would work, and
+-- says what a failover would do now.
 -- Exit code 2: something differs or is unknown. Changes nothing.
 local assumptions, groups, ops = require "mysql_ha.lib.assumptions", require "mysql_ha.lib.group", require "ops"
 local report = require "mysql_ha.lib.report"
@@ -20,5 +21,5 @@ for _, note in ipairs(require("mysql_ha.internal.timeouts").notes(group)) do pri
 for _, warning in ipairs(group:survey().primary and report.read(group).warnings or {}) do
   print(report.printable(("Warning: %s."):format(warning.text)))
 end
-assumptions:doctor(group)
+assumptions:doctor(group, require("mysql_ha.internal.rehearsal").lines)
 print(("Next: `%s`"):format(group:command("switchover"):gsub("^opshost run", "opshost plan")))

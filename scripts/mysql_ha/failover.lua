@@ -8,10 +8,16 @@ local events, evidence = require "mysql_ha.lib.events", require "mysql_ha.lib.ev
 local fence, groups = require "mysql_ha.lib.fence", require "mysql_ha.lib.group"
 local promotion, replication = require "mysql_ha.lib.promotion", require "mysql_ha.lib.replication"
 local semi_sync, writes = require "mysql_ha.lib.semi_sync", require "mysql_ha.lib.writes"
+local failed_logs, transactions = require "mysql_ha.internal.failed_logs", require "mysql_ha.lib.transactions"
+local log_rotation, merge = require "mysql_ha.internal.log_rotation", require("ops.table").merge
 local param, settings = procedure.param, require("mysql_ha.library").settings
 
 --- The roles of a run that began with version 0.3.0 have only the fields of a promotion, and `received`.
 ---@class mysql_ha.FailoverRoles: mysql_ha.Promotion, mysql_ha.Failover
+---@field refusing string[]?  as in the situation
+---@field locked string[]?  the survivors that a backup has locked
+---@field rotates boolean?  true: the new primary begins a new binary log
+---@field is_open boolean?  true: logs have failed, and this is the choice for a further attempt
 
 --- The guard of the fence. A resume, or the operator's answer, may come long after the decision. Without a new
 --- decision, the fence could kill a primary that works again.
@@ -70,37 +76,41 @@ end
 ---@param group mysql_ha.Group
 ---@param earlier mysql_ha.Situation|mysql_ha.FailoverRoles
 ---@param p table
----@param more { locked: string[]?, to: string?, is_final: boolean? }  further fields of the request
----@param failures string[]?  of the logs
+---@param more { locked: string[]?, to: string?, is_final: boolean?, failed_logs: table? }  fields of the request
 ---@return mysql_ha.FailoverRoles
-local function choose(ctx, group, earlier, p, more, failures)
+local function choose(ctx, group, earlier, p, more)
+  local locked = more.locked or earlier.locked
   local result = evidence.decide(group, { procedure = "failover", old = earlier.old, to = more.to or p.to,
     events = p.events, accept_loss = p.accept_loss, allow_async = p.allow_async, writable = earlier.writable,
-    wanted = earlier.wanted or earlier.received, other_head = earlier.other_head, locked = more.locked,
-    is_final = more.is_final })
+    wanted = earlier.wanted or earlier.received, other_head = earlier.other_head, locked = locked,
+    is_final = more.is_final, failed_logs = more.failed_logs or earlier.failed_logs or {}, planned = earlier.new or "",
+    is_covered = earlier.is_covered, refusing = earlier.refusing })
   local roles = result.action
   if not roles then
-    local retry = failures and failures[1] and table.concat(failures, ". ")
-      .. ". If you can correct that, start the failover again. Otherwise "
     ctx:fail(("%s is stopped, and no server is promoted. End this run with `opshost abandon last --reason outdated`. "
-      .. "%s%s"):format(earlier.old, retry or "Now ", decision.sentence(result.refusal)))
+      .. "Now %s"):format(earlier.old, decision.sentence(result.refusal)))
   end
   ---@cast roles mysql_ha.FailoverRoles
   roles.writable, roles.leaves_address = earlier.writable, earlier.leaves_address
+  roles.locked, roles.refusing = locked, earlier.refusing
   roles.channel = earlier.channel or replication.settings(group:get(roles.new))
   roles.semi_sync = roles.has_semi_sync and { source_enabled = "ON" } or nil
   return roles
 end
 
---- Steps that give the new primary all transactions that can be had.
+--- Steps that apply the relay log of the chosen server, and the logs of others.
 ---@param ctx ops.procedure.Context
 ---@param group mysql_ha.Group
 ---@param roles mysql_ha.FailoverRoles
 ---@param p table
----@return mysql_ha.FailoverRoles  as they are afterwards
-local function complete(ctx, group, roles, p)
+---@return mysql_ha.FailedLogs
+local function transfer(ctx, group, roles, p)
   local new = group:get(roles.new)
   if roles.lock then ctx:log(("The applier of %s is blocked by %s."):format(new.name, roles.lock)) end
+  if (roles.backlog or 0) > 0 then
+    ctx:log(("%s has %d transaction%s to apply from its relay log."):format(new.name, roles.backlog,
+      roles.backlog == 1 and "" or "s"))
+  end
   -- The relay log may have the only copy of acknowledged writes, and the promotion deletes it.
   ctx:step("apply the relay log", { repeatable = true,
     title = roles.skips_relay_log and "stop the applier" or "apply the relay log",
@@ -111,12 +121,53 @@ local function complete(ctx, group, roles, p)
       if lacking == "" then return end
       ctx:fail(promotion.way_out(group, "a restart has discarded the relay log with " .. lacking))
     end })
+  return roles.sources and roles.sources[1] and select(2, catch_up.from_logs(ctx, group, roles, p.save_to)) or {}
+end
+
+--- The logs that must not be tried again.
+---@param group mysql_ha.Group
+---@param roles mysql_ha.FailoverRoles
+---@param failures mysql_ha.FailedLogs  of this attempt
+---@return mysql_ha.FailedLogs|false  false: the chosen server has got all that the logs have
+local function spent_logs(group, roles, failures)
+  local lacking = transactions.lacking(roles.reached or roles.wanted, "", group:get(roles.new):executed())
+  if lacking == "" then return false end
+  local logs = merge(roles.failed_logs or {}, failures)
+  for _, source in ipairs(next(failures) and {} or roles.sources) do
+    logs[failed_logs.name(source)] = ("%s still lacks %s"):format(roles.new, lacking)
+  end
+  return logs
+end
+
+--- Steps that give the new primary all transactions that can be had. If a log fails, the decision continues without it,
+--- and may choose a server that does not need it. So the attempts end: each has at least one log less.
+---@param ctx ops.procedure.Context
+---@param group mysql_ha.Group
+---@param roles mysql_ha.FailoverRoles
+---@param p table
+---@param attempt integer
+---@return mysql_ha.FailoverRoles  as they are afterwards
+local function complete(ctx, group, roles, p, attempt)
+  local name = "attempt " .. attempt
+  local failures = attempt == 1 and transfer(ctx, group, roles, p)
+    or ctx:group(name, function() return transfer(ctx, group, roles, p) end)
   if not (roles.sources and roles.sources[1]) then return roles end
-  local failures = catch_up.from_logs(ctx, group, roles, p.save_to)
-  -- A transfer may have failed. The earlier verdict would then count transactions that the new primary does not have.
-  return ctx:fact("final roles", function()
-    return ctx.planning and roles or choose(ctx, group, roles, p, { to = new.name, is_final = true }, failures)
+  local spent = ctx:fact(failed_logs.fact(attempt), function()
+    return not ctx.planning and spent_logs(group, roles, failures)
+  end, { if_unrecorded = false })
+  -- The earlier verdict may count transactions that the new primary has not got.
+  local final = ctx:fact(attempt == 1 and "final roles" or "roles after " .. name, function()
+    if ctx.planning then return roles end
+    -- A site's copy of an earlier decision knows no failed logs, and would name them again.
+    local stays = not spent or not roles.failed_logs
+    local chosen = choose(ctx, group, roles, p, { to = stays and roles.new or nil, failed_logs = spent or nil,
+      is_final = true })
+    chosen.is_open = chosen.new ~= roles.new or chosen.sources[1] ~= nil
+    return chosen
   end)
+  if not final.is_open then return final end
+  if final.new ~= roles.new then ctx:log(("%s is the best choice without that log."):format(final.new)) end
+  return complete(ctx, group, final, p, attempt + 1)
 end
 
 ---@param ctx ops.procedure.Context
@@ -128,24 +179,38 @@ end
 local function replace(ctx, group, found, p, decided_at)
   local old, is_only_killed = group:get(found.old), false
   -- Fence before the comparison: a primary that still runs could acknowledge writes that the new one never gets.
-  ctx:guard("there is no primary", is_still_needed(group, found, decided_at), function()
+  local is_needed = is_still_needed(group, found, decided_at)
+  ---@param body function
+  local function while_needed(body) ctx:guard("there is no primary", is_needed, body) end
+  while_needed(function()
     is_only_killed = found.needs_old_log and fence.kill_before_hook(ctx, old) or false
     if not is_only_killed then fence.raise(ctx, old) end
     fence.raise_all(ctx, group, found.fence)
-    ctx:each(found.survivors, {}, function(name) stop_receiving(ctx, group:get(name)) end)
+  end)
+  -- An I/O thread that connects to a dead host takes seconds to stop, and one guard sends one change at a time.
+  ctx:each(found.survivors, {}, function(name) while_needed(function() stop_receiving(ctx, group:get(name)) end) end)
+  while_needed(function()
     for _, one in ipairs(found.left_behind or {}) do isolate(ctx, group:get(one.name)) end
   end)
   local locked = list.filter(found.new and found.survivors or {}, function(name)
     return writes.is_locked(ctx, group:get(name))
   end)
-  local roles = ctx:fact("roles", function() return choose(ctx, group, found, p, { locked = locked }) end)
-  roles = complete(ctx, group, roles, p)
+  local roles = ctx:fact("roles", function()
+    local chosen = choose(ctx, group, found, p, { locked = locked })
+    chosen.rotates = not chosen.lock and not list.contains(locked, chosen.new) and log_rotation.is_due(
+      group:get(chosen.new), list.map(chosen.replicas, function(name) return group:get(name) end))
+    return chosen
+  end)
+  -- It comes first, so that what the replicas lack is in the new log.
+  if roles.rotates then log_rotation.rotate(ctx, group:get(roles.new)) end
+  roles = complete(ctx, group, roles, p, 1)
 
   local new = group:get(roles.new)
   -- The kill alone does not prevent a restart, after which the old primary could take writes beside the new one.
   if is_only_killed then fence.raise(ctx, old) end
   if list.contains(locked, new.name) then ctx:log(("Writes on %s will wait for a backup lock."):format(new.name)) end
   if roles.verdict then ctx:log(roles.verdict.text) end
+  for _, warning in ipairs(roles.warnings or {}) do ctx:log(("Warning: %s."):format(warning)) end
   promotion.prepare(ctx, group, roles)
   promotion.finish(ctx, group, roles, function() return mysql.gtid_subtract(roles.received, new:executed()) end)
   events.move(ctx, new, p.events, #p.events > 0)
@@ -187,6 +252,7 @@ return procedure.define {
     servers = groups.PARAM,
     old = param.string { optional = true, doc = "the failed primary; needed if it still answers" },
     to = param.string { optional = true, doc = "the new primary; default: the replica that loses least" },
+    retry_logs = param.boolean { default = false, doc = "try the logs again that have failed in the last failover" },
     accept_loss = param.boolean { default = false, doc = "continue although acknowledged writes may be lost" },
     allow_async = param.boolean { default = false, doc = "continue although no replica is left to acknowledge" },
     events = param.strings { default = {}, doc = "events to enable on the new primary, as DATABASE.EVENT" },
@@ -203,9 +269,13 @@ return procedure.define {
         decided_at = ops.now()
         return situation
       end)
-      assumptions:require(ctx, groups.open(found.survivors), { "supported", "identity", "privileges", "login" })
+      local survivors = groups.open(found.survivors)
+      survivors.candidate = found.refusing and survivors:get(found.new)
+      assumptions:require(ctx, survivors, { "supported", "identity", "privileges", "login" })
       ctx:point_of_no_return("failover", ("%s replaces %s, which can only come back as a replica%s"):format(
-        found.new or "a replica", found.old, found.verdict and ". Expected: " .. found.verdict.text or ""))
+        found.new or "a replica", found.old, table.concat { found.warnings and found.warnings[1]
+          and ". Warning: " .. table.concat(found.warnings, "; ") or "",
+        found.verdict and ". Expected: " .. found.verdict.text or "" }))
       local roles = promotion.with_advice(ctx, group, function() return replace(ctx, group, found, p, decided_at) end)
       report(ctx, group, roles, p)
       local verdict = roles.verdict or { kind = found.risks[1] and "may be lost" or "semi-sync" }

@@ -2,12 +2,43 @@
 local events, evidence = require "mysql_ha.lib.events", require "mysql_ha.lib.evidence"
 local catch_up, decision = require "mysql_ha.lib.catch_up", require "mysql_ha.lib.decision"
 local clients, list = require "mysql_ha.lib.clients", require "ops.list"
+local assumptions, groups = require "mysql_ha.lib.assumptions", require "mysql_ha.lib.group"
+local ops, times = require "ops", require("mysql_ha.library").settings.times
 local merge, words_of = require("ops.table").merge, require("mysql_ha.lib.decision.failover").words_of
 
 ---@class mysql_ha.Situation: mysql_ha.Failover
 ---@field risks string[]  those of the verdict
 ---@field leaves_address boolean?  true: keepalived cannot move its address to the new primary
 ---@field needs_old_log boolean?  the old primary's binary log has to be read after its server is killed
+---@field refusing string[]?  the survivors to which no replica could log in
+
+--- The survivors that could have no replicas, such as one in offline_mode. That is no obstacle to promoting another.
+---@param survivors string[]
+---@return string[]
+local function refusing_replicas(survivors)
+  local rows = assumptions:check(groups.open(survivors), { "login" })
+  return list.map(list.filter(rows, function(row) return row.verdict ~= "confirmed" and row.where ~= "" end),
+    function(row) return row.where end)
+end
+
+--- The first decision. Replicas notice a dead host only after their timeout, so they get some time for that: a refusal
+--- would cost the operator a new run, and another wait for that host.
+---@param ctx ops.procedure.Context
+---@param group mysql_ha.Group
+---@param request mysql_ha.Request
+---@return mysql_ha.Situation
+local function decide(ctx, group, request)
+  local result, limit = evidence.decide(group, request), ops.now() + 2 * times.query
+  while result.refusal and result.refusal.may_pass and ops.now() < limit do
+    request.probed = result.refusal.server
+    if not group:get(request.probed).is_off then break end
+    ops.sleep(0.25)
+    result = evidence.decide(group, request)
+  end
+  if not result.action then ctx:refuse(decision.sentence(result.refusal)) end
+  request.probed = assert(result.action).old
+  return result.action
+end
 
 ---@param ctx ops.procedure.Context
 ---@param group mysql_ha.Group
@@ -16,8 +47,14 @@ local merge, words_of = require("ops.table").merge, require("mysql_ha.lib.decisi
 ---@return mysql_ha.Situation
 return function(ctx, group, p, reads_logs)
   local request = { procedure = "failover", old = p.old, to = p.to, events = p.events, accept_loss = p.accept_loss,
-    allow_async = p.allow_async, reads_no_logs = not reads_logs }
-  local found = evidence.require_action(ctx, group, request)
+    allow_async = p.allow_async, reads_no_logs = not reads_logs, retry_logs = p.retry_logs }
+  local found = decide(ctx, group, request)
+  local refusing = refusing_replicas(found.survivors)
+  if list.contains(refusing, found.new) and #refusing < #found.survivors and not p.to then
+    request.refusing = refusing
+    found = evidence.require_action(ctx, group, request)
+  end
+  found.refusing = refusing
   local is_possible, seen = true, ""
   if found.sources[1] then is_possible, seen = catch_up.is_possible(group:get(found.new), p.save_to) end
   if not is_possible then

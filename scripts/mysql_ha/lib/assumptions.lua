@@ -189,7 +189,9 @@ return doctor.declare("mysql_ha", {
     end },
   -- Any server may become the primary. If it refuses the account, it has no replicas after its promotion.
   { id = "login", text = "The replication account can log in to each server.",
-    subjects = function(group) return settings.replication.check_login and answering(group) or {} end,
+    subjects = function(group)
+      return settings.replication.check_login and (group.candidate and { group.candidate } or answering(group)) or {}
+    end,
     check = function(server, group)
       local replica = list.filter(answering(group), function(other) return other ~= server end)[1] or server
       local channel = replication.settings(replica) or replication.settings(server)

@@ -2,9 +2,13 @@
 local machine, mysql = require "local", require "mysql"
 local member, salvage = require "mysql_ha.lib.member", require "mysql_ha.lib.salvage"
 local privileges, transactions = require "mysql_ha.lib.checks.privileges", require "mysql_ha.lib.transactions"
-local times = require("mysql_ha.library").settings.times
+local failed_logs, replay_login = require "mysql_ha.internal.failed_logs", require "mysql_ha.internal.replay_login"
+local ops, times = require "ops", require("mysql_ha.library").settings.times
 
 local catch_up = {}
+
+-- A larger transaction is not worth a longer outage, if semi-sync shows that no client has seen its commit.
+local LARGEST_UNACKNOWLEDGED = 16 * 2 ^ 20
 
 local IS_WRITABLE = 'until [ -e "$1" ]; do set -- "$(dirname "$1")"; done; [ -d "$1" ] && [ -w "$1" ]'
 
@@ -74,14 +78,22 @@ local function transfer(ctx, group, roles, source, path)
       -- In a plan, the new primary has not applied its relay log.
       local lacking = transactions.lacking(roles.wanted, "", mysql.gtid_union(new:executed(), roles.received))
       return salvage.save(donor, { log = source.log, wanted = lacking, path = path, timeout = times.salvage,
+        most_bytes = roles.is_covered and source.server == roles.old and LARGEST_UNACKNOWLEDGED or nil,
         has = mysql.gtid_union(lower_bound(new, lacking), roles.received) }) or "some"
     end,
   }).value
   if saved == "" then return end
   member.as_administrator(ctx, new, "apply", function()
     allow_equal_numbers(ctx, new)
-    ctx:step("apply", { title = ("apply them on %s, with their GTIDs"):format(new.name), repeatable = true,
-      run = function() salvage.apply(new, { path = path, timeout = times.salvage }) end })
+    local socket = ctx:fact("login", function() return replay_login.choose(new) end, { if_unrecorded = {} }).socket
+    ctx:step("apply", { repeatable = true,
+      title = ("apply them on %s%s, with their GTIDs"):format(new.name, socket and " as root" or ""),
+      run = function()
+        if not socket then return salvage.apply(new, { path = path, timeout = times.salvage }) end
+        ops.with(replay_login.as_root(new, socket), function(db)
+          salvage.apply(new, { path = path, timeout = times.salvage, db = db })
+        end)
+      end })
   end)
   if not ctx.planning then
     ctx:log(("%s has got %s from the %s log of %s. They are saved in %s."):format(new.name, saved, source.log,
@@ -96,12 +108,13 @@ end
 ---@param roles mysql_ha.FailoverRoles
 ---@param directory string  for the files
 ---@return string[]  what has failed
+---@return mysql_ha.FailedLogs  the same, by log
 function catch_up.from_logs(ctx, group, roles, directory)
-  local new, failures = group:get(roles.new), {}
+  local new, failures, by_log = group:get(roles.new), {}, {}
   -- A plan and its run must name the same files. A later failover begins with other transactions.
   local label = transactions.lacking(roles.wanted, "", roles.received):gsub("%-%x+%-%x+%-%x+%-%x+:", ":"):sub(1, 80)
   for i, source in ipairs(roles.sources) do
-    local name = ("%s log of %s"):format(source.log, source.server)
+    local name = failed_logs.name(source)
     local is_needed = ctx:fact(name .. " is needed", function()
       return i == 1 or not ctx.planning and transactions.lacking(roles.wanted, "", new:executed()) ~= ""
     end)
@@ -111,11 +124,11 @@ function catch_up.from_logs(ctx, group, roles, directory)
       transfer(ctx, group, roles, source, directory:gsub("/$", "") .. "/" .. file)
     end, { "mysql.*", "ssh.*", "local.*", "wait.timeout" })
     if failure then
-      failures[#failures + 1] = ("The %s did not help: %s"):format(name, failure.message)
+      failures[#failures + 1], by_log[name] = failed_logs.text { [name] = failure.message }, failure.message
       ctx:log(failures[#failures])
     end
   end
-  return failures
+  return failures, by_log
 end
 
 return catch_up

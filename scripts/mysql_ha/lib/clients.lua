@@ -1,7 +1,7 @@
 -- Sends the clients to a new primary: by keepalived, by the site's hook, or both.
 local keepalived, ops, ssh = require "keepalived", require "ops", require "ssh"
 local address, list = require "mysql_ha.lib.checks.address", require "ops.list"
-local library = require "mysql_ha.library"
+local library, probe = require "mysql_ha.library", require "mysql_ha.internal.probe"
 
 local clients = {}
 
@@ -13,9 +13,10 @@ local function cluster_of(servers)
   local hosts = {}
   for _, server in ipairs(servers) do
     local host = ssh.connect { host = server.name, as_user = "root" }
-    if ops.try(function() return host:exists("/etc/keepalived/keepalived.conf") end, { "ssh.*" }) then
-      hosts[server.name] = host
-    end
+    hosts[server.name] = ops.try(function()
+      probe.require_host(server)
+      return host:exists("/etc/keepalived/keepalived.conf")
+    end, { "ssh.*" }) and host or nil
   end
   return next(hosts) and keepalived.cluster(hosts), hosts
 end

@@ -28,6 +28,7 @@ local RULES = {
 ---@class mysql_ha.Facts  Plain data. A field that could not be read is nil.
 ---@field members mysql_ha.Member[]  sorted by name
 ---@field selection string  what every command needs to select these servers: "" or " --servers db1,db2"
+---@field earlier_failure mysql_ha.EarlierFailure?  of the latest failover, if that has promoted no server
 
 ---@class mysql_ha.Member  The fields from `version` to `blocked` need the state "up".
 ---@field name string
@@ -59,6 +60,8 @@ local RULES = {
 ---@field has_ssh boolean?  its host answers, so its files can be read
 ---@field is_stopped boolean?  its host shows that no server runs
 ---@field is_fenced boolean?  its host shows a fence
+---@field is_unreachable boolean?  its host does not answer by ssh either, so it may only be cut off from opshost
+---@field older string?  MySQL: what it had before the first transaction in the log of its dead primary
 ---@field has_keepalived boolean?
 ---@field promotion ("prefer"|"avoid"|"never")?  this and the next three are host variables
 ---@field kept_source string?  the source with which a switchover leaves it
@@ -101,12 +104,20 @@ local RULES = {
 ---@field other_head string?  failover: the survivor that an earlier decision could not rule out as the primary
 ---@field is_final boolean?  failover: the server of `to` gets no further transactions
 ---@field reads_no_logs boolean?  failover: no server can get transactions from the logs of others
+---@field retry_logs boolean?  failover: logs that have failed in an earlier run are tried again
+---@field failed_logs mysql_ha.FailedLogs?  failover, after the fence: these are not tried again
+---@field planned string?  failover, after the fence: the server that the decision before has chosen. Only a caller that
+---  chooses again when a log fails may give this
+---@field is_covered boolean?  failover, after the fence: as in the action before it
+---@field probed string?  failover: a server that this run has just tried to reach
+---@field refusing string[]?  failover: the servers to which no replica could log in
 
 ---@class mysql_ha.Finding
 ---@field server string?
 ---@field text string
 ---@field command string?  nil: it needs a person, or passes by itself
 ---@field is_warning boolean?  it stops no procedure
+---@field may_pass boolean?  of a refusal: it ends by itself if the host of `server` is dead
 
 ---@class mysql_ha.Decision
 ---@field primary string?  the server that takes the writes
@@ -125,7 +136,7 @@ local function view_of(facts, settings, request)
   local tree, found = pair.open(facts, settings, request)
   local view = topology.of(tree, settings)
   view.pair, view.reconsider = found, function(other) return decision.decide(facts, settings, other) end
-  view.roles = roles.of(view)
+  view.roles, view.earlier_failure = roles.of(view), facts.earlier_failure
   return view
 end
 

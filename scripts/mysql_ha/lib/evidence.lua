@@ -6,6 +6,9 @@ local read_host, read_server = require "mysql_ha.lib.evidence.host", require "my
 local promotion, transactions = require "mysql_ha.lib.promotion", require "mysql_ha.lib.transactions"
 local clients, read_errant = require "mysql_ha.lib.clients", require "mysql_ha.lib.evidence.errant"
 local rejoin, settings = require "mysql_ha.lib.decision.rejoin", require("mysql_ha.library").settings
+local failed_logs, probe = require "mysql_ha.internal.failed_logs", require "mysql_ha.internal.probe"
+local read_older, seeded = require "mysql_ha.internal.log_order", require "mysql_ha.internal.seeded"
+local topology = require "mysql_ha.lib.decision.topology"
 
 local evidence = {}
 
@@ -84,6 +87,25 @@ local function with_decisive_log(members, request)
   end)
 end
 
+--- Whether the transactions of a MySQL that its log lacks are from before its last rebuild, and not a lost end.
+---@param log mysql_ha.Log
+---@param owner mysql_ha.Member
+---@param members mysql_ha.Member[]
+---@param lacking string
+---@return boolean
+local function are_seeded(log, owner, members, lacking)
+  if not log.server_uuid then return false end
+  local earlier, unrelated = seeded.divide(lacking, log.gtids)
+  if mysql.gtid_union(earlier, unrelated) ~= lacking then return false end
+  -- It has written nothing since. Its replicas show that, if the log still has all that they have read.
+  return unrelated == "" or not list.filter(members, function(other)
+    local channel = other.replica
+    return channel ~= nil and (channel.source == owner.name or channel.origin == owner.origin)
+      and mysql.gtid_subtract(unrelated, other.received) ~= unrelated
+      and not (log.last and channel.file == log.last.file and channel.position <= log.last.size)
+  end)[1]
+end
+
 --- A log that lacks a transaction which its server has sent is not complete, whatever the option files say.
 ---@param log mysql_ha.Log
 ---@param owner mysql_ha.Member
@@ -93,7 +115,7 @@ local function checked(log, owner, members)
   for _, other in ipairs(log.is_complete and members or {}) do
     local written = transactions.divide(other.received or "", { [owner.origin or ""] = true })
     local lost = other ~= owner and transactions.lacking(written, "", log.gtids) or ""
-    if lost ~= "" then
+    if lost ~= "" and not are_seeded(log, owner, members, lost) then
       return { gtids = log.gtids, purged = log.purged, is_complete = false,
         why = ("it has lost its end: %s has %s"):format(other.name, lost) }
     end
@@ -128,6 +150,19 @@ local function identify_sources(members)
   end
 end
 
+--- Reads whether the only replica that has its own transactions wrote them before the log of its primary began.
+---@param group mysql_ha.Group
+---@param facts mysql_ha.Facts
+local function read_order(group, facts)
+  local view = topology.of(facts, settings)
+  for _, old in ipairs(view.silent) do
+    for _, member in ipairs(seeded.of(view, old).doubtful) do
+      member.older = read_older(group:get(member.name), member.purged or "", (topology.own(member.executed, member)),
+        old.log.gtids)
+    end
+  end
+end
+
 --- Where the clients are, if both sides of a pair are writable.
 ---@param group mysql_ha.Group
 ---@param members mysql_ha.Member[]
@@ -158,14 +193,16 @@ end
 ---@return mysql_ha.Facts
 function evidence.read(group, request, survey)
   local databases = {}
-  -- Waiting again for a fenced host that is off would prolong the outage.
-  local absent = request and request.wanted and group:get(request.old).is_off and request.old or nil
-  local members = list.map(ops.each((survey or group:survey(absent)).members, { parallel = 128 }, function(seen)
+  -- Waiting again for a host that is off would prolong the outage.
+  local probed = request and (request.wanted and request.old or request.probed)
+  local absent = probed and group:get(probed).is_off and probed or nil
+  local members = list.map(ops.each((survey or probe.survey(group, absent)).members, { parallel = 128 }, function(seen)
     local member, server = evidence.member(seen), group:get(seen.name)
     for name, value in pairs(server.rules) do member[name] = value end
     local more = member.state == "up" and read_server(server, member, seen) or {}
     databases[member] = more.databases
     if server.runner and seen.name ~= absent then read_host(server, member, more.directories or {}) end
+    if seen.name == absent then member.is_unreachable = true end
     if server.runner and not member.has_ssh and member.state ~= "up" then
       member.log = { is_complete = false,
         why = server.has_files and "its host does not answer by ssh" or server:why_no_files() }
@@ -177,7 +214,10 @@ function evidence.read(group, request, survey)
   identify_sources(members)
   read_address(group, members)
   local facts = { members = members, selection = group:selection() }
+  read_order(group, facts)
   examine_errant(group, facts, request)
+  local has_silent = list.filter(members, function(member) return member.state ~= "up" end)[1] ~= nil
+  facts.earlier_failure = has_silent and not (request and request.failed_logs) and failed_logs.of_last_run(group) or nil
   return facts
 end
 

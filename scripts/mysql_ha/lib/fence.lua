@@ -1,8 +1,8 @@
 -- Keeps a failed primary from acknowledging writes, even if it thaws or its host reboots.
-local ops, service, ssh = require "ops", require "ops.service", require "ssh"
+local service, ssh = require "ops.service", require "ssh"
 local boot, clients = require "mysql_ha.lib.boot", require "mysql_ha.lib.clients"
 local container, library = require "mysql_ha.lib.container", require "mysql_ha.library"
-local settings = library.settings
+local probe, settings = require "mysql_ha.internal.probe", library.settings
 
 local fence = {}
 
@@ -86,6 +86,7 @@ function fence.raise(ctx, server)
         ctx:step("kill", {
           title = ("kill %s on %s, and keep it from starting"):format(name, server.name), repeatable = true,
           run = function()
+            probe.require_host(server)
             if server.container then
               container.raise_fence(ctx, server, settings.times.statement)
             else
@@ -106,7 +107,7 @@ function fence.raise(ctx, server)
   end
   -- A hook or the operator may report a fence that has not worked. A promotion would then give two primaries.
   ctx:wait(server.name .. " takes no writes", function()
-    local is_writable = ops.try(function() return server:is_writable() end, { "mysql.*" })
+    local is_writable = probe.is_writable(server)
     return not is_writable, is_writable and server.name .. " is still writable" or "it is down or read-only"
   end, { timeout = settings.times.attach })
 end

@@ -92,6 +92,7 @@ end
 ---@field names string[]
 ---@field servers mysql_ha.Server[]
 ---@field selected string?  the selection of a plain script
+---@field candidate mysql_ha.Server?  given: no other server is going to be promoted
 local Group = {}
 Group.__index = Group
 

@@ -2,6 +2,7 @@
 local data, list, ops = require "data", require "ops.list", require "ops"
 local decision, evidence = require "mysql_ha.lib.decision", require "mysql_ha.lib.evidence"
 local groups, writes = require "mysql_ha.lib.group", require "mysql_ha.lib.writes"
+local probe = require "mysql_ha.internal.probe"
 local readers, settings = require "mysql_ha.lib.readers", require("mysql_ha.library").settings
 
 local report = {}
@@ -20,7 +21,7 @@ function report.read(group, options)
   options = options or {}
   for _, name in ipairs(options.without_ssh or {}) do group:get(name).runner = nil end
   local frozen = options.frozen
-  local survey = group:survey(frozen and frozen.name)
+  local survey = probe.survey(group, frozen and frozen.name)
   if frozen then survey.by_name[frozen.name].error = { code = "mysql.timeout", message = frozen.message } end
   local facts, by_name, without_ssh = evidence.read(group, nil, survey), {}, {}
   for _, member in ipairs(facts.members) do

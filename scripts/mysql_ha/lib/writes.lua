@@ -1,7 +1,7 @@
 -- Stops and allows writes. Both last until the server restarts: a server always boots read-only.
 local list, ops = require "ops.list", require "ops"
 local replication, semi_sync = require "mysql_ha.lib.replication", require "mysql_ha.lib.semi_sync"
-local transactions = require "mysql_ha.lib.transactions"
+local probe, transactions = require "mysql_ha.internal.probe", require "mysql_ha.lib.transactions"
 local settings = require("mysql_ha.library").settings
 
 local writes = {}
@@ -98,9 +98,7 @@ end
 ---@return boolean
 ---@return string seen
 function writes.are_stopped_elsewhere(group, server)
-  for _, other in ipairs(ops.each(group:others(server.name), {}, function(one)
-    return (ops.try(function() return one:is_writable() end, { "mysql.*" }))
-  end)) do
+  for _, other in ipairs(ops.each(group:others(server.name), {}, function(one) return probe.is_writable(one) end)) do
     if other.value then return false, other.item.name .. " is writable" end
   end
   return true, "no other server is writable"

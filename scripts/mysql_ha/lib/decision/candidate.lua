@@ -2,9 +2,15 @@
 local list, preference = require "ops.list", require "mysql_ha.lib.decision.preference"
 local history, rejoin = require "mysql_ha.lib.decision.history", require "mysql_ha.lib.decision.rejoin"
 local topology, transactions = require "mysql_ha.lib.decision.topology", require "mysql_ha.lib.transactions"
+local drift, effort = require "mysql_ha.internal.drift", require "mysql_ha.internal.effort"
 local verdict = require "mysql_ha.lib.decision.verdict"
 
 local candidate = {}
+
+-- Seconds of further outage that are better than a primary with other settings.
+local WORTH_WAITING = 30
+-- Estimates are rough. The choice that the operator has seen changes only if it saves more seconds than this.
+local WORTH_CHANGING = 5
 
 ---@class mysql_ha.Candidate
 ---@field member mysql_ha.Member
@@ -15,6 +21,10 @@ local candidate = {}
 ---@field is_able boolean  true: it has no flaw except a rule of the site
 ---@field is_locked boolean
 ---@field harm string?  what promoting it does to the data
+---@field seconds number  until it can take writes
+---@field drift mysql_ha.Drift
+---@field refuses_replicas boolean
+---@field has_fallback boolean  true: the failover chooses another server if the logs fail for this one
 
 ---@param view mysql_ha.View
 ---@param found mysql_ha.History
@@ -30,8 +40,13 @@ function candidate.of(view, found, member, request)
     or extra ~= "" and not history.is_successor(view, found, member)
     and ("%s has %s, which would become data of the primary"):format(member.name,
       found.is_errant[member] and "the errant transactions " .. extra or extra .. " of its own") or nil
-  local flaw = harm or history.obstacle_to_applying(member)
+  local obstacle = history.obstacle_to_applying(member)
+  local flaw = harm or obstacle
   return { member = member, reached = reached, sources = sources, harm = harm, is_able = not flaw,
+    seconds = effort.seconds(view, member, obstacle and member.executed or member.received, reached, sources)
+      - (member.name == request.planned and WORTH_CHANGING or 0),
+    drift = drift.of(view, member, found.old), refuses_replicas = list.contains(request.refusing or {}, member.name),
+    has_fallback = not request.wanted or request.planned ~= nil,
     is_locked = member.lock ~= nil or list.contains(request.locked or {}, member.name),
     lacks = transactions.lacking(found.wanted, "", reached), flaw = flaw or preference.objection(member) }
 end
@@ -71,7 +86,8 @@ function candidate.followers(view, found, chosen)
   return good, left
 end
 
---- The best candidate loses nothing, can start at once, can take the clients, keeps semi-sync, and needs least help.
+--- The best candidate loses nothing, has intact rows, can take the clients and the replicas, suits the site's rules,
+--- and serves soonest.
 ---@param view mysql_ha.View
 ---@param found mysql_ha.History
 ---@param candidates mysql_ha.Candidate[]
@@ -86,23 +102,25 @@ function candidate.best(view, found, candidates)
     end)
   end
 
-  -- The site's rules may choose a server that first needs the logs of others, but only if no flag accepts a loss:
-  -- with --accept-loss, a log that fails would lose what a surviving replica has.
-  local has_rules = #list.filter(view.members, preference.has_rule) > 0
-  local lead, lead_of_excluded = {}, 0
+  -- Without a fallback, a server that first needs the logs of others may only be chosen if no flag accepts a loss: with
+  -- --accept-loss, a log that fails would lose what a surviving replica has.
+  local lead, lead_of_excluded, soonest = {}, 0, math.huge
   for _, one in ipairs(candidates) do
-    local is_safe = has_rules and not verdict.of(view, found, one.reached, candidate.risks(view, found, one)).risks[1]
+    local is_safe = one.has_fallback
+      or not verdict.of(view, found, one.reached, candidate.risks(view, found, one)).risks[1]
     lead[one] = is_safe and math.huge or surpassed(one, function(it) return it.member.received end)
     if one.is_able and one.flaw then lead_of_excluded = math.max(lead_of_excluded, lead[one]) end
+    if not one.flaw then soonest = math.min(soonest, one.seconds) end
   end
   return topology.best(candidates, function(one)
     local member = one.member
     local has_failed = member.replica ~= nil and member.replica.applier_error ~= nil
     local is_alone = view.settings.lossless and not candidate.followers(view, found, one)[1]
     return { not one.harm, one.lacks == "", one.is_able, surpassed(one, function(it) return it.reached end),
-      not preference.objection(member) and lead[one] >= lead_of_excluded,
-      not one.is_locked, not view.settings.keepalived or member.has_keepalived ~= false, not is_alone,
-      lead[one], not has_failed, -topology.series(member), not member.has_filters, preference.rank(member, found.old),
+      not preference.objection(member) and lead[one] >= lead_of_excluded, not one.refuses_replicas,
+      not one.drift.damage, not one.is_locked, not view.settings.keepalived or member.has_keepalived ~= false,
+      not is_alone, lead[one], -topology.series(member), not member.has_filters, preference.rank(member, found.old),
+      -math.max(one.seconds, soonest + WORTH_WAITING), -one.drift.weight, -math.floor(one.seconds), not has_failed,
       surpassed(one, function(it) return it.member.received end),
       surpassed(one, function(it) return it.member.executed end) }
   end)
@@ -130,7 +148,9 @@ function candidate.risks(view, found, chosen)
     risks[#risks + 1] = ("the replicas point to %s, so %s may not have been the primary"):format(last.name,
       found.old.name)
   end
-  if chosen.lacks ~= "" then
+  -- A site's copy of an earlier verdict.lua lacks that function, and relies on this risk.
+  local is_unacknowledged = verdict.is_unacknowledged
+  if chosen.lacks ~= "" and not (is_unacknowledged and is_unacknowledged(view, found, chosen.reached)) then
     risks[#risks + 1] = ("%s lacks %s of %s, and cannot get that"):format(chosen.member.name, chosen.lacks,
       found.old.name)
   end

@@ -3,6 +3,8 @@ local list = require "ops.list"
 local candidate, history = require "mysql_ha.lib.decision.candidate", require "mysql_ha.lib.decision.history"
 local pair, topology = require "mysql_ha.lib.decision.pair", require "mysql_ha.lib.decision.topology"
 local switchover, verdict = require "mysql_ha.lib.decision.switchover", require "mysql_ha.lib.decision.verdict"
+local effort, failed_logs = require "mysql_ha.internal.effort", require "mysql_ha.internal.failed_logs"
+local drift, silence = require "mysql_ha.internal.drift", require "mysql_ha.internal.silence"
 
 local failover = {}
 
@@ -19,6 +21,11 @@ local failover = {}
 ---@field received string  what the new primary has after its own relay log
 ---@field skips_relay_log boolean  true: it cannot apply that, so `received` is what it has executed
 ---@field sources mysql_ha.Source[]  where it gets the rest
+---@field reached string  what it has after that
+---@field failed_logs mysql_ha.FailedLogs  these are left out of `sources`
+---@field is_covered boolean  true: semi-sync shows that only the survivors' logs are needed for acknowledged writes
+---@field backlog integer  the number of transactions in its relay log
+---@field warnings string[]  clauses about its settings, and about errors that it has skipped
 ---@field lock string?  what its applier waits for
 ---@field has_semi_sync boolean
 ---@field acknowledgements integer
@@ -31,6 +38,7 @@ local function words_of(request, more)
   local old, to = more.old or request.old, more.to or request.to
   return "failover" .. (old and " --old " .. old or "") .. (to and " --to " .. to or "")
     .. (request.events and request.events[1] and " --events " .. table.concat(request.events, ",") or "")
+    .. (request.retry_logs and " --retry-logs" or "")
     .. ((more.accept_loss or request.accept_loss) and " --accept-loss" or "")
     .. ((more.allow_async or request.allow_async) and " --allow-async" or "")
 end
@@ -60,8 +68,8 @@ end
 local function still_heard(view, heard, listener, old)
   local text = ("%s still hears %s%s"):format(listener.name, heard == old and "the primary " or "", heard.name)
   if heard.state ~= "up" then
-    return view:finding(heard, text .. ". A replica notices a frozen primary only after its slave_net_timeout. If the "
-      .. "primary does not serve its clients, kill it with SIGKILL, and try again")
+    return { server = heard.name, text = ("%s. %s"):format(text, silence.advice_while_heard(heard)),
+      may_pass = heard.is_unreachable }
   end
   local can_switch = heard.writable and switchover.decide(view, { procedure = "switchover" })
   return can_switch and view:finding(heard, text, "switchover", "If it works, use") or view:redirect(text)
@@ -112,7 +120,7 @@ end
 ---@param old mysql_ha.Member
 ---@return boolean
 function failover.needs_name(view, old)
-  return old.state == "up" or old.state == "unknown" or view:listener(old) ~= nil
+  return old.state == "up" or old.state == "unknown" or view:listener(old) ~= nil or silence.lacks_witness(view, old)
 end
 
 ---@param view mysql_ha.View
@@ -120,13 +128,16 @@ end
 ---@param old mysql_ha.Member
 ---@return mysql_ha.Finding
 local function without_name(view, request, old)
-  local text = ("the primary %s answers"):format(old.name)
+  local is_unproven = silence.lacks_witness(view, old)
+  local text = (is_unproven and "the primary %s does not answer opshost, but may serve its clients: no replica tries "
+    .. "to connect to it" or "the primary %s answers"):format(old.name)
   if view.roles.head == old and not cannot_commit(old) then
     return view:redirect(("%s. To replace it anyway, add --old %s. Otherwise"):format(text, old.name))
   end
   local _, refusal = failover.decide(view, setmetatable({ old = old.name }, { __index = request }))
   if not refusal then
-    return view:finding(old, text, words_of(request, { old = old.name }), "To replace it anyway, use")
+    return view:finding(old, text, words_of(request, { old = old.name }),
+      is_unproven and "Try it from a client. If it has failed, use" or "To replace it anyway, use")
   end
   return { server = old.name, command = refusal.command, text = ("%s; and %s"):format(text, refusal.text) }
 end
@@ -143,11 +154,15 @@ local function action_of(view, found, chosen)
     return member.semi_sync ~= nil and (lossless or member.semi_sync.replica_enabled)
   end)
   local has_semi_sync = (lossless or state.replica_enabled or false) and #acknowledging >= (state.required or math.huge)
-  local names = topology.names(replicas)
+  local names, differing = topology.names(replicas), drift.of(view, new, found.old)
   return { old = found.old.name, new = new.name, fence = rivals_of(view, found.old), wanted = found.wanted,
     replicas = names, survivors = { new.name, unpack(names) }, left_behind = left_behind, other_head = found.other_head,
     received = skips_relay_log and new.executed or new.received, skips_relay_log = skips_relay_log, lock = new.lock,
     writable = topology.names(list.filter(found.survivors, function(member) return member.writable end)),
+    reached = chosen.reached, failed_logs = found.failed_logs,
+    is_covered = verdict.is_covered ~= nil and verdict.is_covered(view, found),
+    backlog = skips_relay_log and 0 or effort.count(new.received, new.executed),
+    warnings = differing.damage and { differing.damage, unpack(differing.differences) } or differing.differences,
     sources = chosen.sources, has_semi_sync = has_semi_sync, acknowledgements = has_semi_sync and state.required or 1,
     verdict = verdict.of(view, found, chosen.reached, candidate.risks(view, found, chosen)) }
 end
@@ -173,14 +188,16 @@ local function without_candidate(view, request, old, best)
   local reasons = list.map(list.filter(view.members, function(member)
     return member ~= old and (request.to or member.name) == member.name
   end), function(member)
-    return member.name .. (member.state ~= "up" and " does not answer; start it" .. topology.fence_advice { member }
+    return member.name .. (member.state ~= "up"
+      and " does not answer; start it" .. topology.fence_advice({ member }, view.selection)
       or member.is_empty and " lacks its databases" or (" has a full disk (%s); free space there"):format(member.disk))
   end)
   local text = "no replica can be promoted: " .. (reasons[1] and table.concat(reasons, "; ")
     or request.to and request.to .. " is the old primary" or "there is none")
   if not best then
     local cure = ({ down = ". Or start %s", hanging = ". Or kill %s with SIGKILL, and start it" })[old.state]
-    return view:finding(nil, text .. (cure and cure:format(old.name) .. topology.fence_advice { old } or ""))
+    return view:finding(nil, text
+      .. (cure and cure:format(old.name) .. topology.fence_advice({ old }, view.selection) or ""))
   end
   local command = failover.command(view, request, { to = best.member.name })
   return { command = command, text = ("%s. The best one is promoted by `%s`"):format(text, command) }
@@ -204,6 +221,22 @@ local function alternatives(view, request, found, chosen, best)
     return (". If clients wrote that on %s, keep it with `%s`"):format(member.name,
       failover.command(view, request, { to = member.name }))
   end))
+end
+
+--- The ways to lose nothing after a log has failed.
+---@param view mysql_ha.View
+---@param request mysql_ha.Request
+---@param found mysql_ha.History
+---@return string
+local function after_failed_logs(view, request, found)
+  if not next(found.failed_logs or {}) then return "" end
+  local again = setmetatable({ retry_logs = true, failed_logs = {} }, { __index = request })
+  local retry = failover.command(view, again, { old = request.old, to = request.to })
+  local old = found.old
+  local start = old.is_stopped and not old.disk and view:command("start --target " .. old.name)
+  return ". " .. failed_logs.text(found.failed_logs)
+    .. (start and (". To lose nothing, start %s again with `%s`"):format(old.name, start) or "")
+    .. (retry and (". If you can correct the cause, use `%s`"):format(retry) or "")
 end
 
 ---@param view mysql_ha.View
@@ -233,7 +266,7 @@ function failover.decide(view, request)
   end
   if action.verdict.risks[1] and not request.accept_loss then
     flags.accept_loss, reasons[#reasons + 1] = true, (action.verdict.text:gsub("^A", "a"):gsub("%.$", ""))
-    others = alternatives(view, request, found, chosen, best)
+    others = after_failed_logs(view, request, found) .. alternatives(view, request, found, chosen, best)
   end
   if view.settings.lossless and not action.has_semi_sync and not request.allow_async then
     flags.allow_async, reasons[#reasons + 1] = true, "too few replicas are left to acknowledge writes" .. table.concat(

@@ -5,6 +5,7 @@ local failover, rejoin = require "mysql_ha.lib.decision.failover", require "mysq
 local repair, roles = require "mysql_ha.lib.decision.repair", require "mysql_ha.lib.decision.roles"
 local errant, topology = require "mysql_ha.lib.decision.errant", require "mysql_ha.lib.decision.topology"
 local drift, pair = require "mysql_ha.internal.drift", require "mysql_ha.lib.decision.pair"
+local silence = require "mysql_ha.internal.silence"
 
 local health = {}
 
@@ -45,6 +46,10 @@ end
 ---@return mysql_ha.Finding
 local function with_failover(view, old, text)
   local is_named = failover.needs_name(view, old) or old ~= view.roles.last
+  -- The refusal says that a person has to check the primary first.
+  if is_named and old == view.roles.last and old.state ~= "up" and not old.disk then
+    return with_cure(view, old, text, "", select(2, failover.decide(view, { procedure = "failover" })))
+  end
   local request = { procedure = "failover", old = is_named and old.name or nil }
   return with_cure(view, old, text, failover.words_of(request, {}), select(2, failover.decide(view, request)))
 end
@@ -102,7 +107,7 @@ local function without_primary(view)
     select(2, failover.decide(view, { procedure = "failover" }))) end
   if not view.up[1] then
     return view:finding(nil, ("no server answers. Start the servers%s, or repair the login")
-      :format(topology.fence_advice(view.silent)))
+      :format(topology.fence_advice(view.silent, view.selection)))
   end
   if not last then
     local choices = list.map(view.silent[1] and view.silent or view.up, function(member)
@@ -115,6 +120,10 @@ local function without_primary(view)
     if last.error:find("Too many connections", 1, true) then
       return view:finding(last, ("the primary %s. It is alive: end idle sessions, or raise max_connections")
         :format(silence_of(last)))
+    end
+    if last.is_unreachable and view:listener(last) then
+      return view:finding(last, ("the primary %s, but may be alive: a replica hears it. %s"):format(silence_of(last),
+        silence.advice_while_heard(last)))
     end
     if last.state == "unknown" or view:listener(last) and not last.disk then
       return view:finding(last, ("the primary %s, but may be alive%s. If it does not serve its clients, kill it with "

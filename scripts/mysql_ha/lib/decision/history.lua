@@ -1,6 +1,7 @@
 -- For a failover: which transactions are the old primary's, and where a candidate can get those that it lacks.
 local list, mysql = require "ops.list", require "mysql"
 local topology, transactions = require "mysql_ha.lib.decision.topology", require "mysql_ha.lib.transactions"
+local failed_logs, seeded = require "mysql_ha.internal.failed_logs", require "mysql_ha.internal.seeded"
 
 local history = {}
 
@@ -13,6 +14,9 @@ local history = {}
 ---@field other_head string?  a survivor that may have been the primary, with the old one as its replica
 ---@field extra table<mysql_ha.Member, string>  what a survivor has beyond these
 ---@field is_errant table<mysql_ha.Member, boolean>  true: its extra transactions are provably local statements
+---@field seed mysql_ha.Seed  what the old primary had before its binary log
+---@field failed_logs mysql_ha.FailedLogs
+---@field may_be_covered boolean  false: semi-sync cannot vouch for what no survivor has received
 
 ---@param one mysql_ha.Channel
 ---@param other mysql_ha.Channel
@@ -87,11 +91,18 @@ function history.of(view, old, request)
   local logged, origin = old.log and old.log.gtids, old.origin
   for _, member in ipairs(view:replicas_of(old)) do origin = origin or member.replica.origin end
   local is_known = origin ~= nil and (old.state == "up" and not old.is_empty or logged ~= nil and old.log.is_complete)
-  local wanted = mysql.gtid_union(mysql.gtid_union(request.wanted or "", logged or ""), old.executed or "")
+  local seed = seeded.of(view, old)
+  local wanted = mysql.gtid_union(mysql.gtid_union(request.wanted or "", logged or ""), old.executed or seed.gtids)
   for _, member in ipairs(survivors) do
     wanted = mysql.gtid_union(wanted, inherited(view, member, old, origin or "", is_known))
   end
-  local found = { old = old, survivors = survivors, wanted = wanted, is_known = is_known, extra = {}, is_errant = {} }
+  local earlier = view.earlier_failure
+  earlier = earlier and earlier.old == old.name and earlier.wanted == wanted and earlier or nil
+  local found = { old = old, survivors = survivors, wanted = wanted, is_known = is_known, extra = {}, is_errant = {},
+    seed = seed, failed_logs = request.failed_logs or not request.retry_logs and earlier and earlier.logs or {} }
+  -- The fence hides what a running primary has shown about its semi-sync, so an earlier "no" stays.
+  local before = request.wanted and request or earlier
+  found.may_be_covered = old.state ~= "up" and (not before or before.is_covered == true)
   -- Without replicas, and without writes that only it has, a silent server may have been a replica. Its log then proves
   -- nothing about the primary. Once the new primary has got those writes, they are no longer its alone.
   local only_its_own = topology.own(logged or "", old)
@@ -131,7 +142,7 @@ end
 ---@field log "binary"|"relay"
 ---@field applies_first boolean?  without ssh, a relay log can only be read after its server has applied it
 
---- Every log that can be read, with the transactions before its start and up to its end.
+--- Every log that can be read and has not failed, with the transactions before its start and up to its end.
 ---@param found mysql_ha.History
 ---@param candidate mysql_ha.Member
 ---@return { source: mysql_ha.Source, after: string, up_to: string }[]
@@ -140,8 +151,13 @@ local function logs_of(found, candidate)
   ---@param source mysql_ha.Source
   ---@param after string?
   ---@param up_to string
-  local function add(source, after, up_to) logs[#logs + 1] = { source = source, after = after or "", up_to = up_to } end
-  if old.log and old.log.gtids then add({ server = old.name, log = "binary" }, old.log.purged, old.log.gtids) end
+  local function add(source, after, up_to)
+    if found.failed_logs[failed_logs.name(source)] then return end
+    logs[#logs + 1] = { source = source, after = after or "", up_to = up_to }
+  end
+  if old.log and old.log.gtids then
+    add({ server = old.name, log = "binary" }, mysql.gtid_union(old.log.purged or "", found.seed.gtids), old.log.gtids)
+  end
   for _, member in ipairs(found.survivors) do
     local has_backlog = member.received ~= member.executed
     -- The binary log of a filtered replica lacks the changes that the filter has dropped.

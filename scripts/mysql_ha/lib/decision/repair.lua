@@ -101,7 +101,7 @@ function repair.decide(view, request)
   if suspects[1] and not request.accept_loss then
     reasons[1] = ("%s may have writes that %s lacks. Start %s%s; a server that does not answer is fenced"):format(
       table.concat(topology.names(suspects), " and "), primary.name, suspects[2] and "them" or "it",
-      topology.fence_advice(suspects))
+      topology.fence_advice(suspects, view.selection))
   end
   if suspects[1] or request.accept_loss then words = words .. " --accept-loss" end
 

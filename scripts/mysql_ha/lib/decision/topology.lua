@@ -16,6 +16,7 @@ local topology = {}
 ---@field reconsider fun(request: mysql_ha.Request): mysql_ha.Decision  a request may name another side of the pair
 ---@field roles mysql_ha.Roles
 ---@field findings mysql_ha.Finding[]
+---@field earlier_failure mysql_ha.EarlierFailure?
 local View = {}
 View.__index = View
 
@@ -158,18 +159,20 @@ end
 ---@return string[]
 function topology.names(members) return list.map(members, function(member) return member.name end) end
 
---- Follows the advice to start these servers. A fenced server does not start, and `rejoin`, which removes a fence,
---- needs a primary.
+--- Follows the advice to start these servers. A fenced server does not start, and `rejoin` needs a primary.
 ---@param members mysql_ha.Member[]
+---@param selection string?  of the view
 ---@return string  empty if none is fenced
-function topology.fence_advice(members)
+function topology.fence_advice(members, selection)
   local fenced = topology.names(list.filter(members, function(member) return member.is_fenced end))
-  return fenced[1] and (' (first remove the fence of %s: see "Removing a fence by hand" in docs/mysql-failover.md)')
-    :format(table.concat(fenced, " and ")) or ""
+  return fenced[1] and (" (to remove the fence of %s, use `opshost run mysql_ha.start --target %s%s`)")
+    :format(table.concat(fenced, " and "), table.concat(fenced, ","), selection or "") or ""
 end
 
 ---@return string
-function View:advice_to_start() return "Start the servers that are down" .. topology.fence_advice(self.silent) end
+function View:advice_to_start()
+  return "Start the servers that are down" .. topology.fence_advice(self.silent, self.selection)
+end
 
 ---@param member mysql_ha.Member
 ---@return string  the source as the replica names it

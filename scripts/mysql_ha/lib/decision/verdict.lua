@@ -1,8 +1,12 @@
 -- What a failover can promise about acknowledged writes. A setting alone is no evidence for that.
-local list, semi_sync = require "ops.list", require "mysql_ha.lib.semi_sync"
+local list, mysql, semi_sync = require "ops.list", require "mysql", require "mysql_ha.lib.semi_sync"
+local effort = require "mysql_ha.internal.effort"
 local topology, transactions = require "mysql_ha.lib.decision.topology", require "mysql_ha.lib.transactions"
 
 local verdict = {}
+
+-- A session waits with one commit at most. More transactions that no replica has suggest that semi-sync was off.
+local MOST_WAITING = 100
 
 ---@class mysql_ha.Verdict
 ---@field kind "compared"|"semi-sync"|"may be lost"
@@ -66,14 +70,38 @@ local function gaps_of_semi_sync(view, old)
   return gaps
 end
 
+--- Whether semi-sync shows that the survivors have received every acknowledged write.
+---@param view mysql_ha.View
+---@param found mysql_ha.History
+---@return boolean
+function verdict.is_covered(view, found)
+  if not found.may_be_covered or gaps_of_semi_sync(view, found.old)[1] then return false end
+  local received = ""
+  for _, member in ipairs(found.survivors) do received = mysql.gtid_union(received, member.received) end
+  return effort.count(transactions.lacking(found.wanted, "", received), received) <= MOST_WAITING
+end
+
+--- Whether the old primary's transactions beyond `reached` are commits that still waited for a replica.
+---@param view mysql_ha.View
+---@param found mysql_ha.History
+---@param reached string
+---@return boolean
+function verdict.is_unacknowledged(view, found, reached)
+  for _, member in ipairs(found.survivors) do
+    local more = transactions.lacking(member.received, "", reached)
+    if mysql.gtid_subtract(more, found.extra[member]) ~= "" then return false end
+  end
+  return verdict.is_covered(view, found)
+end
+
+--- The events that defeat semi-sync, and leave no trace on the survivors. docs/mysql-failover.md lists the ways to
+--- bypass it.
 ---@param view mysql_ha.View
 ---@param old mysql_ha.Member
 ---@param unread mysql_ha.Member[]
----@return string  the events that defeat semi-sync, and leave no trace on the survivors
+---@return string
 local function conditions(view, old, unread)
-  local all = { "semi-sync was off on " .. old.name,
-    "a clean stop or KILL QUERY ended commits that waited for a replica",
-    "a replica lost its relay log in a restart and had not fetched it again" }
+  local all = { "it was off or bypassed on " .. old.name }
   for _, member in ipairs(unread) do all[#all + 1] = ("%s was promoted after %s"):format(member.name, old.name) end
   local guessed = list.filter(view:below(old), function(member) return not member.replica.source end)[1]
   all[#all + 1] = guessed and ("%s is not %s"):format(topology.address(guessed), old.name) or nil
@@ -84,10 +112,12 @@ end
 ---@param found mysql_ha.History
 ---@return string
 local function exceptions(found)
-  return table.concat(list.map(list.filter(found.survivors, function(member) return found.is_errant[member] end),
-    function(member)
-      return (" The errant transactions %s stay on %s."):format(found.extra[member], member.name)
-    end))
+  return table.concat(list.map(found.survivors, function(member)
+    local assumed = found.seed and found.seed.assumed[member]
+    return (assumed and (" The transactions %s of %s count as data of %s, which may have begun as a copy with them.")
+      :format(assumed, member.name, found.old.name) or "") .. (found.is_errant[member]
+      and (" The errant transactions %s stay on %s."):format(found.extra[member], member.name) or "")
+  end))
 end
 
 --- The verdict for a new primary that has `reached`.
@@ -101,7 +131,10 @@ function verdict.of(view, found, reached, known_risks)
   local unread, risks = other_primaries(view, old, reached)
   for i, risk in ipairs(known_risks) do table.insert(risks, i, risk) end
   local is_complete = old.log ~= nil and old.log.is_complete
-  local uncompared = not is_complete and ("the binary log of %s cannot prove more (%s)"):format(old.name,
+  local unsent = not known_risks[1] and transactions.lacking(found.wanted, "", reached) or ""
+  local uncompared = unsent ~= "" and ("the new primary lacks %s, which no replica has received; a rejoin of %s saves "
+      .. "that to a file"):format(unsent, old.name)
+    or not is_complete and ("the binary log of %s cannot prove more (%s)"):format(old.name,
       old.log and old.log.why or "opshost has no ssh to it")
     or not found.was_primary and ("nothing shows that %s was the primary"):format(old.name)
     or unread[1] and ("%s does not answer, and may have been promoted after %s"):format(unread[1].name, old.name)
@@ -114,8 +147,9 @@ function verdict.of(view, found, reached, known_risks)
   end
   local gaps = gaps_of_semi_sync(view, old)
   if not risks[1] and not gaps[1] then
-    return { kind = "semi-sync", risks = risks, text = ("Semi-sync covers the acknowledged writes, unless %s. That "
-      .. "could not be checked, because %s.%s"):format(conditions(view, old, unread), uncompared, exceptions(found)) }
+    return { kind = "semi-sync", risks = risks, text = ("Semi-sync covers the acknowledged writes, unless %s. %s.%s")
+      :format(conditions(view, old, unread), tostring(uncompared):gsub("^the ", "The "):gsub("^nothing ", "Nothing "),
+        exceptions(found)) }
   end
   if uncompared and gaps[1] then
     for _, gap in ipairs(gaps) do risks[#risks + 1] = gap end

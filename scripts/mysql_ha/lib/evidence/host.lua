@@ -1,10 +1,12 @@
 -- What the host of a server shows: whether the server runs, a fence, keepalived, and full disks.
 local container, ops = require "mysql_ha.lib.container", require "ops"
 local boot, fence = require "mysql_ha.lib.boot", require "mysql_ha.lib.fence"
-local settings = require("mysql_ha.library").settings
+local probe, settings = require "mysql_ha.internal.probe", require("mysql_ha.library").settings
 
 -- Less than this does not hold the next extension of a tablespace.
 local FULL_BELOW_KIB = 4096
+
+local NO_ANSWER = { ["ssh.unreachable"] = true, ["ssh.lost"] = true, ["deadline.exceeded"] = true }
 
 -- Arguments: SERVICE PORT DIRECTORY... A server works in its data directory, so that is known even if it hangs.
 local PROBE = boot.FIND_SERVER .. boot.FIND_STARTING .. fence.IS_RAISED .. [[
@@ -35,7 +37,10 @@ end
 ---@param member mysql_ha.Member
 ---@param directories string[]  in which the server writes
 return function(server, member, directories)
+  local earlier = probe.take_failure(server)
   local result, failure = ops.try(function()
+    -- A host whose server answers gets more time.
+    if earlier and not (member.id and earlier.code == "deadline.exceeded") then error(earlier, 0) end
     return ops.deadline((member.id and 2 or 1) * settings.times.query, function()
       return server:host():read(server.container and container.probe(server, directories)
         or { "sh", "-c", PROBE, "sh", server.service or "", tostring(server.own_port), unpack(directories) })
@@ -44,6 +49,7 @@ return function(server, member, directories)
   -- An open connection to a host that is off ends with a timeout, as that to a frozen server does.
   if failure and member.state == "hanging" and not member.id then member.state = "down" end
   server.is_off = failure ~= nil and member.state == "down"
+  member.is_unreachable = server.is_off and NO_ANSWER[failure.code] or nil
   if failure then
     member.unread = member.unread or ("the disks of %s cannot be checked, and opshost could not fence it: %s")
       :format(member.name, failure.message)

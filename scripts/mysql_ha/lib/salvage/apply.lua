@@ -139,7 +139,7 @@ end
 --- Applies what `save` has written to `path`, and leaves both replication threads stopped. Call it in a repeatable
 --- step, after the server has applied its relay log, and without super_read_only.
 ---@param server mysql_ha.Server
----@param options {path: string, timeout: number}
+---@param options {path: string, timeout: number, db: mysql.Database?}  db: another login, for the replay itself
 return function(server, options)
   local folder, replay = options.path .. ".part", { all = {}, last = {} }
   local is_run, sql = writer.make_folder(folder), folder .. "/replay.sql"
@@ -153,7 +153,7 @@ return function(server, options)
       -- All rows of a statement are sent as one BINLOG statement.
       local is_large = is_run and here.stat(sql).size > packet
       execute_with(server, "SET GLOBAL max_allowed_packet = @value", is_large and LARGEST_PACKET or packet)
-      mysql.replay(server.db, sql, { repeatable = true })
+      mysql.replay(options.db or server.db, sql, { repeatable = true, plannable = options.db and true })
     end)
   end, FAILURES)
   local _, late = ops.try(function()

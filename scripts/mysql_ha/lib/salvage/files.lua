@@ -7,6 +7,8 @@ local files = {
   HERE = { read = function(_, command, options) return here.read(command, options) end },
 }
 
+local SYSTEM_DATABASES = { "mysql", "sys", "information_schema", "performance_schema" }
+
 -- Gets the service and the port. Prints facts as NAME=VALUE, and the options of the server, each after " --".
 local OPTIONS = boot.FIND_SERVER .. [[
 pid=$(servers "$@" | head -n 1) PATH=$PATH:/usr/sbin:/usr/libexec:/usr/local/mysql/bin:$3/bin
@@ -82,7 +84,9 @@ local function options_in(text)
     local name, value = option:match("^([%w_-]*)=?(.-)%s*$")
     name = name:lower():gsub("-", "_"):gsub("^loose_", "")
     -- A unit's command line may end in variables such as $MYSQLD_OPTS.
-    options[name] = option:find("^[%w_-]*=") and value:gsub("%s+%$.*", "") or ""
+    value = option:find("^[%w_-]*=") and value:gsub("%s+%$.*", "") or ""
+    -- Each binlog_ignore_db adds a database. Those of the system have no data of applications.
+    if not (name == "binlog_ignore_db" and list.contains(SYSTEM_DATABASES, value)) then options[name] = value end
   end
   return options
 end

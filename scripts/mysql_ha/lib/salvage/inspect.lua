@@ -6,6 +6,7 @@ local reader, sets = require "mysql_ha.lib.salvage.reader", require "mysql_ha.li
 ---@class mysql_ha.Log
 ---@field gtids string?  all complete transactions that the server has had by its log; nil: unknown
 ---@field purged string?  those before the oldest file
+---@field last { file: string, size: integer }?  its newest file, if that has no zeros in place of its end
 ---@field server_id string?
 ---@field server_uuid string?
 ---@field is_complete boolean  no committed transaction can be missing in `gtids`
@@ -106,8 +107,9 @@ end
 ---@param name string  of the server
 ---@param found mysql_ha.Installation
 ---@param log_name string?
+---@param reads_head_only boolean?
 ---@return mysql_ha.Log
-local function examine(name, found, log_name)
+local function examine(name, found, log_name, reads_head_only)
   local logs, seen = found.logs, {}
   local state = { kind = "binary", wanted = {}, is_thorough = true, keeps = function() return false end,
     each = function(one) sets.add(seen, one.origin, one.number, one.last or one.number) end }
@@ -115,7 +117,7 @@ local function examine(name, found, log_name)
   local last, scan = #logs + 1, {}
   while last > 1 and not scan.before and not scan.problem do
     last = last - 1
-    scan = reader.scan(state, logs[last])
+    scan = reader.scan(state, logs[last], reads_head_only)
   end
   local description, file = scan.description, logs[last]
   local log = { is_complete = false, server_id = description and description.server_id, server_uuid = found.uuid }
@@ -127,6 +129,7 @@ local function examine(name, found, log_name)
   if description.version:find("MariaDB", 1, true) then log.server_uuid = nil end
   log.gtids = mysql.gtid_union(scan.before, sets.text(seen))
   log.purged = last == 1 and scan.before or reader.head(logs[1]).before
+  log.last = scan.ending ~= "zeros" and { file = files.name(file.path), size = file.size } or nil
   log.why = problem or doubt_about_options(name, found, log_name)
     or scan.has_incident and ("%s on %s notes an incident: changes are missing in it"):format(file.path, name)
     or scan.ending == "rotate" and last == #logs and ("the file after %s on %s is missing"):format(file.path, name)
@@ -141,10 +144,12 @@ local examined = {}
 
 ---@param server mysql_ha.Server
 ---@param log_name string?
+---@param reads_head_only boolean?
 ---@return mysql_ha.Log
-local function read(server, log_name)
+local function read(server, log_name, reads_head_only)
   local found, why = files.installation(server, log_name)
   if not found then return { is_complete = false, why = why } end
+  if reads_head_only then return examine(server.name, found, log_name, true) end
   local sizes = list.map(found.logs, function(file) return ("%s %d"):format(file.path, file.size) end)
   local key, booted = table.concat({ server.name, log_name or "", table.concat(sizes, "\n") }, "\n"), found.booted or 0
   -- The time of the boot is calculated, and can differ by a second.
@@ -156,13 +161,15 @@ end
 
 --- Only reads, and needs no running server. A failure is in `why`.
 ---@param server mysql_ha.Server
----@param options {log_name: string?, timeout: number}  log_name: the file that a replica has read last
+---@param options {log_name: string?, timeout: number, reads_head_only: boolean?}  log_name: the file that a replica has
+---  read last. reads_head_only: for a running server, which reports its GTIDs; `gtids` then lacks the newest file
 ---@return mysql_ha.Log
 return function(server, options)
   if not server.has_files then return { is_complete = false, why = server:why_no_files() } end
   local log_name = options.log_name ~= "" and options.log_name or nil
-  local log, failure = ops.try(function() return ops.deadline(options.timeout, read, server, log_name) end,
-    { "ssh.*", "deadline.exceeded", "script.memory", "mysql.bad_gtid" })
+  local log, failure = ops.try(function()
+    return ops.deadline(options.timeout, read, server, log_name, options.reads_head_only)
+  end, { "ssh.*", "deadline.exceeded", "script.memory", "mysql.bad_gtid" })
   return log or { is_complete = false,
     why = ("the binary log of %s cannot be read: %s"):format(server.name, failure.message) }
 end

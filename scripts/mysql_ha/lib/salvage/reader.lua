@@ -25,6 +25,7 @@ local ENCRYPTED = "is encrypted, and only a running server can read it"
 ---@field number integer
 ---@field last integer?  it stands for the unwanted transactions from `number` to this one
 ---@field events string[]?  only if `keeps` asked for them
+---@field size integer?  of its events so far
 ---@field description mysql_ha.LogDescription
 ---@field is_open boolean?  it needs an event that ends it; nil: its first statement will tell
 ---@field has_ddl boolean?  only known for MariaDB; temporary tables do not count
@@ -39,6 +40,7 @@ local ENCRYPTED = "is encrypted, and only a running server can read it"
 ---@field is_torn boolean?  it ends inside a transaction or an event
 ---@field problem string?  a clause without its subject; the rest of the file was not read
 ---@field is_unreadable boolean?  the problem is no damage
+---@field is_too_large boolean?  the problem is a transaction beyond `most_bytes`
 ---@field has_incident boolean?  the server has noted that changes are missing in the log
 
 ---@class mysql_ha.LogReader
@@ -47,6 +49,7 @@ local ENCRYPTED = "is encrypted, and only a running server can read it"
 ---@field each fun(transaction: mysql_ha.Transaction)  gets every complete one
 ---@field wanted mysql_ha.Ranges?  given: the others may be skimmed
 ---@field is_thorough boolean?  true: verify the checksums that mysqlbinlog verifies otherwise
+---@field most_bytes integer?  of a transaction that it keeps
 ---@field description mysql_ha.LogDescription?
 ---@field open mysql_ha.Transaction?
 
@@ -158,7 +161,9 @@ local function take(state, scan, bytes, at, size)
     return
   end
   if not open then return end
-  if open.events then open.events[#open.events + 1] = bytes:sub(at, at + size - 1) end
+  if open.events then
+    open.events[#open.events + 1], open.size = bytes:sub(at, at + size - 1), (open.size or 0) + size
+  end
   local is_last = ENDS[kind]
   if kind == format.QUERY then
     is_last = ends_with(open, format.statement(bytes, at, size - description.checksum))
@@ -215,6 +220,8 @@ function reader.scan(state, file, only_head)
         note_bad(scan, file, offset, HEADER)
       end
       break
+    elseif size and state.open and state.open.size and state.open.size + size > (state.most_bytes or math.huge) then
+      scan.problem, scan.is_too_large = "has a transaction of more than " .. ops.size_text(state.most_bytes), true
     elseif not size or at + size - 1 > #bytes then
       bytes, base = reader.bytes(file, offset, math.max(CHUNK, size or 0)), offset
       if #bytes < (size or HEADER) then scan.problem = "became shorter while it was read" end

@@ -18,6 +18,7 @@ sync -- "$(dirname -- "$1")"]]
 ---@field has string
 ---@field path string  gets the SQL; PATH.binlog gets the same transactions as a binary log
 ---@field timeout number
+---@field most_bytes integer?  it saves only the transactions before the first larger one
 
 --- MariaDB's sets do not show a gap. So a domain's first saved transaction has to follow one that is in `has`: in the
 --- log, or by its number.
@@ -62,7 +63,7 @@ local function copy(server, source, needed, options, output)
   local function refuse(problem)
     errors.raise("mysql.dump", ("the %s log of %s %s"):format(options.log, server.name, problem))
   end
-  local state = { kind = source.kind, wanted = needed,
+  local state = { kind = source.kind, wanted = needed, most_bytes = options.most_bytes,
     keeps = function(origin, number) return sets.contains(needed, origin, number) end }
   ---@param transaction mysql_ha.Transaction
   function state.each(transaction)
@@ -89,6 +90,7 @@ local function copy(server, source, needed, options, output)
       end
     end
     local scan = reader.scan(state, file)
+    if scan.is_too_large and next(saved) and not scan.has_incident then break end
     local problem = scan.problem or scan.has_incident and "notes an incident: changes are missing in it"
     -- What comes after the last wanted transaction does not matter.
     if problem and mysql.gtid_subtract(sets.text(needed), sets.text(saved)) ~= ""

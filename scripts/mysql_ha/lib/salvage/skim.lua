@@ -1,6 +1,10 @@
 -- Passes over the unwanted part of a log on its own host. Lua without the JIT compiler would need minutes for a
 -- gigabyte, and the bytes would have to cross the network.
+local sets = require "mysql_ha.lib.salvage.sets"
+
 local NOT_FOUND = 127
+-- Bytes. It does no harm to read so much twice.
+local LITTLE = 4 * 2 ^ 20
 
 -- Gets the file, the offset of a GTID event, the file's size, the size of checksums, and whether events have their own
 -- positions. Reads the wanted ranges from stdin. It stops at the GTID event of the last transaction, of a wanted one,
@@ -48,24 +52,67 @@ EVENT: while ($at + 19 <= length $bytes or fill(19)) {
 print "$stop\n";
 for my $name (keys %passed) { print "$name @{[splice @{$passed{$name}}, 0, 2]}\n" while @{$passed{$name}} }]=]
 
+---@class mysql_ha.LogPart
+---@field stop integer  the offset of the GTID event after it
+---@field passed mysql_ha.Ranges  its transactions
+
+---@param state mysql_ha.LogReader
+---@param file mysql_ha.LogFile
+---@param offset integer
+---@param limit integer?  default: the end of the file
+---@return mysql_ha.LogPart?  nil: the machine has no Perl
+local function pass(state, file, offset, limit)
+  local lines, passed = {}, {}
+  for origin, ranges in pairs(state.wanted or {}) do
+    for _, range in ipairs(ranges) do lines[#lines + 1] = ("%s %d %d\n"):format(origin, range.first, range.last) end
+  end
+  local result = file.machine:read({ "sh", "-c", 'LC_ALL=C exec perl "$@"', "sh", "-e", SCRIPT, "--", file.path,
+    ("%d"):format(offset), ("%d"):format(limit or file.size), tostring(state.description.checksum),
+    state.kind == "binary" and "1" or "0", limit and "opshost: health check" or nil },  -- recordings may lack parts
+    { stdin = table.concat(lines), accept = { 0, NOT_FOUND }, max_output = "256MiB", timeout = "1h" })
+  if result.exit_code == NOT_FOUND or result.stdout_dropped > 0 then return nil end
+  for origin, first, last in result.stdout:gmatch("\n(%S+) (%d+) (%d+)") do
+    sets.add(passed, origin, tonumber(first) or 0, tonumber(last) or 0)
+  end
+  local stop = tonumber(result.stdout:match("^%d+"))
+  return stop and { stop = stop, passed = passed }
+end
+
+---@param state mysql_ha.LogReader
+---@param part mysql_ha.LogPart
+---@return integer  its end
+local function report(state, part)
+  for origin, ranges in pairs(part.passed) do
+    for _, range in ipairs(ranges) do
+      state.each { origin = origin, number = range.first, last = range.last, description = state.description }
+    end
+  end
+  return part.stop
+end
+
+-- A failover first compares a binary log, and then saves its last transactions. So the comparison reads it in parts
+-- that shrink towards its end, and later scans leave out the parts that have nothing for them. A log only grows.
+---@type table<string, mysql_ha.LogPart>
+local parts = {}
+
 --- Calls state.each with the ranges of transactions that it has passed.
 ---@param state mysql_ha.LogReader
 ---@param file mysql_ha.LogFile
 ---@param offset integer  of a GTID event
 ---@return integer?  the offset of the GTID event at which to continue; nil: the machine has no Perl
 return function(state, file, offset)
-  local lines = {}
-  for origin, ranges in pairs(state.wanted or {}) do
-    for _, range in ipairs(ranges) do lines[#lines + 1] = ("%s %d %d\n"):format(origin, range.first, range.last) end
+  local start = offset
+  while state.kind == "binary" and file.size - offset > LITTLE do
+    local key = table.concat({ file.path, offset, state.description.event }, "\n")
+    local limit = file.size - math.floor((file.size - offset) / 8)
+    local part = parts[key] or not next(state.wanted) and pass(state, file, offset, limit)
+    if not part or part.stop == offset or part.stop > file.size then break end
+    parts[key] = part
+    if sets.common(state.wanted, sets.text(part.passed)) ~= "" then break end
+    offset = report(state, part)
+    -- It has stopped at a large or unusual transaction, and so would the next part.
+    if offset < limit - LITTLE then break end
   end
-  local result = file.machine:read({ "sh", "-c", 'LC_ALL=C exec perl "$@"', "sh", "-e", SCRIPT, "--", file.path,
-    ("%d"):format(offset), ("%d"):format(file.size), tostring(state.description.checksum),
-    state.kind == "binary" and "1" or "0" },
-    { stdin = table.concat(lines), accept = { 0, NOT_FOUND }, max_output = "256MiB", timeout = "1h" })
-  if result.exit_code == NOT_FOUND or result.stdout_dropped > 0 then return nil end
-  for origin, first, last in result.stdout:gmatch("\n(%S+) (%d+) (%d+)") do
-    state.each { origin = origin, number = tonumber(first) or 0, last = tonumber(last),
-      description = state.description }
-  end
-  return tonumber(result.stdout:match("^%d+"))
+  local rest = pass(state, file, offset)
+  return rest and report(state, rest) or offset ~= start and offset or nil
 end

@@ -27,7 +27,7 @@ without("a silent replica may have acknowledged", { "verdict", "#missing >= requ
 without("a deleted relay log is no witness", { "verdict", 'member.replica.file == ""', "false" },
   "loses a write", "MariaDB, lossless, no ssh | plain | db1: off | db2: relay log deleted")
 
-without("the verdict names its conditions", { "verdict", '"a clean stop or KILL QUERY ended commits that waited', '"' },
+without("the verdict names its conditions", { "verdict", "off or bypassed", "off" },
   "loses a write", "MySQL, lossless, no ssh | plain | db1: stopped while commits waited | db2: healthy")
 
 without("the middle of a chain is not surely the primary", { "verdict", "head = found.other_head", "head" },

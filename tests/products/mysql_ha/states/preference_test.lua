@@ -90,13 +90,19 @@ t.test("a switchover keeps a chain, unless semi-sync needs the replica", functio
   end
 end)
 
-t.test("a preferred replica that is behind is chosen only if no loss is accepted", function()
+t.test("a preferred replica that is behind gets the rest from a log", function()
   local replicas, accepting = " | plain | db1: off | db2: healthy | db3: behind", { procedure = "failover",
     accept_loss = true }
   t.equal(choice("lossless, ssh" .. replicas, { db3 = PREFER }, FAILOVER), "db3")
   t.equal(choice("lossless, ssh" .. replicas, { db2 = NEVER }, FAILOVER), "db3")
+  t.equal(choice("asynchronous, ssh" .. replicas, { db3 = PREFER }, accepting), "db3")
+
+  -- Neither a failed log nor a caller that cannot choose again may lose what db2 has.
+  accepting.failed_logs = { ["binary log of db2"] = "an error" }
   t.equal(choice("asynchronous, ssh" .. replicas, { db3 = PREFER }, accepting), "db2")
   t.truthy(choice("asynchronous, ssh" .. replicas, { db2 = NEVER }, accepting):find("failover --to db2", 1, true))
+  accepting.failed_logs, accepting.wanted = nil, ""
+  t.equal(choice("asynchronous, ssh" .. replicas, { db3 = PREFER }, accepting), "db2")
 end)
 
 t.test("no rule promotes a replica with other data", function()

@@ -9,13 +9,17 @@ local function violation(kind, text, ...) error({ kind = kind, text = text:forma
 procedures.violation = violation
 
 local function decide(world, request)
-  return world.decide(survey.facts(world, request),
+  local facts = survey.facts(world, request)
+  facts.earlier_failure = world.earlier_failure
+  return world.decide(facts,
     { lossless = world.is_lossless, keepalived = false, max_lag = 30, two_way = world.two_way }, request)
 end
 procedures.decide = decide
 
 local function with(request, more)
-  for name, value in pairs(request) do more[name] = more[name] or value end
+  for name, value in pairs(request) do
+    if more[name] == nil then more[name] = value end
+  end
   return more
 end
 
@@ -52,8 +56,9 @@ local function is_excused(world, verdict, transaction)
   if verdict.text:find("writes that " .. name .. " may have lost in a crash", 1, true) then
     return not servers.exists(world, transaction)
   end
-  local condition = ({ off = "semi-sync was off on " .. name, released = "ended commits that waited",
-    ["relay log"] = "lost its relay log in a restart" })[transaction.excuse]
+  -- The manual lists these three ways to defeat semi-sync.
+  local condition = ({ off = "it was off or bypassed on " .. name, released = "or bypassed",
+    ["relay log"] = "or bypassed" })[transaction.excuse]
   return verdict.kind == "semi-sync" and (verdict.text:find(name .. " was promoted after", 1, true)
     or condition and verdict.text:find(condition, 1, true))
 end
@@ -112,6 +117,22 @@ local function read_source(world, new, source, wanted)
   end
 end
 
+--- Returns all logs that have failed, if the server has not got what the decision expects. The journal keeps them.
+local function read_sources(world, new, action)
+  world.has_read_logs, new.is_locked = true, nil
+  local failed = with(action.failed_logs, {})
+  for _, source in ipairs(action.sources) do
+    if not world.cannot_read_logs then read_source(world, new, source, action.wanted) end
+    local name = ("%s log of %s"):format(source.log, source.server)
+    if failed[name] then violation("repeats a failed log", "the %s", name) end
+    failed[name] = "an error"
+  end
+  local executed = survey.facts(world).members[tonumber(new.id)].executed
+  if require("mysql_ha.lib.transactions").lacking(action.reached, "", executed) == "" then return nil end
+  world.earlier_failure = { old = action.old, wanted = action.wanted, logs = failed, is_covered = action.is_covered }
+  return failed
+end
+
 --- Whether a failover has a second copy with which to compare the new primary.
 local function has_second_copy(world, old, new)
   for _, server in ipairs(world) do
@@ -134,28 +155,30 @@ function procedures.failover(world, request)
   end
   if world.interrupts_after == "fence" then return nil end
 
-  request = with(request, { old = action.old, wanted = action.wanted, writable = action.writable })
+  request = with(request, { old = action.old, wanted = action.wanted, writable = action.writable,
+    planned = action.new, is_covered = action.is_covered, failed_logs = action.failed_logs, retry_logs = false })
   local second = decide(world, request)
   if second.refusal then return second.refusal end
   action = second.action
-  local new = world[action.new]
-  world.was_alone = not has_second_copy(world, world[action.old], new)
-  if not action.skips_relay_log then apply_relay_log(world, new) end
-  if not action.skips_relay_log and new.channel and new.channel.relay[1] then
-    return nil -- The run fails at an error that the applier had not reached before; `status` leads on.
-  end
-  if action.sources[1] then
-    world.has_read_logs, new.is_locked = true, nil
-    for _, source in ipairs(world.cannot_read_logs and {} or action.sources) do
-      read_source(world, new, source, action.wanted)
+  local new
+  repeat
+    new = world[action.new]
+    world.was_alone = not has_second_copy(world, world[action.old], new)
+    if not action.skips_relay_log then apply_relay_log(world, new) end
+    if not action.skips_relay_log and new.channel and new.channel.relay[1] then
+      return nil -- The run fails at an error that the applier had not reached before; `status` leads on.
     end
-    local final = decide(world, with(request, { to = new.name, is_final = true, wanted = action.wanted,
-      other_head = action.other_head }))
+    if not action.sources[1] then break end
+    local failed = read_sources(world, new, action)
+    local final = decide(world, with(request, { to = not failed and new.name or nil, is_final = true,
+      wanted = action.wanted, other_head = action.other_head, planned = new.name, is_covered = action.is_covered,
+      failed_logs = failed }))
     if final.refusal then return final.refusal end
     action = final.action
-  end
+  until action.new == new.name and not action.sources[1]
 
   choose(world, new, request, action.verdict)
+  world.earlier_failure = nil
   new.channel, new.is_locked = nil, nil
   if world.interrupts_after == "detach" then return nil end
   for _, name in ipairs(action.replicas) do attach(world, world[name], new, action.has_semi_sync) end

@@ -151,10 +151,11 @@ refuses "an address that cannot move" "\`opshost run mysql_ha.failover --leave-a
 site "$LOGIN, service = 'mysql'"
 ha failover
 exits 2 "a transaction that cannot be applied"
-mentions "no server is promoted. End this run with \`opshost abandon last --reason outdated\`. The binary log of db1 did not help"
-mentions "\`opshost run mysql_ha.failover --old db1 --to db2 --accept-loss\`"
+mentions "no server is promoted. End this run with \`opshost abandon last --reason outdated\`"
+mentions "The binary log of db1 did not help"
+mentions "\`opshost run mysql_ha.failover --old db1 --accept-loss\`"
 long abandon last --reason outdated
-ha failover --old db1 --to db2 --accept-loss
+ha failover --old db1 --accept-loss
 exits 0 "--accept-loss leads on"
 same "writable" db2 "$(writers)"
 
@@ -168,10 +169,10 @@ long abandon last --reason outdated
 crash db2
 crash db3
 ha status
-mentions 'Start the servers (first remove the fence of db1: see "Removing a fence by hand" in docs/mysql-failover.md)'
+mentions "Start the servers (to remove the fence of db1, use \`opshost run mysql_ha.start --target db1\`)"
 ha failover --old db1
 exits 5 "no replica is left"
-mentions "Or start db1 (first remove the fence of db1: "
+mentions "Or start db1 (to remove the fence of db1, "
 by_hand=$(sed -n 's/^ *| init script | .\(.*\). |$/\1/p' "$OPSHOST_SOURCE/docs/mysql-failover.md")
 "$LAB_HA_ON" db1 sh -c "$by_hand && service mysql start"
 wait_until has_rows db1 1,2

@@ -1,0 +1,50 @@
+-- opshost plan mysql_ha.start --target db1
+-- Removes the fence of a server, and starts it read-only, while there is no primary. That is the way back if a failover
+-- has promoted no server. The replicas fetch what they lack from it, and `status` then names the next command.
+local procedure = require "ops.procedure"
+local decision, evidence = require "mysql_ha.lib.decision", require "mysql_ha.lib.evidence"
+local fence, groups = require "mysql_ha.lib.fence", require "mysql_ha.lib.group"
+local param, settings = procedure.param, require("mysql_ha.library").settings
+
+--- Beside a primary, replicas that still point to the target would fetch transactions that the primary lacks.
+---@param group mysql_ha.Group
+---@param target string
+---@return boolean
+---@return string seen
+local function has_no_primary(group, target)
+  for _, name in ipairs(group:survey().writable) do
+    if name ~= target then
+      return false, ("%s is writable. Beside a primary, start %s with `%s`"):format(name, target,
+        group:command("rejoin --target " .. target))
+    end
+  end
+  return true, "no other server is writable"
+end
+
+return procedure.define {
+  summary = "Remove the fence of a server and start it read-only, while there is no primary", api = 1,
+  forbid_skips = "a server could start writable",
+  params = {
+    servers = groups.PARAM,
+    target = param.strings { doc = "the servers to start" },
+  },
+  uses = groups.USES,
+  run = function(ctx, p)
+    local group = groups.open(p.servers)
+    for _, name in ipairs(p.target) do group:get(name) end
+    group:locked(function()
+      for _, name in ipairs(p.target) do
+        ctx:require("there is no primary beside " .. name, function() return has_no_primary(group, name) end)
+        ctx:group(name, function()
+          ctx:guard("there is no primary", function() return has_no_primary(group, name) end, function()
+            fence.lift(ctx, group:get(name))
+          end)
+          fence.restore_keepalived(ctx, group:get(name))
+        end)
+      end
+    end)
+    if ctx.planning then return end
+    local first = decision.decide(evidence.read(group), settings).findings[1]
+    ctx:log(first and ("Now %s."):format(decision.sentence(first)) or "The servers are healthy.")
+  end,
+}
