@@ -91,8 +91,9 @@ def proxy_leads_to_db1():
     return [row[17] for row in rows] == ["UP", "DOWN", "DOWN"]
 
 
-def outage(switch, semi_sync, through_proxy=False):
+def outage(switch, semi_sync, through_proxy=False, before=lambda: None):
     topology.reset(semi_sync=semi_sync)
+    before()
     with topology.Server("db1") as server:
         server.run("SET sql_log_bin = 1", "CREATE TABLE app.t (id INT PRIMARY KEY)")
         if "LAB_HAPROXY" in os.environ:
@@ -196,8 +197,9 @@ def measure(work, program, with_mha):
     return missed
 
 
-with tempfile.TemporaryDirectory() as folder:
-    if "--haproxy" in sys.argv:
-        measure_proxy(pathlib.Path(folder), sys.argv[1])
-    else:
-        sys.exit(measure(pathlib.Path(folder), sys.argv[1], "--mha" in sys.argv))
+if __name__ == "__main__":
+    with tempfile.TemporaryDirectory() as folder:
+        if "--haproxy" in sys.argv:
+            measure_proxy(pathlib.Path(folder), sys.argv[1])
+        else:
+            sys.exit(measure(pathlib.Path(folder), sys.argv[1], "--mha" in sys.argv))
