@@ -183,8 +183,9 @@ local function of_semi_sync(view, primary)
 end
 
 -- The order of the findings about replicas. Those that can acknowledge again soon come first. A server that is down
--- comes after the replicas, because they may still point to it.
-local REPAIRABLE, DETACHED, DOWN, DAMAGED, PASSING = 1, 2, 3, 4, 5
+-- comes after the replicas, because they may still point to it. A damaged replica that still acknowledges is rebuilt
+-- after the other damaged ones, or commits would wait during its rebuild.
+local REPAIRABLE, DETACHED, DOWN, DAMAGED, DAMAGED_BUT_NEEDED, PASSING = 1, 2, 3, 4, 5, 6
 
 --- The threads of a replica that has the right source and the right data.
 ---@param view mysql_ha.View
@@ -272,10 +273,12 @@ function health.findings(view)
     end
   end
   if primary then
-    local ranked, commits = { {}, {}, {}, {}, {} }, of_commits(view, primary)
+    local ranked, commits = { {}, {}, {}, {}, {}, {} }, of_commits(view, primary)
     for _, member in ipairs(view.members) do
       if not member.writable or member.state ~= "up" then
         local finding, rank = of_a_replica(view, member)
+        local acknowledges = view.source[member] == primary and (member.semi_sync or {}).replica_active
+        if rank == DAMAGED and acknowledges then rank = DAMAGED_BUT_NEEDED end
         if finding then table.insert(ranked[rank], finding) end
       end
     end
