@@ -31,6 +31,7 @@ local param, settings = procedure.param, require("mysql_ha.library").settings
 ---@field is_pair boolean?  true: that channel is not stopped, as one would be that is left from a promotion by hand
 ---@field own_xa string?  a prepared XA transaction that only the target has
 ---@field has_checks boolean?  nil: a run of version 0.3.0, which checks neither the dump nor XA transactions
+---@field is_position_stale boolean?  true: the donor's gtid_slave_pos is older than its data
 ---@field method string
 ---@field work string  the directory for the copy and the old data; for a dump, the start of the names of its files
 ---@field size number  the bytes of the copy
@@ -66,7 +67,13 @@ end
 ---@param p table
 local function require_dispensable(ctx, servers, p)
   local is_dispensable, seen = member.is_dispensable(servers, p.target, p.allow_stall)
-  if not is_dispensable then ctx:refuse(("%s cannot be rebuilt now: %s"):format(p.target, seen)) end
+  if is_dispensable then return end
+  -- A command that was printed without the flag needs it once another replica fails, as in a rebuild of that replica.
+  if seen:find("--allow-stall", 1, true) then
+    seen = ("%s. To avoid that, first repair another replica; `%s` names the command"):format(seen,
+      servers:command "status")
+  end
+  ctx:refuse(("%s cannot be rebuilt now: %s"):format(p.target, seen))
 end
 
 --- Starts a fenced target read-only: most methods need a server that runs.
@@ -113,6 +120,15 @@ local function lost_delay(facts, is_attached)
   return (before.delay or 0) > 0 and before.delay or nil
 end
 
+--- A MariaDB's gtid_slave_pos lacks what that server has written itself.
+---@param donor mysql_ha.Server
+---@return boolean
+local function is_position_stale(donor)
+  -- With the comment, recordings that lack this query still replay.
+  return donor:is_mariadb() and donor.db:query("SELECT 1 FROM DUAL WHERE @@GLOBAL.read_only + 0 = 0 OR "
+    .. "@@GLOBAL.gtid_current_pos <> @@GLOBAL.gtid_slave_pos /* opshost: health check */")[1] ~= nil
+end
+
 ---@param ctx ops.procedure.Context
 ---@param servers mysql_ha.Group
 ---@param p table
@@ -143,7 +159,8 @@ local function inspect(ctx, servers, p)
     and lost_delay(last.facts, own.source == survey.primary and (replication.follows(target, primary))) or nil
   return {
     is_emptied = is_emptied, own_xa = has_own and xa.without(prepared, xa.prepared(primary))[1] or nil,
-    has_checks = true, is_source = back ~= nil, is_pair = back ~= nil and back.io ~= "stopped",
+    is_position_stale = is_position_stale(servers:get(donor)), has_checks = true,
+    is_source = back ~= nil, is_pair = back ~= nil and back.io ~= "stopped",
     primary = survey.primary, from = donor, version = survey.by_name[donor].version:match("^[%d.]+"),
     target_version = own.version and own.version:match("^[%d.]+"),
     delay = inherited or delay, is_delay_inherited = inherited ~= nil, channel = channel or before.channel,

@@ -1,6 +1,7 @@
 -- Seeds a replica with mariadb-backup. The files go directly from the donor's host to the target's, over TLS with a key
 -- that only this copy uses. The target need not run.
 local files, ops = require "mysql_ha.lib.seed.files", require "ops"
+local data, member = require "mysql_ha.lib.seed.data", require "mysql_ha.lib.member"
 local tools, settings = require "shared.tools", require("mysql_ha.library").settings
 
 local M = { is_physical = true, new_work = files.new_work }
@@ -89,6 +90,15 @@ function M.seed(ctx, job)
   -- the other servers once the target is the primary.
   local history = ctx:fact("history", function() return job.donor:value "@@GLOBAL.gtid_binlog_state" end)
   files.stage(ctx, job, M)
+  -- After an abandoned run, a rejoin would otherwise attach the copy at the stale position.
+  if job.is_position_stale then
+    ctx:step("mark the copy", {
+      title = "mark the copy as incomplete until it has its position", repeatable = true, skip_if_unplanned = true,
+      -- To MariaDB, each directory is a schema.
+      run = function() host:mkdir(("%s/new/%s"):format(job.work, data.MARKER), { parents = true }) end,
+      undo = function() end,
+    })
+  end
   files.swap(ctx, job)
   -- The copied gtid_slave_pos lacks what the donor has written itself. From there, transactions would be applied twice.
   ctx:step("set the position", {
@@ -100,6 +110,12 @@ function M.seed(ctx, job)
       db:execute("SET GLOBAL gtid_binlog_state = CONCAT_WS(',', NULLIF(?, ''), NULLIF(?, ''))", { history, position })
       db:execute("SET GLOBAL gtid_slave_pos = ?", { position })
     end,
+    undo = function() end,
+  })
+  if not job.is_position_stale then return end
+  ctx:step("remove the mark", {
+    title = "mark the copy as complete", repeatable = true, skip_if_unplanned = true,
+    run = function() member.run_unlogged(job.target, { "DROP DATABASE IF EXISTS " .. data.MARKER }) end,
     undo = function() end,
   })
 end
