@@ -77,7 +77,8 @@ end
 ---@param release string  its version
 ---@return string?
 function drift_evidence.damage(server, release)
-  local member = { name = server.name, version = release } --[[@as mysql_ha.Member]]
+  ---@type table
+  local member = { name = server.name, version = release }
   drift_evidence.read(function(sql)
     -- MySQL 5.7 lacks the table of errors, and an account may lack the privilege for it.
     return (ops.try(function() return server.db:query(sql, nil, { timeout = settings.times.query }) end,

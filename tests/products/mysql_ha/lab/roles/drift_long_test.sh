@@ -55,6 +55,16 @@ serves db1 1 db2 db3
 ha status
 exits 0 "no errant transaction"
 
+cat >rotate.lua <<'END'
+return require("ops.procedure").define { summary = "Rotate", api = 1, uses = { mysql = "change" }, run = function(ctx)
+  local db = require("mysql").connect { host = "10.93.0.12", user = "app", password = "lab-app" }
+  require("mysql_ha.internal.log_rotation").rotate(ctx, { name = "db2", db = db })
+end }
+END
+run run rotate.lua
+exits 0 "a rotation that the server refuses"
+mentions "The outage may be longer, because the log rotation on db2 did not finish: "
+
 # The lab saves the memory of MySQL's error counts, which are on by default.
 printf '[mysqld]\nslave_skip_errors=1062\nloose_performance_schema_error_size=10000\n' >"$OPTIONS"
 restart_db2
@@ -71,8 +81,10 @@ if [[ $LAB_HA_VERSION != 5.7 ]]; then
     exits 2 "$command after a skipped error"
     mentions "_skip_errors=1062), so its rows may differ. Compare them with \`opshost run mysql_ha.verify\`. Then remove"
   done
-  long plan --page --yes --scripts . --inventory "$LAB_HA_INVENTORY" mysql_ha.rebuild --target db3
-  mentions "copy db1 "
+  if [[ $LAB_HA_VERSION == 10.11 ]]; then  # the other groups need more setup for a copy
+    long plan --page --yes --scripts . --inventory "$LAB_HA_INVENTORY" mysql_ha.rebuild --target db3
+    mentions "copy db1 to"
+  fi
   sed 's/^db2 .*/& mysql_promotion=prefer/' "$LAB_HA_INVENTORY" >hosts.ini
   same "the choice against a preference" db3 "$(LAB_HA_INVENTORY=hosts.ini choice)"
   ha switchover --to db2
