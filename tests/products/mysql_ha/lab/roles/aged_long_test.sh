@@ -184,23 +184,43 @@ large_unacknowledged() {
   serves db2 1 db3
 }
 
+# The comparison reads the log in parts. The gap begins in the last part, and then in an earlier one.
+large_log() {
+  local rows
+  for rows in 2 60; do
+    ASYNC=yes fresh
+    site "$LOGIN, service = 'mysql'"
+    q db1 'CREATE TABLE app.big (id INT AUTO_INCREMENT PRIMARY KEY, body LONGBLOB)'
+    add_rows $((400 - rows))
+    wait_until is db2 'SELECT COUNT(*) FROM app.big' $((400 - rows))
+    wait_until is db3 'SELECT COUNT(*) FROM app.big' $((400 - rows))
+    stop_receiving db2 db3
+    add_rows "$rows"
+    crash db1
+    ha failover
+    exits 0 "a gap of $rows transactions in a log of 40 MB"
+    same "rows" "400 400" "$(q db2 'SELECT COUNT(*), MAX(id) FROM app.big' | xargs)"
+    holds "the replica follows" wait_until is db3 'SELECT COUNT(*) FROM app.big' 400
+  done
+}
+add_rows() { q db1 "$(for _ in $(seq "$1"); do echo "INSERT INTO app.big (body) VALUES (REPEAT('x', 100000));"; done)"; }
+
 # db3 has a backlog of 40 s, and one transaction more than db2.
-slow_replica() {
+soonest_candidate() {
   local host
   fresh
-  for host in db2 db3; do q "$host" 'STOP SLAVE; SET GLOBAL binlog_format = STATEMENT; START SLAVE'; done
+  for host in db2 db3; do q "$host" 'STOP SLAVE; SET GLOBAL binlog_format = MIXED; START SLAVE'; done
   q db1 "CREATE TABLE app.slow (n INT); SET binlog_format = STATEMENT;
-    $(printf 'INSERT INTO app.slow VALUES (SLEEP(IF(@@GLOBAL.server_id = 3, %s, 0))); ' "$1" "$1")"
+    $(printf 'INSERT INTO app.slow VALUES (SLEEP(IF(@@GLOBAL.server_id = 3, %s, 0))); ' 20 20)"
   wait_until is db2 'SELECT COUNT(*) FROM app.slow' 2
   stop_receiving db2
   insert db1 2
   wait_until has_received db3 db1
   dies db1 db3
-}
-soonest_candidate() {
-  slow_replica 20
-  long plan --scripts . --inventory "$LAB_HA_INVENTORY" mysql_ha.failover
-  mentions "db2 replaces db1"
+  ha failover
+  mentions "No acknowledged write is lost"
+  same "writable" db2 "$(writers)"
+  same "its rows" 1,2 "$(rows db2)"
 }
 
 # db2 is preferred, but cannot apply what it lacks. db3 has that already.
@@ -246,7 +266,7 @@ harmless_settings() {
 }
 
 for name in ${1:-seeded_primary seeded_pair seeded_with_own_writes least_privileges failed_log_and_restart \
-  failed_log_and_loss large_unacknowledged other_candidate stopped_replicas harmless_settings soonest_candidate}; do
+  failed_log_and_loss large_unacknowledged large_log other_candidate stopped_replicas harmless_settings soonest_candidate}; do
   echo "== $name"
   "$name"
 done

@@ -1,10 +1,12 @@
 #!/usr/bin/env bash
-# Runs of version 0.3.0 are killed at points from their start to their end, and resumed by this version. Copies of that
+# Runs of a released version are killed at points from their start to their end, and resumed by this version. Copies of that
 # version's procedures work with today's modules. RELEASED_OPSHOST may name its program; otherwise its scripts are used.
+# The argument is its commit; the default is that of 0.3.0.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/products/mysql_ha/lab/roles/group.sh"
-git -C "$OPSHOST_SOURCE" cat-file -e 119ac101 2>/dev/null || { echo "the history of the repository is missing" && exit 77; }
-export_released() { mkdir -p released && git -C "$OPSHOST_SOURCE" archive 119ac101:scripts "$@" | tar -x -C released; }
+COMMIT=${1:-119ac101}
+git -C "$OPSHOST_SOURCE" cat-file -e "$COMMIT" 2>/dev/null || { echo "the history of the repository is missing" && exit 77; }
+export_released() { mkdir -p released && git -C "$OPSHOST_SOURCE" archive "$COMMIT:scripts" "$@" | tar -x -C released; }
 
 # released WORDS...: a run of that version.
 released() {
@@ -17,7 +19,16 @@ released() {
 }
 
 before_switchover() { fresh; }
-before_failover() { fresh && primary_dies; }
+before_failover() {
+  fresh
+  # From 0.4.0 on, the failover transfers a transaction that only the primary's log has.
+  if [[ $COMMIT != 119ac101 ]]; then
+    q db2 'STOP SLAVE IO_THREAD' && q db3 'STOP SLAVE IO_THREAD'
+    q db1 'CREATE TABLE app.last (id INT)' &>/dev/null &
+    wait_until is db1 "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE STATE LIKE 'Waiting for semi-sync%'" 1
+  fi
+  primary_dies
+}
 before_repair() { fresh && q db1 'SET GLOBAL read_only = ON' && q db3 'STOP SLAVE'; }
 before_rejoin() { fresh && q db3 'STOP SLAVE; RESET SLAVE ALL'; }
 
@@ -28,7 +39,7 @@ resumes() {
   [[ -z ${RELEASED_OPSHOST:-} ]] || edited=()
   "before_${words[0]}"
   OPSHOST_KILL_LOG=$PWD/points released "${words[@]}"
-  exits 0 "$1 of 0.3.0"
+  exits 0 "$1 of $COMMIT"
   points=$(wc -l <points) && rm points
   for point in $(seq 6 $((points / 9 + 1)) $((points - 3))); do
     "before_${words[0]}"
