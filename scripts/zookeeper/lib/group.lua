@@ -43,7 +43,7 @@ function group.names(members) return table.concat(list.map(members, function(one
 ---@return { name: string }[]?  nil: there is no inventory, or it has no such hosts
 local function from_inventory(selection)
   return (ops.try(function() return inventory.hosts(selection) end,
-    { "inventory.not_chosen", "inventory.limit", "inventory.unknown_host" }))
+    { "inventory.not_chosen", "inventory.limit", "inventory.unknown_host", "inventory.unknown_group" }))
 end
 
 ---@param names string[]  hosts of the inventory, or of ssh_config
