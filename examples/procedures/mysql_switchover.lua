@@ -88,7 +88,8 @@ return procedure.define {
       ctx:require("nothing else needs the old primary", function()
         local obstacle = old:query(OBSTACLES)[1]
         if obstacle then return false, obstacle.what end
-        local problems, unchecked = readiness.problems(group, { old = p.old, new = p.new, replicas = { p.old } })
+        local roles = { old = p.old, new = p.new, replicas = { p.old } }  ---@type table
+        local problems, unchecked = readiness.problems(group, roles)
         for _, seen in ipairs(unchecked) do ctx:log("Not checked: " .. seen) end
         return #problems == 0, table.concat(problems, ". ")
       end)

@@ -1,8 +1,12 @@
 -- Restarts the servers of a ZooKeeper ensemble one at a time, the leader last. A server is touched only while the
 -- others have a quorum without it, also in a rollback. With --set it restarts only servers whose zoo.cfg changes.
+-- The library `zookeeper` decides whether a restart is safe, so a copy of this file gets its fixes. It also refuses a
+-- server with a hole in its logs, which would start without an error, and serve without those writes.
 --   opshost plan --inventory hosts zookeeper_restart.lua --hosts @zookeeper --set maxClientCnxns=200
 local inventory, list, procedure = require "ops.inventory", require "ops.list", require "ops.procedure"
 local ensure, service, ssh, zk = require "ops.ensure", require "ops.service", require "ssh", require "zk"
+local groups, guard = require "zookeeper.lib.group", require "zookeeper.lib.guard"
+local layout, rolling = require "zookeeper.lib.layout", require "zookeeper.lib.rolling"
 local param = procedure.param
 
 ---@param name string
@@ -10,6 +14,23 @@ local param = procedure.param
 local function address(name)
   local host = inventory.host(name)
   return host.address .. ":" .. (host.vars.zk_port or 2181)
+end
+
+--- The library's decision about the restart of one server, from the answers and the files of all.
+---@param ctx ops.procedure.Context
+---@param p table
+---@param name string
+---@return boolean, string
+local function may_restart(ctx, p, name)
+  local group = groups.open(p.hosts)
+  for _, member in ipairs(group.members) do
+    member.config = p.conf
+    member.control = require("shared.service").open(member.host, { service = p.service }, member.control.pids)
+  end
+  local read = layout.read(group)
+  if read.problem then return false, read.problem end
+  layout.apply(group, read)
+  return guard.allows(ctx, group, assert(group:get(name)), { action = "restart" })
 end
 
 return procedure.define {
@@ -31,7 +52,14 @@ return procedure.define {
       return now.leader ~= nil and now.serving == now.voters, ("%d of %d serve"):format(now.serving, now.voters)
     end
 
-    ctx:require("all servers serve", all_serve)
+    ctx:require("all servers serve", function()
+      rolling.edits(ctx, { set = { p.set } })  -- refuses settings that a rolling restart cannot change
+      local holds, seen = all_serve()
+      for _, name in ipairs(p.hosts) do
+        if holds then holds, seen = may_restart(ctx, p, name) end
+      end
+      return holds, seen
+    end)
     local leader = ctx:fact("leader", function() return ensemble().leader end)
     local order = list.filter(p.hosts, function(name) return address(name) ~= leader end)
     order[#order + 1] = list.filter(p.hosts, function(name) return address(name) == leader end)[1]
@@ -39,11 +67,7 @@ return procedure.define {
     ctx:rolling(order, { serial = 1 }, function(name)
       local host = ssh.connect { host = name, as_user = "root" }
       local restart = { run = function() service.restart(host, p.service) end, verify = all_serve, timeout = "3m" }
-      ctx:guard("the others have a quorum", function()
-        local now = ensemble()
-        local own = list.filter(now.servers, function(server) return server.server == address(name) end)[1]
-        return own.survives_loss == true, ("%d of %d serve"):format(now.serving, now.voters)
-      end, function()
+      ctx:guard("the others have a quorum", function() return may_restart(ctx, p, name) end, function()
         if not key then return ctx:step("restart", restart) end
         ctx:handler("restart", restart, function()
           ensure.on(ctx, host):setting(p.conf, key, value, { format = "properties" })

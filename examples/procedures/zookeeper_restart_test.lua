@@ -2,6 +2,9 @@ local t = require "ops.test"
 
 local CONF, SITE = "/etc/zookeeper/conf/zoo.cfg", { inventory = "test_hosts.ini" }
 local RESTART = { "zookeeper_restart.lua", hosts = "@zookeeper", set = "maxClientCnxns=200" }
+local BEFORE = "dataDir=/data\nclientPort=2181\n"
+  .. "server.1=zk1:2888:3888\nserver.2=zk2:2888:3888\nserver.3=zk3:2888:3888\n"
+local AFTER = BEFORE .. "maxClientCnxns=200\n"
 
 -- Three servers with the leader zk1. Each is down for 20 seconds after a restart.
 local function ensemble(site)
@@ -10,7 +13,14 @@ local function ensemble(site)
   local function others_serve(i) return serves(i % 3 + 1) and serves((i + 1) % 3 + 1) end
   for i = 1, 3 do
     local host = site:host("zk" .. i)
-    host.files[CONF], state.settings[i], host.services.zookeeper = "tickTime=2000\n", "tickTime=2000\n", "running"
+    host.files[CONF], state.settings[i], host.services.zookeeper = BEFORE, BEFORE, "running"
+    host.files["/data/myid"] = i .. "\n"
+    site:at("zk"):allow("ask", "zk" .. i .. ":2181", t.any, function(_, word)
+      if state.before_read then state.before_read() end
+      if word ~= "srvr" then return "" end
+      if not serves(i) then return "This ZooKeeper instance is not currently serving requests\n" end
+      return ("Zxid: 0x100000007\nMode: %s\nNode count: 5\n"):format(i == 1 and "leader" or "follower")
+    end)
     host.on_service = function()
       t.truthy(others_serve(i), "the quorum without zk" .. i)
       table.insert(state.order, "zk" .. i)
@@ -18,12 +28,8 @@ local function ensemble(site)
     end
   end
   site:at("zk"):on("ensemble", function()
-    if state.before_read then state.before_read() end
-    local seen = { leader = "zk1:2181", voters = 3, serving = 0, servers = {} }
-    for i = 1, 3 do
-      seen.serving = seen.serving + (serves(i) and 1 or 0)
-      seen.servers[i] = { server = "zk" .. i .. ":2181", survives_loss = others_serve(i) }
-    end
+    local seen = { leader = "zk1:2181", voters = 3, serving = 0 }
+    for i = 1, 3 do seen.serving = seen.serving + (serves(i) and 1 or 0) end
     return seen
   end)
   return state
@@ -48,14 +54,14 @@ t.crash_test("each server restarts once, the leader last", function(site)
   site:run(RESTART, SITE)
   site:resume()
   t.equal(state.order, { "zk2", "zk3", "zk1" })
-  t.equal(state.settings[1], "tickTime=2000\nmaxClientCnxns=200\n")
+  t.equal(state.settings[1], AFTER)
 end)
 
 t.crash_test("a rollback restores the settings without losing the quorum", function(site)
   local state = ensemble(site)
   site:run(RESTART, SITE)
   site:rollback()
-  t.equal(state.settings, { "tickTime=2000\n", "tickTime=2000\n", "tickTime=2000\n" })
+  t.equal(state.settings, { BEFORE, BEFORE, BEFORE })
 end)
 
 t.failure_test("after any failure, a resume finishes all servers without losing the quorum", function(site)
@@ -63,6 +69,6 @@ t.failure_test("after any failure, a resume finishes all servers without losing 
   site:run(RESTART, SITE)
   site:reconnect()
   site:resume()
-  for i = 1, 3 do t.equal(state.settings[i], "tickTime=2000\nmaxClientCnxns=200\n") end
+  for i = 1, 3 do t.equal(state.settings[i], AFTER) end
   t.equal(state.order[#state.order], "zk1")
 end)

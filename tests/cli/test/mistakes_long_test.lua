@@ -21,7 +21,7 @@ plant("a missing ctx:fact", "rolling_restart",
   'ctx:fact("workers before", function() return host:read_file(conf):match("workers=(%d+)") end)',
   'host:read_file(conf):match("workers=(%d+)")', 27)
 plant("a wrong undo", "mysql_switchover", "undo = function() old:set_read_only(false) end",
-  "undo = function() old:set_read_only(true) end", 81)
+  "undo = function() old:set_read_only(true) end", 106)
 plant("a restart outside its handler", "deploy_release", 'on:link("/opt/shop/current", directory)',
   'on:link("/opt/shop/current", directory) ctx:step("again", { run = function() service.restart(host, "shop") end })',
     23)
@@ -29,10 +29,11 @@ plant("an append that is not repeatable", "deploy_release",
   'on:line("/etc/default/shop", "RELEASE=" .. p.release, { match = "^RELEASE=", create = true })',
   'ctx:step("add", { repeatable = true, run = function() host:edit("/etc/default/shop", '
   .. 'function(text) return text .. "RELEASE=" .. p.release .. "\\n" end) end })', 22)
-plant("a guard that is always true", "zookeeper_restart", "own.survives_loss == true", "own.survives_loss ~= nil", 41)
+plant("a guard that is always true", "zookeeper_restart", "return may_restart(ctx, p, name) end",
+  "return true end", 69)
 plant("a health check that is always true", "deploy_release", '":8080/health") end', '":8080/health") or true end', 17)
 plant("a missing undo", "node_maintenance", ", undo = uncordon", "", 110)
-plant("a missing wait", "mysql_switchover", "new:wait_caught_up(old)", "", 105)
-plant("a misspelt name in an undo", "mysql_switchover", "pair[p.old]:start()", "pair[p.old]:strat()", 99)
+plant("a missing wait", "mysql_switchover", "to.db:wait_caught_up(from.db)", "", 133)
+plant("a misspelt name in an undo", "mysql_switchover", "pair[p.old]:start()", "pair[p.old]:strat()", 128)
 plant("a stop before the server is out", "rolling_restart",
   'on:file(folder .. "/health", "out", { name = "take out" })', "", 33)
