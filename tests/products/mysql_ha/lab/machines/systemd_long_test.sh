@@ -11,7 +11,7 @@ openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=db -keyout key.pem -out cert
 sql() { on "$1" 'mariadb -N' <<<"$2"; }
 for id in 1 2; do
   on "node$id" 'cat >/etc/mysql/both.pem' < <(cat cert.pem key.pem)
-  on "node$id" "printf '%s\n' '[mariadbd]' server_id=$id log_bin=binlog log_slave_updates skip_name_resolve read_only \
+  on "node$id" "printf '%s\n' '[mariadbd]' server_id=$id log_bin=binlog log_slave_updates skip_name_resolve read_only event_scheduler \
       ssl_cert=/etc/mysql/both.pem ssl_key=/etc/mysql/both.pem >/etc/mysql/conf.d/pair.cnf
     sed -i '/nopreempt/d; s/state BACKUP/&\n  nopreempt/; s/advert_int .*/advert_int 1/' /etc/keepalived/keepalived.conf
     systemctl restart mariadb; systemctl stop keepalived"
@@ -52,6 +52,24 @@ same "the fenced unit" refused "$(on node2 'systemctl start mariadb 2>/dev/null 
 ha rejoin --target node2
 exits 0 "a rejoin"
 holds "it replicates" has_rows node2 1,2,3
+holds "it has started without its scheduler" test "$(records 'keep the scheduler off')" -gt 0
+same "what is left of that" "" "$(on node2 'grep -rl opshost /etc/mysql || true')"
 same "keepalived" active "$(on node2 'systemctl is-active keepalived')"
 same "records with the password" 0 "$(records for-replicas)"
+
+# The example's timer runs on node2, without ssh.
+on node2 'cat >/usr/local/bin/opshost && chmod a+x /usr/local/bin/opshost' <"$OPSHOST"
+ldd "$OPSHOST" | grep -oP '=> /\K\S+' | tar -C / -chT - --transform 's,.*/,,' | on node2 'mkdir -p /opt/libraries; tar -C /opt/libraries -x'
+tar -C "$OPSHOST_SOURCE/examples/site/heal" -c . | on node2 'tar -C /etc/systemd/system --no-overwrite-dir -x'
+on node2 "id ops >/dev/null 2>&1 || useradd ops; install -d -o ops /var/lib/opshost; mkdir -p /srv/runbooks /etc/opshost
+  printf '%s\n' ADMIN_PASSWORD=$ADMIN_PASSWORD LD_LIBRARY_PATH=/opt/libraries >/etc/opshost/mysql-heal.env
+  echo 'inventory = [\"hosts.ini\"]' >/srv/runbooks/opshost.toml
+  cat >/srv/runbooks/hosts.ini" <hosts.ini
+same "complaints about the units" "" "$(on node2 'systemd-analyze verify mysql-heal.service mysql-heal.timer 2>&1')"
+on node2 'systemctl daemon-reload; systemctl start mysql-heal.service mysql-heal.timer'
+same "runs of a healthy cluster" "" "$(on node2 'find /var/lib/opshost -name journal.jsonl')"
+on node1 'systemctl kill --signal=KILL mariadb; systemctl restart mariadb'
+holds "the timer reopens the restarted primary" wait_until write 4 2>/dev/null
+holds "and logs that" on node2 'journalctl -u mysql-heal | grep -q "node1 has restarted read-only"'
+on node2 'systemctl stop mysql-heal.timer; rm -r /etc/systemd/system/mysql-heal.* /opt/libraries /srv/runbooks /usr/local/bin/opshost'
 finish
