@@ -265,7 +265,7 @@ return procedure.define {
     return group:locked(function()
       local decided_at = -math.huge
       local found = ctx:fact("situation", function()
-        local situation = assess(ctx, group, p, true)
+        local situation = assess(ctx, group, p, true, p.retry_logs)
         decided_at = ops.now()
         return situation
       end)

@@ -44,10 +44,11 @@ end
 ---@param group mysql_ha.Group
 ---@param p table
 ---@param reads_logs boolean?  true: the caller gives the new primary transactions from the logs of other servers
+---@param retry_logs boolean?  true: also from those that have failed before
 ---@return mysql_ha.Situation
-return function(ctx, group, p, reads_logs)
+return function(ctx, group, p, reads_logs, retry_logs)
   local request = { procedure = "failover", old = p.old, to = p.to, events = p.events, accept_loss = p.accept_loss,
-    allow_async = p.allow_async, reads_no_logs = not reads_logs, retry_logs = p.retry_logs }
+    allow_async = p.allow_async, reads_no_logs = not reads_logs, retry_logs = retry_logs }
   local found = decide(ctx, group, request)
   local refusing = refusing_replicas(found.survivors)
   if list.contains(refusing, found.new) and #refusing < #found.survivors and not p.to then
