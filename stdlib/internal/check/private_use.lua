@@ -12,7 +12,7 @@ local tokens = native.internal("source/tokens")
 local function is_inside(path, module)
   local library = module:match("^[^.]*")
   for slash, directory in path:gmatch("()/([^/]+)") do
-    local folder = path:sub(1, slash)
+    local folder = path:sub(1, slash --[[@as integer]])
     local is_of_shared = library == "shared" and native.path_exists(folder .. module:gsub("%.", "/") .. ".lua")
       and (directory == library or native.path_exists(folder .. directory .. "/library.lua"))
     if is_of_shared or directory == library and native.path_exists(folder .. library .. "/library.lua") then

@@ -44,9 +44,9 @@ end
 function private.names_in(source)
   local found = {}
   for _, token in ipairs(source:find(".internal.", 1, true) and native.internal("source/tokens").list(source) or {}) do
-    local name = token.kind == "string" and token.text:match("^[%w_-]+%.internal%.[%w_.-]*")
-    local rest = name and token.text:sub(#name + 1)
-    local at = name and (rest == "" or rest:find("^%%")) and source:find(name, token.at, true)
+    local name = token.kind == "string" and token.text:match("^[%w_-]+%.internal%.[%w_.-]*") or ""
+    local rest = token.text:sub(#name + 1)
+    local at = name ~= "" and (rest == "" or rest:find("^%%")) and source:find(name, token.at, true)
     if at and at < token.last then
       local module = private.original_name(name)
       found[#found + 1] = { name = name, module = module, is_copy = module ~= name, at = at,

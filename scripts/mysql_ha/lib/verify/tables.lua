@@ -225,8 +225,8 @@ function tables.boundary_query(of, where, count, after)
   -- With the table's name, ORDER BY does not take an alias for a column of the same name.
   local order = list.map(of.key, function(column) return quoted(of.name) .. "." .. quoted(column.name) end)
   -- At its last member, a leading ENUM is constant. With it in ORDER BY, the server would sort all remaining rows.
-  for i = 1, after and #of.key - 1 or 0 do
-    if tostring(column_types.enum_size(of.key[i].full_type)) ~= after[i] then break end
+  for i, literal in ipairs(after or {}) do
+    if i == #of.key or tostring(column_types.enum_size(of.key[i].full_type)) ~= literal then break end
     table.remove(order, 1)
   end
   -- If the listed members have most of the rows, MySQL would scan the index from its start.
