@@ -174,13 +174,15 @@ local function set_of(names)
   return set
 end
 
-local IS_PLAIN = set_of { "plain", "idle", "db2 was the primary", "db2 was the primary, idle since" }
+local IS_PLAIN = set_of { "plain", "idle", "db2 was the primary", "db2 was the primary, idle since",
+  "db1 was seeded", "db1 was seeded, and all logs were purged" }
 local CAN_CATCH_UP = set_of { "healthy", "behind", "backlog", "locked", "lock wait timeout", "threads stopped", "alias",
   "purged", "restarted with a backlog", "relay log deleted" }
 local IS_UNFIT = set_of { "errant", "delayed", "full disk", "duplicate key", "emptied", "dead" }
 
---- The flags that the advice must do without in the plain cases.
-local function needless_flags(state)
+--- The flags that the advice must do without in the plain cases. A log whose replay fails is no reason for a flag if
+--- semi-sync covers the acknowledged writes.
+local function needless_flags(state, cannot_read_logs)
   local healthy, errant, fit, unfit, fate = 0, 0, 0, 0, state.fate.name
   for _, condition in ipairs(state.conditions) do
     local name = condition.name
@@ -195,13 +197,18 @@ local function needless_flags(state)
   if is_clean and (fate == "up" or fate == "restarted" or is_covered) then
     return { "--accept-loss", "--allow-async", "--to" }
   end
+  if is_clean and state.site.is_lossless and #state.conditions > 1 and fate == "dead with an unsent write" then
+    return { "--accept-loss" }
+  elseif cannot_read_logs then
+    return {}
+  end
   local has_log = state.site.has_ssh and (fate == "dead" or fate == "dead with an unsent write" or fate == "frozen")
   -- A refusal after the fence repeats --to for the server that has read the logs, so only the reason for it counts.
   return has_log and { "--accept-loss", "promoted without --to" } or {}
 end
 
 local function check_flags(world, state)
-  for _, flag in ipairs(needless_flags(state)) do
+  for _, flag in ipairs(needless_flags(state, world.cannot_read_logs)) do
     for _, line in ipairs(world.path) do
       local is_checked = line:find("^opshost") or not flag:find("^%-")
       if is_checked and line:find(flag, 1, true) then violation("needless flag", "%s", line) end
@@ -220,7 +227,7 @@ local function play(world, state, options)
   if options.command then run(world, "opshost run mysql_ha." .. options.command, true) end
   local decision = follow(world)
   check_service(world, decision)
-  if not options.command and not options.cannot_read_logs then check_flags(world, state) end
+  if not options.command then check_flags(world, state) end
   for _, server in ipairs(world) do
     if server.process == "off" then
       table.insert(world.path, server.name .. " boots")

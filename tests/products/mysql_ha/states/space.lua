@@ -53,12 +53,29 @@ local function switch_from_db2(world)
   servers.arrange(world, world.db1)
 end
 
+--- db1 began as a copy of the primary db2, so its binary log never had the first transaction.
+local function switch_to_a_copy(world)
+  begin(world, world.db2)
+  servers.seed(world.db1, world.db2)
+  servers.attach(world.db1, world.db2)
+  servers.write(world, world.db2)
+  servers.arrange(world, world.db1)
+end
+
+local function purge(_, server) server.purged = #server.log end
+
 -- `uses`: the history decides the condition of that many replicas. `is_idle`: no client writes after it.
 space.HISTORIES = {
   { "plain", function(world) begin(world, world.db1) end },
   { "idle", function(world) begin(world, world.db1) end, is_idle = true },
   { "db2 was the primary", switch_from_db2 },
   { "db2 was the primary, idle since", switch_from_db2, is_idle = true },
+  { "db1 was seeded", switch_to_a_copy },
+  { "db1 was seeded, and all logs were purged", function(world)
+    switch_to_a_copy(world)
+    servers.write(world, world.db1)
+    for _, server in ipairs(world) do purge(world, server) end
+  end },
   { "db2 was replaced", function(world) replace_db2(world) end, uses = 1 },
   { "db2 was replaced with a further write", function(world) replace_db2(world, true) end, uses = 1 },
   { "db2 was replaced, and is off", uses = 1, function(world)
@@ -105,7 +122,6 @@ local function all(...)
   end
 end
 
-local function purge(_, server) server.purged = #server.log end
 local function stop_threads(_, server) server.channel.io, server.channel.applier = false, false end
 local function kill(_, server) servers.kill(server) end
 local function power_off(_, server) servers.kill(server, "off") end

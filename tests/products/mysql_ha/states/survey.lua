@@ -119,12 +119,26 @@ local function read_logs(world, members, request)
   for i, member in ipairs(members) do
     local server = world[i]
     if member.has_ssh and (failing[member] or member.state ~= "up" and (next(failing) or not has_primary)) then
-      member.log = { gtids = gtids(world, server.log, world.is_mariadb and server.seeded + 1 or 1, #server.log),
-        purged = gtids(world, server.log, 1, server.purged), is_complete = not server.has_doubtful_log,
+      -- The files lack what a seed has brought. MySQL has that only in a table, and not in Previous_gtids.
+      member.log = { gtids = gtids(world, server.log, server.seeded + 1, #server.log),
+        purged = gtids(world, server.log, world.is_mariadb and 1 or server.seeded + 1, server.purged),
+        is_complete = not server.has_doubtful_log,
         why = server.has_doubtful_log and "its host has rebooted" or nil }
     end
     if answers(server) or member.log then member.id, member.origin = server.id, origin_of(world, server.id) end
   end
+end
+
+--- What a MySQL replica has purged, or has logged before the first transaction in the log of its dead primary.
+local function read_order(world, members, server, member)
+  local old = server
+  for _ = 1, #world do old = answers(old) and old.channel and old.channel.source or old end
+  if answers(old) or not members[tonumber(old.id)].log then return end
+  local count = 0
+  while server.log[count + 1] and (servers.find(old.log, server.log[count + 1].key) or 0) <= old.seeded do
+    count = count + 1
+  end
+  member.older = gtids(world, server.log, 1, math.max(count, server.purged))
 end
 
 --- The log of a server shows what its errant transactions do, unless it is purged.
@@ -158,6 +172,7 @@ function survey.facts(world, request)
   for i, member in ipairs(members) do
     local source = member.replica and member.replica.origin and members[tonumber(world[i].channel.source.id)]
     if source and source.log and source.state ~= "up" then member.replica.source = source.name end
+    if member.replica and not world.is_mariadb then read_order(world, members, world[i], member) end
   end
   return { members = members, selection = "" }
 end
