@@ -124,7 +124,7 @@ def outage_of_dead_host(work, program):
     with Server("db1") as primary:
         primary.run("SET sql_log_bin = 1", "CREATE TABLE app.t (id INT PRIMARY KEY)")
         await_replicas(primary)
-    opshost(work, program, "LAB_HA_INVENTORY", "mysql_ha.prepare", "--yes", accepted=(0, 2))
+    opshost(work, program, "LAB_HA_INVENTORY", "mysql_ha.prepare", "--replica-timeout", "8s", "--yes", accepted=(0, 2))
     with writing_to(["db2", "db3"]) as writes:
         on_db1("iptables --wait --insert INPUT --jump DROP && iptables --wait --insert OUTPUT --jump DROP")
         died = time.monotonic()
