@@ -23,10 +23,13 @@ ha status --json
 same "warnings about another name of the same time zone" null "$(jq .warnings "$TMPDIR/stdout")"
 same "the choice among equal replicas" db2 "$(choice)"
 
+# The doctor cannot read the options of the lab's MariaDB 11, which a loader starts.
+declare -A usual=([status]=0 [doctor]=0)
+[[ $LAB_HA_VERSION != 11.8 ]] || usual[doctor]=2
 q db2 "SET GLOBAL time_zone = '+12:34', GLOBAL max_connections = 20"
 for command in status doctor; do
   ha "$command"
-  exits 0 "$command with other settings"
+  exits "${usual[$command]}" "$command with other settings"
   mentions "Warning: db2 has time_zone=+12:34 (db1 has SYSTEM/"
   mentions "Warning: db2 has max_connections=20 (db1 has 100)."
 done
