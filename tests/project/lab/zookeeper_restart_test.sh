@@ -59,4 +59,20 @@ long resume --rollback last
 exits 0 "rolled back"
 same "the servers' limits" "0 0 0" "$(limits)"
 same "serving at each stop" "3 3 3" "$(stops | cut -d: -f2 | xargs)"
+
+# A follower begins a new log after a restart. Without the log before that one, it still serves from its memory.
+last=$(leader)
+follower=$(printf '%s\n' "${names[@]}" | grep -v "$last" | sed -n 1p)
+write() {
+  long eval "require('zk').connect { hosts = '${address[$follower]}' }:create('$1', '')"
+  exits 0 "a write"
+}
+write /first
+log=$(on "$follower" 'ls -t /tmp/zk/version-2/log.* | head -n 1; systemctl restart zookeeper; : >/tmp/zk/stops')
+await_ensemble
+write /second
+on "$follower" "rm $log"
+long run "${restart[@]}"
+holds "a hole in the logs is refused" grep -q "$follower would start from damaged files" "$TMPDIR/stderr"
+same "stops" "" "$(stops)"
 finish
