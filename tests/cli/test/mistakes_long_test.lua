@@ -33,7 +33,7 @@ plant("a guard that is always true", "zookeeper_restart", "return may_restart(ct
   "return true end", 69)
 plant("a health check that is always true", "deploy_release", '":8080/health") end', '":8080/health") or true end', 17)
 plant("a missing undo", "node_maintenance", ", undo = uncordon", "", 110)
-plant("a missing wait", "mysql_switchover", "to.db:wait_caught_up(from.db)", "", 133)
+plant("a missing wait", "mysql_switchover", "to.db:wait_caught_up(from.db)", "", 139)
 plant("a misspelt name in an undo", "mysql_switchover", "pair[p.old]:start()", "pair[p.old]:strat()", 128)
 plant("a stop before the server is out", "rolling_restart",
   'on:file(folder .. "/health", "out", { name = "take out" })', "", 33)
