@@ -1,7 +1,6 @@
 -- Seeds a replica with mariadb-backup. The files go directly from the donor's host to the target's, over TLS with a key
 -- that only this copy uses. The target need not run.
-local files, ops = require "mysql_ha.lib.seed.files", require "ops"
-local data, member = require "mysql_ha.lib.seed.data", require "mysql_ha.lib.member"
+local data, files, ops = require "mysql_ha.lib.seed.data", require "mysql_ha.lib.seed.files", require "ops"
 local tools, settings = require "shared.tools", require("mysql_ha.library").settings
 
 local M = { is_physical = true, new_work = files.new_work }
@@ -115,7 +114,11 @@ function M.seed(ctx, job)
   if not job.is_position_stale then return end
   ctx:step("remove the mark", {
     title = "mark the copy as complete", repeatable = true, skip_if_unplanned = true,
-    run = function() member.run_unlogged(job.target, { "DROP DATABASE IF EXISTS " .. data.MARKER }) end,
+    -- Not by DROP DATABASE: the account of `prepare` lacks that privilege, and needs no other one for this method.
+    run = function()
+      host:run({ "sh", "-c", '[ ! -e "$0" ] || rmdir "$0"', job.directory .. "/" .. data.MARKER },
+        { repeatable = true })
+    end,
     undo = function() end,
   })
 end

@@ -49,4 +49,12 @@ follow
 exits 0 "the command for a copy without its position"
 same "the marker" "" "$(marker db3)"
 is_healthy "after a copy without its position" db2
+
+"$LAB_HA_RESET" --aged --short-timeouts
+rm -rf state
+sed -i "s|$LAB_HA_INVENTORY|$LAB_HA_AGED_INVENTORY|" opshost.toml
+run plan --yes --save plan.json mysql_ha.rebuild --target db3 --from db1
+long run --yes --as-planned plan.json mysql_ha.rebuild --target db3 --from db1
+exits 0 "a planned copy of the primary, with the account of prepare"
+same "its marker" "" "$(marker db3)"
 finish
