@@ -140,7 +140,7 @@ local function spent_logs(group, roles, failures)
 end
 
 --- Steps that give the new primary all transactions that can be had. If a log fails, the decision continues without it,
---- and may choose a server that does not need it. So the attempts end: each has at least one log less.
+--- and may choose another server. The attempts end, because no log fails twice for a server.
 ---@param ctx ops.procedure.Context
 ---@param group mysql_ha.Group
 ---@param roles mysql_ha.FailoverRoles
@@ -166,7 +166,7 @@ local function complete(ctx, group, roles, p, attempt)
     return chosen
   end)
   if not final.is_open then return final end
-  if final.new ~= roles.new then ctx:log(("%s is the best choice without that log."):format(final.new)) end
+  if final.new ~= roles.new then ctx:log(("%s is the best choice now."):format(final.new)) end
   return complete(ctx, group, final, p, attempt + 1)
 end
 
@@ -252,7 +252,7 @@ return procedure.define {
     servers = groups.PARAM,
     old = param.string { optional = true, doc = "the failed primary; needed if it still answers" },
     to = param.string { optional = true, doc = "the new primary; default: the replica that loses least" },
-    retry_logs = param.boolean { default = false, doc = "try the logs again that have failed in the last failover" },
+    retry_logs = param.boolean { optional = true, doc = "try the logs again that have failed in the last failover" },
     accept_loss = param.boolean { default = false, doc = "continue although acknowledged writes may be lost" },
     allow_async = param.boolean { default = false, doc = "continue although no replica is left to acknowledge" },
     events = param.strings { default = {}, doc = "events to enable on the new primary, as DATABASE.EVENT" },
@@ -265,7 +265,7 @@ return procedure.define {
     return group:locked(function()
       local decided_at = -math.huge
       local found = ctx:fact("situation", function()
-        local situation = assess(ctx, group, p, true, p.retry_logs)
+        local situation = assess(ctx, group, p, true, { retry_logs = p.retry_logs })
         decided_at = ops.now()
         return situation
       end)

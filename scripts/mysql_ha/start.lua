@@ -1,7 +1,7 @@
 -- opshost plan mysql_ha.start --target db1
 -- Removes the fence of a server, and starts it read-only, while there is no primary. That is the way back if a failover
--- has promoted no server. The replicas fetch what they lack from it, and `status` then names the next command.
-local procedure = require "ops.procedure"
+-- has promoted no server. It ends with the next command, usually a repair that reopens this server.
+local boot, procedure = require "mysql_ha.lib.boot", require "ops.procedure"
 local decision, evidence = require "mysql_ha.lib.decision", require "mysql_ha.lib.evidence"
 local fence, groups = require "mysql_ha.lib.fence", require "mysql_ha.lib.group"
 local param, settings = procedure.param, require("mysql_ha.library").settings
@@ -21,6 +21,19 @@ local function has_no_primary(group, target)
   return true, "no other server is writable"
 end
 
+---@param ctx ops.procedure.Context
+---@param server mysql_ha.Server
+local function start(ctx, server)
+  local has_host = ctx:fact("its host answers", function() return server.service ~= nil and server:host():alive() end)
+  -- The site's hook may start the server before fence.lift has checked this.
+  ctx:require("it starts read-only", function()
+    if not has_host or server:answers() then return true, "not checked" end
+    local is_read_only, seen = boot.is_read_only(server)
+    return is_read_only == true, seen .. ". Add read_only to its option file, or start it yourself with --read-only"
+  end)
+  fence.lift(ctx, server, nil, has_host)
+end
+
 return procedure.define {
   summary = "Remove the fence of a server and start it read-only, while there is no primary", api = 1,
   forbid_skips = "a server could start writable",
@@ -37,7 +50,7 @@ return procedure.define {
         ctx:require("there is no primary beside " .. name, function() return has_no_primary(group, name) end)
         ctx:group(name, function()
           ctx:guard("there is no primary", function() return has_no_primary(group, name) end, function()
-            fence.lift(ctx, group:get(name))
+            start(ctx, group:get(name))
           end)
           fence.restore_keepalived(ctx, group:get(name))
         end)

@@ -1,6 +1,6 @@
 -- The logs from which a failover could not transfer transactions. A further attempt would fail in the same way, and
 -- prolong the outage. No server shows such a failure, so the library takes it from the journal.
-local procedure = require "ops.procedure"
+local list, procedure = require "ops.list", require "ops.procedure"
 
 local failed_logs = {}
 
@@ -12,9 +12,20 @@ local failed_logs = {}
 ---@field logs mysql_ha.FailedLogs
 ---@field is_covered boolean?  as in its last decision
 
+--- The errors that depend on the data of the server that applies: a row or a table exists already, or is missing.
+local OF_ROWS = { "1032", "1050", "1062", "1451", "1452" }
+
 ---@param source mysql_ha.Source
+---@param candidate string?  given: the log has failed for this server only
 ---@return string
-function failed_logs.name(source) return ("%s log of %s"):format(source.log, source.server) end
+function failed_logs.name(source, candidate)
+  return ("%s log of %s%s"):format(source.log, source.server, candidate and " for " .. candidate or "")
+end
+
+--- Whether a failure is the fault of the candidate, so that the log may still help another one.
+---@param failure table
+---@return boolean
+function failed_logs.is_of_rows(failure) return list.contains(OF_ROWS, failure.message:match("ERROR (%d+)")) end
 
 --- The fact in which a run records them after each attempt.
 ---@param attempt integer
@@ -45,7 +56,10 @@ end
 ---@return string
 function failed_logs.text(logs)
   local sentences = {}
-  for name, why in pairs(logs) do sentences[#sentences + 1] = ("The %s did not help: %s"):format(name, why) end
+  for key, why in pairs(logs) do
+    local name, candidate = key:match("^(.*) for( .*)$")
+    sentences[#sentences + 1] = ("The %s did not help%s: %s"):format(name or key, candidate or "", why)
+  end
   table.sort(sentences)
   return table.concat(sentences, ". ")
 end

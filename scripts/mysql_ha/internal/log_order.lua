@@ -42,32 +42,47 @@ local function scan(server, file, logged, own)
   return sets.text(seen)
 end
 
+--- The GTIDs before a file; nil: it has no header.
+---@param server mysql_ha.Server
+---@param file table  a row of SHOW BINARY LOGS
+---@return string?
+local function before(server, file)
+  for _, event in ipairs(events_of(server, file.Log_name, 4, 3)) do
+    if event.Event_type == "Previous_gtids" then return event.Info or "" end
+  end
+  return nil
+end
+
 ---@param server mysql_ha.Server
 ---@param purged string
 ---@param own string
 ---@param logged mysql_ha.Ranges
----@return string
+---@return string?
 local function read(server, purged, own, logged)
   local files = query(server, "SHOW BINARY LOGS")
+  if not files[1] then return nil end
+  -- What it has never logged came back to it in a copy, so another server had that too.
+  local copied = mysql.gtid_subtract(purged, before(server, files[1]) or purged)
+  if sets.common(logged, purged) ~= "" then
+    local is_decided = mysql.gtid_subtract(own, copied) == "" or mysql.gtid_subtract(own, purged) ~= ""
+    return is_decided and copied or nil
+  end
   for i = #files, 1, -1 do
-    for _, event in ipairs(events_of(server, files[i].Log_name, 4, 3)) do
-      if event.Event_type == "Previous_gtids" and sets.common(logged, event.Info or "") == "" then
-        local before = mysql.gtid_union(purged, event.Info or "")
-        return mysql.gtid_union(before, scan(server, files[i].Log_name, logged, mysql.gtid_subtract(own, before)))
-      end
+    local earlier = before(server, files[i])
+    if earlier and sets.common(logged, earlier) == "" then
+      earlier = mysql.gtid_union(purged, earlier)
+      return mysql.gtid_union(earlier, scan(server, files[i].Log_name, logged, mysql.gtid_subtract(own, earlier)))
     end
   end
-  return purged
+  return nil
 end
 
---- Transactions that the replica has purged count as older: nothing shows any more that they are not.
 ---@param server mysql_ha.Server  the replica
 ---@param purged string  its gtid_purged
 ---@param own string  its own transactions
 ---@param logged string  the GTIDs in the primary's log
----@return string?  nil: its log cannot be read in time
+---@return string?  nil: it has purged the logs that show the order, or they cannot be read in time
 return function(server, purged, own, logged)
-  if mysql.gtid_subtract(own, purged) == "" then return purged end
   return (ops.try(function() return ops.deadline(times.query, read, server, purged, own, sets.parse(logged)) end,
     { "mysql.*", "deadline.exceeded" }))
 end

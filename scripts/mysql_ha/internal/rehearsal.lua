@@ -5,7 +5,7 @@ local read_older, salvage = require "mysql_ha.internal.log_order", require "mysq
 local replay_login, seeded = require "mysql_ha.internal.replay_login", require "mysql_ha.internal.seeded"
 local topology, merge = require "mysql_ha.lib.decision.topology", require("ops.table").merge
 local catch_up, privileges = require "mysql_ha.lib.catch_up", require "mysql_ha.lib.checks.privileges"
-local settings = require("mysql_ha.library").settings
+local refusing_replicas, settings = require "mysql_ha.internal.refusing", require("mysql_ha.library").settings
 
 local rehearsal = {}
 
@@ -36,6 +36,7 @@ end
 ---@return mysql_ha.Facts
 local function after_death(group, facts, primary, log)
   local dead = { name = primary.name, state = "down", error = "it has died", location = primary.location,
+    is_unreachable = not log and primary.has_ssh or nil,
     has_ssh = log ~= nil, is_stopped = log ~= nil, id = log and primary.id, origin = log and primary.origin,
     log = log or primary.has_ssh and { is_complete = false, why = "its host does not answer by ssh" } or nil }
   local members = list.map(facts.members, function(member)
@@ -53,10 +54,11 @@ local function after_death(group, facts, primary, log)
 end
 
 ---@param facts mysql_ha.Facts
+---@param refusing string[]
 ---@return string  the end of a sentence, and further ones
 ---@return mysql_ha.Failover?
-local function outcome(facts)
-  local result = decision.decide(facts, settings, { procedure = "failover" })
+local function outcome(facts, refusing)
+  local result = decision.decide(facts, settings, { procedure = "failover", refusing = refusing })
   local action = result.action
   if not action then return ("a failover would be refused: %s."):format(decision.sentence(result.refusal)) end
   local sentences = { action.new .. " would be promoted.", action.verdict.text }
@@ -73,10 +75,10 @@ end
 local function doubt_about_replay(server)
   local is_possible, seen = catch_up.is_possible(server)
   if not is_possible then return ("Writes that no replica has received could not be transferred: %s."):format(seen) end
-  if not replay_login.choose(server).is_limited then return nil end
+  if not replay_login.is_limited(server) or replay_login.socket_of_root(server) then return nil end
   return ("DDL that no replica has received could not be transferred, nor other writes that are logged as statements: "
-    .. "opshost's account may not run them, and root cannot log in to %s through its socket. To allow that, run on the "
-    .. "primary: GRANT %s ON *.* TO %s"):format(server.name, table.concat(replay_login.PRIVILEGES, ", "),
+    .. "opshost's account may not run them, and root cannot log in to %s with the client on its host. To allow that, "
+    .. "run on the primary: GRANT %s ON *.* TO %s"):format(server.name, table.concat(replay_login.PRIVILEGES, ", "),
     privileges.own_account(server))
 end
 
@@ -88,9 +90,13 @@ function rehearsal.lines(group)
   local name = decision.decide(facts, settings).primary
   local primary = list.filter(facts.members, function(member) return member.name == name end)[1]
   if not primary then return { "A failover is not rehearsed, because there is no primary." } end
-  local without_host = outcome(after_death(group, facts, primary))
+  local refusing = refusing_replicas(topology.names(list.filter(facts.members, function(member)
+    return member ~= primary and member.state == "up"
+  end)))
+  local without_host = outcome(after_death(group, facts, primary), refusing)
   if not primary.has_ssh then return { ("If %s died now, %s"):format(name, without_host) } end
-  local text, action = outcome(after_death(group, facts, primary, log_of(group:get(name), primary, facts.members)))
+  local log = log_of(group:get(name), primary, facts.members)
+  local text, action = outcome(after_death(group, facts, primary, log), refusing)
   local lines = { ("If %s died now, %s"):format(name, text) }
   lines[2] = action and doubt_about_replay(group:get(action.new))
   table.insert(lines, "If its host died too, " .. without_host)

@@ -7,7 +7,11 @@ local times = require("mysql_ha.library").settings.times
 local replay_login = {}
 
 --- What ordinary statements need, on all databases.
-replay_login.PRIVILEGES = { "SELECT", "INSERT", "UPDATE", "DELETE", "CREATE", "DROP", "ALTER", "INDEX" }
+replay_login.PRIVILEGES = { "SELECT", "INSERT", "UPDATE", "DELETE", "CREATE", "DROP", "ALTER", "INDEX", "EXECUTE",
+  "CREATE TEMPORARY TABLES", "CREATE VIEW", "CREATE ROUTINE", "ALTER ROUTINE", "TRIGGER" }
+
+--- The errors for a missing privilege: on a database, an account, a table, a column, the server, a routine.
+local DENIED = { "1044", "1045", "1142", "1143", "1227", "1370", "1410" }
 
 ---@param db mysql.Database
 ---@param sql string
@@ -36,22 +40,30 @@ function replay_login.as_root(server, socket)
     connect_timeout = times.query, timeout = times.statement }
 end
 
----@class mysql_ha.ReplayLogin
----@field socket string?  given: root applies the transactions through this socket
----@field is_limited boolean?  true: only opshost's account can log in, and it can apply nothing but row events
-
+--- Whether opshost's account lacks privileges for ordinary statements.
 ---@param server mysql_ha.Server
----@return mysql_ha.ReplayLogin
-function replay_login.choose(server)
-  if can_run_statements(server.db) ~= false then return {} end
+---@return boolean
+function replay_login.is_limited(server) return can_run_statements(server.db) == false end
+
+--- Whether a replay has failed for lack of a privilege.
+---@param failure table
+---@return boolean
+function replay_login.is_denied(failure)
+  return list.contains(DENIED, failure.message:match("ERROR (%d+)"))
+end
+
+--- The socket through which root could apply transactions, with the client of the server's host.
+---@param server mysql_ha.Server
+---@return string?
+function replay_login.socket_of_root(server)
   local sql = "SELECT @@socket AS socket, @@server_id AS id"
-  local own = server.has_files and query(server.db, sql)[1]
-  local works = own and ops.try(function()
-    return ops.with(replay_login.as_root(server, own.socket), function(db)
+  return (ops.try(function()
+    local own = server.has_files and query(server.db, sql)[1]
+    local works = own and ops.with(replay_login.as_root(server, own.socket), function(db)
       return (query(db, sql)[1] or {}).id == own.id and can_run_statements(db)
     end)
-  end, { "mysql.*", "ssh.*", "usage.argument" })
-  return works and { socket = own.socket } or { is_limited = true }
+    return works and server:host():read({ "sh", "-c", "command -v mariadb || command -v mysql" }) and own.socket or nil
+  end, { "mysql.*", "ssh.*", "usage.argument" }))
 end
 
 return replay_login

@@ -2,7 +2,7 @@
 local events, evidence = require "mysql_ha.lib.events", require "mysql_ha.lib.evidence"
 local catch_up, decision = require "mysql_ha.lib.catch_up", require "mysql_ha.lib.decision"
 local clients, list = require "mysql_ha.lib.clients", require "ops.list"
-local assumptions, groups = require "mysql_ha.lib.assumptions", require "mysql_ha.lib.group"
+local refusing_replicas = require "mysql_ha.internal.refusing"
 local ops, times = require "ops", require("mysql_ha.library").settings.times
 local merge, words_of = require("ops.table").merge, require("mysql_ha.lib.decision.failover").words_of
 
@@ -11,15 +11,6 @@ local merge, words_of = require("ops.table").merge, require("mysql_ha.lib.decisi
 ---@field leaves_address boolean?  true: keepalived cannot move its address to the new primary
 ---@field needs_old_log boolean?  the old primary's binary log has to be read after its server is killed
 ---@field refusing string[]?  the survivors to which no replica could log in
-
---- The survivors that could have no replicas, such as one in offline_mode. That is no obstacle to promoting another.
----@param survivors string[]
----@return string[]
-local function refusing_replicas(survivors)
-  local rows = assumptions:check(groups.open(survivors), { "login" })
-  return list.map(list.filter(rows, function(row) return row.verdict ~= "confirmed" and row.where ~= "" end),
-    function(row) return row.where end)
-end
 
 --- The first decision. Replicas notice a dead host only after their timeout, so they get some time for that: a refusal
 --- would cost the operator a new run, and another wait for that host.
@@ -44,11 +35,12 @@ end
 ---@param group mysql_ha.Group
 ---@param p table
 ---@param reads_logs boolean?  true: the caller gives the new primary transactions from the logs of other servers
----@param retry_logs boolean?  true: also from those that have failed before
+---@param on_failure { retry_logs: boolean? }?  given: it chooses again when a log fails
 ---@return mysql_ha.Situation
-return function(ctx, group, p, reads_logs, retry_logs)
+return function(ctx, group, p, reads_logs, on_failure)
   local request = { procedure = "failover", old = p.old, to = p.to, events = p.events, accept_loss = p.accept_loss,
-    allow_async = p.allow_async, reads_no_logs = not reads_logs, retry_logs = retry_logs }
+    allow_async = p.allow_async, reads_no_logs = not reads_logs, keeps_choice = not on_failure,
+    retry_logs = on_failure and on_failure.retry_logs }
   local found = decide(ctx, group, request)
   local refusing = refusing_replicas(found.survivors)
   if list.contains(refusing, found.new) and #refusing < #found.survivors and not p.to then

@@ -3,12 +3,13 @@ local machine, mysql = require "local", require "mysql"
 local member, salvage = require "mysql_ha.lib.member", require "mysql_ha.lib.salvage"
 local privileges, transactions = require "mysql_ha.lib.checks.privileges", require "mysql_ha.lib.transactions"
 local failed_logs, replay_login = require "mysql_ha.internal.failed_logs", require "mysql_ha.internal.replay_login"
-local ops, times = require "ops", require("mysql_ha.library").settings.times
+local merge, ops = require("ops.table").merge, require "ops"
+local times = require("mysql_ha.library").settings.times
 
 local catch_up = {}
 
--- A larger transaction is not worth a longer outage, if semi-sync shows that no client has seen its commit.
-local LARGEST_UNACKNOWLEDGED = 16 * 2 ^ 20
+-- A larger last transaction is not worth the outage and the memory, if semi-sync shows that no client saw it commit.
+local LARGEST_UNACKNOWLEDGED = 64 * 2 ^ 20
 
 local IS_WRITABLE = 'until [ -e "$1" ]; do set -- "$(dirname "$1")"; done; [ -d "$1" ] && [ -w "$1" ]'
 
@@ -61,6 +62,30 @@ local function allow_equal_numbers(ctx, server)
     run = function() server.db:set_global("gtid_strict_mode", "OFF") end })
 end
 
+--- Steps that apply a saved file: with opshost's account, and as root from the first statement that this may not run.
+---@param ctx ops.procedure.Context
+---@param server mysql_ha.Server
+---@param path string
+local function apply(ctx, server, path)
+  local options = { path = path, timeout = times.salvage }
+  local socket = ctx:step("apply", { title = ("apply them on %s, with their GTIDs"):format(server.name),
+    repeatable = true, assume = false,
+    run = function()
+      local _, failure = ops.try(function() salvage.apply(server, options) end, { "mysql.restore" })
+      if not failure then return false end
+      return replay_login.is_denied(failure) and replay_login.socket_of_root(server) or error(failure, 0)
+    end }).value
+  -- A plan does not read the transactions, so it lists the second step wherever the run may need it.
+  if ctx.planning then socket = replay_login.is_limited(server) and replay_login.socket_of_root(server) end
+  if not socket then return end
+  ctx:step("apply as root", { title = "apply as root what opshost's account may not run", repeatable = true,
+    run = function()
+      ops.with(replay_login.as_root(server, socket), function(db)
+        salvage.apply(server, merge(options, { db = db }))
+      end)
+    end })
+end
+
 --- Steps that save the transactions of one log to a file, and apply them.
 ---@param ctx ops.procedure.Context
 ---@param group mysql_ha.Group
@@ -85,15 +110,7 @@ local function transfer(ctx, group, roles, source, path)
   if saved == "" then return end
   member.as_administrator(ctx, new, "apply", function()
     allow_equal_numbers(ctx, new)
-    local socket = ctx:fact("login", function() return replay_login.choose(new) end, { if_unrecorded = {} }).socket
-    ctx:step("apply", { repeatable = true,
-      title = ("apply them on %s%s, with their GTIDs"):format(new.name, socket and " as root" or ""),
-      run = function()
-        if not socket then return salvage.apply(new, { path = path, timeout = times.salvage }) end
-        ops.with(replay_login.as_root(new, socket), function(db)
-          salvage.apply(new, { path = path, timeout = times.salvage, db = db })
-        end)
-      end })
+    apply(ctx, new, path)
   end)
   if not ctx.planning then
     ctx:log(("%s has got %s from the %s log of %s. They are saved in %s."):format(new.name, saved, source.log,
@@ -124,7 +141,8 @@ function catch_up.from_logs(ctx, group, roles, directory)
       transfer(ctx, group, roles, source, directory:gsub("/$", "") .. "/" .. file)
     end, { "mysql.*", "ssh.*", "local.*", "wait.timeout" })
     if failure then
-      failures[#failures + 1], by_log[name] = failed_logs.text { [name] = failure.message }, failure.message
+      local key = failed_logs.is_of_rows(failure) and failed_logs.name(source, new.name) or name
+      failures[#failures + 1], by_log[key] = failed_logs.text { [key] = failure.message }, failure.message
       ctx:log(failures[#failures])
     end
   end

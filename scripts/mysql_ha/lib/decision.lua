@@ -109,6 +109,7 @@ local RULES = {
 ---@field planned string?  failover, after the fence: the server that the decision before has chosen. Only a caller that
 ---  chooses again when a log fails may give this
 ---@field is_covered boolean?  failover, after the fence: as in the action before it
+---@field keeps_choice boolean?  failover: the caller does not choose again when a log fails
 ---@field probed string?  failover: a server that this run has just tried to reach
 ---@field refusing string[]?  failover: the servers to which no replica could log in
 

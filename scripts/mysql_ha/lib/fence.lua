@@ -161,10 +161,12 @@ end
 ---@param ctx ops.procedure.Context
 ---@param server mysql_ha.Server
 ---@param before function?  steps just before the start, so that a refusal has changed nothing
-function fence.lift(ctx, server, before)
+---@param is_only_killed boolean?  true: its host runs, and the site's fence may never have been raised. The hook, which
+---  may only power the host on, is then not enough
+function fence.lift(ctx, server, before, is_only_killed)
   if ctx:fact(server.name .. " answers", function() return (server:answers()) end) then return end
   if before and library:hook("mysql_ha.unfence") then before() end
-  if not clients.hook(ctx, "unfence", hook_arguments(server)) then
+  if not clients.hook(ctx, "unfence", hook_arguments(server)) or is_only_killed then
     -- A former primary that starts writable would take writes beside the new one.
     ctx:require(server.name .. " can start read-only", function()
       if not server.runner then

@@ -35,18 +35,20 @@ function candidate.of(view, found, member, request)
   local reached, sources = history.reach(found, member,
     request.reads_no_logs or request.is_final and member.name == request.to)
   local extra, skipped = found.extra[member], rejoin.skipped(member, found.wanted)
+  local may_be_seeded = found.seed and list.contains(found.seed.doubtful, member) and not member.older
   local harm = member.filter and ("%s has the filter %s"):format(member.name, member.filter) or member.unchecked
     or skipped ~= "" and ("%s has skipped transactions up to %s"):format(member.name, skipped)
     or extra ~= "" and not history.is_successor(view, found, member)
     and ("%s has %s, which would become data of the primary"):format(member.name,
-      found.is_errant[member] and "the errant transactions " .. extra or extra .. " of its own") or nil
+      may_be_seeded and ("%s of its own (errant, unless %s began as a copy with them)"):format(extra, found.old.name)
+      or found.is_errant[member] and "the errant transactions " .. extra or extra .. " of its own") or nil
   local obstacle = history.obstacle_to_applying(member)
   local flaw = harm or obstacle
   return { member = member, reached = reached, sources = sources, harm = harm, is_able = not flaw,
     seconds = effort.seconds(view, member, obstacle and member.executed or member.received, reached, sources)
       - (member.name == request.planned and WORTH_CHANGING or 0),
     drift = drift.of(view, member, found.old), refuses_replicas = list.contains(request.refusing or {}, member.name),
-    has_fallback = not request.wanted or request.planned ~= nil,
+    has_fallback = request.planned ~= nil or not (request.wanted or request.keeps_choice),
     is_locked = member.lock ~= nil or list.contains(request.locked or {}, member.name),
     lacks = transactions.lacking(found.wanted, "", reached), flaw = flaw or preference.objection(member) }
 end
@@ -102,12 +104,13 @@ function candidate.best(view, found, candidates)
     end)
   end
 
-  -- Without a fallback, a server that first needs the logs of others may only be chosen if no flag accepts a loss: with
-  -- --accept-loss, a log that fails would lose what a surviving replica has.
+  -- Without a fallback, only the site's rules may choose a server that first needs the logs of others, and only if no
+  -- flag accepts a loss: with --accept-loss, a log that fails would lose what a surviving replica has.
+  local has_rules = #list.filter(view.members, preference.has_rule) > 0
   local lead, lead_of_excluded, soonest = {}, 0, math.huge
   for _, one in ipairs(candidates) do
     local is_safe = one.has_fallback
-      or not verdict.of(view, found, one.reached, candidate.risks(view, found, one)).risks[1]
+      or has_rules and not verdict.of(view, found, one.reached, candidate.risks(view, found, one)).risks[1]
     lead[one] = is_safe and math.huge or surpassed(one, function(it) return it.member.received end)
     if one.is_able and one.flaw then lead_of_excluded = math.max(lead_of_excluded, lead[one]) end
     if not one.flaw then soonest = math.min(soonest, one.seconds) end

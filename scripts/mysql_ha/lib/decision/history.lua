@@ -152,7 +152,8 @@ local function logs_of(found, candidate)
   ---@param after string?
   ---@param up_to string
   local function add(source, after, up_to)
-    if found.failed_logs[failed_logs.name(source)] then return end
+    local failed = found.failed_logs
+    if failed[failed_logs.name(source)] or failed[failed_logs.name(source, candidate.name)] then return end
     logs[#logs + 1] = { source = source, after = after or "", up_to = up_to }
   end
   if old.log and old.log.gtids then

@@ -18,7 +18,7 @@ sync -- "$(dirname -- "$1")"]]
 ---@field has string
 ---@field path string  gets the SQL; PATH.binlog gets the same transactions as a binary log
 ---@field timeout number
----@field most_bytes integer?  it saves only the transactions before the first larger one
+---@field most_bytes integer?  it leaves out the last transaction if that is larger
 
 --- MariaDB's sets do not show a gap. So a domain's first saved transaction has to follow one that is in `has`: in the
 --- log, or by its number.
@@ -63,8 +63,18 @@ local function copy(server, source, needed, options, output)
   local function refuse(problem)
     errors.raise("mysql.dump", ("the %s log of %s %s"):format(options.log, server.name, problem))
   end
-  local state = { kind = source.kind, wanted = needed, most_bytes = options.most_bytes,
-    keeps = function(origin, number) return sets.contains(needed, origin, number) end }
+  local state = { kind = source.kind, wanted = needed }
+  ---@param origin string
+  ---@param number integer
+  ---@return boolean
+  function state.keeps(origin, number)
+    if not sets.contains(needed, origin, number) then return false end
+    if options.most_bytes and number == needed[origin][#needed[origin]].last then
+      local with_it = mysql.gtid_union(sets.text(saved), sets.text { [origin] = { { first = number, last = number } } })
+      state.most_bytes = mysql.gtid_subtract(sets.text(needed), with_it) == "" and options.most_bytes or nil
+    end
+    return true
+  end
   ---@param transaction mysql_ha.Transaction
   function state.each(transaction)
     local origin, number = transaction.origin, transaction.number

@@ -129,7 +129,8 @@ local function read_logs(world, members, request)
   end
 end
 
---- What a MySQL replica has purged, or has logged before the first transaction in the log of its dead primary.
+--- What a MySQL replica had before the first transaction in the log of its dead primary. If it has purged that one,
+--- only what it has got from a copy is known to be older.
 local function read_order(world, members, server, member)
   local old = server
   for _ = 1, #world do old = answers(old) and old.channel and old.channel.source or old end
@@ -138,7 +139,7 @@ local function read_order(world, members, server, member)
   while server.log[count + 1] and (servers.find(old.log, server.log[count + 1].key) or 0) <= old.seeded do
     count = count + 1
   end
-  member.older = gtids(world, server.log, 1, math.max(count, server.purged))
+  member.older = gtids(world, server.log, 1, server.purged > count and server.seeded or count)
 end
 
 --- The log of a server shows what its errant transactions do, unless it is purged.

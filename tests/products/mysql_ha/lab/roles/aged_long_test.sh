@@ -42,19 +42,21 @@ seeded_primary() {
 # The only replica has written the seeded transactions, and no other server shows that they are not errant.
 seeded_pair() {
   local pair=(--servers "db1,db2") errant
-  for errant in no yes; do
+  for errant in no rebuilt yes purged; do
     ASYNC=yes fresh
     site "$LOGIN, service = 'mysql'"
     q db3 'STOP SLAVE; RESET SLAVE ALL'
     seed db2 "${pair[@]}"
     insert db2 2
     wait_until has_rows db1 1,2
-    [[ $errant == no ]] || on_replica db1 'DELETE FROM app.t'
+    [[ $errant != rebuilt ]] || ha rebuild --target db1 --method dump --yes "${pair[@]}"
+    [[ $errant != @(yes|purged) ]] || on_replica db1 'DELETE FROM app.t'
+    [[ $errant != purged ]] || purge db1
     stop_receiving db1
     insert db2 3
     crash db2
-    if [[ $errant == yes ]]; then
-      refuses "an errant DELETE on the last replica" "db1 has the errant transactions" failover "${pair[@]}"
+    if [[ $errant == @(yes|purged) ]]; then
+      refuses "an errant DELETE on the last replica" "would become data of the primary" failover "${pair[@]}"
     else
       ha failover "${pair[@]}"
       exits 0 "a failover without a flag"
@@ -106,7 +108,7 @@ least_privileges() {
 # Only the applier of a replica has a temporary table from before the gap, so no session can replay the last statement.
 unreplayable_gap() {
   ASYNC=yes fresh
-  site "$LOGIN, service = 'mysql'"
+  site "$LOGIN, service = 'mysql'" "${1:-}"
   if is_mariadb; then
     mkfifo statements
     # shellcheck disable=SC2016 # expanded on the host
@@ -145,7 +147,8 @@ unreplayable_gap() {
 }
 
 failed_log_and_restart() {
-  unreplayable_gap
+  # Like a power switch, these hooks do nothing to a host that runs.
+  unreplayable_gap '["mysql_ha.fence"] = function() end, ["mysql_ha.unfence"] = function() end'
   ha failover --retry-logs
   exits 2 "it is tried again on request"
   mentions "The binary log of db1 did not help"
@@ -174,12 +177,12 @@ large_unacknowledged() {
   wait_until has_received db2 db1
   wait_until has_received db3 db1
   stop_receiving db2 db3
-  q db1 "BEGIN; $(printf "INSERT INTO app.big VALUES (REPEAT('x', 3000000)); %.0s" {1..8}) COMMIT" &>/dev/null &
+  q db1 "BEGIN; $(printf "INSERT INTO app.big VALUES (REPEAT('x', 3000000)); %.0s" {1..24}) COMMIT" &>/dev/null &
   wait_until is db1 "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE STATE LIKE 'Waiting for semi-sync%'" 1
   crash db1
   ha failover
   exits 0 "semi-sync suffices"
-  mentions "has a transaction of more than 16"
+  mentions "has a transaction of more than 64"
   mentions "which no replica has received"
   serves db2 1 db3
 }
@@ -234,9 +237,24 @@ other_candidate() {
   on_replica db2 'SET sql_log_bin = 0; INSERT INTO app.t VALUES (2)'
   dies db1 db3
   ha failover
-  mentions "db3 is the best choice without that log"
+  mentions "db3 is the best choice now"
   mentions "No acknowledged write is lost"
   same "writable" db3 "$(writers)"
+}
+
+# Only the old primary's log has the row. It conflicts with a stray row on db2, which is no reason to keep it from db3.
+stray_row() {
+  ASYNC=yes fresh
+  site "$LOGIN, service = 'mysql'"
+  stop_receiving db2 db3
+  insert db1 2
+  on_replica db2 'SET sql_log_bin = 0; INSERT INTO app.t VALUES (2)'
+  crash db1
+  ha failover
+  mentions "The binary log of db1 did not help db2"
+  mentions "No acknowledged write is lost"
+  same "writable" db3 "$(writers)"
+  same "its rows" 1,2 "$(rows db3)"
 }
 
 stopped_replicas() {
@@ -266,7 +284,8 @@ harmless_settings() {
 }
 
 for name in ${1:-seeded_primary seeded_pair seeded_with_own_writes least_privileges failed_log_and_restart \
-  failed_log_and_loss large_unacknowledged large_log other_candidate stopped_replicas harmless_settings soonest_candidate}; do
+  failed_log_and_loss large_unacknowledged large_log other_candidate stray_row stopped_replicas harmless_settings \
+  soonest_candidate}; do
   echo "== $name"
   "$name"
 done
