@@ -103,6 +103,10 @@ local function is_head(members, one, other, request)
   elseif other.state ~= "up" then
     return one.writable == true and not may_have_been_primary(members, one, other, request)
   end
+  -- The passive side has lost its channel. Taking it for the primary would advise a failover beside a working one.
+  if not other.replica and one.writable and not other.writable and not followers(members, other, one)[1] then
+    return transactions.lacking(other.received, other.id, one.executed) == ""
+  end
   if not points_to(other, one) then return false end
   if one.writable ~= other.writable then return one.writable == true end
 

@@ -21,7 +21,7 @@ unapplied         | applier of db2    | applier of db2    | applier thread   | S
 conflict          | Duplicate entry   | Duplicate entry   | Duplicate entry  | error 1062      | error 1062
 wrong_password    | Access denied     | Access denied     | 1045             | error 1045      | error 1045
 way_back_stopped  | ring is open      | -                 | db1: the         | I/O thread      | I/O thread
-no_source         | db2               | db2               | not a replica    | no .* source    | no .* source
+no_source         | from no server    | db2               | not a replica    | no .* source    | no .* source
 wrong_source      | db2 replicates    | only a ring       | not from the     | its partner     | not from another
 lagging           | s behind          | s behind          | s behind         | s behind        | s behind
 deaf              | -                 | -                 | waited 10s       | reports no lag  | reports no lag
