@@ -1,7 +1,8 @@
--- A MySQL that began as a clone or a dump has the transactions of that copy, but its binary log does not name them, not
--- even in Previous_gtids. This pure function of the facts infers them from the survivors.
+-- A server that began as a clone or a dump has the transactions of that copy, but its binary log does not name them,
+-- not even in its list of earlier GTIDs. These pure functions of the facts infer them from the other servers.
 local list, mysql = require "ops.list", require "mysql"
 local sets, topology = require "mysql_ha.lib.salvage.sets", require "mysql_ha.lib.decision.topology"
+local transactions = require "mysql_ha.lib.transactions"
 
 local seeded = {}
 
@@ -39,6 +40,25 @@ function seeded.divide(set, logged)
   return sets.text(earlier), sets.text(unrelated)
 end
 
+--- What a MariaDB replica wrote as an earlier primary, and its source does not know: a dump has only the last GTID of
+--- each domain. Unlike an errant write, it has also reached a server that is not below that replica.
+---@param view mysql_ha.View
+---@param member mysql_ha.Member
+---@param known string  the GTIDs of its source
+---@param newest string  a position that is not before the dump
+---@return string
+function seeded.of_earlier_primary(view, member, known, newest)
+  local found = {}
+  for gtid, domain, number in topology.own(member.executed, member):gmatch("((%d+)%-%d+%-(%d+))") do
+    local is_old = tonumber(number) < transactions.last_in(newest, domain)
+      and not ("," .. known):find((",%s-%s-"):format(domain, member.id), 1, true)
+    found[#found + 1] = is_old and list.filter(view:others(member), function(other)
+      return not view:is_below(other, member) and mysql.gtid_subtract(gtid, other.executed) == ""
+    end)[1] and gtid or nil
+  end
+  return table.concat(found, ",")
+end
+
 ---@class mysql_ha.Seed
 ---@field gtids string  what the server had before its binary log
 ---@field doubtful mysql_ha.Member[]  their own transactions may be errant or part of the copy; see `older`
@@ -49,8 +69,11 @@ end
 ---@return mysql_ha.Seed
 function seeded.of(view, old)
   local seed = { gtids = "", doubtful = {}, assumed = {} }
-  -- A running server reports its GTIDs. Those of MariaDB imply the earlier ones; see transactions.lacking.
-  if old.state == "up" or not (old.log and old.log.gtids) or not view.up[1] or view.up[1].version:find("MariaDB") then
+  if old.state == "up" or not (old.log and old.log.gtids) or not view.up[1] then return seed end
+  if view.up[1].version:find("MariaDB", 1, true) then
+    for _, member in ipairs(view:below(old)) do
+      seed.gtids = mysql.gtid_union(seed.gtids, seeded.of_earlier_primary(view, member, old.log.gtids, old.log.gtids))
+    end
     return seed
   end
   local witnesses = witnesses_of(view, old)

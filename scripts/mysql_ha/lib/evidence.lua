@@ -150,11 +150,18 @@ local function identify_sources(members)
   end
 end
 
---- Reads whether the only replica that has its own transactions wrote them before the log of its primary began.
+--- Tells a replica's own transactions that its source has got in a copy from errant ones.
 ---@param group mysql_ha.Group
 ---@param facts mysql_ha.Facts
-local function read_order(group, facts)
+local function read_seeds(group, facts)
   local view = topology.of(facts, settings)
+  for _, member in ipairs(view.up) do
+    local source = view.source[member]
+    if member.logged and (member.errant or "") ~= "" and source and source.purged then
+      member.errant = mysql.gtid_subtract(member.errant,
+        seeded.of_earlier_primary(view, member, source.executed, source.purged))
+    end
+  end
   for _, old in ipairs(view.silent) do
     for _, member in ipairs(seeded.of(view, old).doubtful) do
       member.older = read_older(group:get(member.name), member.purged or "", (topology.own(member.executed, member)),
@@ -214,7 +221,7 @@ function evidence.read(group, request, survey)
   identify_sources(members)
   read_address(group, members)
   local facts = { members = members, selection = group:selection() }
-  read_order(group, facts)
+  read_seeds(group, facts)
   examine_errant(group, facts, request)
   local has_silent = list.filter(members, function(member) return member.state ~= "up" end)[1] ~= nil
   facts.earlier_failure = has_silent and not (request and request.failed_logs) and failed_logs.of_last_run(group) or nil

@@ -32,6 +32,7 @@ function report.read(group, options)
   local result = decision.decide(facts, setmetatable({ max_lag = options.max_lag }, { __index = settings }))
   local servers = list.map(ops.each(survey.members, { parallel = 128 }, function(member)
     local status, own = member.status or {}, by_name[member.name]
+    local errant = own.errant or member.errant
     -- A server that cannot commit may keep its list of replicas locked.
     local is_fine = own.state == "up" and not (own.disk or own.stalled or member.error)
     local unlisted = is_fine and not options.skips_sessions and readers.unlisted(group, survey, member)
@@ -39,8 +40,8 @@ function report.read(group, options)
       state = own.state, disk = own.disk, version = member.version, writable = member.writable,
       source = own.replica and own.replica.source or member.source, io = status.io,
       applier = status.applier, lag = status.lag, executed = member.executed, semi_sync = member.semi_sync,
-      errant = member.errant ~= "" and member.errant or nil, unlisted = unlisted and data.list(unlisted) or nil,
-      has_errant = member.errant and member.errant ~= "", promotion = own.promotion, location = own.location,
+      errant = errant ~= "" and errant or nil, unlisted = unlisted and data.list(unlisted) or nil,
+      has_errant = errant and errant ~= "", promotion = own.promotion, location = own.location,
       in_maintenance = own.in_maintenance,
       blockers = data.list(member.writable and own.state == "up" and not options.skips_sessions
         and ops.try(function() return writes.blockers(group:get(member.name)) end, { "mysql.*" }) or {}) }

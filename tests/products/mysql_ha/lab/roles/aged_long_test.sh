@@ -77,6 +77,29 @@ seeded_with_own_writes() {
   mentions "No acknowledged write is lost"
 }
 
+# After a plain dump, MariaDB knows only the GTIDs of the primary of that time.
+forgotten_primary() {
+  is_mariadb || return 0
+  fresh
+  ha switchover --to db2
+  insert db2 2
+  wait_until has_rows db3 1,2
+  q db3 'STOP SLAVE; RESET MASTER; START SLAVE'
+  insert db2 3
+  ha switchover --to db3
+  exits 0 "a switchover to the seeded server"
+  insert db3 4
+  wait_until has_rows db1 1,2,3,4
+  wait_until has_rows db2 1,2,3,4
+  ha status
+  exits 0 "the old writes of db1 are not errant"
+  dies db3 db1 db2
+  ha failover
+  exits 0 "a failover"
+  lacks errant
+  serves db1 1,2,3,4 db2
+}
+
 least_privileges() {
   ASYNC=yes fresh
   site "$LOGIN, service = 'mysql', administrators = { 'admin', 'opshost' }"
@@ -283,9 +306,9 @@ harmless_settings() {
   is_mariadb || q db2 'SET GLOBAL offline_mode = OFF'
 }
 
-for name in ${1:-seeded_primary seeded_pair seeded_with_own_writes least_privileges failed_log_and_restart \
-  failed_log_and_loss large_unacknowledged large_log other_candidate stray_row stopped_replicas harmless_settings \
-  soonest_candidate}; do
+for name in ${1:-seeded_primary seeded_pair seeded_with_own_writes forgotten_primary least_privileges \
+  failed_log_and_restart failed_log_and_loss large_unacknowledged large_log other_candidate stray_row \
+  stopped_replicas harmless_settings soonest_candidate}; do
   echo "== $name"
   "$name"
 done
