@@ -133,7 +133,8 @@ local function spent_logs(group, roles, failures)
   local lacking = transactions.lacking(roles.reached or roles.wanted, "", group:get(roles.new):executed())
   if lacking == "" then return false end
   local logs = merge(roles.failed_logs or {}, failures)
-  for _, source in ipairs(next(failures) and {} or roles.sources) do
+  if next(failures) then return logs end
+  for _, source in ipairs(roles.sources or {}) do
     logs[failed_logs.name(source)] = ("%s still lacks %s"):format(roles.new, lacking)
   end
   return logs

@@ -95,7 +95,7 @@ function rehearsal.lines(group)
   end)))
   local without_host = outcome(after_death(group, facts, primary), refusing)
   if not primary.has_ssh then return { ("If %s died now, %s"):format(name, without_host) } end
-  local log = log_of(group:get(name), primary, facts.members)
+  local log = log_of(group:get(primary.name), primary, facts.members)
   local text, action = outcome(after_death(group, facts, primary, log), refusing)
   local lines = { ("If %s died now, %s"):format(name, text) }
   lines[2] = action and doubt_about_replay(group:get(action.new))

@@ -59,7 +59,8 @@ function replay_login.socket_of_root(server)
   local sql = "SELECT @@socket AS socket, @@server_id AS id"
   return (ops.try(function()
     local own = server.has_files and query(server.db, sql)[1]
-    local works = own and ops.with(replay_login.as_root(server, own.socket), function(db)
+    if not own then return nil end
+    local works = ops.with(replay_login.as_root(server, own.socket), function(db)
       return (query(db, sql)[1] or {}).id == own.id and can_run_statements(db)
     end)
     return works and server:host():read({ "sh", "-c", "command -v mariadb || command -v mysql" }) and own.socket or nil
