@@ -156,7 +156,7 @@ end
 local function is_refusal(result)
   return result.code == "procedure.nothing_to_do" or result.exit_code == REFUSED and result.code ~= "procedure.guard"
     and result.code ~= "procedure.paused" and result.code ~= "group.failed" and result.code ~= "procedure.tolerated"
-    or result.exit_code == QUESTION and names(result, "--edited")
+    or result.exit_code == QUESTION and names(result, "resume with --edited")
 end
 
 function oracle.check_unchanged(run, result, site)
