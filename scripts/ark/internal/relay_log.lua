@@ -86,7 +86,7 @@ end
 ---@param server ark.PairServer
 ---@param execute fun(sql: string)?  to start a stopped applier; nil: an earlier step has started it
 function relay_log.apply(ctx, name, server, execute)
-  local step, may_be_stopped = name .. " has applied its relay log", execute ~= nil
+  local may_be_stopped = execute ~= nil
   ---@return boolean, string?
   local function is_applied()
     local applied, seen, stopped = check(server)
@@ -98,10 +98,10 @@ function relay_log.apply(ctx, name, server, execute)
     return applied, seen
   end
   if not execute then
-    ctx:wait(step, is_applied, { timeout = site.times.database_start })
+    ctx:wait(name .. " has applied its relay log", is_applied, { timeout = site.times.database_start })
     return
   end
-  ctx:step(step, {
+  ctx:step(name .. " has applied its relay log", {
     title = ("apply the relay log of %s, and start its applier if that is stopped"):format(name),
     done = is_applied,
     run = function()

@@ -7,8 +7,14 @@ local decide = rules.load()
 
 t.test("every story of two members, on two sites", function() search.new(decide):enumerate(2, 6):check() end)
 
-t.test("every story of three members, on one site", function()
-  search.new(decide):enumerate(3, 12, space.is_enumerated):check()
-end)
+for half = 0, 1 do
+  t.test(("every story of three members, on one site: part %d of 2"):format(half + 1), function()
+    local count = 0
+    search.new(decide):enumerate(3, 12, function(story)
+      count = count + 1
+      return count % 2 == half and space.is_enumerated(story)
+    end):check()
+  end)
+end
 
 t.test("random states of five members", function() search.new(decide):sample(5, 300):check() end)

@@ -48,7 +48,9 @@ local FAST = {
 function rules.load(mutation)
   local loaded = setmetatable({}, { __index = FAST })
   local function load_module(name)
-    if not loaded[name] and not name:find("^mysql_ha%.lib%.decision") then return require(name) end
+    local is_rule = name:find("^mysql_ha%.lib%.decision") or name:find("^mysql_ha%.internal%.")
+      or name == "mysql_ha.lib.salvage.sets"
+    if not loaded[name] and not is_rule then return require(name) end
     if loaded[name] then return loaded[name] end
     local path = name:gsub("%.", "/") .. ".lua"
     local source = machine.read_file(t.path("../scripts/" .. path))
