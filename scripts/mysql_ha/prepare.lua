@@ -46,6 +46,9 @@ local function agree(ctx, group, request)
     local now = is_fresh and site or facts.read(group, request)
     local changes = decide(now, settings, request)
     if changes.refusal then ctx:refuse(changes.refusal) end
+    if request.replica_timeout and not changes.timeouts then
+      ctx:refuse("your copy of lib/prepare/decision.lua lacks --replica-timeout; see `opshost scripts diff`")
+    end
     if changes.questions[1] or now ~= site and not same_questions(now, site, request) then
       ctx:refuse(("the servers have changed since the questions; run `%s`"):format(group:command "prepare"))
     end

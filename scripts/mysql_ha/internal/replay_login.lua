@@ -45,6 +45,16 @@ end
 ---@return boolean
 function replay_login.is_limited(server) return can_run_statements(server.db) == false end
 
+--- Whether opshost's account lacks privileges for any statement, also for those on accounts.
+---@param server mysql_ha.Server
+---@return boolean
+function replay_login.may_be_denied(server)
+  local rows = query(server.db, "SHOW GRANTS")
+  return rows[1] ~= nil and (replay_login.is_limited(server) or not list.filter(rows, function(row)
+    return row[row.columns[1]]:find(" ON %*%.%* TO .* WITH GRANT OPTION") ~= nil
+  end)[1])
+end
+
 --- Whether a replay has failed for lack of a privilege.
 ---@param failure table
 ---@return boolean

@@ -87,6 +87,9 @@ function restarted.obstacle(members, repair)
   if primary.unread or primary.unchecked then return primary.unread or primary.unchecked end
   local other = repair.former or repair.attach[1]
   if other then return other .. " does not replicate from it, and may have been the primary" end
+  if repair.errant[1] then
+    return repair.errant[1] .. " has transactions of its own, which clients may have written after a promotion by hand"
+  end
   if repair.detaches then return "it still has a source" end
   if repair.semi_sync == "on" and #restarted.acknowledgers(members, primary.name) < primary.semi_sync.required then
     return "somebody has stopped the replicas that would acknowledge its writes"

@@ -105,7 +105,7 @@ end
 ---@param suspension mysql_ha.Suspension|false
 function scheduler.suspend(ctx, server, suspension)
   if not (suspension and suspension.is_needed) then return end
-  ctx:step("keep the scheduler off", { repeatable = true,
+  ctx:step("keep the scheduler off", { repeatable = true, skip_if_unplanned = true,
     title = ("add event_scheduler = OFF to %s, for one start"):format(suspension.path),
     run = function() run(server, ADD, suspension) end,
     undo = function() run(server, REMOVE, suspension) end })
@@ -117,7 +117,7 @@ end
 ---@param suspension mysql_ha.Suspension|false
 function scheduler.restore(ctx, server, suspension)
   if not suspension then return end
-  ctx:step("restore the scheduler's option", { repeatable = true,
+  ctx:step("restore the scheduler's option", { repeatable = true, skip_if_unplanned = true,
     title = "remove event_scheduler = OFF from " .. suspension.path,
     run = function() run(server, REMOVE, suspension) end,
     undo = function()

@@ -68,15 +68,17 @@ end
 ---@param path string
 local function apply(ctx, server, path)
   local options = { path = path, timeout = times.salvage }
-  local socket = ctx:step("apply", { title = ("apply them on %s, with their GTIDs"):format(server.name),
+  local step = ctx:step("apply", { title = ("apply them on %s, with their GTIDs"):format(server.name),
     repeatable = true, assume = false,
     run = function()
       local _, failure = ops.try(function() salvage.apply(server, options) end, { "mysql.restore" })
       if not failure then return false end
       return replay_login.is_denied(failure) and replay_login.socket_of_root(server) or error(failure, 0)
-    end }).value
+    end })
+  -- A run of an earlier version has recorded no value.
+  local socket = ops.try(function() return step.value end, { "procedure.no_value" })
   -- A plan does not read the transactions, so it lists the second step wherever the run may need it.
-  if ctx.planning then socket = replay_login.is_limited(server) and replay_login.socket_of_root(server) end
+  if ctx.planning then socket = replay_login.may_be_denied(server) and replay_login.socket_of_root(server) end
   if not socket then return end
   ctx:step("apply as root", { title = "apply as root what opshost's account may not run", repeatable = true,
     run = function()

@@ -118,6 +118,12 @@ boots_with sync_binlog=0
 q db3 'STOP SLAVE; RESET SLAVE ALL'
 stays "a detached server" "db3 does not replicate from it, and may have been the primary"
 
+# Somebody has promoted db2 by hand while db1 was down, and db2 has restarted since.
+fresh
+on_replica db2 'INSERT INTO app.t VALUES (2)'
+restarts db1
+stays "writes that only a replica has" "db2 has transactions of its own"
+
 # A switchover of another machine has ended after it has turned the replication around.
 fresh
 restarts db2

@@ -8,6 +8,9 @@ COMMIT=${1:-119ac101}
 git -C "$OPSHOST_SOURCE" cat-file -e "$COMMIT" 2>/dev/null || { echo "the history of the repository is missing" && exit 77; }
 export_released() { mkdir -p released && git -C "$OPSHOST_SOURCE" archive "$COMMIT:scripts" "$@" | tar -x -C released; }
 
+EDITED=(--edited)
+[[ -z ${RELEASED_OPSHOST:-} ]] || EDITED=()
+
 # released WORDS...: a run of that version.
 released() {
   [[ -n ${RELEASED_OPSHOST:-} ]] || export_released mysql_ha
@@ -34,9 +37,8 @@ before_rejoin() { fresh && q db3 'STOP SLAVE; RESET SLAVE ALL'; }
 
 # resumes "PROCEDURE ARGUMENT..." PRIMARY REPLICA...
 resumes() {
-  local words points point edited=(--edited)
+  local words points point
   read -ra words <<<"$1"
-  [[ -z ${RELEASED_OPSHOST:-} ]] || edited=()
   "before_${words[0]}"
   OPSHOST_KILL_LOG=$PWD/points released "${words[@]}"
   exits 0 "$1 of $COMMIT"
@@ -45,7 +47,7 @@ resumes() {
     "before_${words[0]}"
     OPSHOST_KILL_AT=$point released "${words[@]}"
     [[ $status != 0 ]] || continue
-    long resume last --yes "${edited[@]}"
+    long resume last --yes "${EDITED[@]}"
     exits 0 "$1, killed at point $point of $points"
     serves "$2" 1 "${@:3}"
   done
@@ -58,6 +60,28 @@ resumes() {
   rm -rf released
 }
 
+records_of_transfer() { cat "$OPSHOST_STATE"/runs/*/journal.jsonl | grep -c '"path":"binary log of db1/apply/apply"' || true; }
+# The step that applies the transactions has just ended, and has recorded no value. A bisection finds that point.
+resumes_after_transfer() {
+  local low=1 high middle all
+  before_failover
+  OPSHOST_KILL_LOG=$PWD/points released failover
+  high=$(wc -l <points) all=$(records_of_transfer) && rm points
+  holds "the journal has that step" test "$all" -gt 0
+  while ((low < high)); do
+    middle=$(((low + high) / 2))
+    before_failover
+    OPSHOST_KILL_AT=$middle released failover
+    if (($(records_of_transfer) == all)); then high=$middle; else low=$((middle + 1)); fi
+  done
+  before_failover
+  OPSHOST_KILL_AT=$high released failover
+  long resume last --yes "${EDITED[@]}"
+  exits 0 "a failover, killed at point $high, after the transfer"
+  serves db2 1 db3
+}
+
+[[ $COMMIT == 119ac101 ]] || resumes_after_transfer
 resumes "switchover --to db2" db2 db1 db3
 resumes failover db2 db3
 resumes repair db1 db2 db3
