@@ -28,8 +28,8 @@ end
 
 --- Gives `to` every write of the read-only `from`. An open session could still commit an XA transaction there.
 ---@param ctx ops.procedure.Context
----@param from mysql_ha.Server
----@param to mysql_ha.Server
+---@param from table  a server of the group
+---@param to table
 local function catch_up(ctx, from, to)
   sessions.end_all(ctx, from, 10)
   to.db:wait_caught_up(from.db)
