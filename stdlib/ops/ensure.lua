@@ -43,11 +43,13 @@ for _, entry in ipairs {
     "compare `sha256` with the checksum that the publisher gives, and check the URL; then plan, run or resume again" },
   { "no_space", "the file system of the path or of its backup is full", "free some space on the target, then resume" },
   { "changed", "somebody else has changed what the step manages; it was left as it is",
-    "review that change, then resume. For a rollback, first revert that change or restore the previous state by hand;"
-    .. " `resume --rollback --skip-step PATH` continues without this undo" },
+    "review that change, then resume. A rollback keeps it with `--obstacles keep`, or saves and replaces it with"
+    .. " `--obstacles restore`" },
+  { "no_target", "a rollback would restore a link whose target no longer exists",
+    "put that target back and roll back again, or keep the present link with `--obstacles keep`" },
   { "no_backup", "the backup that an undo needs was deleted, or belongs to another user",
     "resume as the user who made the change, or restore the previous state by hand and resume. Without the backup,"
-    .. " opshost cannot verify a secret or a directory's content: continue with `resume --rollback --skip-step PATH`" },
+    .. " opshost cannot verify a secret or a directory's content: continue with `--obstacles keep`" },
 } do
   module.error("ensure." .. entry[1], entry[2], entry[3])
 end

@@ -114,6 +114,7 @@ int finish(Runtime& runtime, const Outcome& outcome, const Value& returned, std:
   int exit_code = outcome.returned ? 0 : outcome.exit_code;
   if (text_field(returned, "state") == "partial") exit_code = static_cast<int>(ExitCode::partial);
   if (exit_code == 0 && !run->history().owed().empty()) exit_code = static_cast<int>(ExitCode::cleanup_owed);
+  if (exit_code == 0 && returned.field("is_incomplete") != nullptr) exit_code = static_cast<int>(ExitCode::partial);
   // The coordinator of a fleet has no other way to learn of them.
   const bool tells_overlooked = exit_code == 0 || ((session.is_shard || ending.state == "partial") && outcome.returned);
   const auto overlooked = tells_overlooked ? overlooked_failures(runtime) : std::nullopt;
@@ -220,9 +221,13 @@ std::vector<Option> skip_options(RunOptions& options) {
            .value_name = "PATH",
            .doc = "rollback: leave out the undo of this step; it stays pending",
            .set = [&options](const std::string& path) { options.skip_steps.push_back(path); }},
+          {.name = "--obstacles",
+           .value_name = "WHAT",
+           .doc = "rollback, if targets changed: stop, keep them, or save and restore",
+           .set = [&options](const std::string& what) { options.obstacles = checked_choice("--obstacles", what); }},
           {.name = "--ignore-later-runs",
            .value_name = "",
-           .doc = "continue although a later run has changed the same hosts",
+           .doc = "continue although a later run has changed the same things",
            .set = [&options](const std::string&) { options.ignore_later_runs = true; }}};
 }
 
@@ -377,6 +382,7 @@ Value options_value(const RunOptions& options) {
   if (options.edited) fields.emplace_back("edited", true);
   if (!options.skip_hosts.empty()) fields.emplace_back("skip_hosts", text_list(options.skip_hosts));
   if (!options.skip_steps.empty()) fields.emplace_back("skip_steps", text_list(options.skip_steps));
+  if (options.obstacles) fields.emplace_back("obstacles", *options.obstacles);
   if (options.ignore_later_runs) fields.emplace_back("ignore_later_runs", true);
   if (!options.fleet.empty()) fields.emplace_back("fleet", options.fleet);
   return fields;

@@ -26,6 +26,7 @@ struct RunOptions {
   bool take_over = false;                   ///< --take-over, of resume
   std::vector<std::string> skip_hosts;      ///< --skip-host, of resume
   std::vector<std::string> skip_steps;      ///< --skip-step, of a rollback
+  std::optional<std::string> obstacles;     ///< --obstacles stop|keep|restore, of a rollback
   bool ignore_later_runs = false;           ///< --ignore-later-runs
   ValueMap fleet;                           ///< --on and the other options of a fleet, by their names
   std::optional<std::string> note;          ///< --note TEXT
@@ -43,7 +44,7 @@ std::vector<Option> run_options_showing(const std::vector<std::string>& shown,
 /// --reopened and --in-try. Only `resume` has them: `run` would take their names away from parameters of procedures.
 std::vector<Option> reopened_options(const std::shared_ptr<RunOptions>& options);
 
-/// --skip-host, --skip-step and --ignore-later-runs. `options` must outlive them.
+/// --skip-host, --skip-step, --obstacles and --ignore-later-runs. `options` must outlive them.
 std::vector<Option> skip_options(RunOptions& options);
 
 /// --on-failure, --events, --note and --no-live. `options` must outlive them.

@@ -208,7 +208,7 @@ int continue_run(const std::string& name, const std::string& mode, const Session
 /// Sorts the options of `resume` by the situation in which an operator needs them.
 void group_by_situation(std::vector<Option>& options) {
   const std::vector<std::pair<const char*, std::vector<const char*>>> situations{
-      {"Undo the run", {"--rollback", "--ignore-later-runs"}},
+      {"Undo the run", {"--rollback", "--obstacles", "--ignore-later-runs"}},
       {"A host is down, or a step fails again", {"--skip-host", "--skip-step", "--on-failure"}},
       {"The run asks a question", {"--yes", "--answer", "--answers", "--in-doubt", "--reopened", "--in-try"}},
       {"Files have changed or moved",

@@ -17,6 +17,14 @@ namespace {
 
 bool is_plan(const Context* context) { return context->gate->mode == gate::Mode::plan; }
 
+void set_planning(bool plans, const Context* context) {
+  auto& gate = *context->gate;
+  auto about = gate.plan.about();
+  gate.plan = gate::Plan();
+  gate.plan.set_about(std::move(about));
+  gate.mode = plans ? gate::Mode::plan : gate::Mode::live;
+}
+
 bool is_observe_only(const Context* context) { return context->gate->observe_only; }
 
 Duration command_timeout(Duration usual, bool is_plain_change, const Context* context) {
@@ -136,6 +144,8 @@ bool is_list(const RawValue& value) { return is_marked_list(value.state, value.i
 
 void declare_gate_natives(Module& natives) {
   natives.observe("is_plan", is_plan, {}, "True if changes are only listed");
+  natives.observe("set_planning", set_planning, {{"plans"}},
+                  "In a run: begin or end a plan, and forget its changes. No other fiber may send a change meanwhile");
   natives.observe("is_observe_only", is_observe_only, {}, "True if changes are refused");
   natives.observe("command_timeout", command_timeout, {{"usual"}, {"is_plain_change"}},
                   "The default timeout of a command in the current step");

@@ -50,13 +50,23 @@ missing() {
 --- Argument: the directory. Reads the names of the members from stdin.
 scripts.MISSING = MISSING .. 'missing "$1"'
 
-local COMMON = path_scripts.ENTRIES .. [[
+local SUMS = [[
 sums() {
   find . -type f -exec sha256sum {} +
   find . -type l | while IFS= read -r link; do
     printf '%.64s  %s\n' "$(readlink "$link" | sha256sum)" "$link"
   done
 }
+changed_members() {
+  sums | awk '{ name = substr($0, 67) } NR == FNR { own[name] = $1; next }
+    name != "./.opshost-archive" && name in own && own[name] != $1 { print name }' "$backup/sums" -
+}
+]]
+
+--- Arguments: the backup and the directory. Prints the members that have changed since the step.
+scripts.CHANGED = SUMS .. 'backup=$1; if [ -s "$backup/sums" ] && [ -d "$2" ]; then cd "$2"; changed_members; fi'
+
+local COMMON = path_scripts.ENTRIES .. SUMS .. [[
 # True for a directory that a rename cannot replace.
 is_fixed() { [ -d "$path" ] && { [ ! -w "${path%/*}/" ] || mount_points | grep -xF "$(escaped_path)" >/dev/null; }; }
 inner_stage=$path/${stage##*/}
@@ -113,16 +123,22 @@ flush -f "$path/"
 ]]
 
 -- Files that were added since stay, with their directories. After a repair the marker is not among the members.
+-- Members that have changed stay too if $mode is "keep". With $input, they are saved there and removed.
 scripts.REMOVE = path_scripts.BACKWARD .. COMMON .. [[
-members() { find . -depth -mindepth 1 "$@" | awk 'NR == FNR { own[$0]; next } $0 in own' "$backup/members" -; }
+members() {
+  find . -depth -mindepth 1 "$@" | awk 'FILENAME == ARGV[1] { own[$0]; next }
+    FILENAME == ARGV[2] { delete own[$0]; next } $0 in own' "$backup/members" "$backup/part/changed" -
+}
 if [ -d "$path" ]; then
   [ -s "$backup/sums" ] && [ -s "$backup/members" ] || fail 1 "the backup $backup is damaged"
   [ ! -e "$inner_stage" ] || remove "$inner_stage"
   cd "$path"
-  changed=$(sums | awk '{ name = substr($0, 67) } NR == FNR { own[name] = $1; next }
-    name != "./.opshost-archive" && name in own && own[name] != $1 && ++count <= 10 { printf " %s", name }' \
-    "$backup/sums" -)
-  [ -z "$changed" ] || fail 71 "somebody else has changed these files since the step; move them away:$changed"
+  mkdir -p "$backup/part"; changed_members >"$backup/part/changed"
+  if [ -n "$input" ]; then save_found <"$backup/part/changed"; : >"$backup/part/changed"
+  elif [ -s "$backup/part/changed" ] && [ "$mode" != keep ]; then
+    changed=$(awk 'NR <= 10 { printf " %s", $0 }' "$backup/part/changed")
+    fail 71 "somebody else has changed these files since the step; move them away:$changed"
+  fi
   if grep -qxF ./.opshost-archive "$backup/members"; then rm -f .opshost-archive; fi
   members -type d ! -perm -200 | tr '\n' '\0' | xargs -0 -r chmod u+w
   members ! -type d | tr '\n' '\0' | xargs -0 -r rm -f

@@ -5,7 +5,9 @@
 --   before    the state before the first change; written after `old` is complete, and never replaced
 --   old       the previous file, link or directory; old.PID: another one that a retry has found
 --   after     the states that the step has made, each written before its change; and "inode N" if `old` is a hard link
---             of a removed file, which a process that has it open may still write to
+--             of a removed file, which a process that has it open may still write to; and "dangling" if `old` is a link
+--             whose target was missing
+--   found-*   what somebody else had put there, if the operator had it restored anyway
 -- The mode "inherit" leaves a new file or directory as the kernel creates it: with a default ACL or a setgid bit.
 local native = ...
 
@@ -80,11 +82,13 @@ scripts.PROBE = "report_acl() { case $(ls -ld .) in ??????????+*) echo acl;; esa
 --- The same with one program less, for a path that does not inherit its mode from the directory above it.
 scripts.PROBE_WITHOUT_ACL = "report_acl() { :; }\n" .. PROBE
 
---- Arguments: the backup, the staging directory. Prints `before`, whether anything is staged, $access and `after`.
+--- Arguments: the backup, the staging directory. Prints `before`, whether anything is staged, $access, "no old" and
+--- `after`.
 scripts.READ_BACKUP = backups.INSPECT .. [[
 if [ -r "$1/before" ] && [ -s "$1/before" ]; then cat "$1/before"; else echo; fi
 if [ -d "$2" ]; then echo staged; else echo; fi
 echo "access $access"
+if [ ! -e "$1/old" ] && [ ! -L "$1/old" ]; then echo "no old"; fi
 if [ -r "$1/after" ]; then cat "$1/after"; fi
 ]]
 
@@ -147,9 +151,18 @@ find_marker() {
 }
 # $path in the form of /proc/mounts.
 escaped_path() { printf '%s' "$path" | sed 's/\\/\\134/g; s/ /\\040/g'; }
-# Hard links are quick, and keep every attribute.
-clone() { cp -al "$1" "$2" 2>/dev/null || { remove "$2"; cp -a "$1" "$2"; }; }
+# Hard links are quick, and keep every attribute. But the cp of uutils applies the umask to the linked file.
+clone() { (umask 0; cp -al "$1" "$2") 2>/dev/null || { remove "$2"; cp -a "$1" "$2"; }; }
 own() { [ -z "$uid$gid" ] || chown -h "$uid${gid:+:$gid}" "$@"; }
+# Reads names below the current directory, and copies those that exist into the directory $input.
+save_found() {
+  mkdir -p "$input"
+  while IFS= read -r name; do
+    [ -e "$name" ] || [ -L "$name" ] || continue
+    mkdir -p "$input/${name%/*}"; remove "$input/$name"; cp -a "$name" "$input/$name"
+  done
+  flush -f "$input"
+}
 # Ends the script if the path has the state $1 already. The echo fails if opshost is gone, which may be rolling back.
 check() {
   echo; state "$path"
@@ -172,6 +185,7 @@ save() {
     mv "$backup/part" "$old"
   fi
   note "$@" >>"$backup/after"
+  if [ -L "$path" ] && [ ! -e "$path" ] && [ ! -s "$backup/before" ]; then note dangling >>"$backup/after"; fi
   [ -s "$backup/before" ] || note "$expected" >"$backup/before"
   set -- "$backup/before" "$backup/after" "$backup"
   for file in "$old" "$new"; do
@@ -309,7 +323,9 @@ restore_attributes() { set -- $before; chown "$3:$4" "$path"; chmod "0000$2" "$p
 check "$before"
 ]]
 
+-- With $input, it first saves what is there.
 scripts.RESTORE = scripts.BACKWARD .. [[
+if [ -n "$input" ]; then (cd "${path%/*}/"; printf '%s\n' "./${path##*/}" | save_found); check "$before"; fi
 case ${before%% *},${expected%% *} in
   absent,directory) remove_directory "$path"; remove_parents;;
   absent,*) rm -f "$path"; remove_parents;;

@@ -1,13 +1,16 @@
--- The undo of a step on a path. It accepts the previous state and the step's own states, and no other.
+-- The undo of a step on a path. It accepts the previous state and the step's own states. Any other is an obstacle.
 local native = ...
 
 local backups = native.internal("ensure/backups")
 local earlier_undos = native.internal("ensure/earlier_undos")
 local facts = native.internal("procedure/step_facts")
 local model = native.internal("ensure/model")
+local obstacles = native.internal("procedure/obstacles")
+local path_obstacles = native.internal("ensure/path_obstacles")
 local probe = native.internal("ensure/probe")
 local scripts = native.internal("ensure/path_scripts")
 local states = native.internal("ensure/states")
+local text = native.internal("front/text")
 
 local undo = {}
 
@@ -16,6 +19,14 @@ local undo = {}
 ---@param backup string
 ---@return string
 function undo.stage(top, backup) return top .. "/.opshost-" .. native.sha256(backup):sub(1, 16) end
+
+--- Where an undo saves what somebody else has changed. Each attempt has its own, so that none replaces another's copy.
+---@param step ensure.Step
+---@param backup string
+---@return string
+function undo.directory_for_found(step, backup)
+  return ("%s/found-%d"):format(backup, (native.step_state("undo: " .. step.path) or { attempts = 1 }).attempts)
+end
 
 ---@class ensure.Situation
 ---@field fact table
@@ -90,16 +101,22 @@ end
 ---@param path string
 ---@param now ensure.Situation
 ---@param timeout number
-local function refuse_foreign_state(target, path, now, timeout)
-  local previous = previous_state(target, now, timeout)
-  local diff, kept_diff = states.diffs(path, previous, now.found.state)
+---@return ensure.PathObstacle
+local function foreign_state(target, path, now, timeout)
+  local previous, current = previous_state(target, now, timeout), now.found.state
+  local diff, kept_diff = states.diffs(path, previous, current)
   -- The error goes into the journal, which gets no lines of private files.
   if diff and kept_diff and not kept_diff:find("^%-%-%-") then native.warn(diff) end
   diff = kept_diff or diff
-  target:fail("ensure.changed", "restore " .. path, ("it has changed since the step. It is %s. Before the"
-    .. " step it was %s%s%s"):format(states.text(now.found.state), now.fact.state,
-    previous.type == "file" and ", saved as " .. now.backup .. "/old" or "",
-    diff and ". The differences from that:\n" .. diff:gsub("\n$", "") or ""))
+  -- A directory or a special file in the place of something else may be large, or in use.
+  local can_restore = current.type == "directory" and (previous.type == "directory" or now.fact.to == "directory"
+    and previous.type == "absent") or current.type ~= "directory" and current.type ~= "special"
+    and previous.type ~= "directory" and now.found.top == probe.parent(now.found.path)
+  return { code = "ensure.changed", changed = { now.found.path }, can_restore = can_restore or nil,
+    reason = current.type == "absent" and "it was removed since the step" or "it has changed since the step",
+    details = ("it has changed since the step. It is %s. Before the step it was %s%s%s"):format(states.text(current),
+      now.fact.state, previous.type == "file" and ", saved as " .. now.backup .. "/old" or "",
+      diff and ". The differences from that:\n" .. diff:gsub("\n$", "") or "") }
 end
 
 --- The state of a directory has no content. So a new one in the place of a removed one is compared with the backup.
@@ -107,15 +124,17 @@ end
 ---@param path string
 ---@param now ensure.Situation
 ---@param timeout number
-local function refuse_recreated_directory(target, path, now, timeout)
+---@return ensure.PathObstacle?
+local function recreated_directory(target, path, now, timeout)
   local state = now.found.state
   local is_observed = state.stamp and not now.found.is_uncertain
-  if now.fact.to ~= "absent" or state.type ~= "directory" or not is_observed then return end
+  if now.fact.to ~= "absent" or state.type ~= "directory" or not is_observed then return nil end
   local entry = target:read({ script = scripts.COMPARE, args = { "compare", now.backup, now.fact.path },
     what = "read the backup " .. now.backup, touches = model.read_path(path), timeout = timeout }):match("[^\n]+")
-  if not entry then return end
-  target:fail("ensure.changed", "restore " .. path, ("the directory was recreated since the step, and its entry %s is"
-    .. " missing or differs from the backup %s/old. Move the new directory away"):format(entry, now.backup))
+  return entry and { code = "ensure.changed", changed = { now.found.path },
+    reason = "the directory was recreated since the step",
+    details = ("the directory was recreated since the step, and its entry %s is missing or differs from the backup"
+      .. " %s/old. Move the new directory away"):format(entry, now.backup) } or nil
 end
 
 --- False if the digest leaves out something that the step changes: a secret, or the content of a directory.
@@ -151,6 +170,66 @@ local function needs_backup(step, spec, now)
   return not (REFUSALS[record.failed_exit_code] or seems_unchanged and not fact.stamp)
 end
 
+--- What keeps the undo from restoring the previous state, with the cause that no answer removes first.
+---@param target ensure.Target
+---@param step ensure.Step
+---@param path string  as the step names it
+---@param spec ensure.PathSpec
+---@param now ensure.Situation
+---@param timeout number
+---@return ensure.PathObstacle?
+local function obstacle_of(target, step, path, spec, now, timeout)
+  if not now.before then
+    local problem = backups.problem(now.backup, now.access)
+    return needs_backup(step, spec, now) and { code = "ensure.no_backup", reason = problem,
+      details = ("%s. Before the step it was %s%s"):format(problem, now.fact.state,
+        backups.was_used(step) and "" or ". The step did not finish, so it may not have changed the path") } or nil
+  end
+  local previous, current = states.parse(now.before), now.found.state
+  if now.before == states.line(current) or now.is_same_file then
+    return recreated_directory(target, path, now, timeout)
+  end
+  local needs_old = previous.type ~= "absent" and (previous.type ~= "directory" or now.fact.to == "absent")
+    and not (previous.type == "directory" and current.type == "directory")
+  -- A finished restore has deleted `old`, so a later change by somebody else cannot be replaced any more.
+  if needs_old and now.after:find("\nno old\n", 1, true) then
+    return { code = now.is_own and "ensure.no_backup" or "ensure.changed",
+      reason = (now.is_own and "the" or "it has changed since the step, and the") .. " backup " .. now.backup
+        .. "/old is missing" }
+  end
+  local gone = previous.type == "link" and not now.after:find("\ndangling\n", 1, true)
+    and path_obstacles.missing_destination(target, now.found.path, previous.detail or "", timeout)
+  if gone then
+    now.found.is_unmodelled = now.found.is_unmodelled or gone.is_unmodelled
+    return { code = "ensure.no_target", reason = ("its previous target %s no longer exists"):format(previous.detail) }
+  end
+  return not now.is_own and foreign_state(target, path, now, timeout) or nil
+end
+
+--- The members of an archive that somebody else has changed. Finding them reads the whole directory.
+---@param target ensure.Target
+---@param step ensure.Step
+---@param now ensure.Situation
+---@param timeout number
+---@return ensure.PathObstacle?
+local function changed_members(target, step, now, timeout)
+  local directory, planned = now.found.path, model.of(target).paths
+  if not path_obstacles.can_check() or not obstacles.are_expected(step.path) then return nil end
+  local names = target:read { script = native.internal("ensure/archive_scripts").CHANGED, what = "read " .. directory,
+    args = { "changed members", now.backup, directory }, touches = model.read_path(directory), timeout = timeout }
+  local changed = text.map(text.words(names, "%.(/[^\n]*)"), function(name)
+    -- An earlier undo restores or removes it, or a directory around it.
+    for slash in (name .. "/"):gmatch(".()/") do
+      if planned[directory .. name:sub(1, slash - 1)] then return nil end
+    end
+    return directory .. name
+  end)
+  local listed = changed[1] and native.internal("ensure/resource").short_list(changed)
+  return listed and { code = "ensure.changed", what = listed, changed = changed, can_restore = true,
+    reason = "changed since it was unpacked", details = "somebody else has changed these files since the step: "
+      .. listed } or nil
+end
+
 ---@param target ensure.Target
 ---@param step ensure.Step
 ---@param path string  as the step names it
@@ -161,14 +240,21 @@ function undo.run(target, step, path, spec, timeout)
   if not now or is_superseded(target, step, now, timeout) then return end
   local current, fact = now.found.state, now.fact
   local differs = now.before ~= nil and now.before ~= states.line(current) and not now.is_same_file
-  if not now.before and needs_backup(step, spec, now) then
-    target:fail("ensure.no_backup", "restore " .. path, ("%s. Before the step it was %s%s"):format(
-      backups.problem(now.backup, now.access), fact.state,
-      backups.was_used(step) and "" or ". The step did not finish, so it may not have changed the path"))
+  local is_archive = now.before and spec.undo_script and current.type == "directory" or false
+  if (differs or is_archive) and path_obstacles.is_needed(target, path, now.found.path, is_archive, timeout) then
+    return
   end
-  if now.before and not differs then refuse_recreated_directory(target, path, now, timeout) end
-  if differs and not now.is_own then refuse_foreign_state(target, path, now, timeout) end
-  local has_rest = now.before and (#now.found.top > #fact.top or spec.undo_script and current.type == "directory")
+  local function decide(obstacle)
+    if not obstacle then return nil end
+    obstacle.path, obstacle.found, obstacle.backup = path, now.found, now.backup
+    return path_obstacles.meet(target, obstacle, timeout)
+  end
+  local choice = decide(obstacle_of(target, step, path, spec, now, timeout))
+  if choice == "keep" then return end
+  local members = is_archive and decide(changed_members(target, step, now, timeout))
+  local saves = members == "restore" or choice == "restore" and (current.type == "file" or current.type == "link")
+  local saved_in = saves and undo.directory_for_found(step, now.backup)
+  local has_rest = now.before and (#now.found.top > #fact.top or is_archive)
   if not differs and not has_rest and not now.is_staged then return end
   local previous = differs and previous_state(target, now, timeout) or current
   local diff, kept_diff, page_diff = states.diffs(path, current, previous)
@@ -177,18 +263,26 @@ function undo.run(target, step, path, spec, timeout)
       or ("remove %s, unless it still has files"):format(path))
     or previous.type == "absent" and "remove " .. path
     or previous.type == "link" and ("link %s to %s"):format(path, previous.detail) or "restore " .. path
-  target:change { script = now.before and spec.undo_script or scripts.RESTORE, args = { "restore", path },
+  what = what .. (saves and ", after saving what has changed" or "")
+  -- Something else may be in the place of an archive's directory.
+  local script = now.before and (is_archive or not saves) and spec.undo_script or scripts.RESTORE
+  target:change { script = script, args = { "restore", path },
     touches = path,
     note = { mark = previous.type == "absent" and "-" or current.type == "absent" and "+" or "~", diff = page_diff },
     what = what .. states.attribute_changes(current, previous), timeout = timeout, diff = diff, kept_diff = kept_diff,
     stdin = table.concat({ now.backup, fact.path, undo.stage(fact.top, now.backup), fact.top, states.line(current),
-      "", "", "", "", "", "" }, "\n") }
+      "", "", members == "keep" and "keep" or "", "", saved_in or "", "" }, "\n") }
+  if saved_in then
+    obstacles.saved(path .. (target.name and " on " .. target.name or ""),
+      saved_in .. (members and "" or fact.path:match("/[^/]*$")))
+  end
   if previous.type == "directory" and current.type == "absent" then previous.unmodelled = path end
   if spec.undo_script and now.before and previous.type == "directory" then
     previous = states.parse(now.before)
     previous.removed_members = now.backup .. "/members"
   end
-  probe.plan(target, fact.path, now.found, has_files and not spec.undo_script and current or previous, page_diff)
+  probe.plan(target, fact.path, now.found, (has_files and not spec.undo_script or members == "keep") and current
+    or previous, page_diff)
 end
 
 ---@param target ensure.Target

@@ -37,6 +37,7 @@ local scripts = native.internal("ensure/path_scripts")
 ---@field has_acl boolean?  or an ACL
 ---@field more string?  the output of an extended probe after its first NUL
 ---@field is_uncertain boolean?  a planned change may create the path
+---@field is_unmodelled boolean?  the plan lacks the effect of a ready step on a directory or link above it
 
 ---@class ensure.ProbeOptions
 ---@field follow boolean?
@@ -233,7 +234,8 @@ function probe.path(target, path, options, depth)
   local unmodelled = apply_parents(target, found, options.timeout)
   -- This read marks the plan as not exact.
   if unmodelled then read(target, resolved, options, unmodelled) end
-  found.is_uncertain = unmodelled ~= nil or is_cut or not model.is_complete()
+  found.is_unmodelled = unmodelled ~= nil or is_cut
+  found.is_uncertain = found.is_unmodelled or not model.is_complete()
   found.state = planned.paths[found.path] or found.state
   if found.state.type == "directory" then apply_children(target, found, options.timeout) end
   apply_text(found, planned_texts.find(target.place, path, target.options))

@@ -4,6 +4,7 @@
 --   ops      "NAME<tab>FROM<tab>TO" for each entry that changes: its name below $top, such as ./nginx/mime.types, and
 --            two states. An undo adds the number of the attempt that has saved the entry
 --   uploads  "FILE" for a further archive on the target, "FILE<tab>NAME" for the content of a large file
+--   found    of an undo: the entries that it saves in $input, because somebody else has changed them
 --   new/     the new files and links
 -- The backup has a directory for each attempt, named 1, 2, ..., with its `ops` and the replaced files in `old`. `open`
 -- exists while a script moves entries.
@@ -142,7 +143,9 @@ for attempt in $(pick 'made && to[1] != "directory"' '$4' | sort -u); do
 done
 (cd "$stage/new"; set_attributes 'made && to[1] == "directory"'
   has_states made '$3' || fail 1 "the backup $backup is damaged, or this user cannot restore its owners")
-check_entries; commit
+check_entries
+if [ -n "$input" ]; then save_found <"$stage/found"; check_entries; fi
+commit
 ]]
 
 return scripts

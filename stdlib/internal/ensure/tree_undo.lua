@@ -4,6 +4,8 @@ local native = ...
 local backups = native.internal("ensure/backups")
 local facts = native.internal("procedure/step_facts")
 local model = native.internal("ensure/model")
+local obstacles = native.internal("procedure/obstacles")
+local path_obstacles = native.internal("ensure/path_obstacles")
 local path_undo = native.internal("ensure/path_undo")
 local probe = native.internal("ensure/probe")
 local resource = native.internal("ensure/resource")
@@ -26,9 +28,11 @@ local tree_undo = {}
 ---@param backup string
 ---@param fact { path: string, top: string }
 ---@param members table[]  as for tree_source.tar
+---@param saved_in string?  the directory for the entries of the member `found`
 ---@return string
-function tree_undo.input(backup, fact, members)
-  return table.concat({ backup, fact.path, path_undo.stage(fact.top, backup), fact.top, "", "", "", "", "", "",
+function tree_undo.input(backup, fact, members, saved_in)
+  return table.concat({ backup, fact.path, path_undo.stage(fact.top, backup), fact.top, "", "", "", "", "",
+    saved_in or "",
     tree_source.tar(members) }, "\n")
 end
 
@@ -82,24 +86,65 @@ function tree_undo.inspect(target, step, timeout)
   return situation
 end
 
+--- Decides about the entries that somebody else has changed. Takes those that stay out of the changes.
+---@param target ensure.Target
+---@param now ensure.TreeSituation
+---@param path string  as the step names it
+---@param backup string
+---@param timeout number
+---@return string[]  the entries to save
+local function settle_foreign(target, now, path, backup, timeout)
+  local listed, to_save, can_restore = resource.short_list(now.foreign), {}, true
+  for _, change in ipairs(now.changes) do
+    if text.find(now.foreign, change.path) and change.from.type ~= "absent" then
+      to_save[#to_save + 1] = change.from.type ~= "directory" and change.path or nil
+      -- A directory or a special file in the place of a file may be large, or in use.
+      can_restore = can_restore and (change.from.type:find("^[fl]") ~= nil or change.from.type == change.to.type)
+    end
+  end
+  local choice = path_obstacles.meet(target, { code = "ensure.changed", path = path, what = listed,
+    reason = "changed since the step", can_restore = can_restore or nil, changed = now.foreign, backup = backup,
+    found = native.is_plan() and probe.path(target, path, { follow = true, timeout = timeout }) or nil,
+    details = ("somebody else has changed %s since the step. The previous files are below %s"):format(listed, backup) },
+    timeout)
+  if choice == "restore" then return to_save end
+  now.changes = text.map(now.changes, function(change)
+    local is_kept = text.map(now.foreign, function(kept)
+      -- What is in a kept directory can be restored, and a new directory around a kept entry stays by itself.
+      local is_directory = text.find(now.changes, kept, "path").from.type == "directory"
+      return kept == change.path or text.starts(change.path, kept .. "/") and not is_directory
+        or text.starts(kept, change.path .. "/") and change.to.type ~= "directory"
+    end)[1]
+    return not is_kept and change
+  end)
+  return {}
+end
+
 ---@param target ensure.Target
 ---@param step ensure.Step
 ---@param path string  as the step names it
 ---@param timeout number
 function tree_undo.run(target, step, path, timeout)
   local now, fact, backup = tree_undo.inspect(target, step, timeout), step:recall("tree"), backups.recorded(step)
-  if now.problem then target:fail("ensure.no_backup", "restore " .. path, now.problem) end
-  if now.foreign[1] then
-    target:fail("ensure.changed", "restore " .. path, ("somebody else has changed %s since the step. The previous files"
-      .. " are below %s"):format(resource.short_list(now.foreign), backup))
+  if now.problem then
+    path_obstacles.meet(target, { code = "ensure.no_backup", path = path, reason = now.problem }, timeout)
+    return
   end
+  if now.changes[1] and path_obstacles.is_needed(target, path, fact.path, true, timeout) then return end
+  local to_save = now.foreign[1] and settle_foreign(target, now, path, backup or "", timeout) or {}
+  local saved_in = to_save[1] and path_undo.directory_for_found(step, backup or "")
   if not now.changes[1] and not now.is_staged then return end
   local summary, listing = tree_changes.describe(now.changes, fact.path)
   local ops = { name = "ops", content = tree_changes.ops(now.changes, fact.top) }
+  local found = saved_in and { name = "found", content = table.concat(text.map(to_save, function(name)
+    return "." .. name:sub(#fact.top + 1) .. "\n"
+  end)) }
   local is_shown = not native.in_sensitive_step()
   target:change { script = scripts.BACKWARD, args = { "restore tree", path }, touches = path, timeout = timeout,
-    what = "restore " .. path .. (summary ~= "" and " (" .. summary .. ")" or ""), note = { mark = "~" },
-    stdin = tree_undo.input(backup or "", fact, { ops }), diff = is_shown and listing or nil }
+    what = "restore " .. path .. (summary ~= "" and " (" .. summary .. ")" or "")
+      .. (saved_in and ", after saving the changed files" or ""), note = { mark = "~" },
+    stdin = tree_undo.input(backup or "", fact, { ops, found }, saved_in), diff = is_shown and listing or nil }
+  if saved_in then obstacles.saved(path .. (target.name and " on " .. target.name or ""), saved_in) end
   if native.is_plan() then tree_changes.plan(target, now.changes) end
 end
 

@@ -69,6 +69,7 @@ local function assignment_maker(definition, p, request)
         answer_words = given.answer_words, answers_file = given.answers_file,
         resume_command = native.program_for_runs() .. " resume " .. native.run_folder().id,
         skip_hosts = given.skip_hosts, skip_steps = given.skip_steps,
+        obstacles = given.obstacles or not run.rolls_back and "postpone" or nil,
         in_doubt = is_first and given.in_doubt or nil, reopened = is_first and given.reopened or nil,
         in_try = is_first and given.in_try or nil } } }
     local its = fleet.supplies[number]

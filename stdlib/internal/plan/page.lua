@@ -268,8 +268,8 @@ local function conclusion(model, rollback, options)
   add(model.has_failing_part and "A part that is not planned fails in the run too, unless an earlier change removes"
     .. " the cause.", "warning")
   add(failures.sentence(model), "bad")
-  add(model.has_refused_undo and "The rollback stops at an undo with !. Remove the cause, or leave that step out with"
-    .. " --skip-step; then it continues as listed.", "bad")
+  add(model.has_refused_undo and "The rollback asks about the obstacles with ! before its first change. Remove their"
+    .. " causes, or plan again with --obstacles keep or --obstacles restore.", "bad")
   add(model.has_shards and "The shards roll back in parallel, so only the undos of one host have a fixed order.")
   add(not options.is_kept and text.find(lines, true, "is_partial")
     and "--details shows every call with all its arguments.")

@@ -105,7 +105,7 @@ function remarks.add(model, entry)
     entry.kind = "doubt"
     table.insert(model.in_doubt, { label = name, target = groups[#groups] or "" })
   elseif entry.kind == "unknown" and step.is_refused then
-    add("!", "the rollback stops here: " .. name, failure_of(entry)).is_private = true
+    add("!", "obstacle: " .. name, failure_of(entry)).is_private = true
     entry.kind, model.has_refused_undo = "refused", true
   elseif entry.kind == "unknown" and text.starts(said, FAILS) then
     local what = model.notes.lua_errors[said] and "Lua error" or "it fails in the current state"

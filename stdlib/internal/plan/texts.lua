@@ -72,6 +72,9 @@ function texts.set(at, path, options, file)
   files[key] = file
 end
 
+--- Ends the plan with which a rollback looks ahead.
+function texts.forget_all() by_place = {} end
+
 --- Forgets the texts of the files and directories that the arguments of a planned call name, as in "cp old new".
 ---@param at any
 ---@param argument any

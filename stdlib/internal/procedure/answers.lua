@@ -101,6 +101,7 @@ function answers.resume_command(except)
   words[#words + 1] = (run.rolls_back or run.mode == "rollback") and " --rollback" or nil
   for _, host in ipairs(options.skip_hosts or {}) do add("--skip-host", host) end
   for _, path in ipairs(options.skip_steps or {}) do add("--skip-step", path) end
+  add("--obstacles", options.obstacles ~= "postpone" and options.obstacles or nil)
   words[#words + 1] = options.ignore_later_runs and " --ignore-later-runs" or nil
   words[#words + 1] = options.yes and " --yes" or nil
   add("--until", options["until"])

@@ -76,6 +76,9 @@ end
 ---@type table<string, true?>
 local planned_removals = {}
 
+--- Ends the plan with which a rollback looks ahead.
+function services.forget_plan() planned_removals, tolerant = {}, {} end
+
 --- Notes that a rollback removes the package of a service. The package had started the service before any handler saw
 --- it, and leaves a masked unit or an init script behind.
 ---@param place any

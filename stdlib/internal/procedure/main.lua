@@ -150,7 +150,8 @@ local function raise_both(first, second)
   end
   second = native.to_error(second)
   local both = native.new_error(second.code, text_of(first)
-    .. (second.code == "procedure.refused" and "\nThe rollback was refused: " or "\nThe rollback failed, too: ")
+    .. (second.code == "procedure.refused" and "\nThe rollback was refused: "
+      or (second.detail or {}).obstacles and "\nThe rollback needs a decision: " or "\nThe rollback failed, too: ")
     .. (second.at and second.at .. ": " or "") .. said_by(second),
     { detail = second.detail, maybe_applied = second.maybe_applied, target = second.target })
   both.at = first.at
@@ -169,10 +170,21 @@ local function check_earlier_run()
   end
 end
 
+-- True if the rollback has left something that it had to restore. The coordinator of a fleet tells for its shards.
+local function is_incomplete()
+  if run.shard then return false end
+  if not run.fleet then return native.internal("procedure/obstacles").all_not_restored()[1] ~= nil end
+  for _, fact in ipairs(native.internal("history/run").read(native.run_folder()):records_of("fact")) do
+    if fact.path:find("^not restored: ") then return true end
+  end
+  return false
+end
+
 -- `state`, unless the operator has left work pending.
 local function result_of(state, value)
   skips.report_unused()
-  return skips.has_pending and { state = "partial" } or { state = state, value = data_or_nil(value) }
+  if skips.has_pending then return { state = "partial" } end
+  return { state = state, value = data_or_nil(value), is_incomplete = state == "rolled_back" and is_incomplete() or nil }
 end
 
 local function after(definition, ok, value)
@@ -282,6 +294,9 @@ local function begin(definition, p, request, fleet_options)
   if request.mode ~= "run" and request.mode ~= "plan" then
     run.rolls_back = request.mode:find("rollback") ~= nil or request.mode == "resume" and native.rolling_back()
     for _, work in ipairs(native.pending_work()) do skips.pending_before[work.path] = true end
+  end
+  if run.options.obstacles and not run.rolls_back and not run.shard then
+    frames.fail("usage.option", "--obstacles is only for a rollback; add --rollback")
   end
   if run.options.skip_hosts or run.options.skip_steps then native.internal("procedure/skip_options")(definition) end
   if run.options.on_failure == "repl" then native.internal("procedure/repair").prepare() end

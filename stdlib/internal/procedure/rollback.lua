@@ -6,6 +6,8 @@ local steps = native.internal("procedure/step")
 local continuation = native.internal("procedure/continuation")
 local doubt = native.internal("procedure/doubt")
 local enclosures = native.internal("procedure/enclosures")
+local look_ahead = native.internal("procedure/look_ahead")
+local obstacles = native.internal("procedure/obstacles")
 local planned = native.internal("procedure/planned")
 local repair = native.internal("procedure/repair")
 local skips = native.internal("procedure/skips")
@@ -43,7 +45,11 @@ end
 
 local function step_path(undo) return undo.path:sub(#"undo: " + 1) end
 
+-- True if the undo has left something for good, so that its goal cannot hold.
+local function is_incomplete(undo) return obstacles.not_restored(step_path(undo))[1] ~= nil end
+
 local function finish(undo, state)
+  if is_incomplete(undo) then state = "skipped" end
   native.record("end", { path = undo.path, state = state }, true)
   show_undone(step_path(undo), state)
 end
@@ -52,8 +58,10 @@ end
 local function act(undo, position)
   if undo.api == 1 and not undo.options.repeatable then native.internal("procedure/rehearsal")(undo) end
   return (continuation.run(undo, position, function(from)
-    continuation.attempt(undo, from, { unguarded = true }, enclosures.guarded, undo.enclosure, undo.options.undo,
-      undo.value, undo.s)
+    local findings, ok, failure = obstacles.watch(undo, continuation.attempt, undo, from, { unguarded = true },
+      enclosures.guarded, undo.enclosure, undo.options.undo, undo.value, undo.s)
+    undo.is_postponed = ok and findings.is_postponed
+    if not ok or undo.is_postponed then raw_error(ok and findings.met[1].error or failure, 0) end
     native.record("acted", { path = undo.path }, true)
   end))
 end
@@ -90,13 +98,13 @@ local function undo_one(undo, record)
     record = native.step_state(undo.path)
   end
   local acted = record and record.verdict == "verify"
-  if acted and has_worked(undo) then return finish(undo, "done") end
+  if acted and (is_incomplete(undo) or has_worked(undo)) then return finish(undo, "done") end
   -- A handler waits too: its service may still be starting.
   local waits = acted and cut_off and not run.options.in_doubt and (not record.may_repeat or undo.options.is_handler)
   if waits and is_awaited(undo) then return finish(undo, "done") end
   local decision = record and not record.may_repeat and decide_in_doubt(undo, record) or nil
   if decision == "skipped" or not act(undo, decision) then return finish(undo, "skipped") end
-  await(undo)
+  if not is_incomplete(undo) then await(undo) end
   finish(undo, "done")
 end
 
@@ -159,7 +167,9 @@ local function run_one(undo)
   while true do
     local ok, failure = try_undo(undo)
     if ok then return end
-    local answer = decide(undo, failure)
+    if undo.is_postponed then return skips.note_changed_order() end
+    -- The operator has just been asked about the obstacles.
+    local answer = native.is_error(failure) and (failure.detail or {}).obstacles and "stop" or decide(undo, failure)
     if answer == "skip" then return skips.add_pending(undo.path, undo.frame.item_host) end
     if answer ~= "retry" then
       skips.offer(undo.frame, failure, step_path(undo))
@@ -198,19 +208,33 @@ function rollback.run(after_failure)
   show_earlier_undos()
   local list = undo_list(after_failure)
   native.internal("procedure/cleanup").warn_of_undos(list.undos)
+  local undos = with_blocks(list.undos)
+  local blocked_items, has_left_item = look_ahead.run(undos, scope_of, after_failure), false
   if not native.rolling_back() then native.record("rollback", { state = "begun" }, true) end
   skips.has_pending = false
   for _, work in ipairs(list.skipped) do skips.add_pending("undo: " .. work.path, work.host) end
-  local undos = with_blocks(list.undos)
   mark_batches(undos)
+  local function run_unless_blocked(undo)
+    local item = look_ahead.item_of(undo)
+    if blocked_items[item or ""] then
+      has_left_item = true
+      return skips.note_changed_order()
+    end
+    -- A host that keeps its changes may need those of the steps that belong to no host, such as a migration.
+    if has_left_item and not item and not undo.block_action and not undo.options.is_handler then
+      look_ahead.report_postponed(true)
+    end
+    run_one(undo)
+  end
   enclosures.each_with_locks(undos, function(undo)
-    local ok, failure = raw_pcall(run_one, undo)
+    local ok, failure = raw_pcall(run_unless_blocked, undo)
     if ok then return end
     if undo.frame.block and not undo.block_action and not native.is_stop(failure) then
       native.internal("procedure/block_undos").leave_untouched()
     end
     raw_error(failure, 0)
   end)
+  look_ahead.report_postponed()
   if run.ready_steps[1] then run.compare({}) end
   native.record("rollback", { state = skips.has_pending and "partial" or "done" }, true)
 end
@@ -229,18 +253,37 @@ local function describe(prefix, path)
   return note
 end
 
-local function plan_one(undo)
+-- Shows what the undo leaves, and the obstacles for which the rollback needs an answer.
+local function plan_findings(undo, findings, note)
+  local answer = run.options.obstacles
+  local is_answered = answer == "keep" or answer == "restore"
+  for _, obstacle in ipairs(findings.met) do
+    if not is_answered or obstacle.choice == "keep" and findings.forbids_keeping then
+      note.is_refused = note.is_refused or not obstacle.is_uncertain
+      native.plan_unknown(undo.path, planned.passing(obstacle.error, true))
+    elseif obstacle.choice == "keep" then
+      native.plan_remark(undo.path, ("keeps %s: %s"):format(obstacle.what, obstacle.reason))
+    end
+  end
+  for _, entry in ipairs(findings.unrestorable) do
+    native.plan_remark(undo.path, ("cannot restore %s: %s"):format(entry.what, entry.reason))
+  end
+end
+
+local function plan_one(undo, undos, position)
   local note = describe("undo: ", step_path(undo))
   local record = native.rolling_back() and native.step_state(undo.path)
-  if record and record.verdict == "verify" and has_worked(undo) then return end
+  if record and record.verdict == "verify" and (is_incomplete(undo) or has_worked(undo)) then return end
   if record and not record.may_repeat then
     note.doubt = record.api == 2 and "an earlier attempt has sent changes; the rollback continues after them, or asks"
       or "an earlier attempt may have been applied; the rollback asks whether to send it again"
     native.plan_unknown(undo.path, native.new_stop("plan.unknown", note.doubt))
   end
   local before = native.planned_changes()
-  local behind, _, ok, failure = planned.watch(scope_of(undo), enclosures.guarded, undo.enclosure, undo.options.undo,
-    undo.value, undo.s)
+  local findings, _, behind, _, ok, failure = obstacles.watch(undo, planned.watch, scope_of(undo), enclosures.guarded,
+    undo.enclosure, undo.options.undo, undo.value, undo.s)
+  look_ahead.judge(findings, undos, position)
+  plan_findings(undo, findings, note)
   if not ok or native.planned_changes() > before then planned.changing[undo.path] = "surely" end
   if ok then return end
   -- The operator can remove such a cause, or skip the step, and needs to see the rest of the rollback for that.
@@ -252,7 +295,9 @@ end
 function rollback.plan()
   local list = undo_list(false)
   native.internal("procedure/cleanup").warn_of_undos(list.undos)
-  for _, undo in ipairs(with_blocks(list.undos)) do (undo.block_action or plan_one)(undo) end
+  local undos = with_blocks(list.undos)
+  obstacles.begin_pass()
+  for position, undo in ipairs(undos) do (undo.block_action or plan_one)(undo, undos, position) end
   for _, work in ipairs(list.skipped) do
     planned.describe_step(work.path, work.path .. " (skipped; it stays pending)", nil, false)
     native.internal("plan/notes").steps[work.path] = { remains = true }

@@ -65,11 +65,17 @@ function skips.has_skipped_undos()
   return (next(skips.hosts) or next(skips.steps) or native.recorded("fact", UNDOS_SKIPPED)) ~= nil
 end
 
+--- Call it when a rollback goes on without an undo, which may then run later.
+function skips.note_changed_order()
+  if native.recorded("fact", UNDOS_SKIPPED) then return end
+  native.append("fact", { path = UNDOS_SKIPPED, value = true }, true)
+end
+
 ---@param path string  of an item, or "undo: " and the path of an item or step
 ---@param host string?
 function skips.add_pending(path, host)
   skips.has_pending = true
-  if run.mode == "rollback" then native.append("fact", { path = UNDOS_SKIPPED, value = true }, true) end
+  if run.mode == "rollback" then skips.note_changed_order() end
   native.append("skip", { path = path, host = host, by = native.person() }, true)
 end
 

@@ -300,7 +300,7 @@ return function(target, from, path, options)
     is_as_left = function(own) return tree_undo.inspect(target, own, options.timeout).is_as_left end,
     undo = function(own)
       tree_undo.run(target, own, self.path, options.timeout)
-      has_undone = true
+      has_undone = not native.is_plan()
     end,
     -- A new directory stays if somebody has put files into it.
     is_undone = function(own)

@@ -281,7 +281,7 @@ return function(path, patterns, version)
   header.opshost, header.began, scrubber = version, os.date("!%Y-%m-%dT%H:%M:%SZ", header.epoch), Scrubber.new(patterns)
   file_notes = FileNotes.new(scrubber, keep)
   watch_run()
-  native.seam = recorded
+  native.seam, native.is_recording = recorded, true
   -- No fiber runs at the end, so this must neither wait nor call `require`.
   native.end_seam = function()
     -- A mistake on the command line must not replace an earlier recording.

@@ -1,0 +1,173 @@
+-- What an undo cannot restore without a decision of the operator, or not at all. The undos of ready steps report it
+-- here, in a plan and in a rollback. look_ahead.lua collects the obstacles before a rollback's first change, and asks.
+local native = ...
+
+local run = native.internal("procedure/run")
+local text = native.internal("front/text")
+
+---@class procedure.Obstacle
+---@field what string  "/etc/shop.conf on web1"; a rollback asks about equal ones once
+---@field reason string
+---@field error table  with which the undo refuses
+---@field can_restore boolean?  the undo can save what is there, and restore it anyway
+---@field is_in_effect boolean?  the change of the step is still there, and may need the changes of earlier steps
+---@field target string?  of a path: the id of its target
+---@field needs string?  of a link: the resolved path to which it points now
+---@field is_unmodelled boolean?  the plan lacks the effect of an earlier undo on it
+---@field changed_after (fun(): number?)?  at least this many seconds passed between the step and the foreign change
+---@field step string?  `meet` sets the rest
+---@field choice "keep"|"restore"|nil
+---@field is_uncertain boolean?  an earlier undo may remove it
+---@field item string?  the item of a fan-out that its step belongs to
+
+---@class procedure.NotRestored
+---@field what string
+---@field reason string
+---@field step string
+---@field target string?
+---@field needs string?
+
+--- What one call of an undo has reported.
+---@class procedure.UndoFindings
+---@field step string
+---@field forbids_keeping boolean
+---@field met procedure.Obstacle[]
+---@field unrestorable procedure.NotRestored[]
+---@field is_postponed boolean?  it has left an obstacle for a later rollback
+
+local obstacles = {
+  --- Gets an obstacle that has no answer yet, and returns the answer or raises. nil: the undo refuses.
+  ---@type (fun(obstacle: procedure.Obstacle): "keep"|"restore"|"postpone")?
+  decide = nil,
+  ---@type table<string, true?>  the paths of the steps in which the look ahead has met something
+  expected = {},
+}
+
+--- Undos run one at a time.
+---@type procedure.UndoFindings?
+local current
+
+--- The links that this process keeps, or plans to keep.
+---@type { what: string, target: string, needs: string }[]
+local kept_links = {}
+
+---@param step string
+---@return string
+local function fact_path(step) return "not restored: " .. step end
+
+---@param step string
+---@return procedure.NotRestored[]  what a rollback has left for good
+function obstacles.not_restored(step) return (native.recorded("fact", fact_path(step)) or { value = {} }).value end
+
+---@return procedure.NotRestored[]  of all steps
+function obstacles.all_not_restored()
+  local all = {}
+  for _, undo in ipairs(native.recorded_steps("undo: ")) do
+    text.append(all, obstacles.not_restored(undo.path:sub(#"undo: " + 1)))
+  end
+  return all
+end
+
+---@param step string
+---@param entry table  the other fields of a procedure.NotRestored
+local function record(step, entry)
+  local list, what = obstacles.not_restored(step), native.redact_as_stored(entry.what)
+  if text.find(list, what, "what") then return end
+  list[#list + 1] = { what = what, reason = native.redact_as_stored(entry.reason), step = step, target = entry.target,
+    needs = entry.needs }
+  native.record_value("fact", { path = fact_path(step) }, list)
+end
+
+--- Calls fn(...), which runs or plans the function of an undo.
+---@param undo procedure.Undo
+---@param fn function
+---@param ... any
+---@return procedure.UndoFindings
+---@return any ...  the results of pcall
+function obstacles.watch(undo, fn, ...)
+  local findings = { step = undo.path:sub(#"undo: " + 1), forbids_keeping = undo.frame.forbid_skips ~= nil, met = {},
+    unrestorable = {} }
+  local function ended(...)
+    current = nil
+    return findings, ...
+  end
+  current = findings
+  return ended(native.pcall(fn, ...))
+end
+
+--- Returns "keep": the undo leaves this one thing, and goes on with the rest. Or "restore": it saves what is there,
+--- and restores it. Raises if the operator has not decided. A plan assumes "keep" then, to find the other obstacles.
+---@param obstacle procedure.Obstacle
+---@return "keep"|"restore"
+function obstacles.meet(obstacle)
+  if not current then error(obstacle.error, 0) end
+  local findings = current
+  if text.find(obstacles.not_restored(findings.step), native.redact_as_stored(obstacle.what), "what") then
+    return "keep"
+  end
+  obstacle.step = findings.step
+  table.insert(findings.met, obstacle)
+  local answer = run.options.obstacles
+  if not native.is_plan() then
+    answer = obstacles.decide and obstacles.decide(obstacle) or error(obstacle.error, 0)
+  end
+  obstacle.choice = answer == "restore" and obstacle.can_restore and "restore" or "keep"
+  if obstacle.choice == "restore" then return "restore" end
+  kept_links[#kept_links + 1] = obstacle.needs and obstacle or nil
+  if native.is_plan() then return "keep" end
+  if findings.forbids_keeping then error(obstacle.error, 0) end
+  if answer == "postpone" then findings.is_postponed = true else record(findings.step, obstacle) end
+  return "keep"
+end
+
+--- Names something that no rollback can restore. The undo goes on with the rest.
+---@param what string
+---@param reason string
+function obstacles.cannot_restore(what, reason)
+  if not current then return native.warn(("%s is not restored: %s"):format(what, reason)) end
+  local entry = { what = what, reason = reason, step = current.step }
+  table.insert(current.unrestorable, entry)
+  if not native.is_plan() then record(current.step, entry) end
+end
+
+--- Call it when an undo has saved a foreign change that it replaces.
+---@param what string
+---@param where string
+function obstacles.saved(what, where)
+  if not native.is_plan() then native.warn(("%s had a change that the run has not made; it is saved as %s"):format(what,
+    where)) end
+end
+
+--- True if the look ahead has met an obstacle in this step, or has not looked. A costly check is needless otherwise,
+--- provided that the undo's change refuses by itself.
+---@param step string
+---@return boolean
+function obstacles.are_expected(step)
+  return native.is_plan() or obstacles.expected[step] or run.options.obstacles ~= nil
+end
+
+---@param inner string
+---@param outer string
+---@return boolean
+local function is_within(inner, outer) return text.starts(inner .. "/", outer .. "/") end
+
+--- The kept link that would break, or point to something else, if an undo restored this path.
+---@param target string  its id
+---@param path string  resolved
+---@param with_content boolean  the undo also removes what is below the path
+---@return string?  its `what`
+function obstacles.link_that_needs(target, path, with_content)
+  for _, link in ipairs(kept_links) do
+    if link.target == target and (is_within(path, link.needs) or with_content and is_within(link.needs, path)) then
+      return link.what
+    end
+  end
+  return nil
+end
+
+--- Call it before each pass through the undos: it forgets what a plan has assumed.
+function obstacles.begin_pass()
+  kept_links = text.map(obstacles.all_not_restored(), function(entry) return entry.needs and entry end)
+end
+
+return obstacles
