@@ -54,12 +54,14 @@ local function login_of(options)
     config = options.config, agent = options.agent, via = login_of(options.via) } or nil
 end
 
+--- The directory and its target, as `choose` has recorded them.
+---@param path string  of a step
+---@return table?  nil: the step has not begun its change
+function backups.fact(path) return facts.read(path, ELSEWHERE) or facts.read(path, WITH_JOURNAL) end
+
 ---@param step { path: string }
 ---@return string?  nil: the step has not begun its change
-function backups.recorded(step)
-  local fact = facts.read(step.path, ELSEWHERE) or facts.read(step.path, WITH_JOURNAL)
-  return fact and fact.path
-end
+function backups.recorded(step) return (backups.fact(step.path) or {}).path end
 
 --- Chooses the directory and records it.
 ---@param target ensure.Target
@@ -76,7 +78,7 @@ function backups.choose(target, step, uid)
   local base = options.backups and options.backups:gsub("/+$", "")
     or uid == "0" and "/var/lib/opshost-backups" or "/var/tmp/opshost-backups-" .. uid
   return step:remember(ELSEWHERE, { path = base .. own, kind = target.kind, name = target.name,
-    as_user = options.as_user, login = login_of(connections[target.place]) }).path
+    as_user = options.as_user, container = options.container, login = login_of(connections[target.place]) }).path
 end
 
 return backups

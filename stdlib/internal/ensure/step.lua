@@ -2,10 +2,10 @@
 -- runs again without a question.
 local native = ...
 
-local facts = native.internal("procedure/step_facts")
 local frames = native.internal("procedure/frame")
 local records = native.internal("ensure/record")
 local run = native.internal("procedure/run")
+local Step = native.internal("ensure/step_memory")
 local steps = native.internal("procedure/step")
 
 ---@class ensure.Goal
@@ -47,27 +47,6 @@ local steps = native.internal("procedure/step")
 ---@field is_repeated boolean?  recheck.lua has made it unfinished again
 ---@field has_unsure_value boolean?  it wants another state now, perhaps only because of the run's own changes
 ---@field outdated_by string?  the digest of its new wanted state
-
----@class ensure.Step
----@field path string
-local Step = {}
-Step.__index = Step
-
----@param name string
----@return any  nil: not recorded
-function Step:recall(name)
-  if native.is_plan() and not native.internal("procedure/run").undos[self.path] then return nil end
-  return facts.read(self.path, name)
-end
-
---- Records a fact of the step before its first change. A retry gets the first value.
----@param name string
----@param value any
----@return any
-function Step:remember(name, value)
-  if native.is_plan() then return value end
-  return self:recall(name) or native.record_value("fact", { path = facts.path(self.path, name) }, value)
-end
 
 --- The last comparison. Most runs end without it, so it is loaded on first use.
 ---@param with_old_content table<string, true?>

@@ -60,6 +60,7 @@ function Target.new(at, options)
     options.as_user = options.as_user or connection.as_user
   elseif self.kind == "Container" or self.kind == "Pod" then
     self.name = self.id:match("([^ ]+)>$")
+    if native.internal("procedure/run").dropped then native.internal("ensure/recorded_target").note(self) end
   else
     frames.fail("usage.argument", "ops.ensure.on: expected the module `local`, a host from ssh.connect, a container or"
       .. " a pod, got " .. native.describe(at))

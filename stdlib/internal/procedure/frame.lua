@@ -8,6 +8,7 @@ local raw_pcall, raw_error = native.pcall, error
 
 local frames = {}
 local by_id, last_id = {}, 0
+local has_begun = false
 
 local function fail(code, message)
   raw_error(native.new_error(code, message), 0)
@@ -123,6 +124,7 @@ function frames.with_view(fields, fn, ...)
   frame.views = frame.views or {}
   table.insert(frame.views, last_id)
   by_id[last_id] = setmetatable(fields, { __index = frame, __newindex = frame })
+  if run.dropped then run.dropped.note_position(fields) end
   return frames.scoped({ frame = last_id }, fn, ...)
 end
 
@@ -190,6 +192,7 @@ function frames.refuse_in_read_only(what, path)
 end
 
 local function check_visited(frame)
+  if run.dropped then return native.internal("procedure/dropped_check").end_frame(frame) end
   local missing = {}
   for _, path in ipairs(native.unvisited(frame.path)) do
     if not native.internal("procedure/late_work").note_missed(path) then missing[#missing + 1] = path end
@@ -229,6 +232,8 @@ local function finish(frame, ok, ...)
     frame.parent.no_return = frame.parent.no_return or frame.no_return
     native.end_part(frame.path)
     native.end_group(frame.path, failure)
+  elseif run.dropped and run.mode == "run" then
+    frames.shielded(native.internal("procedure/dropped_check").report)
   end
   if not ok then raw_error(failure, 0) end
   return ...
@@ -254,6 +259,7 @@ function frames.within(segment, body, scope, ...)
     or parent.forbid_skips, item = parent.item or scope.item, item_host = scope.item_host or parent.item_host,
     is_left_out = parent.is_left_out, api = scope.api or parent.api, block = scope.block or parent.block }
   by_id[frame.id] = frame
+  if run.dropped then run.dropped.note_frame(frame) end
   scope.frame = frame.id
   native.begin_group(path)
   native.begin_part(path)
@@ -267,6 +273,11 @@ function frames.root(uses, body, ...)
   local frame = { id = last_id, path = "", procedure = run.procedure, is_procedure = true, uses = uses,
     forbid_skips = run.forbid_skips, api = run.api }
   by_id[frame.id] = frame
+  if not has_begun and not run.fleet and (run.mode == "settle" or run.mode == "run" and run.resuming) then
+    native.internal("procedure/dropped_steps").begin()
+  end
+  has_begun = true
+  if run.dropped then run.dropped.note_frame(frame) end
   native.push_scope { frame = frame.id, uses = uses }
   return finish(frame, raw_pcall(body, ...))
 end

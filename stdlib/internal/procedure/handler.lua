@@ -184,6 +184,7 @@ function handlers.run(name, options, body)
     planned.replayed[path .. " (stop)"] = { name = name .. " (stop)", frame = frame, options = {} }
   end
   frames.with_view({ handler = handler }, body)
+  if run.dropped then run.dropped.add_to(handler) end
   local result = (run.mode == "plan" and plan or follow_changes)(handler, name)
   handler.has_ended = true
   if run.mode == "run" and not native.step_state(path) and not native.recorded("fact", ended_fact(path)) then

@@ -10,6 +10,7 @@
 --   undos     path -> the step with its `undo`
 --   api       that field of the procedure
 --   is_edited the operator has accepted edited files
+--   dropped   dropped_steps.lua, if the script of the run has been edited
 --   blocks    the ctx:during blocks that the procedure has reached (block.lua)
 --   unleft    in `opshost cleanup`: the first error that has kept a block in effect
 --   handlers  those that the procedure has reached (handler.lua)

@@ -343,13 +343,20 @@ local function is_done_again(record)
   return record ~= nil and record.finished and not record.settled and run.mode == "run"
 end
 
+-- True if the undo of a ready step needs a lock or a guard, also when only the journal has the step.
+local function is_guarded(step)
+  local block = step.options.is_ready_step and step.enclosure
+  while block and block.seconds do block = block.outer end
+  return block and true
+end
+
 -- Runs the step or continues it. The failure is recorded before this returns.
 local function try_to_run(step, record)
   repair.begin_attempt(step)
   native.append("step", { path = step.path, at = native.position(), block = step.is_of_block,
     parts = not step.is_undo and frames.parts(frames.current(), step.path) or nil, title = step.options.title,
     undo = step.options.undo and true, handlers = not step.is_of_block and frames.handler_paths() or nil,
-    subjects = step.options.subjects, no_return = step.no_return })
+    subjects = step.options.subjects, no_return = step.no_return, guarded = is_guarded(step) or nil })
   local ok, result
   if record then
     ok, result = raw_pcall(take_on, step, record)
@@ -401,8 +408,12 @@ local function runs_in_replay(step, record)
 end
 
 --- Raises if the run must not begin or continue this work now.
-function steps.check_may_begin(path, is_new)
+function steps.check_may_begin(path, is_new, options)
   if run.confirm_edits then run.confirm_edits() end
+  if run.dropped then
+    native.internal("procedure/dropped_check").before_work(is_new and options and not options.is_ready_step
+      and not options.is_wait)
+  end
   run.has_begun = true
   check_time(path)
   if is_new then check_pause(path) end
@@ -411,7 +422,7 @@ end
 local function begin(step, record)
   person.await_decision()
   if frames.replaying_for_cleanup() and not runs_in_replay(step, record) then frames.unwind(step.path) end
-  steps.check_may_begin(step.path, not record)
+  steps.check_may_begin(step.path, not record, step.options)
   native.begin_part(step.path)
   local ok, result = try_to_run(step, record)
   local fails_as_before = not ok and record and record.given_up and try.is_caught(result, true)
@@ -470,6 +481,7 @@ function steps.without_hooks(name, options)
   check_place(path)
   frames.claim("step", path)
   frames.notify_handlers(path)
+  if run.dropped then run.dropped.note_position(frames.current(), path) end
   if run.mode == "plan" then return native.internal("procedure/step_plan")(path, options, name) end
   if native.is_plan() then
     native.internal("procedure/planned").replayed[path] = { name = name, frame = frames.current(), options = options }

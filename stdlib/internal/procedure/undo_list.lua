@@ -34,6 +34,7 @@ local function is_left_out(path) return skips.steps[path] or skips.steps_of_item
 --- The undo of a step that was not reached is unknown, and the undos of earlier steps may rely on it.
 ---@param after_failure boolean
 local function check_reached(after_failure)
+  if run.dropped then native.internal("procedure/dropped_undos")(after_failure) end
   local function is_missing(path) return not run.claimed["step:" .. path] and not is_left_out(path) and path end
   -- Older journals do not show the handlers around a step, so a failure must not hide an undone step either.
   local undone = text.map(replay.failures[1] and native.recorded_steps("") or {}, function(step)
@@ -55,8 +56,7 @@ local function check_reached(after_failure)
   frames.fail("procedure.refused", ('the step "%s"%s made changes, but the procedure did not reach it this time, so its'
     .. " `undo` is unknown. "):format(missing[1], more)
     .. (after_failure and "Roll back with `opshost resume RUN --rollback`"
-      or "Use the files with which the run began. If they are unchanged, a value that decides which steps follow was"
-      .. " not read with ctx:fact. Or undo the changes by hand, then abandon the run"))
+      or native.internal("procedure/dropped_steps").advice()))
 end
 
 --- An undo beside a command that still runs would be overtaken by it.

@@ -53,6 +53,14 @@ for name in failed killed paused refused; do
   rolls_back "$name and resumed"
 done
 
+# The handler has to follow the undos, although the journal of 2aae08a1 does not show that it was around these steps.
+sed -i '/on:\(absent\|directory\|archive\|link\)/d' /mnt/upgrade.lua
+left "done"
+run resume --rollback --edited last
+exits 0 "steps that the script no longer has are undone from the journal"
+ends_as rolled_back before
+cp "$fixtures/upgrade.lua" /mnt
+
 left half_undone
 run resume last
 exits 0 "a resume continues a rollback that has made changes"

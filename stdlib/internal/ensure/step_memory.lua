@@ -1,0 +1,27 @@
+-- What a ready step records for its retries and its undo.
+local native = ...
+
+local facts = native.internal("procedure/step_facts")
+
+---@class ensure.Step
+---@field path string
+local Step = {}
+Step.__index = Step
+
+---@param name string
+---@return any  nil: not recorded
+function Step:recall(name)
+  if native.is_plan() and not native.internal("procedure/run").undos[self.path] then return nil end
+  return facts.read(self.path, name)
+end
+
+--- Records a fact of the step before its first change. A retry gets the first value.
+---@param name string
+---@param value any
+---@return any
+function Step:remember(name, value)
+  if native.is_plan() then return value end
+  return self:recall(name) or native.record_value("fact", { path = facts.path(self.path, name) }, value)
+end
+
+return Step

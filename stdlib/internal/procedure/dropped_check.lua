@@ -1,0 +1,169 @@
+-- What a resume does about steps with changes that the edited script no longer reaches. A step on a path is named at
+-- the end. Any other finished step needs a confirmation: under a new name it would make its changes a second time.
+local native = ...
+
+local dropped = native.internal("procedure/dropped_steps")
+local frames = native.internal("procedure/frame")
+local late_work = native.internal("procedure/late_work")
+local recorded_step = native.internal("ensure/recorded_step")
+local run = native.internal("procedure/run")
+local skips = native.internal("procedure/skips")
+local text = native.internal("front/text")
+
+local check = {}
+
+local MOST_NAMED = 20
+local LARGEST_SCRIPT = 16 * 1024 * 1024
+
+---@type procedure.RecordedStep[]  for the last lines
+local left = {}
+--- path of a frame -> its steps that need a confirmation if they are dropped
+---@type table<string, procedure.RecordedStep[]>?
+local by_parent
+--- The operator has confirmed at the terminal, which also covers the other hosts.
+local is_confirmed = false
+---@type userdata?
+local open_question
+
+---@param step procedure.RecordedStep
+---@return string
+local function confirmed_fact(step) return "confirmed without the step " .. step.path end
+
+---@param step procedure.RecordedStep
+---@return boolean
+local function is_explained(step) return skips.steps_of_items[step.path] or late_work.follows_skip(step.path) end
+
+---@param step procedure.RecordedStep
+---@return boolean
+local function needs_confirmation(step)
+  return step.finished and not recorded_step.read(step) and not native.recorded("fact", confirmed_fact(step))
+end
+
+---@param lines string[]
+---@return string
+local function listing(lines)
+  local shown = text.map(text.append({}, lines, MOST_NAMED), function(line) return native.printable(line) end)
+  shown[#shown + 1] = #lines > MOST_NAMED and ("and %d more"):format(#lines - MOST_NAMED) or nil
+  return "\n  " .. table.concat(shown, "\n  ")
+end
+
+--- Returns the error that ends the resume; nil: the operator has confirmed.
+---@param steps procedure.RecordedStep[]
+---@param frame table
+---@return table?
+local function ask(steps, frame)
+  local message = "these steps have made changes, but the edited script no longer reaches them:"
+    .. listing(text.map(steps, function(step) return step.path end))
+    .. "\nIf you have renamed such a step, restore its name: under a new name it runs again."
+  if frame.forbid_skips then
+    return native.new_error("procedure.refused", ("%s\nThe procedure allows no skips: %s. Restore the steps, and resume"
+      .. " with --edited. Or finish the work by hand. End this run with `opshost abandon %s --reason TEXT`"
+      .. " afterwards"):format(message, frame.forbid_skips, native.run_folder().id))
+  end
+  if run.options.yes or is_confirmed then return nil end
+  if not native.has_terminal() then
+    return native.new_error("answer.needed", ("%s\nThere is no terminal to confirm this. To continue without them, on"
+      .. " all hosts:\n  %s --yes\nTheir changes stay"):format(message,
+      (native.internal("procedure/answers").resume_command())), { detail = { option = "--yes" } })
+  end
+  is_confirmed = native.internal("procedure/question").choose_at_terminal(message:gsub("^t", "T")
+    .. "\nContinue without them, on all hosts? Their changes stay.", { "continue", "stop" }) == "continue"
+  return not is_confirmed and native.new_error("procedure.refused", "not resumed without the steps that the edited"
+    .. " script no longer reaches") or nil
+end
+
+--- Ends the whole run, unless the operator confirms. An error would count as the failure of one item.
+---@param steps procedure.RecordedStep[]
+---@param frame table
+local function confirm(steps, frame)
+  if not steps[1] then return end
+  while open_question do native.wait_latch(open_question, "the answer about steps that the script no longer has") end
+  if run.aborted then error(run.aborted, 0) end
+  local latch = native.latch()
+  open_question = latch
+  local _, failure = native.pcall(ask, steps, frame)
+  open_question = nil
+  native.open_latch(latch)
+  if native.is_stop(failure) then error(failure, 0) end
+  if failure then
+    run.aborted = native.new_stop("procedure.aborted", "the edited script does not reach finished steps")
+    run.aborted.failure, run.aborted.is_refusal = failure, true
+    error(run.aborted, 0)
+  end
+  for _, step in ipairs(steps) do native.append("fact", { path = confirmed_fact(step), value = true }) end
+end
+
+---@type table<string, string?>
+local contents = {}
+
+--- True if the file that had the step is edited, and no longer has its name as a string.
+---@param step procedure.RecordedStep
+---@return boolean
+local function has_lost_name(step)
+  local own = (step.at or ""):match("([^/]+):%d+$")
+  for _, file in ipairs(dropped.files) do
+    if file:match("[^/]*$") == own then
+      contents[file] = contents[file] or native.file_bytes(file, 0, LARGEST_SCRIPT) or ""
+      if not contents[file]:find("[\"']" .. step.name:gsub("%p", "%%%0") .. "[\"']") then return true end
+    end
+  end
+  return false
+end
+
+--- Finds dropped steps before their frame ends, so that no further host is changed and no renamed step runs again. The
+--- script may yet reach a step that it has moved, so there have to be two signs: the name is gone from the file, and
+--- the script has reached a later step, or is about to run a new one beside it.
+---@param is_new_command boolean  a step of the script's own begins, which the journal does not have
+function check.before_work(is_new_command)
+  if not by_parent then
+    by_parent = {}
+    for _, step in ipairs(dropped.changed) do
+      if step.finished and not recorded_step.read(step) and has_lost_name(step) then
+        by_parent[step.parent] = text.append(by_parent[step.parent] or {}, { step })
+      end
+    end
+  end
+  local current = frames.current()
+  local frame = current
+  while frame do
+    -- The fibers of a ctx:group reach their steps in any order.
+    local is_ordered = frame.collects == nil and not frame.settled
+    confirm(text.map(by_parent[frame.path] or {}, function(step)
+      local is_passed = is_ordered and step.first_begun < (frame.latest_recorded or 0)
+      local is_replaced = is_new_command and frame == current and not step.subjects[1] and not step.is_of_block
+      return (is_passed or is_replaced) and dropped.is_missing(step) and not is_explained(step)
+        and needs_confirmation(step) and step
+    end), frame)
+    frame = frame.parent
+  end
+end
+
+--- Call it when the body of a frame has returned.
+---@param frame table
+function check.end_frame(frame)
+  local own = text.map(dropped.within(frame), function(step)
+    local is_missed = dropped.frame_of(step) == frame and not skips.steps_of_items[step.path]
+    return is_missed and not late_work.note_missed(step.path) and step
+  end)
+  confirm(text.map(own, function(step) return needs_confirmation(step) and step end), frame)
+  text.append(left, own)
+end
+
+--- Names what the dropped steps have left. Call it when the script has ended or failed.
+function check.report()
+  if not left[1] then return end
+  local successors = {}
+  for _, ready in ipairs(run.ready_steps) do
+    for _, subject in ipairs(ready.subjects) do successors[subject] = ready.step.path end
+  end
+  local lines = text.map(left, function(step)
+    local recorded, successor = recorded_step.read(step), successors[step.subjects[1] or ""]
+    return ('"%s" %s%s'):format(step.path, recorded and recorded_step.describe(recorded, step.finished)
+      or step.finished and "made changes" or "did not finish, but has sent changes",
+      successor and ('; the script now has "%s" for it'):format(successor) or "")
+  end)
+  left = {}
+  native.warn("the edited script no longer reaches these steps, and what they left stays as it is:" .. listing(lines))
+end
+
+return check

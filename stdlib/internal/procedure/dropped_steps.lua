@@ -1,0 +1,197 @@
+-- Steps of the journal that an edited script no longer reaches: their path was corrected, or they were renamed or
+-- deleted. This module follows the script, and finds where such a step belongs. It is `run.dropped`, but only after an
+-- edit. dropped_check.lua decides for a resume, and dropped_undos.lua for a rollback.
+local native = ...
+
+local run = native.internal("procedure/run")
+local text = native.internal("front/text")
+
+--- A step that an earlier process has begun.
+---@class procedure.RecordedStep
+---@field path string
+---@field first_begun integer
+---@field finished boolean
+---@field changed boolean
+---@field is_of_block boolean
+---@field handlers string[]
+---@field subjects string[]
+---@field counts boolean  it is a step of the script, and has sent a change
+---@field name string
+---@field parent string  the path of its frame
+---@field at string?  "deploy.lua:12"
+---@field has_undo boolean
+---@field is_guarded boolean?  its undo needs a lock or a guard
+
+local dropped = {
+  ---@type procedure.RecordedStep[]  those that have sent a change
+  changed = {},
+  ---@type string[]  all files that were edited since the run began
+  files = {},
+}
+
+--- A later resume needs no --edited for the same edit.
+local EDITED = "the script was edited"
+--- The first format in which every journal shows which steps have an undo.
+local FORMAT_WITH_UNDOS = 5
+
+---@type table<string, procedure.RecordedStep?>
+local by_path = {}
+---@type table<string, procedure.RecordedStep[]?>
+local by_handler = {}
+--- path -> the frame, also after its end
+---@type table<string, table?>
+local reached = {}
+--- path of a frame -> its steps, handlers, locks and guards in the order of the script. Recorded steps have an `order`.
+---@type table<string, { view: table, order: integer? }[]>
+local trails = {}
+
+--- The paths of the steps are those of `native.recorded_steps`, which also has the shards in the plan of a fleet.
+---@param records table[]
+local function read_steps(records)
+  local first, shows_undos = {}, (records[1].format or 0) >= FORMAT_WITH_UNDOS
+  for _, record in ipairs(records) do
+    if record.k == "step" then
+      first[record.path] = first[record.path] or record
+      first[record.path].undo, shows_undos = first[record.path].undo or record.undo, shows_undos or record.undo
+    end
+  end
+  for _, step in ipairs(native.recorded_steps("")) do
+    local record, path = first[step.path] or { undo = true }, step.path
+    -- The first `enter` stands for the whole block.
+    step.counts = step.changed and not text.starts(path, "undo: ") and not text.starts(path, "clean-up: ")
+      and (not step.is_of_block or path:find(" %(enter%)$"))
+    step.name = record.parts and record.parts[#record.parts] or path:match("[^/]*$")
+    step.parent, step.at, step.is_guarded = path:sub(1, -#step.name - 2), record.at, record.guarded
+    step.has_undo, by_path[path] = record.undo or not shows_undos, step
+    if step.counts then
+      table.insert(dropped.changed, step)
+      for _, handler in ipairs(step.handlers) do
+        by_handler[handler] = text.append(by_handler[handler] or {}, { step })
+      end
+    end
+  end
+  table.sort(dropped.changed, function(one, other) return one.first_begun < other.first_begun end)
+end
+
+--- Sets `run.dropped`, if the run has been edited. Call it before a resume or a replay runs the script.
+function dropped.begin()
+  if not run.is_edited and not native.recorded("fact", EDITED) then return end
+  local records = native.read_run(native.run_folder()).records
+  for _, record in ipairs(records) do
+    if record.k == "session" then text.append(dropped.files, record.edited or {}) end
+  end
+  -- Without an edited file, a step that a resume misses shows that the script has taken another branch. A rollback only
+  -- restores, so --edited is enough for it. A plan writes no session record.
+  if not dropped.files[1] and not run.rolls_back and not native.is_plan() then return end
+  if dropped.files[1] and not native.recorded("fact", EDITED) then
+    native.append("fact", { path = EDITED, value = true })
+  end
+  read_steps(records)
+  if run.rolls_back then native.internal("ensure/recorded_target").keep_connections() end
+  run.dropped = dropped
+end
+
+--- What to do if a rollback refuses because of a step that it has not reached.
+---@return string
+function dropped.advice()
+  local program, id = native.program_for_runs(), native.run_folder().id
+  if not run.dropped and not run.forbid_skips then
+    return ("No file was edited, so a value that decides which steps follow was probably not read with ctx:fact. To"
+      .. " undo what the journal can undo, run `%s resume %s --rollback --edited`"):format(program, id)
+  end
+  return ("Use the files with which the run began, or undo the changes by hand. End this run with `opshost abandon %s"
+    .. " --reason TEXT` afterwards"):format(id)
+end
+
+---@param frame table  that begins
+function dropped.note_frame(frame)
+  -- A rollback has a root frame of its own, which has none of the script's state.
+  if not reached[frame.path] then reached[frame.path], trails[frame.path] = frame, {} end
+end
+
+--- Call it for each step that the script reaches, and when it enters a handler, a lock or a guard.
+---@param view table  the current frame
+---@param path string?  of the step
+function dropped.note_position(view, path)
+  local order = (by_path[path] or {}).first_begun
+  table.insert(trails[view.path], { view = view, order = order })
+  local frame = order and view
+  while frame do
+    frame.latest_recorded = math.max(frame.latest_recorded or 0, order)
+    frame = frame.parent
+  end
+end
+
+---@param step procedure.RecordedStep
+---@return boolean
+function dropped.is_missing(step) return not run.claimed["step:" .. step.path] end
+
+--- The missing steps with changes in a frame and in the frames inside it.
+---@param frame table
+---@return procedure.RecordedStep[]
+function dropped.within(frame)
+  return text.map(native.recorded_steps(frame.path == "" and "" or frame.path .. "/"), function(found)
+    local step = by_path[found.path]
+    return step and step.counts and dropped.is_missing(step) and step
+  end)
+end
+
+--- The innermost frame around a step that the script has reached, and the paths that may be frames inside that one.
+---@param step procedure.RecordedStep
+---@return table
+---@return string[]
+function dropped.frame_of(step)
+  local path, between = step.parent, {}
+  while not reached[path] do
+    table.insert(between, path)
+    path = path:match("^(.*)/") or ""
+  end
+  return reached[path], between
+end
+
+--- The views of the frame from the recorded step before this one to the recorded step after it.
+---@param step procedure.RecordedStep
+---@return table[]
+function dropped.views_around(step)
+  local frame = dropped.frame_of(step)
+  local views, is_past = { frame }, false
+  for _, entry in ipairs(trails[frame.path]) do
+    if entry.order and entry.order < step.first_begun then views, is_past = {}, false end
+    if not is_past then table.insert(views, entry.view) end
+    is_past = is_past or entry.order ~= nil and entry.order > step.first_begun
+  end
+  return views
+end
+
+---@param handler procedure.Handler
+---@param step procedure.RecordedStep
+local function add(handler, step)
+  if not text.find(handler.steps, step.path) then table.insert(handler.steps, step.path) end
+end
+
+--- Journals of 0.2.0 do not show the handlers of a step, so those of its neighbours count.
+---@param step procedure.RecordedStep
+local function guess_handlers(step)
+  if step.subjects[1] or step.handlers[1] or not native.internal("ensure/recorded_step").read(step) then return end
+  for _, view in ipairs(dropped.views_around(step)) do
+    local handler = view.handler
+    while handler do
+      add(handler, step)
+      handler = handler.outer
+    end
+  end
+end
+
+--- A handler also follows the changes of its dropped steps: after a rename, the new step finds nothing to change. Call
+--- it when its body has ended.
+---@param handler procedure.Handler
+function dropped.add_to(handler)
+  for _, step in ipairs(by_handler[handler.path] or {}) do
+    if dropped.is_missing(step) then add(handler, step) end
+  end
+  for _, step in ipairs(next(by_handler) == nil and dropped.within(handler.frame) or {}) do
+    if step.first_begun < ((by_path[handler.path] or {}).first_begun or math.huge) then guess_handlers(step) end
+  end
+end
+
+return dropped
