@@ -14,8 +14,9 @@ local frames = native.internal("procedure/frame")
 -- Already now, because a script may read at its top level.
 native.internal("inputs/script_reads").watch()
 
--- Fleets are a layer above procedures.
+-- Fleets and ready steps are layers above procedures.
 function main.load_fleet() return native.internal("fleet/coordinator") end
+native.internal("procedure/run").load_path_steps = function() return native.internal("ensure/recorded_step") end
 
 local module = declare.module("ops.procedure", "Runbooks that can be planned, resumed and rolled back", {
   doc = [[

@@ -11,9 +11,6 @@ local recorded_target = {}
 ---@type ensure.Target[]
 local opened = {}
 
---- Keeps the script's handles from being collected: no step may refer to one any more.
-function recorded_target.keep_connections() setmetatable(connections, nil) end
-
 ---@param target ensure.Target
 function recorded_target.note(target) table.insert(opened, target) end
 

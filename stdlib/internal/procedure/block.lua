@@ -278,6 +278,7 @@ end
 function Block:begin_work()
   while self.entering do native.wait_latch(self.entering, ('"%s" to be entered'):format(self.path)) end
   if self.has_worked then return end
+  if run.dropped and self:phase() == "ended" then native.internal("procedure/dropped_check").before_reentry(self) end
   if self.outer then self.outer:begin_work() end
   if self.entering or self.has_worked then return self:begin_work() end
   local latch = native.latch()

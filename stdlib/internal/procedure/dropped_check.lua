@@ -5,10 +5,11 @@ local native = ...
 local dropped = native.internal("procedure/dropped_steps")
 local frames = native.internal("procedure/frame")
 local late_work = native.internal("procedure/late_work")
-local recorded_step = native.internal("ensure/recorded_step")
 local run = native.internal("procedure/run")
 local skips = native.internal("procedure/skips")
 local text = native.internal("front/text")
+
+local recorded_step = run.load_path_steps()
 
 local check = {}
 
@@ -72,24 +73,29 @@ local function ask(steps, frame)
     .. " script no longer reaches") or nil
 end
 
---- Ends the whole run, unless the operator confirms. An error would count as the failure of one item.
----@param steps procedure.RecordedStep[]
----@param frame table
-local function confirm(steps, frame)
-  if not steps[1] then return end
-  while open_question do native.wait_latch(open_question, "the answer about steps that the script no longer has") end
+--- Ends the whole run if question(...) returns an error. Raising that would count as the failure of one item.
+---@param question fun(...): table?
+---@param ... any
+local function abort_unless_confirmed(question, ...)
+  while open_question do native.wait_latch(open_question, "the answer about the edited script") end
   if run.aborted then error(run.aborted, 0) end
   local latch = native.latch()
   open_question = latch
-  local _, failure = native.pcall(ask, steps, frame)
+  local _, failure = native.pcall(question, ...)
   open_question = nil
   native.open_latch(latch)
   if native.is_stop(failure) then error(failure, 0) end
   if failure then
-    run.aborted = native.new_stop("procedure.aborted", "the edited script does not reach finished steps")
+    run.aborted = native.new_stop("procedure.aborted", "the edited script needs a confirmation")
     run.aborted.failure, run.aborted.is_refusal = failure, true
     error(run.aborted, 0)
   end
+end
+
+---@param steps procedure.RecordedStep[]
+---@param frame table
+local function confirm(steps, frame)
+  if steps[1] then abort_unless_confirmed(ask, steps, frame) end
   for _, step in ipairs(steps) do native.append("fact", { path = confirmed_fact(step), value = true }) end
 end
 
@@ -135,6 +141,51 @@ function check.before_work(is_new_command)
         and needs_confirmation(step) and step
     end), frame)
     frame = frame.parent
+  end
+end
+
+--- The operator has accepted that a further host is in a block.
+local accepts_second_host = false
+
+---@param block procedure.Block
+---@param item table  the frame of its host
+---@param other string  the host whose block is in effect
+---@return table?
+local function ask_about_second_host(block, item, other)
+  local message = ('the edited script has work for the finished host %s inside "%s", but that block is still in effect'
+    .. " for %s"):format(item.path:match("[^/]*$"), block.name, other)
+  if run.options.yes and not accepts_second_host then native.warn(message .. "; it now holds for both") end
+  accepts_second_host = accepts_second_host or run.options.yes
+  if accepts_second_host then return nil end
+  local command, prefix = native.internal("procedure/answers").resume_command(), item.path:match("^(.-)[^/]*$")
+  local options = table.concat(text.map(dropped.finished_items, function(path)
+    local host = text.starts(path, prefix) and path:sub(#prefix + 1):match("^[^/]+$")
+    return host and " --skip-host " .. native.shell_word(host)
+  end))
+  local first = (block.frame.forbid_skips or options == "") and ""
+    or ("To finish %s first, and the finished hosts in a further resume:\n  %s%s\n"):format(other, command, options)
+  if not native.has_terminal() then
+    return native.new_error("answer.needed", ("%s.\n%sTo continue with both hosts in the block:\n  %s --yes\nThere is"
+      .. " no terminal to confirm this"):format(message, first, command))
+  end
+  accepts_second_host = native.internal("procedure/question").choose_at_terminal(("%s.\n%sContinue with both hosts in"
+    .. " the block?"):format(message:gsub("^t", "T"), first), { "continue", "stop" }) == "continue"
+  return not accepts_second_host and native.new_error("procedure.refused", message) or nil
+end
+
+--- Call it before a block that has ended is entered again. The host at which a ctx:rolling has failed comes later, and
+--- may still be out of its pool: with this one, more hosts would be out than `serial` allows.
+---@param block procedure.Block
+function check.before_reentry(block)
+  local item = block.frame.in_batch and block.options.on_failure ~= "leave" and block.frame
+  if not item then return end
+  while item.parent.in_batch do item = item.parent end
+  local prefix, inner = item.path:match("^(.-)[^/]*$"), block.leave_path:sub(#item.path + 1)
+  for _, path in ipairs(native.owed_cleanups()) do
+    local other = text.starts(path, prefix) and path:sub(-#inner) == inner and path:sub(#prefix + 1, -#inner - 1)
+    if other and not run.claimed["group:" .. prefix .. other] and not skips.hosts[other] then
+      return abort_unless_confirmed(ask_about_second_host, block, item, other)
+    end
   end
 end
 

@@ -27,6 +27,8 @@ local dropped = {
   changed = {},
   ---@type string[]  all files that were edited since the run began
   files = {},
+  ---@type string[]  the paths of the items that an earlier process has finished
+  finished_items = {},
 }
 
 --- A later resume needs no --edited for the same edit.
@@ -79,7 +81,9 @@ function dropped.begin()
   local records = native.read_run(native.run_folder()).records
   for _, record in ipairs(records) do
     if record.k == "session" then text.append(dropped.files, record.edited or {}) end
+    if record.k == "item" then table.insert(dropped.finished_items, record.path) end
   end
+  dropped.finished_items = text.unique(dropped.finished_items)
   -- Without an edited file, a step that a resume misses shows that the script has taken another branch. A rollback only
   -- restores, so --edited is enough for it. A plan writes no session record.
   if not dropped.files[1] and not run.rolls_back and not native.is_plan() then return end
@@ -87,7 +91,8 @@ function dropped.begin()
     native.append("fact", { path = EDITED, value = true })
   end
   read_steps(records)
-  if run.rolls_back then native.internal("ensure/recorded_target").keep_connections() end
+  -- The undo of a dropped step wants the script's connection, to which nothing else may refer any more.
+  if run.rolls_back then setmetatable(native.internal("connections"), nil) end
   run.dropped = dropped
 end
 
@@ -172,7 +177,7 @@ end
 --- Journals of 0.2.0 do not show the handlers of a step, so those of its neighbours count.
 ---@param step procedure.RecordedStep
 local function guess_handlers(step)
-  if step.subjects[1] or step.handlers[1] or not native.internal("ensure/recorded_step").read(step) then return end
+  if step.subjects[1] or step.handlers[1] or not run.load_path_steps().read(step) then return end
   for _, view in ipairs(dropped.views_around(step)) do
     local handler = view.handler
     while handler do

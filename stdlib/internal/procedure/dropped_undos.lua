@@ -1,14 +1,16 @@
 -- Gives a rollback the undos of the steps that the edited script no longer reaches. The journal has all that the undo
--- of a step on a path needs.
+-- of a step on a path needs. Any other step is an obstacle, which the operator can keep.
 local native = ...
 
 local dropped = native.internal("procedure/dropped_steps")
+local obstacles = native.internal("procedure/obstacles")
 local planned = native.internal("procedure/planned")
-local recorded_step = native.internal("ensure/recorded_step")
 local replay = native.internal("procedure/replay")
 local run = native.internal("procedure/run")
 local skips = native.internal("procedure/skips")
 local text = native.internal("front/text")
+
+local recorded_step = run.load_path_steps()
 
 --- The innermost of the longest chain of locks, guards and deadlines at the step's position, and whether it has a lock
 --- or a guard.
@@ -40,18 +42,43 @@ local function missing_context(step, handlers)
   end
 end
 
+---@param step procedure.RecordedStep
+---@param reason string
+---@return table  StepOptions
+local function obstacle(step, reason)
+  local refusal = native.new_error("procedure.refused", ('the step "%s" made changes, but the procedure did not reach'
+    .. " it this time, so it cannot be undone: %s. Restore the step in the script, or undo its changes by hand")
+    :format(step.path, reason))
+  -- A rollback looks ahead only at the undos of ready steps.
+  return { repeatable = true, timeout = 60, every = 1, is_ready_step = true, subjects = step.subjects, undo = function()
+    obstacles.meet { what = ('the changes of the step "%s"'):format(step.path), error = refusal, is_in_effect = true,
+      reason = "the script no longer reaches the step, and " .. reason, is_certain = true }
+  end }
+end
+
 --- The options of its undo. false: it never had an undo. nil: the rollback has to refuse.
 ---@param step procedure.RecordedStep
 ---@param handlers table<string, true?>
+---@param after_failure boolean
 ---@return table|false|nil
-local function options_of(step, handlers)
-  local frame, recorded = dropped.frame_of(step), recorded_step.read(step)
+local function options_of(step, handlers, after_failure)
+  local frame, recorded, reason = dropped.frame_of(step), recorded_step.read(step), "its `undo` is unknown"
   if not step.has_undo or run.checkout and run.checkout.left_steps[step.path] then return false end
-  return recorded and not missing_context(step, handlers) and recorded_step.undo_options(recorded, frame) or nil
+  if recorded then
+    local lacking = missing_context(step, handlers)
+    local options, problem = nil, lacking and "the script does not reach " .. lacking .. " either"
+    if not lacking then options, problem = recorded_step.undo_options(recorded, frame) end
+    if options then return options end
+    reason = problem --[[@as string]]
+  end
+  -- After a failure, the script may well have the step further on.
+  if after_failure or frame.forbid_skips or replay.failure_before(step.path) then return nil end
+  return obstacle(step, reason)
 end
 
 --- Makes the dropped steps count as reached, as far as that is safe.
-return function()
+---@param after_failure boolean  the procedure has run in this process, and was not replayed
+return function(after_failure)
   local handlers = {}
   for _, handler in ipairs(run.handlers) do
     handlers[handler.path] = true
@@ -61,7 +88,7 @@ return function()
     return dropped.is_missing(step) and not step.is_of_block and not skips.steps_of_items[step.path] and step
   end)
   for _, step in ipairs(missing) do
-    local frame, options = dropped.frame_of(step), options_of(step, handlers)
+    local frame, options = dropped.frame_of(step), options_of(step, handlers, after_failure)
     if options ~= nil then
       run.claimed["step:" .. step.path] = true
       planned.replayed[step.path] = { name = step.name, frame = frame, options = options or {} }

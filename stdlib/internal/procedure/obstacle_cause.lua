@@ -78,7 +78,7 @@ end
 ---@return boolean  true: it cannot be predicted
 return function(obstacle, undos, position)
   if obstacle.is_unmodelled then return true end
-  if obstacle.error.code == "ensure.no_backup" then return false end
+  if obstacle.is_certain or obstacle.error.code == "ensure.no_backup" then return false end
   local suspects = text.map(text.append({}, undos, position - 1), function(undo)
     return is_suspect(undo, obstacle) and undo
   end)

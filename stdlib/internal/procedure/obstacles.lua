@@ -13,6 +13,7 @@ local text = native.internal("front/text")
 ---@field is_in_effect boolean?  the change of the step is still there, and may need the changes of earlier steps
 ---@field target string?  of a path: the id of its target
 ---@field needs string?  of a link: the resolved path to which it points now
+---@field is_certain boolean?  no earlier undo can remove it
 ---@field is_unmodelled boolean?  the plan lacks the effect of an earlier undo on it
 ---@field changed_after (fun(): number?)?  at least this many seconds passed between the step and the foreign change
 ---@field step string?  `meet` sets the rest

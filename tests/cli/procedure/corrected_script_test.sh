@@ -37,8 +37,14 @@ deployment 'on:file(host .. "/shpo", "new\n")'
 fails_on b
 sed -i s/shpo/shop/ p.lua
 run resume last --edited
-exits 0 "a resume with the corrected path"
-logged "drain-a restart-a shop shpo return-a restart-b shop shpo return-b"
+exits 3 "a resume does not drain a finished host while the failed one is drained"
+hide_ids
+mentions '  opshost resume RUN --skip-host a'
+run resume last --skip-host a
+exits 7 "the printed command finishes the failed host"
+run resume last
+exits 0 "and a resume the other one"
+logged "restart-b shop shpo return-b drain-a restart-a shop shpo return-a"
 says <<END
 HH:MM:SS warning: the edited script no longer reaches these steps, and what they left stays as it is:
     "a/drained/file a/shpo" created $PWD/a/shpo
@@ -47,7 +53,7 @@ END
 : >log
 run resume last --rollback
 exits 0 "a later rollback needs no --edited"
-logged "drain-b restart-b return-b drain-a restart-a return-a"
+logged "drain-a restart-a return-a drain-b restart-b return-b"
 
 deployment 'on:file(host .. "/shpo", "new\n")' 'forbid_skips = "pairs",'
 fails_on b
@@ -74,8 +80,9 @@ deployment 'on:file(host .. "/shpo", "new\n")'
 fails_on b
 sed -i s/shpo/shop/ p.lua
 touch fail-restart-b
-run resume last --edited --on-failure rollback
+run resume last --edited --yes --on-failure rollback
 exits 2 "a resume that fails again, and rolls back by itself"
+mentions 'but that block is still in effect for b; it now holds for both'
 same "has removed the file of the old path" "" "$(ls b)"
 
 # A renamed step finds nothing to change, and its handler still has to run.
@@ -153,13 +160,19 @@ deployment "$MIGRATE"' on:file(host .. "/shop", "new\n")'
 fails_on b
 sed -i /migarte/d p.lua
 run resume last --rollback --edited
-mentions 'made changes, but the procedure did not reach it this time'
+exits 5 "a rollback stops before its first change"
+mentions 'the changes of the step "b/drained/migarte": the script no longer reaches the step, and its `undo` is unknown'
 logged ""
+run resume last --rollback --edited --obstacles keep
+exits 7 "a rollback that keeps the changes of an unknown step"
+logged "restart-b return-b drain-a restart-a return-a"
+run resume last
+mentions "there is nothing to resume"
 
 deployment "$MIGRATE" 'forbid_skips = "pairs",'
 fails_on b
 sed -i /migarte/d p.lua
-for words in "" --rollback; do
+for words in "" "--rollback --obstacles keep"; do
   # shellcheck disable=SC2086  # several words
   run resume last --edited --yes $words
   exits 5 "a procedure without skips refuses: $words"
