@@ -80,6 +80,21 @@ function path_obstacles.meet(target, given, timeout)
     end or nil }
 end
 
+--- The links on this target whose undos the operator has skipped.
+---@param target ensure.Target
+---@param timeout number
+---@return procedure.KeptLink[]
+local function skipped_links(target, timeout)
+  local skipped = native.internal("procedure/skips").steps
+  return text.map(next(skipped) and path_obstacles.can_check() and run.ready_steps or {}, function(ready)
+    if ready.kind ~= "link" or ready.target.id ~= target.id or not skipped[ready.step.path] then return nil end
+    local name = ready.goals[1].subject
+    local link = probe.path(ready.target, name, { timeout = timeout })
+    local needed = link.state.type == "link" and destination(ready.target, link.path, link.state.detail or "", timeout)
+    return needed and { what = name, target = target.id, needs = needed.path }
+  end)
+end
+
 --- True if the path has to stay, because a link that the rollback keeps points there.
 ---@param target ensure.Target
 ---@param path string  as the step names it
@@ -88,7 +103,7 @@ end
 ---@param timeout number
 ---@return boolean
 function path_obstacles.is_needed(target, path, resolved, with_content, timeout)
-  local link = obstacles.link_that_needs(target.id, resolved, with_content)
+  local link = obstacles.link_that_needs(target.id, resolved, with_content, skipped_links(target, timeout))
   if not link then return false end
   path_obstacles.meet(target, { code = "ensure.changed", path = path, reason = "the link " .. link .. " points there" },
     timeout)

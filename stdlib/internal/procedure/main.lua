@@ -184,7 +184,8 @@ end
 local function result_of(state, value)
   skips.report_unused()
   if skips.has_pending then return { state = "partial" } end
-  return { state = state, value = data_or_nil(value), is_incomplete = state == "rolled_back" and is_incomplete() or nil }
+  return { state = state, value = data_or_nil(value),
+    is_incomplete = state == "rolled_back" and is_incomplete() or nil }
 end
 
 local function after(definition, ok, value)

@@ -17,13 +17,12 @@ local times
 
 ---@return procedure.StepTimes
 local function read_times()
-  local first_change, ended = {}, {}
-  for _, record in ipairs(native.read_run(native.run_folder()).records) do
-    if record.k == "intent" and record.step then
-      first_change[record.step] = first_change[record.step] or native.parse_timestamp(record.t)
-    elseif record.k == "end" then
-      ended[record.path] = native.parse_timestamp(record.t)
-    end
+  local history, first_change, ended = native.read_run(native.run_folder()), {}, {}
+  for _, change in ipairs(history.changes) do
+    if change.step then first_change[change.step] = first_change[change.step] or native.parse_timestamp(change.time) end
+  end
+  for _, step in ipairs(history.steps) do
+    ended[step.path] = step.state ~= "begun" and step.ended_at and native.parse_timestamp(step.ended_at) or nil
   end
   return { first_change = first_change, ended = ended }
 end

@@ -48,8 +48,10 @@ local obstacles = {
 ---@type procedure.UndoFindings?
 local current
 
+---@alias procedure.KeptLink { what: string, target: string, needs: string }
+
 --- The links that this process keeps, or plans to keep.
----@type { what: string, target: string, needs: string }[]
+---@type procedure.KeptLink[]
 local kept_links = {}
 
 ---@param step string
@@ -156,9 +158,10 @@ local function is_within(inner, outer) return text.starts(inner .. "/", outer ..
 ---@param target string  its id
 ---@param path string  resolved
 ---@param with_content boolean  the undo also removes what is below the path
+---@param others procedure.KeptLink[]  links that stay for another reason
 ---@return string?  its `what`
-function obstacles.link_that_needs(target, path, with_content)
-  for _, link in ipairs(kept_links) do
+function obstacles.link_that_needs(target, path, with_content, others)
+  for _, link in ipairs(text.append(others, kept_links)) do
     if link.target == target and (is_within(path, link.needs) or with_content and is_within(link.needs, path)) then
       return link.what
     end
