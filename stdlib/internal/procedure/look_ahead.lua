@@ -44,7 +44,7 @@ local function as_plan(fn)
   local ok, failure = native.pcall(fn)
   native.set_planning(false)
   for name, original in pairs(originals) do native[name] = original end
-  native.internal("ensure/model").forget()
+  if run.forget_model then run.forget_model() end
   native.internal("plan/texts").forget_all()
   native.internal("procedure/handled_services").forget_plan()
   if not ok then error(failure, 0) end
@@ -106,8 +106,8 @@ local function text_of(list)
       can_restore and not obstacle.can_restore and "; it can only be kept" or ""))
   end)
   lines[#lines + 1] = #list > MOST_NAMED and ("and %d more"):format(#list - MOST_NAMED) or nil
-  return ("the rollback has %d obstacles:\n  %s\nFor the details: %s plan --rollback %s"):format(#list,
-    table.concat(lines, "\n  "), native.program_for_runs(), native.run_folder().id)
+  return ("the rollback has %d obstacles:\n  %s"):format(#list, table.concat(lines, "\n  ")) .. (native.is_plan() and ""
+    or ("\nFor the details: %s plan --rollback %s"):format(native.program_for_runs(), native.run_folder().id))
 end
 
 --- It has the code of the first obstacle, as the undo itself would have.
@@ -122,6 +122,8 @@ local function error_of(list)
   return native.new_error(list[1].error.code, text_of(list), { target = not list[2] and list[1].error.target or nil,
     detail = { obstacles = listed, can_keep = choices.keep, can_restore = choices.restore } })
 end
+
+look_ahead.error_of = error_of
 
 --- Raises unless the operator wants to go on.
 ---@param list procedure.Obstacle[]

@@ -253,12 +253,16 @@ local function describe(prefix, path)
   return note
 end
 
+-- A lost backup makes the plan fail, and pipelines know that exit code.
+local lost_backups = {}
+
 -- Shows what the undo leaves, and the obstacles for which the rollback needs an answer.
-local function plan_findings(undo, findings, note)
+local function plan_findings(undo, findings, note, behind)
   local answer = run.options.obstacles
   local is_answered = answer == "keep" or answer == "restore"
   for _, obstacle in ipairs(findings.met) do
     if not is_answered or obstacle.choice == "keep" and findings.forbids_keeping then
+      lost_backups[#lost_backups + 1] = obstacle.error.code == "ensure.no_backup" and not behind and obstacle or nil
       note.is_refused = note.is_refused or not obstacle.is_uncertain
       native.plan_unknown(undo.path, planned.passing(obstacle.error, true))
     elseif obstacle.choice == "keep" then
@@ -283,7 +287,7 @@ local function plan_one(undo, undos, position)
   local findings, _, behind, _, ok, failure = obstacles.watch(undo, planned.watch, scope_of(undo), enclosures.guarded,
     undo.enclosure, undo.options.undo, undo.value, undo.s)
   look_ahead.judge(findings, undos, position)
-  plan_findings(undo, findings, note)
+  plan_findings(undo, findings, note, behind)
   if not ok or native.planned_changes() > before then planned.changing[undo.path] = "surely" end
   if ok then return end
   -- The operator can remove such a cause, or skip the step, and needs to see the rest of the rollback for that.
@@ -307,6 +311,7 @@ function rollback.plan()
     describe("", path).remains = true
     native.plan_remark(path, "has no `undo`, so its changes remain")
   end
+  if lost_backups[1] then raw_error(look_ahead.error_of(lost_backups), 0) end
 end
 
 return rollback

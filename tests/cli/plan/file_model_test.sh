@@ -75,7 +75,7 @@ echo "by hand" >"$dir/b"
 run plan --page --rollback last
 exits 10 "the rollback of a file that was edited by hand"
 same "its lines" "- remove c
-! the rollback stops here: undo: file b
+! obstacle: undo: file b
 - remove a" "$(sed -n "s|$dir/||; s/^[ ?] \([-!]\) /\1 /p" "$TMPDIR/stdout")"
 holds "it says why" grep -qF "it has changed since the step" <(tr -s '\n ' ' ' <"$TMPDIR/stdout")
 finish

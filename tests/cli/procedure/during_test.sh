@@ -152,7 +152,7 @@ run run p.lua
 printf edited >conf
 run resume last --rollback
 holds "an undo refuses to overwrite an edit" grep -qF '[ensure.changed]' "$TMPDIR/stderr"
-logged "out in out in"
+logged "out in"
 
 echo "== what keeps a block in effect"
 # blocks BODY: state(NAME) is a block without verify, and step(NAME) a step with an undo.

@@ -120,7 +120,7 @@ run run p.lua
 echo edited >b/conf
 run resume last --rollback
 exits 2 "a file that was edited by hand"
-offered "or roll back without this step"
+run resume last --rollback --skip-step b/conf
 exits 7 "--skip-step"
 serves "old edited old"
 echo new >b/conf
@@ -132,8 +132,8 @@ restarts "2 3 2"
 scenario "on:line('a/conf', 'PASSWORD=hunter2', { match = '^PASSWORD=' })"
 run run p.lua
 echo edited >a/conf
-run resume last --rollback
-offered "or roll back without this step"
+run resume last --rollback --json
+run resume last --rollback --skip-step "$(jq -r '.error.detail.obstacles[0].step' "$TMPDIR/stdout")"
 exits 7 "the masking of passwords leaves the path of a step, and the JSON around it, intact"
 run eval "print([[s/^PASSWORD=\"hunter2\"/ PASSWORD=' hunter2']])"
 prints "s/^PASSWORD=\"***\"/ PASSWORD='***'"

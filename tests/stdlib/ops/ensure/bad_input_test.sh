@@ -90,7 +90,7 @@ run run p.lua
 touch "$dir"/{new,app}/log
 echo edit >>"$dir/app/blob"
 run resume --rollback last
-mentions "move them away: ./blob"
+mentions "somebody else has changed these files since the step: $dir/app/blob"
 rm "$dir/app/blob"
 run resume --rollback last
 exits 0 "directories with new files"
