@@ -200,7 +200,7 @@ function objects.get(cluster, kind, name, options, is_plain)
   local document, failure = waiting.try(function() return requests.show(cluster, object.path, nil, handle) end,
     requests.missing())
   if document then handles.identify(handle, document.metadata.uid) end
-  if document or cluster.planned[object.path] then return handle end
+  if document or native.is_plan() and cluster.planned[object.path] then return handle end
   local place = namespace and " in the namespace " .. namespace or ""
   requests.fail(cluster, "not_found", ("%s has no %s %q%s%s"):format(cluster.name, kind.kind:lower(), name, place,
     objects.hint(cluster, kind, namespace, name)), failure.detail)
@@ -225,7 +225,7 @@ function objects.glance(handle)
   local document, failure = waiting.try(function()
     return documents.hide_values(requests.show(object.cluster, object.path, nil, handle))
   end, requests.missing())
-  local is_planned = object.cluster.planned[object.path] ~= nil
+  local is_planned = native.is_plan() and object.cluster.planned[object.path] ~= nil
   if not document and not is_planned then raw_error(failure, 0) end
   return document, is_planned
 end

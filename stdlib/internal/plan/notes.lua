@@ -26,8 +26,9 @@ local native = ...
 
 local notes = {
   --- By path: title, impact, irreversible, verifies, is_handler, handlers, is_ready, ready_kind, no_return,
-  --- restores_all (its undo also restores what its calls destroy); in a rollback: is_undo, host, remains,
-  --- doubt, is_refused; of a manual task: has_manual_undo.
+  --- restores_all (its undo also restores what its calls destroy), restores_part (its undo restores all but what
+  --- `irreversible` names); in a rollback: is_undo, host, remains, doubt, is_refused; of a manual task:
+  --- has_manual_undo.
   ---@type table<string, table>
   steps = {},
   ---@type table<integer, plan.ChangeNote>

@@ -227,6 +227,7 @@ local function rollback_of(lines, is_partial)
       obstacle = obstacle or file and ('A rollback stops at %s, because "%s" changes it again and has no undo.')
         :format(file, line.label)
       may_restore = may_restore or line.destroys and line.step.has_undo and not line.step.irreversible or false
+      may_restore = may_restore or line.step and line.step.restores_part or false
       if has_undo then undone = undone + (has_manual_undo and 1 or line.count) else is_complete = false end
       if not has_undo and not irreversible(line) then remaining[#remaining + 1] = line end
     end

@@ -42,7 +42,7 @@ module.record("Applied", "The result for one object", {
   { "namespace", "string", "its namespace" },
   { "action", '"created"|"configured"|"unchanged"', "what was done, or for `diff` would be done", required = true },
   { "diff", "string", "the difference in the format of `diff -u`; nil if there is none, or it is unknown" },
-  { "no_undo", "string", "only from `diff`: why `undo_apply` would not revert this change; nil if it would" },
+  { "no_undo", "string", "only from `diff`: why `undo_apply` would not revert all of this change; nil if it would" },
 })
 
 --- The result of a dry run that changes the strategy, or nil and the server's refusal; nil: the manifest changes none.
@@ -150,7 +150,7 @@ local function apply_one(item, options)
   local age = preview.age(object)
   local result, more, states = judge_as_only_owner(item, options)
   if item.warning then native.warn(item.warning) end
-  if result.action == "unchanged" and not object.cluster.planned[object.path] then return result end
+  if result.action == "unchanged" and not preview.is_planned(object) then return result end
   hand_over.warn_of_leftovers(item, states.before, options)
   local note = undo_note.add(item, options.manager, states)
   local written = change.transmit(item.handle, "apply", item.body, more)

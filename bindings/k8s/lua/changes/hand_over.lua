@@ -3,12 +3,13 @@
 -- The server removes a field when its last owner leaves it out. After `kubectl apply` or `create`, the first writer
 -- stays an owner for ever. `kubectl apply --server-side` therefore takes all fields of that writer, and deletes what
 -- the manifest lacks. Our manifests may be partial, so only fields that `apply` itself has applied are handed over, at
--- the moment when a manifest leaves them out. Sets of fields are described in owned_fields.lua; a path is a list of
--- their names.
+-- the moment when a manifest leaves them out. Sets of fields are described in owned_fields.lua, and paths in
+-- field_paths.lua.
 local native = ...
 
 local change = native.internal("k8s/changes/change")
 local documents = native.internal("k8s/documents")
+local field_paths = native.internal("k8s/changes/field_paths")
 local handles = native.internal("k8s/handles")
 local old_servers = native.internal("k8s/changes/old_servers")
 local owned_fields = native.internal("k8s/changes/owned_fields")
@@ -26,77 +27,10 @@ local CLIENT_SIDE = "kubectl-client-side-apply"
 -- Writers of whole manifests. The server invents the last one for objects that had no owners yet.
 local FIRST_WRITERS = { [CLIENT_SIDE] = true, ["kubectl-create"] = true, ["before-first-apply"] = true }
 
+local add, below, key_of, locate = field_paths.add, field_paths.below, field_paths.key_of, field_paths.locate
+local subset, text_of = field_paths.subset, field_paths.text_of
+
 local function data() return native.globals.require("data") end
-
--- Paths ---------------------------------------------------------------------------------------------------------------
-
----@param path string[]
----@param name string
----@return string[]
-local function below(path, name)
-  local longer = { unpack(path) }
-  longer[#longer + 1] = name
-  return longer
-end
-
---- The key under which a value has this member; nil: it has none. A manifest may leave out a key of a list element
---- that has a default, such as the protocol of a port.
----@param value any
----@param name string
----@return string|integer|nil
-local function key_of(value, name)
-  if type(value) ~= "table" then return nil end
-  local kind, text = name:sub(1, 1), name:sub(3)
-  if kind == "f" then return value[text] ~= nil and text or nil end
-  local wanted = data().from_json(text)
-  if kind == "i" then return value[wanted + 1] ~= nil and wanted + 1 or nil end
-  for i, element in ipairs(value) do
-    local matches = native.is_unknown(element) or kind == "v" and documents.same(element, wanted)
-    if not matches and kind == "k" and type(element) == "table" then
-      matches = true
-      for key, given in pairs(wanted) do
-        local own = element[key]
-        if own == nil and key == "protocol" then own = "TCP" end
-        matches = matches and (own == nil or native.is_unknown(own) or own == given)
-      end
-    end
-    if matches then return i end
-  end
-end
-
---- The table that holds the value at a path, and its key; nil: there is no such value.
----@param document table
----@param path string[]
----@return any
----@return any
-local function locate(document, path)
-  local holder, key = { document }, 1 ---@type any, any
-  for _, name in ipairs(path) do
-    holder = holder[key]
-    key = key_of(holder, name)
-    if not key then return nil, nil end
-  end
-  return holder, key
-end
-
----@param set table?
----@param path string[]
----@return table?
-local function subset(set, path)
-  for _, name in ipairs(path) do set = set and set[name] end
-  return set
-end
-
---- ".spec.containers[name=side]"
----@param path string[]
----@return string
-local function text_of(path)
-  local parts = {}
-  for i, name in ipairs(path) do
-    parts[i] = name:find("^f:") and "." .. name:sub(3) or "[" .. name:sub(3):gsub('[{}"]', ""):gsub(":", "=") .. "]"
-  end
-  return table.concat(parts)
-end
 
 --- Calls found(path) for the topmost members of a set that a document lacks.
 ---@param set table
@@ -111,23 +45,6 @@ local function each_missing(set, value, path, found)
       each_missing(inner, value[key], below(path, name), found)
     elseif name ~= "." then
       found(below(path, name))
-    end
-  end
-end
-
--- Sets as the server stores them --------------------------------------------------------------------------------------
-
---- Adds the members of `more`. Unlike in owned_fields.union, a member with nothing below it does not cover others.
----@param set table
----@param more table
-local function add(set, more)
-  for name, inner in pairs(more) do
-    local known = set[name]
-    if not known then
-      set[name] = documents.copy(inner)
-    else
-      if (next(known) == nil) ~= (next(inner) == nil) then known["."] = {} end
-      add(known, inner)
     end
   end
 end

@@ -45,6 +45,9 @@ function preview.explain(handle, verb, failure)
     detail = failure.detail })
 end
 
+--- True if an earlier change of the plan alters this object.
+function preview.is_planned(object) return native.is_plan() and object.cluster.planned[object.path] ~= nil end
+
 --- For an object that an earlier change of the plan alters: the server only knows it as it is now.
 function preview.age(object)
   local change = object.cluster.planned[object.path]
@@ -54,6 +57,13 @@ end
 --- True for the message of a server that makes no dry run of this object, as with a webhook that has side effects.
 function preview.is_refused_dry_run(message)
   return (message:find("dry run", 1, true) or message:find("dryRun", 1, true)) ~= nil
+end
+
+--- True if the server's own validation has rejected a change. A webhook or a policy may decide otherwise tomorrow.
+function preview.is_invalid(failure)
+  return failure.code == "k8s.invalid" and (failure.detail or {}).status == 422
+    and not failure.message:find("admission webhook", 1, true)
+    and not failure.message:find("ValidatingAdmissionPolicy", 1, true)
 end
 
 --- Why there is no preview, where that says nothing against the change itself. Behind another change of a plan each
@@ -68,8 +78,9 @@ local function excuse(object, failure)
   if preview.is_refused_dry_run(failure.message) then return failure.message end
 end
 
---- The object as it would be after the change; nil and the reason where nobody can tell.
-function preview.of(handle, verb, body, options)
+--- The object as it would be after the change; nil and the reason where nobody can tell. With `is_strict`, a plan
+--- raises for an invalid object too, unless it has changed that object before.
+function preview.of(handle, verb, body, options, is_strict)
   local object = handles.state_of(handle)
   local all = documents.copy(options or {})
   all.keep_nulls = documents.has_nulls(object.kind) or nil
@@ -81,7 +92,8 @@ function preview.of(handle, verb, body, options)
     requests.warnings(object.cluster, answer)
     return answer.content
   end
-  local reason = excuse(object, failure)
+  local is_certain = is_strict and preview.is_invalid(failure) and not preview.is_planned(object)
+  local reason = not is_certain and excuse(object, failure)
   if not reason then raw_error(preview.explain(handle, verb, failure), 0) end
   return nil, reason
 end

@@ -13,6 +13,27 @@ local secret_values = {}
 
 local OF_SERVER = { ["/status"] = true, ["/metadata/managedFields"] = true }
 
+--- Stands for a secret that neither the journal nor the object has.
+secret_values.MISSING = "\0missing secret"
+
+local DIGEST_WORDS = { "checksum", "hash", "digest", "sha1", "sha256", "md5" }
+
+--- True for an annotation or label that is only named like a password: the digest that makes a chart's pods restart
+--- ("checksum/secret"), or the name of a Secret for an ingress controller or cert-manager.
+---@param key string
+---@param value string
+---@return boolean
+local function is_about_secret(key, value)
+  if key:find("ingress%.kubernetes%.io/.*%-secret$") or key:find("cert%-manager%.io/.*%-secret$") then
+    return value:find("^[%l%d./-]+$") ~= nil
+  end
+  if not value:gsub("^sha%d+[:-]", ""):find("^%x%x%x%x%x%x%x%x+$") then return false end
+  for _, word in ipairs(DIGEST_WORDS) do
+    if key:lower():find(word .. "s?%f[%A]") then return true end
+  end
+  return false
+end
+
 --- The values by their path. A list element with a name has that name in the path, so a part of a document has the
 --- same paths as the whole.
 ---@param document table
@@ -55,37 +76,28 @@ local function test_for(manifest)
     if not native.is_unknown(own) and native.reveal(own) then return true end
     local is_data = path:find("^/data/") or path:find("^/stringData/") or leaf.key == documents.COPY
     if manifest.kind == "Secret" and is_data then return true end
+    local is_metadata = path:find("/metadata/annotations/") or path:find("/metadata/labels/")
+    if is_metadata and is_about_secret(tostring(leaf.key), value) then return false end
     local name = leaf.key == "value" and leaf.holder.name
     if type(name) == "string" and native.is_secret_name(name) then return true end
     return native.blanked_place { [type(leaf.key) == "string" and leaf.key or 1] = value } ~= nil
   end
 end
 
---- True if the change replaces or removes a secret.
+--- The paths of the secrets that a change replaces or removes, sorted.
 ---@param manifest table
 ---@param before table
----@param after table
----@return boolean
-function secret_values.are_lost(manifest, before, after)
-  local is_secret, later = test_for(manifest), leaves_of(after)
+---@param after table  without the server's preview, the manifest
+---@param applied table?  then: the part of `before` that the manifest's owner has applied
+---@return string[]
+function secret_values.lost(manifest, before, after, applied)
+  local is_secret, later, own, paths = test_for(manifest), leaves_of(after), applied and leaves_of(applied), {}
   for path, leaf in pairs(leaves_of(before)) do
-    if value_of(leaf) ~= value_of(later[path]) and is_secret(path, leaf) then return true end
+    local is_changed = (not own or later[path] or own[path]) and value_of(leaf) ~= value_of(later[path])
+    if is_changed and is_secret(path, leaf) then paths[#paths + 1] = path end
   end
-  return false
-end
-
---- The same without the server's preview: true if the manifest has another value for a secret, or omits one.
----@param manifest table
----@param before table
----@param applied table  the part of `before` that the manifest's owner has applied
----@return boolean
-function secret_values.may_be_lost(manifest, before, applied)
-  local is_secret, given, own = test_for(manifest), leaves_of(manifest), leaves_of(applied)
-  for path, leaf in pairs(leaves_of(before)) do
-    local is_changed = (given[path] or own[path]) and value_of(leaf) ~= value_of(given[path])
-    if is_changed and is_secret(path, leaf) then return true end
-  end
-  return false
+  table.sort(paths)
+  return paths
 end
 
 --- Replaces the secrets of a document by empty strings, and returns their paths.
@@ -101,19 +113,71 @@ function secret_values.remove(manifest, document)
   return paths
 end
 
---- Puts the values of the object at these paths. Returns the paths that the object lacks.
+--- A document without secrets as JSON. The journal would mask the value of "checksum/secret", so the last letter of
+--- such a key is written as an escape sequence.
+---@param document table
+---@return string
+function secret_values.to_json(document)
+  return (native.globals.require("data").to_json(document):gsub('"([%w./_-]+)":"([%w./:-]+)"', function(key, value)
+    if not native.is_secret_name(key) or not is_about_secret(key, value) then return nil end
+    return ('"%s\\u%04x":"%s"'):format(key:sub(1, -2), key:byte(-1), value)
+  end))
+end
+
+--- Puts the values of the object at these paths, and MISSING where it has none or the path is in `lost`.
 ---@param document table
 ---@param paths string[]
 ---@param object table
----@return string[]
-function secret_values.fill(document, paths, object)
-  if not paths[1] then return {} end
-  local leaves, live, missing = leaves_of(document), leaves_of(object), {}
+---@param lost table<string, true?>
+---@param found table<string, true?>  gets the object's values
+function secret_values.fill(document, paths, object, lost, found)
+  if not paths[1] then return end
+  local leaves, live = leaves_of(document), leaves_of(object)
   for _, path in ipairs(paths) do
     local value = value_of(live[path])
-    if value then leaves[path].holder[leaves[path].key] = value else missing[#missing + 1] = path end
+    if value then found[value] = true end
+    leaves[path].holder[leaves[path].key] = not lost[path] and value or secret_values.MISSING
   end
-  return missing
+end
+
+--- For the cluster of a test: a copy of an old document with the object's present values at these paths.
+---@param old table
+---@param paths string[]
+---@param object table
+---@return table
+function secret_values.with_present(old, paths, object)
+  local copy = documents.copy(old)
+  local leaves, live = leaves_of(copy), leaves_of(object)
+  for _, path in ipairs(paths) do
+    local leaf, present = leaves[path], live[path]
+    if leaf then leaf.holder[leaf.key] = present and present.holder[present.key] end
+  end
+  return copy
+end
+
+--- True if a value is or contains one of these texts.
+---@param value any
+---@param texts table<string, true?>
+---@return boolean
+function secret_values.has_any(value, texts)
+  for _, leaf in pairs(leaves_of { value }) do
+    if texts[leaf.holder[leaf.key]] then return true end
+  end
+  return false
+end
+
+--- Hides these texts in a document for the server. Nothing else marks an ops.secret under an ordinary name.
+---@param document table
+---@param texts table<string, true?>
+---@return table document
+function secret_values.hide(document, texts)
+  for path, leaf in pairs(next(texts) and leaves_of(document) or {}) do
+    local value = leaf.holder[leaf.key]
+    if texts[value] and not path:find("^/metadata/name") then
+      leaf.holder[leaf.key] = native.hidden_text(value, path)
+    end
+  end
+  return document
 end
 
 return secret_values

@@ -1,19 +1,26 @@
 -- Cluster:undo_apply: takes back what `apply` did in a step, from the notes of undo_note.lua. One apply reverts all
--- attempts of the step, so that no manifest of a failed attempt is rolled out again.
+-- attempts of the step, so that no manifest of a failed attempt is rolled out again. A field that cannot be restored
+-- keeps its present value in that apply, so it does not hold back the others.
 local native = ...
 
 local change = native.internal("k8s/changes/change")
 local documents = native.internal("k8s/documents")
+local field_paths = native.internal("k8s/changes/field_paths")
 local handles = native.internal("k8s/handles")
 local manifests = native.internal("k8s/changes/manifests")
 local module = native.internal("k8s/records")
 local noted = native.internal("k8s/changes/noted")
 local object_changes = native.internal("k8s/changes/object_changes")
+local obstacles = native.internal("procedure/obstacles")
 local owned_fields = native.internal("k8s/changes/owned_fields")
+local ownership = native.internal("k8s/changes/ownership")
 local preview = native.internal("k8s/changes/preview")
+local rejections = native.internal("k8s/changes/rejections")
 local requests = native.internal("k8s/connection/requests")
 local secret_values = native.internal("k8s/changes/secret_values")
 local strategy = native.internal("k8s/changes/strategy")
+local text = native.internal("front/text")
+local undo_fields = native.internal("k8s/changes/undo_fields")
 local undo_note = native.internal("k8s/changes/undo_note")
 local waiting = native.internal("waiting")
 
@@ -21,156 +28,234 @@ local undo_apply = {}
 
 undo_apply.MANAGER = "opshost"
 
-local REPLICAS = { ["f:spec"] = { ["f:replicas"] = {} } }
+--- The undo of one object.
+---@class k8s.Undo
+---@field item table  from manifests.prepare
+---@field manager string
+---@field kept string[]  what is not restored
+---@field work k8s.UndoWork
+---@field planned string[]?  the fields that earlier changes of the plan alter; "" stands for all
+---@field is_forced boolean?  the apply takes fields from other managers
+local Undo = {}
+Undo.__index = Undo
 
-local part = undo_note.part
+--- By cluster and path of an object: the fields that undos of a plan restore. Each step may have its own connection.
+---@type table<string, string[]?>
+local planned = {}
 
-local function data() return native.globals.require("data") end
+--- It loads this file.
+local function hand_over() return native.internal("k8s/changes/hand_over") end
 
-local function name_of(item) return handles.name_of(handles.state_of(item.handle)) end
+---@return string
+function Undo:name() return handles.name_of(handles.state_of(self.item.handle)) end
 
-local function refuse(item, problem)
-  requests.fail(item.cluster, "conflict", ("%s cannot be restored: %s. Revert the step's change by hand")
-    :format(name_of(item), problem))
+---@return string
+function Undo:key() return self.item.cluster.name .. " " .. handles.state_of(self.item.handle).path end
+
+---@param field k8s.UndoField?  nil: the whole object
+---@return string
+function Undo:what(field)
+  return ("%s%s on %s"):format(field and field.name .. " of " or "", self:name(), self.item.cluster.name)
 end
 
---- Deletes an object that the step has created. `uid`: nil where nobody heard the answer.
-local function delete(item, manager, uid)
+--- True if the operator wants it restored nevertheless.
+---@param field k8s.UndoField?
+---@param obstacle table  for obstacles.meet. Without `error`, the error has `problem` or else `reason`
+---@param problem string?
+---@return boolean
+function Undo:meet(field, obstacle, problem)
+  obstacle.what = self:what(field)
+  obstacle.error = obstacle.error or select(2, native.pcall(requests.fail, self.item.cluster, "conflict",
+    ("%s cannot be restored: %s"):format(self:name(), problem or obstacle.reason)))
+  if obstacles.meet(obstacle) == "restore" then return true end
+  table.insert(self.kept, obstacle.what)
+  return false
+end
+
+---@param field k8s.UndoField?
+---@param reason string
+function Undo:cannot_restore(field, reason)
+  table.insert(self.kept, self:what(field))
+  obstacles.cannot_restore(self:what(field), reason)
+end
+
+--- Deletes an object that the step has created.
+---@param uid string?  nil: the answer to its creation was lost
+function Undo:delete(uid)
+  local item = self.item
   local now = preview.current(item.handle)
   if not now or uid and now.metadata.uid ~= uid then return end
-  if not uid and next((owned_fields.of(now, manager))) == nil then refuse(item, "another client created it") end
-  if undo_note.KEPT[item.kind.kind] then
-    native.warn(name_of(item) .. " is kept, because it may now hold data of others")
-    return
+  if not uid and next((owned_fields.of(now, self.manager))) == nil then
+    self:meet(nil, { reason = "another client created it" })
+  elseif undo_note.KEPT[item.kind.kind] then
+    native.warn(self:name() .. " is kept, because it may now hold data of others")
+  else
+    object_changes.delete(handles.identify(item.handle, now.metadata.uid), {})
   end
-  object_changes.delete(handles.identify(item.handle, now.metadata.uid), {})
 end
 
-local function names_of(differences) return table.concat(differences, ", ") end
+--- Writes the present object to a file beside the journal, which only this user can read.
+---@return string  its path
+function Undo:save()
+  local now, folder = self.work.now, native.absolute_path(native.run_folder().path)
+  local path = ("%s/saved-%s-%s-%s.json"):format(folder, now.kind:lower(), now.metadata.uid,
+    now.metadata.resourceVersion:gsub("%W", "_"))
+  local failure = native.put_private_file(path, native.globals.require("data").to_json(now) .. "\n")
+  if failure then
+    error(native.new_error("script.not_writable", ("cannot save %s in %s: %s"):format(self:name(), path, failure)), 0)
+  end
+  return path
+end
 
---- Lets the apply of `earlier` remove the `rollingUpdate` that came with the step's strategy.
-local function take_rolling_update(earlier, manager)
-  local hand_over = native.internal("k8s/changes/hand_over")  -- which loads this file
-  hand_over.with_retries(function()
+--- Decides about the fields that have lost their old value, or that other clients have changed.
+function Undo:settle()
+  local work, taken = self.work, {}
+  local foreign = text.map(work.fields, function(field) return field.state == "foreign" and field.name end)
+  for _, field in ipairs(work.fields) do
+    if field.state == "lost" then
+      field.is_kept = true
+      self:cannot_restore(field, "journals do not store secrets, so its old value is unknown")
+    elseif field.state == "foreign" or field.state == "shared" then
+      local is_shared = field.state == "shared"
+      field.is_kept = not self:meet(field, { is_in_effect = is_shared or nil, can_restore = not field.has_secret or nil,
+        reason = is_shared and "another client also manages it now" or "another client has changed it since the step" },
+        is_shared and "another client also manages " .. field.name
+          or "another client has changed it since, in " .. table.concat(foreign, ", "))
+      taken[#taken + 1] = not field.is_kept and field or nil
+    end
+    self.is_forced = self.is_forced or field.state == "returned" or nil
+  end
+  if not taken[1] then return end
+  self.is_forced = true
+  local where = not native.is_plan() and self:save()
+  for _, field in ipairs(where and taken or {}) do obstacles.saved(self:what(field), where) end
+  -- An apply removes only those fields that have no other owner.
+  local paths = text.map(taken, function(field) return field.old == nil and field.path end)
+  if not paths[1] then return end
+  hand_over().send(self.item, work.now, paths, { manager = self.manager,
+    take_over = text.map(work.now.metadata.managedFields or {}, function(entry) return entry.manager end) })
+end
+
+--- Lets the apply remove the `rollingUpdate` that came with the step's strategy.
+function Undo:take_rolling_update()
+  local earlier = { kind = self.item.kind, handle = self.item.handle, document = undo_fields.document(self.work) }
+  if not strategy.is_without_rolling(earlier) then return end
+  hand_over().with_retries(function()
     local now = preview.current(earlier.handle)
     local path = now and strategy.leftover(earlier, now)
-    if path then hand_over.send(earlier, now, { path }, { manager = manager }) end
+    if path then hand_over().send(earlier, now, { path }, { manager = self.manager }) end
   end)
 end
 
---- An autoscaler may have changed the count since. If the step has not changed it, the undo leaves it too.
-local function leave_replicas(notes, now, manager)
-  local own, others = owned_fields.of(now, manager)
-  if (own["f:spec"] or {})["f:replicas"] or not (others["f:spec"] or {})["f:replicas"] then return end
+--- The body and the options of the apply.
+---@return any
+---@return table?
+function Undo:request()
+  local document = documents.for_server(undo_fields.document(self.work), self.item.kind)
+  local more = { manager = self.manager ~= undo_apply.MANAGER and self.manager or nil, force = self.is_forced }
+  return change.body(secret_values.hide(document, self.work.hidden), "the earlier state of " .. self:name()),
+    next(more) and more or nil
+end
+
+--- The object after the apply, or nil and the server's rejection. Neither: it is unknown.
+---@return table?
+---@return table?
+function Undo:dry_run()
+  if self.planned then return nil, nil end
+  local body, more = self:request()
+  return waiting.try(function() return (preview.of(self.item.handle, "apply", body, more, true)) end, { "k8s.invalid" })
+end
+
+--- Keeps the fields that the server rejects. False: it rejects the object even without any change.
+---@param rejection table
+---@return boolean
+function Undo:keep_rejected(rejection)
+  local open = text.map(self.work.fields, function(field) return not field.is_kept and field end)
+  local rejected = rejections.find(open, function() return (select(2, self:dry_run())) end)
+  if not rejected then
+    self:meet(nil, { reason = rejections.reason(rejection), error = rejection, is_in_effect = true })
+    return false
+  end
+  for _, field in ipairs(open) do
+    local failure = rejected[field]
+    if failure and preview.is_invalid(failure) then
+      self:cannot_restore(field, rejections.reason(failure))
+    elseif failure then
+      self:meet(field, { reason = rejections.reason(failure), error = failure, is_in_effect = true })
+    end
+  end
+  return true
+end
+
+function Undo:put_back()
+  local work = self.work
+  self:settle()
+  if undo_fields.is_finished(work) then return end
+  self:take_rolling_update()
+  local after, rejection = self:dry_run()
+  if rejection then
+    if not self:keep_rejected(rejection) or undo_fields.is_finished(work) then return end
+    after = self:dry_run()
+  end
+  -- The server knows what becomes of fields without an owner. Where that is not their old value, the apply names it.
+  local is_checked = after and not preview.is_planned(handles.state_of(self.item.handle))
+  local wrong = is_checked and undo_fields.not_restored(work, after) or {}
+  if wrong[1] then
+    for _, field in ipairs(wrong) do field_paths.copy(work.document, field.path, work.old) end
+    wrong = undo_fields.not_restored(work, self:dry_run() or after)
+  end
+  for _, field in ipairs(wrong) do
+    self:meet(field, { reason = "the server would not restore it", is_in_effect = true },
+      "the server would not restore " .. field.name)
+  end
+  change.transmit(self.item.handle, "apply", self:request())
+  if not native.is_plan() then return end
+  planned[self:key()] = text.append(self.planned or {},
+    text.map(work.fields, function(field) return not field.is_kept and field.name end))
+end
+
+--- Why the notes are of no use for this object; nil: they are.
+---@param notes k8s.UndoNote[]
+---@param now table?
+---@return string?
+---@return boolean?  true: the old state was not recorded
+local function problem_of(notes, now)
   for _, note in ipairs(notes) do
-    if (note.is.spec or {}).replicas ~= (note.was.spec or {}).replicas then return end
-  end
-  for _, note in ipairs(notes) do
-    for _, name in ipairs(undo_note.DOCUMENTS) do
-      if note[name].spec then note[name].spec.replicas = nil end
-    end
-    note.fields = owned_fields.without(note.fields, REPLICAS)
+    if note.why then return note.why, true end
+    if not now or now.metadata.uid ~= note.uid then return "it was deleted since" end
   end
 end
 
---- The notes with tables in place of JSON, and with the secrets of the object. Raises if one of them is of no use.
-local function opened(item, stored, now, manager)
-  local notes, is_own = {}, {}
-  for i, entry in ipairs(stored) do
-    local note = entry.value
-    if note.why then refuse(item, note.why) end
-    if not now or now.metadata.uid ~= note.uid then refuse(item, "it was deleted since") end
-    notes[i] = { fields = data().from_json(note.fields), order = note.order }
-    for _, name in ipairs(undo_note.DOCUMENTS) do
-      local document, secrets = data().from_json(note[name]), (note.secrets or {})[name] or {}
-      -- Older journals have the whole object in place of a document without fields.
-      if document.metadata.uid then document, secrets = part(item, document, {}), {} end
-      notes[i][name] = document
-      for _, path in ipairs(secret_values.fill(document, secrets, now)) do
-        -- A secret that first appears in an `is` is the step's own, and may be gone.
-        is_own[path] = is_own[path] or name == "is"
-        if not is_own[path] then refuse(item, "another client has removed its secret " .. path) end
-      end
-    end
+---@param notes k8s.UndoNote[]
+function Undo:restore(notes)
+  local now = preview.current(self.item.handle)
+  local problem, is_unrecorded = problem_of(notes, now)
+  if problem and is_unrecorded then
+    self:cannot_restore(nil, problem)
+  elseif problem then
+    self:meet(nil, { reason = problem })
+  else
+    self.planned = native.is_plan() and planned[self:key()]
+      or preview.is_planned(handles.state_of(self.item.handle)) and { "" } or nil
+    self.work = undo_fields.compare(self.item, self.manager, notes, now, self.planned)
+    self:put_back()
+    hand_over().with_retries(function() ownership.give_back(self.item, self.manager, notes) end)
   end
-  leave_replicas(notes, now, manager)
-  return notes
-end
-
---- The values before the step of all fields that it has applied or removed, and the set of the applied ones.
-local function old_values(notes)
-  local old, fields, earlier = documents.copy(notes[1].back), {}, {}
-  for i, note in ipairs(notes) do
-    owned_fields.add_missing(old, note.was, note.fields, earlier)
-    fields, earlier[i] = owned_fields.union(fields, note.fields), note.is
-  end
-  if notes[1].order then undo_note.restore_order(old, notes[1].order) end
-  return old, fields
-end
-
---- What an undo has to do: nil if nothing, else {document, old, fields, foreign, is_different}. `foreign` names the
---- fields that have neither a value of the step nor their old one.
-local function remaining(item, manager, stored)
-  local now = preview.current(item.handle)
-  local notes, own = opened(item, stored, now, manager), owned_fields.of(now, manager)
-  local applied, old, fields = part(item, now, own), old_values(notes)
-  -- A later attempt may have removed a field that the first one shared with its earlier owner.
-  local is_merged = notes[2] and notes[1].order
-  local document = documents.copy(is_merged and old or notes[1].back)
-  local function is_applied(wanted) return not owned_fields.differences(wanted, applied)[1] end
-  -- It was never sent, or is back already. An owner without fields may also have lost them to another client.
-  local looks_undone = not notes[2] and is_applied(notes[1].start) or is_applied(document)
-  if looks_undone and next(own) then return nil end
-  document.apiVersion, document.kind = item.document.apiVersion, item.document.kind
-  -- `kubectl rollout undo` restores values, and becomes their owner.
-  local compared, is_different = owned_fields.union(fields, own), {}
-  for _, name in ipairs(owned_fields.differences(part(item, old, compared), part(item, now, compared))) do
-    is_different[name] = true
-  end
-  if looks_undone and not next(is_different) then return nil end
-  local foreign
-  -- The last attempts may have ended before they sent their change.
-  for i = #notes, 1, -1 do
-    local seen = strategy.without_defaults({ kind = item.kind, document = document }, documents.copy(applied),
-      notes[i].is)
-    local names = {}
-    for _, name in ipairs(owned_fields.differences(notes[i].is, seen)) do
-      names[#names + 1] = is_different[name] and name or nil
-    end
-    if not foreign or not names[1] then foreign = names end
-  end
-  return { document = document, foreign = foreign, is_different = next(is_different) ~= nil,
-    old = is_merged and part(item, old, fields) or notes[1].was, fields = is_merged and fields or notes[1].fields }
-end
-
-local function put_back(item, manager, work)
-  if work.foreign[1] then refuse(item, "another client has changed it since, in " .. names_of(work.foreign)) end
-  local earlier = { kind = item.kind, handle = item.handle, document = work.document }
-  if strategy.is_without_rolling(earlier) then take_rolling_update(earlier, manager) end
-  local body = change.body(documents.for_server(work.document, item.kind), "the earlier state of " .. name_of(item))
-  local more = manager ~= undo_apply.MANAGER and { manager = manager } or nil
-  -- The server knows what becomes of fields without an owner.
-  local after = preview.of(item.handle, "apply", body, more)
-  local wrong = after and owned_fields.differences(work.old, part(item, after, work.fields)) or {}
-  if #wrong > 0 then refuse(item, "the server would not restore " .. names_of(wrong)) end
-  change.transmit(item.handle, "apply", body, more)
 end
 
 --- The notes of a step for an object; and if the step has created it, true and its uid, where that is known.
 local function notes_of(item, step)
   local notes, uid = noted.of_undone(undo_note.name(item), step), nil
-  if not notes[1] or not notes[1].value.is_new then return notes, false end
   for _, note in ipairs(notes) do uid = note.result or uid end
-  return notes, true, uid
+  return text.map(notes, function(note) return note.value end), notes[1] and notes[1].value.is_new, uid
 end
 
-local function undo(item, manager)
+local function undo(item, manager, kept)
   local notes, is_new, uid = notes_of(item)
   if not notes[1] then return end  -- it did not come that far, or nothing was different
   change.admit(handles.state_of(item.handle))
-  if is_new then return delete(item, manager, uid) end
-  local work = remaining(item, manager, notes)
-  if work then put_back(item, manager, work) end
+  local self = setmetatable({ item = item, manager = manager, kept = kept }, Undo)
+  if is_new then self:delete(uid) else self:restore(notes) end
 end
 
 --- Reads whether an object is as it was before a step. What an undo keeps on purpose counts as restored.
@@ -187,12 +272,9 @@ function undo_apply.is_restored(cluster, document, manager, step)
   if not item then return true end
   local notes, is_new, uid = notes_of(item, step)
   if not notes[1] or is_new and undo_note.KEPT[item.kind.kind] then return true end
-  if is_new then
-    local now = preview.current(item.handle)
-    return not now or uid ~= nil and now.metadata.uid ~= uid or now.metadata.deletionTimestamp ~= nil
-  end
-  local work, refusal = waiting.try(function() return remaining(item, manager, notes) end, { "k8s.conflict" })
-  return not refusal and not (work and work.is_different)
+  local now = preview.current(item.handle)
+  if is_new then return not now or uid ~= nil and now.metadata.uid ~= uid or now.metadata.deletionTimestamp ~= nil end
+  return not problem_of(notes, now) and not undo_fields.compare(item, manager, notes, now).fields[1]
 end
 
 module.record("UndoOptions", "The options that were passed to `apply`", {
@@ -201,21 +283,25 @@ module.record("UndoOptions", "The options that were passed to `apply`", {
 })
 module.method("Cluster", { "undo_apply",
   params = { { "manifest", "any", "the same as for `apply`" }, { "options", "UndoOptions?", "namespace, owner" } },
+  returns = "string[]?",
+  returns_doc = "the fields and objects that are not restored; nil if there are none",
   effect = "destroy",
   repeatable = true,
   waits = true,
   timeout = "60s",
   raises = module.raises("k8s.conflict", "k8s.invalid", "k8s.no_context", "k8s.no_namespace", "k8s.other_cluster"),
   doc = "For the `undo` of a step: restore objects to the state before its `apply`, and delete those that it created, "
-    .. "except namespaces, CRDs and volumes. Refuses if another client has changed the same fields since",
+    .. "except namespaces, CRDs and volumes. It restores field by field, and returns the fields to their earlier "
+    .. "managers. A field that another client has changed since is an obstacle of the rollback",
   run = function(self, manifest, options)
-    local cluster, items = handles.state_of(self), {}
+    local cluster, items, kept = handles.state_of(self), {}, {}
     for _, document in ipairs(manifests.read(manifest)) do
       -- Nothing can have been applied of a kind that is not there.
       items[#items + 1] = waiting.try(function() return manifests.prepare(cluster, document, options, {}) end,
         { "k8s.no_kind" })
     end
-    for i = #items, 1, -1 do undo(items[i], options.manager) end
+    for i = #items, 1, -1 do undo(items[i], options.manager, kept) end
+    return kept[1] and kept or nil
   end,
 })
 

@@ -5,7 +5,9 @@ local native = ...
 
 local handles = native.internal("k8s/handles")
 local noted = native.internal("k8s/changes/noted")
+local one_way = native.internal("k8s/changes/one_way")
 local owned_fields = native.internal("k8s/changes/owned_fields")
+local ownership = native.internal("k8s/changes/ownership")
 local preview = native.internal("k8s/changes/preview")
 local procedure = native.internal("procedure/run")
 local secret_values = native.internal("k8s/changes/secret_values")
@@ -25,9 +27,14 @@ local undo_note = {}
 ---@field order string?  the paths of the named list elements in the object, in their order; older journals
 ---  lack it
 ---@field secrets table<string, string[]>?  for each document, the paths whose values are only in the object
+---@field lost string[]?  those of them that the change replaces or removes. Older journals have `why` instead
+---@field had string?  the set of fields of `start`; older journals lack it
+---@field owners string?  the entries of managedFields, reduced to the fields that the change takes from them
 
 undo_note.DOCUMENTS = { "start", "back", "was", "is" }
 undo_note.SECRETS = "journals do not store its secrets"
+--- Ends a reason that concerns only some fields of an object.
+undo_note.REST = ". Its other fields are restored"
 local HOLDS_DATA = "it may hold data of others by then"
 --- Kinds that an undo does not delete, with the reason.
 undo_note.KEPT = { Namespace = HOLDS_DATA, CustomResourceDefinition = HOLDS_DATA, PersistentVolumeClaim = HOLDS_DATA,
@@ -102,7 +109,6 @@ local function note_of(item, manager, states)
   local before, after = states.before, states.after
   if not before then return { is_new = true } end
   if not after then return { why = "the server could not say what it would change: " .. states.reason } end
-  if secret_values.are_lost(item.document, before, after) then return { why = undo_note.SECRETS } end
   local had, of_others = owned_fields.of(before, manager)
   local has, left_to_others = owned_fields.of(after, manager)
   local gained = owned_fields.without(has, had)
@@ -115,11 +121,19 @@ local function note_of(item, manager, states)
     was = part(item, before, has), is = part(item, after, has),
   } do
     local paths = secret_values.remove(item.document, found)
-    note[name], secrets[name] = data().to_json(found), paths[1] and paths or nil
+    note[name], secrets[name] = secret_values.to_json(found), paths[1] and paths or nil
   end
-  note.order = order_of(before)
+  local lost, owners = secret_values.lost(item.document, before, after), ownership.taken(before, after, manager)
+  note.order, note.had = order_of(before), data().to_json(had)
+  note.lost, note.owners = lost[1] and lost or nil, owners[1] and data().to_json(owners) or nil
   note.secrets = next(secrets) and secrets or nil
   return native.blanked_place(note) and { why = undo_note.SECRETS } or note
+end
+
+---@param paths string[]  of secret_values.lua
+---@return string
+function undo_note.lost_secrets(paths)
+  return ("%s (%s)"):format(undo_note.SECRETS, (table.concat(paths, ", "):gsub("/", ".")))
 end
 
 --- Why an undo would not restore the state before this change; nil: it would.
@@ -130,12 +144,19 @@ end
 function undo_note.obstacle(item, manager, states)
   local before = states.before
   if not before then return undo_note.KEPT[item.kind.kind] end
+  local lost
   if states.after or preview.is_refused_dry_run(states.reason) then
-    return note_of(item, manager, states).why
+    local note = note_of(item, manager, states)
+    if note.why then return note.why end
+    lost = note.lost or {}
+  else
+    -- Only the run will have the server's preview. Until then the manifest stands for it.
+    lost = secret_values.lost(item.document, before, item.document,
+      undo_note.part(item, before, (owned_fields.of(before, manager))))
   end
-  -- Only the run will have the server's preview. Until then the manifest stands for it.
-  local applied = undo_note.part(item, before, (owned_fields.of(before, manager)))
-  return secret_values.may_be_lost(item.document, before, applied) and undo_note.SECRETS or nil
+  local reasons = one_way.changes(item.kind, before, states.after or item.document)
+  reasons[#reasons + 1] = lost[1] and undo_note.lost_secrets(lost)
+  return reasons[1] and table.concat(reasons, "; ") .. undo_note.REST
 end
 
 --- Call it before each change is sent, because a later attempt may have another manifest.

@@ -3,6 +3,7 @@
 local native = ...
 
 local make_step = native.internal("ensure/step")
+local obstacles = native.internal("procedure/obstacles")
 local target_of = native.internal("ensure/handle_target")
 local text = native.internal("front/text")
 local waiting = native.internal("waiting")
@@ -13,7 +14,7 @@ local waiting = native.internal("waiting")
 ---@field kind string
 ---@field metadata { name: string, namespace: string? }
 ---@field was_rolled_out boolean?
----@field is_lost boolean?  the step changes it, and its old state cannot be recorded
+---@field is_lost boolean?  an undo cannot revert all that the step changes in it
 
 ---@class ensure.Manifests
 ---@field cluster any
@@ -125,7 +126,8 @@ function Manifests:report_obstacles(step)
     if object.is_lost then self.target:warn(sentences[#sentences]) end
   end
   if sentences[1] and native.is_plan() then
-    native.internal("plan/notes").steps[step.path].irreversible = table.concat(sentences, "; ")
+    local note = native.internal("plan/notes").steps[step.path]
+    note.irreversible, note.restores_part = table.concat(sentences, "; "), true
   end
 end
 
@@ -172,24 +174,26 @@ end
 --- Restores every object that can be restored, before it raises for one that cannot.
 ---@param step ensure.Step
 function Manifests:undo(step)
-  local objects, refusal = recorded(step), nil
+  local objects, refusal, is_partial = recorded(step), nil, false
   for i = #objects, 1, -1 do
     local object = objects[i]
-    local _, failure = waiting.try(function()
-      self.cluster:undo_apply(document_of(object), { manager = self.options.manager })
+    local kept, failure = waiting.try(function()
+      return self.cluster:undo_apply(document_of(object), { manager = self.options.manager })
     end, { "k8s.conflict" })
-    if failure and object.is_lost then
-      self.target:warn(("the rollback does not restore %s: %s"):format(name_of(object),
-        failure.message:match("cannot be restored: (.*)") or failure.message))
-      object.was_rolled_out = nil
-    else
-      refusal = refusal or failure
-    end
+    -- The cluster of a test reports a lost secret as an error.
+    local secrets = failure and object.is_lost and failure.message:match("journals do not store its secrets.*")
+    if secrets then obstacles.cannot_restore(name_of(object) .. " on " .. self.target.name, secrets) end
+    refusal, is_partial = refusal or not secrets and failure, is_partial or kept ~= nil or secrets
   end
   if refusal then error(refusal, 0) end
   for _, object in ipairs(native.is_plan() and {} or objects) do
     local workload = object.was_rolled_out and self:workload(object)
-    if workload then self:await_old(object, workload) end
+    -- What the rollback keeps may break the pods for good, and then no repetition would finish this undo.
+    local _, failure = waiting.try(function() return workload and self:await_old(object, workload) end,
+      is_partial and { "k8s.rollout_failed" } or {})
+    if failure then
+      obstacles.cannot_restore(("the pods of %s on %s"):format(name_of(object), self.target.name), failure.message)
+    end
   end
 end
 
@@ -202,7 +206,7 @@ function Manifests:is_restored(step)
   local undo_apply, unknown = native.internal("k8s/changes/undo_apply"), nil
   for _, object in ipairs((recorded(step))) do
     if object.is_lost then
-      unknown = "the old state of " .. name_of(object) .. " was not recorded"
+      unknown = "a rollback cannot restore all of " .. name_of(object)
     elseif not undo_apply.is_restored(self.cluster, document_of(object), self.options.manager, step.path) then
       return false, name_of(object) .. " is not as it was before the step"
     end
@@ -224,7 +228,7 @@ return function(cluster, name, manifest, options)
     compare = function() return self:compare() end, is_as_before = function(step) return self:is_restored(step) end,
     undo = function(step)
       self:undo(step)
-      has_undone = true
+      has_undone = not native.is_plan()
     end,
     is_undone = function(step)
       if not step:recall("objects 1") then return true end

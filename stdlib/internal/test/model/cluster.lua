@@ -37,7 +37,8 @@ return function(site, state, target_of)
   end
   local function loses_secret(item)
     local old = state.objects[item.key]
-    return old and native.internal("k8s/changes/secret_values").are_lost(item.document, old, item.document)
+    local lost = old and native.internal("k8s/changes/secret_values").lost(item.document, old, item.document) or {}
+    return lost[1] and lost
   end
   local function set(key, document)
     state.objects[key], state.failing[key] = document or nil, nil
@@ -58,7 +59,8 @@ return function(site, state, target_of)
     diff = function(manifest, options)
       return text.map(items_of(manifest, options), function(item)
         local undo_note = native.internal("k8s/changes/undo_note")
-        item.result.no_undo = loses_secret(item) and undo_note.SECRETS
+        local lost = loses_secret(item)
+        item.result.no_undo = lost and undo_note.lost_secrets(lost) .. undo_note.REST
           or not state.objects[item.key] and undo_note.KEPT[item.document.kind] or nil
         return compare(item)
       end)
@@ -78,8 +80,10 @@ return function(site, state, target_of)
         local undo_note = native.internal("k8s/changes/undo_note")
         local own = site.call.part:gsub("^undo: ", "") .. "\n" .. item.key
         if is_lost[own] then
+          set(item.key, native.internal("k8s/changes/secret_values").with_present(before[own], is_lost[own],
+            state.objects[item.key] or {}))
           return stubs.marker { kind = "error", is_modelled = true, code = "k8s.conflict",
-            message = ("%s cannot be restored: %s"):format(item.key, undo_note.SECRETS) }
+            message = ("%s cannot be restored: %s"):format(item.key, undo_note.lost_secrets(is_lost[own])) }
         end
         if before[own] or before[own] == false and not undo_note.KEPT[item.document.kind] then
           set(item.key, before[own])

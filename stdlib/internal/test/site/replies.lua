@@ -170,6 +170,11 @@ find = function(site, call, before)
     return site.replay and site.replay:answer(call, site.now)
       or { error = { code = "k8s.forbidden", message = "the test has no answer for this check" } }
   end
+  -- Or the read with which bindings/k8s/lua/changes/ownership.lua begins.
+  if call.call == "Object:get" and tostring(call.args[1]):find("%?pretty=false$") then
+    return site.replay and site.replay:answer(call, site.now)
+      or { error = { code = "k8s.not_found", message = "the test has no answer for this read" } }
+  end
   local stub, position = stubs.find(site.stubs, call, before)
   -- Such a stub is meant for a later call of the script.
   if stub and stub.once and call.is_comparison then return NOT_CHECKED end

@@ -54,7 +54,7 @@ picture() {
 wait_until kubectl -n "$namespace" get configmap kube-root-ca.crt >/dev/null
 picture >before.txt
 
-# The first time the owner has applied nothing, the second time it has, and is the owner of what it gave back.
+# The first time the owner has applied nothing, and the rollback returns the fields, so the second time is the same.
 for time in first second; do
   run run "$procedure" --namespace "$namespace" --manifest "$PWD/manifest.yaml" --meanwhile "'$LAB_K8S_KUBECTL' --cache-dir '$TMPDIR/kubectl' -n $namespace get cm fresh"
   exits 2 "the $time run fails, and is rolled back"
@@ -63,8 +63,8 @@ done
 
 run run "$procedure" --namespace "$namespace" --manifest "$PWD/manifest.yaml" --meanwhile "'$LAB_K8S_KUBECTL' --cache-dir '$TMPDIR/kubectl' -n $namespace scale deployment web --replicas 7"
 exits 2 "a rollback where somebody has changed the same field"
-holds "says which" grep -F "deployment web in $namespace cannot be restored: another client has changed it since, in .spec.replicas. Revert the step's change by hand (on admin) [k8s.conflict]" "$TMPDIR/stderr"
-holds "and leaves it" [ "$(kubectl -n "$namespace" get deployment web -o 'jsonpath={.spec.replicas} {.spec.template.spec.containers[0].image}')" = "7 web:2" ]
+holds "says which" grep -F "deployment web in $namespace cannot be restored: another client has changed it since, in .spec.replicas (on admin) [k8s.conflict]" "$TMPDIR/stderr"
+holds "and restores the other fields" [ "$(kubectl -n "$namespace" get deployment web -o 'jsonpath={.spec.replicas} {.spec.template.spec.containers[0].image}')" = "7 web:1" ]
 
 spec() { kubectl -n "$namespace" get deployment "$1" -o json | jq -cS "${2:-.spec}"; }
 others() { echo "'$LAB_K8S_KUBECTL' --cache-dir '$TMPDIR/kubectl' -n $namespace $*"; }
@@ -89,9 +89,8 @@ applies
 exits 2 "a first apply that takes all members of a map"
 # The limit of old servers in docs/limits.md.
 if [[ $LAB_K8S_VERSION == *1.20* ]]; then
-  holds "the server has returned them to their first owner" grep -qF "(kubectl-create); leave them out" "$TMPDIR/stderr"
-  kubectl -n "$namespace" patch deployment surge -p "{\"spec\": $before}" >/dev/null
-  run resume last --rollback
+  holds "the server has returned them to their first owner" grep -qF "another client also manages" "$TMPDIR/stderr"
+  run resume last --rollback --obstacles restore
 fi
 is_rolled_back
 same "the deployment" "$before" "$(spec surge)"

@@ -26,16 +26,21 @@ mentions "a rollback cannot restore secret/login: journals do not store its secr
 long run p.lua
 exits 0 "a changed Secret"
 holds "the journal lacks it" test -z "$(grep -rlE "second-word|$(printf second-word | base64)" "$OPSHOST_STATE")"
-rolls_back "the other objects"
-mentions "the rollback does not restore secret/login"
+long resume --rollback last
+exits 7 "its rollback"
+same "the other objects" "$before" "$(picture)"
+mentions ".data.password of secret login in steps"
 
 steps "require('ops.ensure').manifests(ctx, require('k8s').connect { context = 'admin' }, 'table', { apiVersion = 'v1',
-  kind = 'ConfigMap', metadata = { name = 'dsn', namespace = 'steps' }, data = { dsn = ops.secret.env 'DSN' } })"
+  kind = 'ConfigMap', metadata = { name = 'dsn', namespace = 'steps' }, data = { dsn = ops.secret.env 'DSN', n = os.getenv 'N' } })"
 for dsn in first-value second-value; do
-  DSN=$dsn long run p.lua
+  N=${#dsn} DSN=$dsn long run p.lua
   exits 0 "a table with a secret"
 done
 mentions "a rollback cannot restore configmap/dsn"
+N=12 DSN=second-value long resume --rollback last
+exits 7 "its rollback"
+holds "the journals lack both values" test -z "$(grep -rlE '(first|second)-value' "$OPSHOST_STATE")"
 
 echo '{apiVersion: v1, kind: Namespace, metadata: {name: later}}' >namespace.yaml
 steps "$(manifests namespace.yaml) $(manifests new.yaml "namespace = 'later'")"

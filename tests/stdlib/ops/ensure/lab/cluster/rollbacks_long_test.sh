@@ -54,12 +54,13 @@ rolls_back "a password that stays, and a new one"
 web web:2 "$(password second-word)" >m.yaml
 run plan --page p.lua
 shows "a rollback cannot restore deployment/web"
-shows "A rollback undoes none of them"
+shows "A rollback cannot undo all of them"
 long run p.lua
 mentions "a rollback cannot restore deployment/web"
 long resume --rollback last
-exits 0 "a rollback without the old password"
-mentions "the rollback does not restore deployment/web"
+exits 7 "a rollback without the old password"
+same "the Deployment" "${before//first-word/second-word}" "$(picture)"
+mentions "env[name=DSN] of deployment web"
 holds "the journals have no password" test -z "$(grep -rlE '(first|second|added)-word' "$OPSHOST_STATE")"
 
 replicas() { kubectl get deployment web -o 'jsonpath={.spec.replicas}'; }
