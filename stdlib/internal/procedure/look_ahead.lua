@@ -16,6 +16,9 @@ local MOST_NAMED = 20
 --- The functions of `native` that a plan must not reach: the rollback itself prints and records all of that.
 local SILENCED = { "append", "record", "warn", "log", "write", "show" }
 
+--- The last part of the error codes of a host that does not answer.
+local NO_ANSWER = { unreachable = true, lost = true, timeout = true }
+
 local MEANINGS = { keep = "leave these as they are, for good, and undo the rest",
   restore = "save what is there, and restore these anyway", stop = "change nothing now" }
 
@@ -72,7 +75,7 @@ local function look(undos, scope_of)
         undo.s)
       if not ok and native.is_stop(failure) and failure.code ~= "plan.unknown" then error(failure, 0) end
       -- Each further undo on that host would wait for its timeout, too.
-      if not ok and native.is_error(failure) and failure.code:find("%.unreachable$") then
+      if not ok and native.is_error(failure) and NO_ANSWER[failure.code:match("[^.]*$")] then
         unreachable[item or ""] = true
       end
       look_ahead.judge(findings, undos, position)

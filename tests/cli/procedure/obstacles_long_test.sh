@@ -69,7 +69,7 @@ for answer in keep restore; do
   said "b/site/conf/app.ini: changed since the step"
   untouched
   run resume last --rollback --obstacles $answer
-  left=$(find [abc]/releases/2 [abc]/site -type f 2>/dev/null | xargs || true)
+  left=$(find [abc]/releases/2 [abc]/site -type f 2>/dev/null | paste -sd " " || true)
   if [[ $answer == keep ]]; then
     exits 7 "keeping them"
     same "the files that stay" "a/releases/2/conf/app.ini b/site/conf/app.ini" "$left"

@@ -5,7 +5,7 @@ source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/cli/procedure/obstacles.sh"
 
 # Another tool has rewritten a file on all hosts.
-deployed
+deployed ""
 rewrite
 run plan --rollback --page last
 exits 10 "the plan with obstacles"
@@ -26,7 +26,7 @@ logged "restart-c restart-b restart-a"
 state rolled_back
 shown .unfinished false
 
-deployed
+deployed ""
 rewrite
 rm b/conf
 run resume last --rollback --obstacles restore
@@ -35,7 +35,7 @@ confs "old old old"
 saved conf "foreign-a foreign-c"
 
 # Housekeeping has deleted the previous release. No answer removes the running one.
-deployed
+deployed ""
 rm -r b/releases/1
 run resume last --rollback
 exits 2 "a link without its previous target"
