@@ -53,7 +53,7 @@ end
 ---@param frame table
 ---@return table?
 local function ask(steps, frame)
-  local message = "these steps have made changes, but the edited script no longer reaches them:"
+  local message = "these steps have made changes, but the edited script has not reached them:"
     .. listing(text.map(steps, function(step) return step.path end))
     .. "\nIf you have renamed such a step, restore its name: under a new name it runs again."
   if frame.forbid_skips then
@@ -102,7 +102,20 @@ end
 ---@type table<string, string?>
 local contents = {}
 
---- True if the file that had the step is edited, and no longer has its name as a string.
+--- True if a string of the source is the name, or a part of it from which the script builds it.
+---@param source string
+---@param name string
+---@return boolean
+local function has_name(source, name)
+  for before, _, literal, after in source:gmatch("(%.?%.?) *([\"'])([^\n]-)%2 *([.:)]?[.:]?)") do
+    local is_part = before == ".." or after == ".." or after == "):"
+    local part = is_part and literal:match("[^%%][^%%][^%%]+")
+    if literal == name or part and name:find(part, 1, true) then return true end
+  end
+  return false
+end
+
+--- True if the file that had the step is edited, and no longer has its name.
 ---@param step procedure.RecordedStep
 ---@return boolean
 local function has_lost_name(step)
@@ -110,7 +123,7 @@ local function has_lost_name(step)
   for _, file in ipairs(dropped.files) do
     if file:match("[^/]*$") == own then
       contents[file] = contents[file] or native.file_bytes(file, 0, LARGEST_SCRIPT) or ""
-      if not contents[file]:find("[\"']" .. step.name:gsub("%p", "%%%0") .. "[\"']") then return true end
+      if not has_name(contents[file], step.name) then return true end
     end
   end
   return false
@@ -135,7 +148,7 @@ function check.before_work(is_new_command)
     -- The fibers of a ctx:group reach their steps in any order.
     local is_ordered = frame.collects == nil and not frame.settled
     confirm(text.map(by_parent[frame.path] or {}, function(step)
-      local is_passed = is_ordered and step.first_begun < (frame.latest_recorded or 0)
+      local is_passed = is_ordered and dropped.is_passed(step)
       local is_replaced = is_new_command and frame == current and not step.subjects[1] and not step.is_of_block
       return (is_passed or is_replaced) and dropped.is_missing(step) and not is_explained(step)
         and needs_confirmation(step) and step

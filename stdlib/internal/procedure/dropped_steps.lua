@@ -16,6 +16,7 @@ local text = native.internal("front/text")
 ---@field handlers string[]
 ---@field subjects string[]
 ---@field counts boolean  it is a step of the script, and has sent a change
+---@field process integer  the one that has begun it; 0: the first
 ---@field name string
 ---@field parent string  the path of its frame
 ---@field at string?  "deploy.lua:12"
@@ -46,13 +47,19 @@ local reached = {}
 --- path of a frame -> its steps, handlers, locks and guards in the order of the script. Recorded steps have an `order`.
 ---@type table<string, { view: table, order: integer? }[]>
 local trails = {}
+--- a process and the path of a frame -> the last of its steps in there that the script has reached again
+---@type table<string, integer?>
+local latest = {}
 
 --- The paths of the steps are those of `native.recorded_steps`, which also has the shards in the plan of a fleet.
 ---@param records table[]
 local function read_steps(records)
   local first, shows_undos = {}, (records[1].format or 0) >= FORMAT_WITH_UNDOS
+  local process_of, process = {}, 0
   for _, record in ipairs(records) do
+    if record.k == "session" then process = process + 1 end
     if record.k == "step" then
+      process_of[record.path] = process_of[record.path] or process
       first[record.path] = first[record.path] or record
       first[record.path].undo, shows_undos = first[record.path].undo or record.undo, shows_undos or record.undo
     end
@@ -64,7 +71,7 @@ local function read_steps(records)
       and (not step.is_of_block or path:find(" %(enter%)$"))
     step.name = record.parts and record.parts[#record.parts] or path:match("[^/]*$")
     step.parent, step.at, step.is_guarded = path:sub(1, -#step.name - 2), record.at, record.guarded
-    step.has_undo, by_path[path] = record.undo or not shows_undos, step
+    step.has_undo, step.process, by_path[path] = record.undo or not shows_undos, process_of[path] or 0, step
     if step.counts then
       table.insert(dropped.changed, step)
       for _, handler in ipairs(step.handlers) do
@@ -118,14 +125,19 @@ end
 ---@param view table  the current frame
 ---@param path string?  of the step
 function dropped.note_position(view, path)
-  local order = (by_path[path] or {}).first_begun
-  table.insert(trails[view.path], { view = view, order = order })
-  local frame = order and view
-  while frame do
-    frame.latest_recorded = math.max(frame.latest_recorded or 0, order)
-    frame = frame.parent
+  local step = by_path[path]
+  table.insert(trails[view.path], { view = view, order = step and step.first_begun })
+  local frame = step and view
+  while step and frame do
+    local key = step.process .. " " .. frame.path
+    latest[key], frame = math.max(latest[key] or 0, step.first_begun), frame.parent
   end
 end
+
+--- True if the script has reached a step that came after this one. Only the steps of one process show an order.
+---@param step procedure.RecordedStep
+---@return boolean
+function dropped.is_passed(step) return step.first_begun < (latest[step.process .. " " .. step.parent] or 0) end
 
 ---@param step procedure.RecordedStep
 ---@return boolean

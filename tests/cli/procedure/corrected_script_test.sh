@@ -142,7 +142,7 @@ run resume last --edited
 exits 3 "a resume asks before a renamed step runs again"
 logged ""
 hide_ids
-mentions 'these steps have made changes, but the edited script no longer reaches them:'
+mentions 'these steps have made changes, but the edited script has not reached them:'
 mentions '  a/drained/migarte'
 mentions '  opshost resume RUN --yes'
 
@@ -155,6 +155,12 @@ run resume last --yes
 exits 0 "one answer covers all hosts"
 logged "restart-b return-b"
 mentions '"b/drained/migarte" made changes'
+
+deployment 'ctx:step("warm " .. host, function() sh("warm-" .. host) end)'
+fails_on a
+sed -i 's/^ctx:step("warm/ctx:step("new", function() sh("new-" .. host) end) &/' p.lua
+run resume last --edited
+exits 0 "a new step before a finished one needs no confirmation"
 
 deployment "$MIGRATE"' on:file(host .. "/shop", "new\n")'
 fails_on b
