@@ -4,16 +4,15 @@ local native = ...
 
 local facts = native.internal("procedure/step_facts")
 local health = native.internal("ensure/container_health")
+local model = native.internal("ensure/model")
 local replacement = native.internal("docker/replacement")
+local resource_obstacles = native.internal("ensure/resource_obstacles")
 local text = native.internal("front/text")
 
 local dependents = {}
 
 --- Read by Container:recreate, which connects a recreated dependent to the container that has this label.
 local LABEL = "opshost.dependents"
-
---- A plan records no facts: provider's id -> ids
-local deferred_in_plan = {}
 
 ---@param value any
 ---@return table
@@ -35,26 +34,35 @@ function dependents.hand_over(old, name, labels)
   replacement.warn_of_dependents(name, running)
 end
 
---- The provider that keeps a container from starting, because a step has replaced it.
----@param step ensure.Container
+--- The ids or names of the containers whose namespaces a container uses, and of the replaced ones that it links to.
 ---@param seen ensure.SeenContainer
----@return ensure.SeenContainer?
-function dependents.replaced_provider(step, seen)
+---@return string[]
+function dependents.providers(seen)
   local host = seen.inspected.HostConfig
   local keys = text.map({ "NetworkMode", "IpcMode", "PidMode" }, function(mode)
     return (host[mode] or ""):match("^container:(.+)")
   end)
   text.append(keys, text.map(table_of(host.Links), function(link) return link:match("^/(.-%.old%-%x+):") end))
-  return text.map(text.unique(keys), function(key)
+  return text.unique(keys)
+end
+
+--- The provider that keeps a container from starting, because a step has replaced it.
+---@param step ensure.Container
+---@param seen ensure.SeenContainer
+---@return ensure.SeenContainer?
+function dependents.replaced_provider(step, seen)
+  return text.map(dependents.providers(seen), function(key)
     local provider = step:find(key)
     return provider and provider.name:find("%.old%-%x+$") and provider.inspected.State.Status ~= "running" and provider
   end)[1]
 end
 
+--- The ids of the containers that wait for this provider. A plan records no facts, and has them in its model.
+---@param step ensure.Container
 ---@param provider string
 ---@return string[]
-local function deferred(provider)
-  local ids = deferred_in_plan[provider] or {}
+function dependents.deferred(step, provider)
+  local ids = model.of(step.target).resources["dependents of " .. provider] or {}
   while not native.is_plan() do
     local id = facts.read("container " .. provider, "dependent " .. #ids + 1)
     if not id then break end
@@ -64,13 +72,14 @@ local function deferred(provider)
 end
 
 --- A rollback restores a dependent before its provider. So the provider's undo has to start it.
+---@param step ensure.Container
 ---@param provider string
 ---@param id string
-function dependents.defer(provider, id)
-  local ids = deferred(provider)
+function dependents.defer(step, provider, id)
+  local ids = dependents.deferred(step, provider)
   if text.find(ids, id) then return end
   if native.is_plan() then
-    deferred_in_plan[provider] = text.append(ids, { id })
+    model.of(step.target).resources["dependents of " .. provider] = text.append(ids, { id })
   else
     native.record_value("fact", { path = facts.path("container " .. provider, "dependent " .. #ids + 1) }, id)
   end
@@ -84,20 +93,20 @@ end
 function dependents.reconnect(step, provider, was_stopped)
   local ids = text.append(text.map(replacement.dependents(provider.handle), function(dependent)
     return dependent.shares[1] and dependent.id
-  end), deferred(provider.id))
+  end), dependents.deferred(step, provider.id))
   if not ids[1] then return end
   local since = native.is_plan() and was_stopped and math.huge or health.started_at(provider.handle:inspect())
   for _, id in ipairs(text.unique(ids)) do
     local dependent = step:find(id)
     local other = dependent and not native.is_plan() and dependents.replaced_provider(step, dependent)
     if other then
-      dependents.defer(other.id, id)
+      dependents.defer(step, other.id, id)
     elseif dependent and health.started_at(dependent.inspected) < since then
       dependent.handle:restart()
       local problem = not native.is_plan() and health.await(dependent.handle, dependent.name, step.options)
       if problem then
-        step.target:warn(("the container %s was restarted, because it depends on %s, but %s"):format(dependent.name,
-          step.name, problem))
+        resource_obstacles.cannot_restore(step.target, "the container " .. dependent.name,
+          ("it was restarted, because it depends on %s, but %s"):format(step.name, problem))
       end
     end
   end

@@ -4,6 +4,7 @@ local native = ...
 local frames = native.internal("procedure/frame")
 local make_step = native.internal("ensure/step")
 local model = native.internal("ensure/model")
+local resource_obstacles = native.internal("ensure/resource_obstacles")
 local target_of = native.internal("ensure/handle_target")
 local text = native.internal("front/text")
 
@@ -336,15 +337,36 @@ function Defined:foreign_secret(step, before)
   end)[1]
 end
 
+--- False if somebody else has changed the thing, and the operator keeps it. Its attributes may depend on each other, so
+--- it is kept as a whole.
+---@param step ensure.Step
+---@param before ensure.StateBefore
+---@param is_undone boolean
+---@return boolean
+function Defined:may_restore(step, before, is_undone)
+  local secret = self:foreign_secret(step, before)
+  local foreign = secret or not is_undone and self:foreign_change(step, before)
+  if not foreign then return true end
+  local subject, now = "the " .. self.subject, self:texts(self.current)
+  -- Secrets are not saved, and the step has not recorded all attributes of a thing that is gone.
+  local cannot_save = secret or rawequal(self.current, ABSENT)
+    or (before.is_absent or before.removes) and #text.keys(now) < #text.keys(self.current)
+  local own = text.map(text.keys(before.written), function(name)
+    return now[name] == before.written[name] and now[name] ~= comparable(before.values[name])
+  end)
+  local restores = resource_obstacles.meet(self.target, subject, "ensure.changed",
+    { reason = "it has changed since the step: " .. foreign, can_restore = not cannot_save, is_in_effect = own[1] })
+  if restores then resource_obstacles.save(self.target, subject, now) end
+  return restores
+end
+
 ---@param step ensure.Step
 function Defined:undo(step)
-  local is_undone, recorded = self:is_undone(step), self:recorded(step, "restore")
-  local foreign = recorded
-    and (self:foreign_secret(step, recorded) or not is_undone and self:foreign_change(step, recorded))
-  if foreign then
-    self.target:fail("ensure.changed", "restore the " .. self.subject, "it has changed since the step: " .. foreign)
-  end
-  if is_undone or not recorded then return end
+  local recorded
+  resource_obstacles.attempt(self.target, "the " .. self.subject, { "ensure.changed" },
+    function() recorded = self:recorded(step, "restore") end)
+  local is_undone = not recorded or self:is_undone(step)
+  if not recorded or not self:may_restore(step, recorded, is_undone) or is_undone then return end
   local before, earlier = state_of(recorded), self.current
   self:request(step, self.definition.restore or self.definition.apply, before)
   if native.is_plan() then

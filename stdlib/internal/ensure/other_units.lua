@@ -2,6 +2,7 @@
 -- restore them: a stop propagates to the units that require it, and a start does not.
 local native = ...
 
+local resource_obstacles = native.internal("ensure/resource_obstacles")
 local scripts = native.internal("ensure/service_scripts")
 local waiting = native.internal("waiting")
 local service = native.globals.require("ops.service")
@@ -64,19 +65,25 @@ end
 ---@param step ensure.Step
 ---@param name string
 ---@param how table  ServiceOptions
-function other_units.restore(target, step, name, how)
+---@param is_first_change boolean  false in a plan: an earlier undo may stop or install other units
+function other_units.restore(target, step, name, how, is_first_change)
   local units, is_own = step:recall(FACT), { [name] = true }
   if not units then return end
   local function state_of(unit)
     local status = waiting.try(function() return service.status(target.place, unit, how) end, { "service.not_found" })
     return status and status.state
   end
+  local function leave(unit, reason)
+    if is_first_change or not native.is_plan() then
+      resource_obstacles.cannot_restore(target, "the unit " .. unit, reason)
+    end
+  end
   for _, unit in ipairs(units.start) do is_own[unit] = true end
   for _, unit in ipairs(units.start) do
     local state = state_of(unit)
     local others = (state == "running" or state == "changing") and foreign_dependents(target, unit, is_own)
     if others and others[1] then
-      target:warn(("%s was started with %s and keeps running, because it is needed by %s"):format(unit, name,
+      leave(unit, ("it was started with %s and keeps running, because it is needed by %s"):format(name,
         table.concat(others, ", ")))
     elseif others then
       service.stop(target.place, unit, how)
@@ -85,7 +92,7 @@ function other_units.restore(target, step, name, how)
   for _, unit in ipairs(units.stop) do
     local state = state_of(unit)
     if not state then
-      target:warn(("%s was stopped because of %s, and no longer exists; start it by hand"):format(unit, name))
+      leave(unit, ("it was stopped because of %s, and no longer exists"):format(name))
     elseif state ~= "running" then
       service.start(target.place, unit, how)
     end

@@ -27,17 +27,25 @@ function package_plan.by_kind(output)
   return lists
 end
 
+--- True if an earlier change of the plan edits the configuration of the package manager.
+---@param target ensure.Target
+---@return boolean
+function package_plan.changes_repositories(target)
+  for path in pairs(model.of(target).paths) do
+    if path:find("^/etc/apt/") or path:find("^/etc/yum") or path:find("^/etc/dnf/") or path:find("^/etc/pki/") then
+      return true
+    end
+  end
+  return false
+end
+
 --- False if the run may find other packages or repositories than the plan does.
 ---@param target ensure.Target
 ---@param options table
 ---@return boolean
 function package_plan.is_foreseeable(target, options)
-  for path in pairs(model.of(target).paths) do
-    if path:find("^/etc/apt/") or path:find("^/etc/yum") or path:find("^/etc/dnf/") or path:find("^/etc/pki/") then
-      return false
-    end
-  end
-  return model.is_complete() and (options.absent or not options.update)
+  return not package_plan.changes_repositories(target) and model.is_complete()
+    and (options.absent or not options.update)
 end
 
 --- " (also installs a, b)": what a transaction does besides the named packages.

@@ -21,9 +21,8 @@ local scripts = {}
 local APT = [[
 # With a repository, apt might fetch the same version from there.
 offline() {
-  mkdir -p "$backup/empty"
   apt_install -o quiet=1 -f --allow-downgrades --allow-change-held-packages -o APT::Sandbox::User=root \
-    -o Dir::Etc::SourceList="$backup/lock" -o Dir::Etc::SourceParts="$backup/empty" \
+    -o Dir::Etc::SourceList="$backup/lock" -o Dir::Etc::SourceParts=/dev/null \
     -o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache= "$@"
 }
 # A package that dpkg has left in the middle of unpacking stops apt, unless a repository has its version.
@@ -115,6 +114,18 @@ outstanding() {
 }
 ]]
 
+-- `check_back` fails if other packages are in the way of the old versions $outstanding.
+local CHECK = [[
+additions() { list | awk 'FILENAME == "added" { spec[$1] = $2; next } spec[$1] == $2 { print $1 }' added -; }
+check_back() {
+  [ -z "$outstanding" ] || foresee_back $(additions) || fail 71 "$(printf '%s\n' "$said" | reason)
+the old versions cannot be installed beside the other packages"
+  for name in ${victims-}; do
+    [ -n "$(named "$name" <added)" ] || fail 71 "the package $name needs a new version; remove or downgrade it first"
+  done
+}
+]]
+
 --- Argument: the backup. Prints `outstanding`, "saved ID" for each old file, "replaced NAME", and "unfinished".
 scripts.PENDING = MANAGER .. backups.INSPECT .. [[
 [ -r "$1/before" ] || exit 0
@@ -125,11 +136,20 @@ done <before
 [ ! -e unfinished ] && [ ! -e reverting ] || echo unfinished
 ]]
 
+--- The same for a plan, which also fails where REVERT would refuse. An interrupted transaction needs a repair first.
+scripts.FORESEE = scripts.PENDING .. CHECK .. [[
+[ ! -e unfinished ] && [ ! -e reverting ] && [ ! -s open ] && [ -r added ] || exit 0
+backup=$1 all=$(list) outstanding=$(outstanding)
+case $outstanding in *"foreign "*) exit 0;; esac
+outstanding=$(echo "$outstanding" | cut -d' ' -f2)
+for id in $outstanding; do [ -e "$(old_file "$id")" ] || exit 0; done
+check_back 9>&- </dev/null
+]]
+
 --- Installs the old versions with their configuration files, and checks the result. It removes only packages that the
 --- step has added.
-scripts.REVERT = MANAGER .. base.OWN .. backups.OPEN .. base.ACCOUNT .. [[
+scripts.REVERT = MANAGER .. base.OWN .. backups.OPEN .. base.ACCOUNT .. CHECK .. [[
 umask 022; cd "$backup"; force=--force-remove-reinstreq
-additions() { list | awk 'FILENAME == "added" { spec[$1] = $2; next } spec[$1] == $2 { print $1 }' added -; }
 quietly() { (cd /; "$@" 9>&-) >reverted 2>&1 </dev/null || { restore_marks kept; reason <reverted; exit 1; }; }
 {
   if [ -s open ] || [ -e reverting ]; then recover; fi
@@ -139,12 +159,7 @@ quietly() { (cd /; "$@" 9>&-) >reverted 2>&1 </dev/null || { restore_marks kept;
     all=$(list); marks_of $(ids $(cut -d' ' -f1 before)) | sed -n '/^hold /p' >>kept
     outstanding=$(outstanding | cut -d' ' -f2)
     unblock $(additions) 9>&- </dev/null
-    [ -z "$outstanding" ] || foresee_back $(additions) || fail 71 "$(printf '%s\n' "$said" | reason)
-the old versions cannot be installed beside the other packages"
-    for name in ${victims-}; do
-      [ -n "$(named "$name" <added)" ] ||
-        fail 71 "the package $name needs a new version; remove or downgrade it first"
-    done
+    check_back
     : >reverting; sync reverting .
     # The script of an old package may start its service, which needs the old configuration.
     compare_config; restore_config
@@ -165,7 +180,6 @@ the old versions cannot be installed beside the other packages"
   fi
   restore_marks kept; rm -f reverting unfinished
 } >&2
-[ ! -s config/edited ] || echo "the rollback keeps these files, which were edited after the step:" $(cat config/edited)
 ]]
 
 return scripts

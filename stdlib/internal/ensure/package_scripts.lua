@@ -100,7 +100,8 @@ fi
 
 --- Argument: the backup. Prints what an undo has to do: "-ID" remove, "+SPEC" install, "~ID" configure, "*MARK ID"
 --- mark; and what it cannot do: "=ID" is needed by others, "^NAME" was upgraded, "overwritten NAME", "!SPEC" was
---- installed by somebody else. "service UNIT" belongs to a package that package_revert.lua has removed.
+--- installed by somebody else. "service UNIT" belongs to a package that package_revert.lua has removed, and
+--- "edited PATH" is a configuration file that it has kept. With $asks_repositories, "lost SPEC" is in none of them.
 scripts.PENDING = MANAGER .. OWN .. backups.INSPECT .. [[
 [ -r "$1/added" ] && [ -r "$1/removed" ] || [ -r "$1/open" ] || { echo "none $access"; exit; }
 cd "$1"
@@ -115,6 +116,10 @@ found=$({
   !($2 in was_whole && old[$2] == $3 && $4 ~ /^(half-|unpacked)/) { now[$2] }
   END { for (id in old) if (!(id in now)) print "+" old[id] }' | sort)
 echo "$found" | sed '/^-/d'
+for spec in $([ -z "${asks_repositories-}" ] || echo "$found" | sed -n 's/^+//p'); do
+  case $all in *" $spec "*) ;; *) can_reinstall "$spec" 9>&- || echo "lost $spec";; esac
+done
+[ ! -r config/edited ] || sed 's/ /?/g; s/^/edited /' config/edited
 found=$(removable $(echo "$found" | sed -n 's/^-//p')); echo "$found"
 upgraded=$([ ! -r upgraded ] || cat upgraded; [ ! -s open ] || [ ! -e output ] || in_output upgrade)
 echo "$all" | named $upgraded $(echo "$found" | sed -n 's/^=//p') | unconfigured | cut -d' ' -f1 |

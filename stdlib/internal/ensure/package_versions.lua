@@ -255,17 +255,18 @@ end
 
 --- The packages that the step has replaced, and that an undo has yet to install again.
 ---@param own ensure.Step
+---@param foresees boolean?  true: it also raises if other packages are in the way
 ---@return string[] changes  "shop=1.1 -> shop=1.0"
 ---@return boolean is_unfinished
 ---@return string[] names  of all replaced packages
-function Versions:outstanding(own)
+function Versions:outstanding(own, foresees)
   local target, backup = self.target, backups.recorded(own)
-  local output = backup and target:read { script = revert.PENDING, args = { "old versions", backup },
+  local script = foresees and revert.FORESEE or revert.PENDING
+  local output = backup and target:read { script = script, args = { "old versions", backup },
     what = "read the backup " .. backup, touches = model.read_path("/var/lib"), timeout = self.options.timeout } or ""
   local lists, changes = package_plan.by_kind(output), {}
   for status, id, old, now in ("\n" .. output):gmatch("\n(%l+) (%S+) (%S+) (%S+)") do
-    -- An earlier undo of the plan may bring back the step's version.
-    if status == "foreign" and model.is_complete() then
+    if status == "foreign" and not package_undo.is_planned(target, id) then
       target:fail("ensure.changed", "restore the packages", ("somebody else has %s since the step"):format(
         now == "none" and "removed " .. id or "installed " .. now))
     end
@@ -326,13 +327,22 @@ end
 ---@param own ensure.Step
 function Versions:undo(own)
   local target, options = self.target, self.options
-  local changes, is_unfinished, replaced = self:outstanding(own)
-  local lists = self:additions(own, replaced)
-  if changes[1] or is_unfinished then
-    target:change { script = base.with_restart(options.restart, revert.REVERT), tracked = true,
-      args = { "restore versions" }, stdin = backups.recorded(own) .. "\n", timeout = options.timeout,
-      what = changes[1] and "install " .. table.concat(changes, ", ") or "restore the marks of the packages" }
+  local changes, is_unfinished, replaced, lists
+  local function attempt(fn) return package_undo.attempt(target, self.given, fn) end
+  if not attempt(function()
+    changes, is_unfinished, replaced = self:outstanding(own, native.is_plan() and not package_undo.is_planned(target))
     lists = self:additions(own, replaced)
+  end) then return end
+  package_undo.meet_foreign(target, lists)
+  if changes[1] or is_unfinished then
+    -- The script refuses before its first change.
+    if not attempt(function()
+      target:change { script = base.with_restart(options.restart, revert.REVERT), tracked = true,
+        args = { "restore versions" }, stdin = backups.recorded(own) .. "\n", timeout = options.timeout,
+        what = changes[1] and "install " .. table.concat(changes, ", ") or "restore the marks of the packages" }
+    end) then return end
+    lists = self:additions(own, replaced)
+    package_undo.note_planned(target, replaced)
   end
   package_undo.restore(target, lists, options)
 end

@@ -2,6 +2,7 @@
 local native = ...
 
 local model = native.internal("ensure/model")
+local resource_obstacles = native.internal("ensure/resource_obstacles")
 
 ---@alias ensure.Attributes table<string, string>
 
@@ -13,6 +14,7 @@ local model = native.internal("ensure/model")
 ---@field apply fun(current: ensure.Attributes, step: ensure.Step)
 ---@field restore fun(before: ensure.Attributes, current: ensure.Attributes, step: ensure.Step)
 ---@field has_rest (fun(step: ensure.Step): boolean)?  `restore` has more to do, although the attributes are restored
+---@field obstacle (fun(before: ensure.Attributes, current: ensure.Attributes): string?)?  why `restore` would fail
 ---@field is_volatile boolean?  its state changes by itself, so an undo accepts every state
 
 local resource = {}
@@ -98,17 +100,36 @@ function resource.goal(target, spec)
     local reached, missing = reaches(before)
     return reached and not (spec.has_rest and spec.has_rest(step)), missing
   end
+  --- The state to restore, with the attributes that the operator keeps; nil: the whole resource stays as it is.
+  local function settle(before)
+    local to, has_foreign, has_own = {}, false, false
+    for name, value in pairs(before) do to[name] = value end
+    for name, value in pairs(spec.is_volatile and {} or wanted) do
+      if current[name] ~= before[name] and current[name] == value then has_own = true end
+      if current[name] ~= before[name] and current[name] ~= value then has_foreign, to[name] = true, current[name] end
+    end
+    if not has_foreign then return before end
+    local subject, is_gone = "the " .. spec.subject, current.exists == "no"
+    if resource_obstacles.meet(target, subject, "ensure.changed", { can_restore = not is_gone,
+      is_in_effect = has_own and before.exists == "no",
+      reason = "it has changed since the step: " .. resource.differences(wanted, current, wanted) }) then
+      resource_obstacles.save(target, subject, current)
+      return before
+    end
+    return has_own and not is_gone and before.exists ~= "no" and to or nil
+  end
   local function undo(step)
     if is_undone(step) then return end
     local before = step:recall("state before")
-    for name, value in pairs(spec.is_volatile and {} or wanted) do
-      if current[name] ~= value and current[name] ~= before[name] then
-        target:fail("ensure.changed", "restore the " .. spec.subject, "it has changed since the step: "
-          .. resource.differences(wanted, current, wanted))
-      end
+    local reason = spec.obstacle and spec.obstacle(before, current)
+    if reason then
+      resource_obstacles.meet(target, "the " .. spec.subject, "ensure.failed", { reason = reason, is_in_effect = true })
+      return
     end
-    spec.restore(before, current, step)
-    plan(before)
+    local to = settle(before)
+    if not to then return end
+    spec.restore(to, current, step)
+    plan(to)
   end
   return { subject = spec.touches or spec.subject, check = function() return reaches(wanted) end, apply = apply,
     outcome = function() return { subject = spec.subject, state = wanted } end, read = read,

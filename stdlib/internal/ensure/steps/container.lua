@@ -8,6 +8,7 @@ local is_as_set = native.internal("ensure/container_comparison")
 local make_step = native.internal("ensure/step")
 local mounts = native.internal("ensure/container_mounts")
 local networks = native.internal("ensure/container_networks")
+local restoring = native.internal("ensure/container_obstacles")
 local replacement = native.internal("docker/replacement")
 local settings = native.internal("ensure/container_settings")
 local target_of = native.internal("ensure/handle_target")
@@ -186,21 +187,11 @@ local function is_own(step, seen)
 end
 
 --- Removes the step's container, and gives the old one its name and its restart policy again.
----@param step ensure.Step
 ---@param before ensure.ContainerBefore
----@param verb string
----@return ensure.SeenContainer?  the old one
-function Container:put_back(step, before, verb)
-  local now, old = self:find(self.name), before.id and self:find(before.id) or nil
-  local is_other = now and now.id ~= before.id
-  if before.id and not old then
-    self:fail("ensure.no_backup", verb, ("the old container %s was deleted"):format(before.id:sub(1, 12)))
-  end
-  if now and is_other then
-    -- In a plan, the undo of a later step has not yet put back the container of this one.
-    if not is_own(step, now) and not (native.is_plan() and native.planned_changes() > 0) then
-      self:fail("ensure.changed", verb, "somebody else has replaced it since the step; rename the present one")
-    end
+---@param now ensure.SeenContainer?
+---@param old ensure.SeenContainer?
+function Container:put_back(before, now, old)
+  if now and now.id ~= before.id then
     if is_running(now) then now.handle:stop { grace = self.options.grace } end
     now.handle:delete()
   end
@@ -208,7 +199,6 @@ function Container:put_back(step, before, verb)
   if old and settings.restart_policy(old.inspected.HostConfig) ~= before.restart then
     old.handle:update { restart = before.restart }
   end
-  return old
 end
 
 --- Connects the new container to the further networks of the old one.
@@ -251,7 +241,10 @@ function Container:tidy(step, before)
   local is_partial = step:recall("recreates") and not (now and is_new and now.inspected.State.Status ~= "created")
   if is_partial or is_new and self.changes[1] then
     if now and is_new then step:remember("volumes " .. last_made(step), mounts.anonymous(now.inspected)) end
-    self:put_back(step, before, "replace")
+    local present, old = self:find(self.name), before.id and self:find(before.id) or nil
+    local code, reason = restoring.problem(before, present, old, present ~= nil and is_own(step, present))
+    if code and reason then self:fail(code, "replace", reason) end
+    self:put_back(before, present, old)
     self:compare()
     self:refuse_unsafe(step)
   end
@@ -347,15 +340,18 @@ end
 ---@param step ensure.Step
 function Container:undo(step)
   local before = step:recall("container")
-  local old = before and self:put_back(step, before, "restore")
+  if not before then return end
+  local now, old = self:find(self.name), before.id and self:find(before.id) or nil
+  local answer = restoring.settle(self, before, now, old, now ~= nil and is_own(step, now))
+  if answer == "keep" then return end
+  self:put_back(before, answer ~= "set aside" and now or nil, old)
   if not old then return end
   if not before.was_running and is_running(old) then old.handle:stop { grace = self.options.grace } end
   if not before.was_running then return end
   local provider = not is_running(old) and dependents.replaced_provider(self, old)
   if provider then
-    dependents.defer(provider.id, old.id)
-    local warning = "the container %s depends on %s, and stays stopped until a rollback restores that one"
-    self.target:warn(warning:format(self.name, provider.name))
+    dependents.defer(self, provider.id, old.id)
+    restoring.report_stopped(self, provider)
     return
   end
   if not is_running(old) then old.handle:start() end

@@ -1,6 +1,7 @@
 -- Ensure:group: a group exists.
 local native = ...
 
+local model = native.internal("ensure/model")
 local resource = native.internal("ensure/resource")
 local step = native.internal("ensure/step")
 
@@ -8,6 +9,9 @@ local READ = [[
 has getent || fail 74 "getent is not installed"
 entry=$(getent group "$1") || { echo exists=no; exit; }
 entry=${entry#*:*:}; echo exists=yes; echo "gid=${entry%%:*}"
+[ ! -r /etc/passwd ] || while IFS=: read -r user _ _ gid _; do
+  [ "$gid" != "${entry%%:*}" ] || echo "primary of $user"
+done </etc/passwd
 ]]
 
 local SET = [[
@@ -24,6 +28,7 @@ local REMOVE = 'if getent group "$1" >/dev/null; then groupdel "$1"; fi'
 return function(target, name, options)
   resource.check_name(target, "group", name)
   local wanted = { exists = "yes", gid = options.gid and tostring(options.gid) }
+  local output = ""
   local function change(script, what, ...)
     target:change { script = script, what = what, args = { ... }, touches = "/etc/group", tracked = true,
       timeout = options.timeout }
@@ -36,8 +41,16 @@ return function(target, name, options)
   return step(target, "group " .. name, options, resource.goal(target, {
     subject = "group " .. name, touches = "/etc/group", wanted = wanted,
     read = function(touches)
-      return resource.parse(target:read { script = READ, args = { "group", name }, what = "read the group " .. name,
-        touches = touches })
+      output = target:read { script = READ, args = { "group", name }, what = "read the group " .. name,
+        touches = touches }
+      return resource.parse(output)
+    end,
+    obstacle = function(before)
+      for user in (before.exists == "no" and output or ""):gmatch("\nprimary of (%S+)") do
+        local planned = model.of(target).resources["user " .. user] or {}
+        local is_left = planned.exists == "no" or planned.group and planned.group ~= name or planned.gid
+        if not is_left then return "it is the primary group of the user " .. user end
+      end
     end,
     apply = function(current) set(wanted, current) end,
     restore = function(before, current)

@@ -101,13 +101,19 @@ local function goal_of(target, names, options)
     target:fail("ensure.failed", what,
       "no package has the name " .. table.concat(open, ", ") .. "; name the package that provides it")
   end
-  local function pending(own)
+  local function pending(own, asks_repositories)
     return package_undo.pending(target, own, options, function()
       local is_reached, before = check(), own:recall("states before")
       -- Older journals lack the states.
       if before then return before ~= listed end
       return is_reached
-    end)
+    end, asks_repositories)
+  end
+  local function undo(own)
+    local lists
+    if not package_undo.attempt(target, names, function() lists = pending(own, true) end) then return end
+    package_undo.meet_foreign(target, lists)
+    package_undo.restore(target, lists, options)
   end
   local function compare()
     if check() then return true end
@@ -116,7 +122,7 @@ local function goal_of(target, names, options)
   end
   return { subject = "packages", check = check, apply = apply, compare = compare,
     parts = function() return text.map(names, without_architecture) end,
-    undo = function(own) package_undo.restore(target, pending(own), options) end,
+    undo = undo,
     is_undone = function(own)
       local lists = pending(own)
       return package_undo.is_empty(lists), lists

@@ -1,8 +1,10 @@
 -- Ensure:service: a service is running or stopped, and enabled or disabled.
 local native = ...
 
+local model = native.internal("ensure/model")
 local other_units = native.internal("ensure/other_units")
 local resource = native.internal("ensure/resource")
+local resource_obstacles = native.internal("ensure/resource_obstacles")
 local scripts = native.internal("ensure/service_scripts")
 local step = native.internal("ensure/step")
 
@@ -51,6 +53,10 @@ local function read(target, name, options)
   local function status() return service.status(target.place, name, { as_user = target.options.as_user }) end
   -- An earlier change of the plan may install it.
   local may_come = native.is_plan() and native.planned_changes() > 0
+  if may_come and (native.step_path() or ""):find("^undo: ") then
+    local planned = model.of(target)
+    may_come = next(planned.paths) ~= nil or planned.resources["restored packages"] ~= nil
+  end
   local found = may_come and waiting.try(status, { "service.not_found" }) or not may_come and status()
   if not found then return { state = "stopped", boot = "disabled" } end
   if found.state == "unknown" then
@@ -133,6 +139,7 @@ local function goal_of(target, name, wanted, options)
       if has_finished then own:remember("finished", true) end
     end,
     restore = function(before, from) set(before, from) end,
+    obstacle = function(before, from) return wanted.boot and before.boot ~= from.boot and from.obstacle or nil end,
   })
   local check, undo, is_undone = goal.check, goal.undo, goal.is_undone
   ---@cast undo function
@@ -147,8 +154,10 @@ local function goal_of(target, name, wanted, options)
   end
   function goal.undo(own)
     has_finished = false
-    undo(own)
-    other_units.restore(target, own, name, how)
+    local is_first_change = native.planned_changes() == 0
+    resource_obstacles.attempt(target, "the service " .. name, { "service.not_found", "ensure.refused" },
+      function() undo(own) end)
+    other_units.restore(target, own, name, how, is_first_change)
   end
   function goal.is_undone(own)
     has_finished = false

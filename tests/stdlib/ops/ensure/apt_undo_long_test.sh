@@ -56,7 +56,7 @@ same "the dependencies" "extra lib" "$(apt-mark showauto | xargs)"
 for line in "$refuses" "kill -KILL \$PPID"; do
   first_installation shop preinst "$line"
   long resume last --rollback --yes
-  exits 0 "its rollback"
+  exits 7 "its rollback"
   are "ii lib=2"
 done
 
@@ -97,7 +97,8 @@ steps "on:package('tools')"
 plan_says "a rollback does not restore the files that this takes from shop"
 long run p.lua
 long resume last --rollback --yes
-mentions "the step may have taken files from the package shop"
+exits 7 "the rollback"
+mentions "the step may have taken files from there"
 
 empty_machine
 retire="dpkg-maintscript-helper rm_conffile $dir/etc/private/gone 2~ -- \"\$@\""
@@ -116,8 +117,8 @@ echo mine >"$dir/etc/repaired"
 resumes
 echo mine | tee "$dir/etc/later" >"$dir/etc/new_edited"
 long resume last --rollback --yes
-exits 0 "the rollback"
-mentions "the rollback keeps these files, which were edited after the step: $dir/etc/later $dir/etc/new_edited"
+exits 7 "the rollback"
+mentions "$dir/etc/later, $dir/etc/new_edited"
 same "the files" "later:mine migrated:shop 1 new_edited:mine private/gone:mine repaired:mine was_there:shop 2 700" \
   "$(cd "$dir/etc" && { grep -r --exclude='*.dpkg-*' "" | sort; stat -c %a private; } | xargs)"
 are "ii shop=1"

@@ -48,9 +48,10 @@ are() { same "$1" "$2" "$(things)"; }
 shows() { holds "it shows: $1" grep -qF -- "$1" "$TMPDIR/stdout" "$TMPDIR/stderr"; }
 first='ann {"quota":10,"shell":"sh"}'
 
-steps 'account(ctx, "things", "ann", { quota = 20, shell = ensure.absent, room = "b" })
+three_steps='account(ctx, "things", "ann", { quota = 20, shell = ensure.absent, room = "b" })
   account(ctx, "things", "bob", { quota = 1 })
   account(ctx, "things", "bob", { quota = 2 }, { name = "more" })'
+steps "$three_steps"
 goal='ann {"quota":20,"room":"b"} bob {"quota":2}'
 run plan --page p.lua
 exits 10 "a plan"
@@ -71,6 +72,21 @@ echo '{"quota":20,"room":"b","note":"theirs"}' >things/ann
 run resume last --rollback
 exits 0 "other attributes do not stop it"
 are "only its own work is undone" 'ann {"note":"theirs","quota":10,"shell":"sh"}'
+
+steps 'account(ctx, "things", "ann", { quota = 20 }) account(ctx, "things", "bob", { quota = 1 })'
+for answer in "keep 7 30" "restore 0 10"; do
+  read -r choice code quota <<<"$answer"
+  echo '{"quota":10}' >things/ann
+  run run p.lua
+  echo '{"quota":30}' >things/ann
+  run resume last --rollback
+  are "an obstacle is found before the first change" 'ann {"quota":30} bob {"quota":1}'
+  run resume last --rollback --obstacles "$choice"
+  exits "$code" "the answer $choice"
+  are "the state" "ann {\"quota\":$quota}"
+done
+same "what it has saved" 30 "$(jq -r .attributes.quota state/runs/*/saved-*.json)"
+steps "$three_steps"
 
 mapfile -t changes < <(grep -n '^change' points | cut -d: -f1)
 same "the changes of the run" 3 "${#changes[@]}"

@@ -72,8 +72,8 @@ run plan p.lua
 exits 0 "it counts as installed"
 real-dnf -q -y install lab-app
 long resume last --rollback --yes
-exits 0 "the rollback"
-mentions "the rollback keeps the package lab-lib:noarch"
+exits 7 "the rollback"
+mentions "the package lab-lib:noarch"
 same "what stays" "lab-app lab-base lab-lib lab-old lab-other lab-user" "$(installed)"
 
 rpm -i gone.rpm

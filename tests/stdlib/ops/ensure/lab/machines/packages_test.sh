@@ -63,8 +63,9 @@ tr -s '\n ' ' ' <"$TMPDIR/stdout" >page
 holds "the plan has the transaction" grep -qF "(also installs pk-extra, pk-helper; upgrades pk-lib)" page
 holds "and what stays" grep -qF "a rollback does not revert the upgrade of pk-lib" page
 while_locked "install pk-other"
-undoes
-mentions "the rollback keeps the package pk-extra:all, which other packages need"
+long resume last --rollback --yes
+exits 7 "the rollback"
+mentions "the package pk-extra:all"
 same "the packages" "dep1 extra1 gone1 held1 lib2 other1" "$(installed)"
 
 steps "on:package('pk-held', { absent = true })"
