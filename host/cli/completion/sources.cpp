@@ -6,6 +6,7 @@
 #include "host/cli/check/script_kind.hpp"
 #include "host/cli/natives/front_end.hpp"
 #include "host/cli/project.hpp"
+#include "host/runtime/journal/store/run_index.hpp"
 #include "host/runtime/journal/store/run_summary.hpp"
 #include "host/runtime/lua/protect.hpp"
 #include "host/runtime/lua/source/script_files.hpp"
@@ -20,10 +21,8 @@ constexpr std::size_t kMostRuns = 50;
 
 template <class Each>
 void for_each_run(const Offers& offers, Each each) {
-  std::size_t count = 0;
-  for (const auto& folder : journal::list_runs()) {
-    if (!folder.id.starts_with(offers.word()) && offers.word().starts_with("2")) continue;
-    if (++count > kMostRuns) return;
+  const std::string part(offers.word().starts_with("2") ? offers.word() : "");
+  for (const auto& [folder, traits] : journal::find_runs({.part_of_id = part, .most = kMostRuns})) {
     try {
       if (const auto run = journal::read_summary(folder)) each(folder.id, *run);
     } catch (const Error&) {

@@ -8,6 +8,8 @@
 #include "host/runtime/journal/identity.hpp"
 #include "host/runtime/journal/run_journal.hpp"
 #include "host/runtime/journal/run_state.hpp"
+#include "host/runtime/journal/store/reserve.hpp"
+#include "host/runtime/journal/store/run_index.hpp"
 #include "host/runtime/journal/store/run_summary.hpp"
 #include "host/runtime/terminal/output.hpp"
 
@@ -23,6 +25,7 @@ int abandon_unread(const journal::RunFolder& folder, const std::string& reason) 
     throw Error("procedure.run_busy", "another process works on the run " + folder.id + "; wait until it has ended");
   }
   journal::give_up(folder, ValueMap{{"reason", journal::to_journal_form(reason)}, {"who", journal::identity()}});
+  journal::release_reserve(folder);
   standard_output().write(
       "The run " + folder.id +
       " is abandoned. Its journal is damaged, so its pending clean-ups are unknown: repair its targets "
@@ -72,6 +75,8 @@ int abandon(const std::string& name, const std::string& reason) {
   run->append("abandon", {{"reason", reason}, {"who", journal::identity()}}, journal::Room::reserved,
               [](const std::optional<Error>&) {});
   if (const auto failure = run->flush()) throw Error(*failure);
+  journal::release_reserve(folder);
+  journal::update_index(folder);
   tell_copy_of_abandon(*run);
   if (const auto* start = run->history().start()) journal::release_targets(journal::targets_of(*start), folder.id);
   standard_output().write("The run " + folder.id + " is abandoned." +

@@ -13,6 +13,7 @@
 #include "host/runtime/journal/run_state.hpp"
 #include "host/runtime/journal/store/last_run.hpp"
 #include "host/runtime/journal/store/remove_runs.hpp"
+#include "host/runtime/journal/store/run_index.hpp"
 #include "host/runtime/journal/store/run_summary.hpp"
 #include "host/runtime/journal/subject_host.hpp"
 #include "host/runtime/natives/declared.hpp"
@@ -215,11 +216,47 @@ Any latest_runs(const std::vector<Any>& folders) {
   })};
 }
 
-std::vector<std::string> delete_runs(const std::vector<Any>& tables) {
+std::vector<std::string> hold_old_runs(const std::vector<Any>& tables) {
   std::vector<journal::OldRun> runs;
   runs.reserve(tables.size());
   for (const auto& table : tables) runs.push_back({folder_of(table), text_field(table, "last_time")});
-  return journal::remove_runs(runs);
+  return journal::hold_runs(runs);
+}
+
+unsigned traits_named(const Any& query, const char* field) {
+  namespace trait = journal::trait;
+  static const std::map<std::string, unsigned> traits{
+      {"changing", trait::kChanging},   {"unfinished", trait::kUnfinished},
+      {"abandoned", trait::kAbandoned}, {"handlers_due", trait::kHandlersDue},
+      {"script", trait::kScript},       {"prompt", trait::kPrompt},
+      {"status", trait::kStatus},       {"done", trait::kDone},
+      {"no_result", trait::kNoResult},  {"unreadable", trait::kUnreadable}};
+  unsigned all = 0;
+  for (const auto& name : text_list_field(query, field)) {
+    if (!traits.contains(name)) throw Error("usage.argument", "a run has no trait " + name);
+    all |= traits.at(name);
+  }
+  return all;
+}
+
+/// stdlib/internal/history/index.lua describes the query.
+Any queried_runs(const Any& query, std::optional<std::size_t> most) {
+  const auto found = journal::find_runs({.with = traits_named(query, "with"),
+                                         .without = traits_named(query, "without"),
+                                         .procedures = text_list_field(query, "procedures"),
+                                         .target = text_field(query, "target"),
+                                         .project = text_field(query, "project"),
+                                         .active_after = text_field(query, "active_after"),
+                                         .ended_before = text_field(query, "ended_before"),
+                                         .after_run = text_field(query, "after_run"),
+                                         .oldest_first = query.field("oldest_first") != nullptr,
+                                         .is_for_later_changes = query.field("is_for_later_changes") != nullptr,
+                                         .most = most.value_or(SIZE_MAX)});
+  return {list_of(found, [](const journal::FoundRun& run) {
+    return ValueMap{{"id", run.folder.id},
+                    {"path", run.folder.path},
+                    {"is_changing", (run.traits & (journal::trait::kChanging | journal::trait::kUnreadable)) != 0}};
+  })};
 }
 
 Any all_folders() { return list_of(journal::list_runs(), folder_table); }
@@ -238,6 +275,8 @@ bool matches_glob(const std::string& glob, const std::string& name) {
 
 void declare_run_tables(lua::Module& natives) {
   natives.observe("list_runs", all_folders, {}, "The folders of all runs, latest first");
+  natives.observe("find_runs", queried_runs, {{"query"}, {"most"}}, "The folders of the runs that may match");
+  natives.observe("state_folder", journal::state_folder, {}, "The state directory");
   natives.observe("find_run", found_folder, {{"name"}}, "The folder for an id, a part of one, or \"last\"");
   natives.observe("find_unfinished_run", unfinished_folder, {{"name"}}, "The same, for a command that ends a run");
   natives.observe("run_summary", summary_table, {{"folder"}}, "{start, state, unfinished, owed, last_time}, or nil");
@@ -250,7 +289,8 @@ void declare_run_tables(lua::Module& natives) {
   natives.observe("is_run_busy", is_busy, {{"folder"}}, "True if a process works on the run");
   natives.observe("is_given_up", was_given_up, {{"folder"}}, "True for a damaged run that was abandoned");
   natives.observe("latest_runs", latest_runs, {{"folders"}}, "For each: can ctx:last return it? A text: it is damaged");
-  natives.observe("remove_runs", delete_runs, {{"runs"}}, "Delete each {id, path, last_time}; returns ids that stay");
+  natives.observe("hold_runs", hold_old_runs, {{"runs"}}, "Lock each {id, path, last_time}; returns ids that are not");
+  natives.observe("remove_runs", journal::remove_runs, {{"ids"}}, "Delete these held runs, and unlock the others");
   natives.observe("seen_text", seen_text, {{"value"}, {"most"}}, "An observed state, with `most` bytes of its texts");
   natives.observe("matches_glob", matches_glob, {{"glob"}, {"name"}}, "fnmatch(3)");
 }

@@ -3,8 +3,10 @@
 #include "host/cli/check/script_kind.hpp"
 #include "host/cli/commands.hpp"
 #include "host/cli/fleet/fleet_options.hpp"
+#include "host/cli/natives/front_end.hpp"
 #include "host/cli/plan/planned_command.hpp"
 #include "host/cli/plan/saved_plan.hpp"
+#include "host/cli/project.hpp"
 #include "host/cli/repl/consent.hpp"
 #include "host/cli/run/journal_copy.hpp"
 #include "host/cli/run/overlooked.hpp"
@@ -12,6 +14,7 @@
 #include "host/cli/scripts/describe.hpp"
 #include "host/runtime/base/exit_code_of.hpp"
 #include "host/runtime/base/text/habits.hpp"
+#include "host/runtime/base/virtual_clock.hpp"
 #include "host/runtime/declare/procedure.hpp"
 #include "host/runtime/journal/script_journal.hpp"
 #include "host/runtime/log/log.hpp"
@@ -63,8 +66,21 @@ void refuse_ignored_options(const std::string& name, const std::string& text, co
   }
 }
 
+/// Deletes the old runs of the project. It has a runtime of its own, so that none of this is a change of the run.
+void apply_retention(const SessionOptions& session, const Modules& modules) {
+  const auto& project = use_project(session.project, modules);
+  if (project.field("retention") == nullptr || session.observe_only || virtual_clock) return;
+  try {
+    Runtime pruner({}, modules);
+    call_front_end(pruner, "history/retention", {project});
+  } catch (const Error& error) {
+    log(Level::warn, "the run has succeeded, but old runs were not deleted: " + error.message());
+  }
+}
+
+/// Sets `has_run` if it may have stored a run.
 int run_script(SessionOptions& session, RunOptions& options, const Modules& modules, const std::vector<Option>& ours,
-               std::vector<std::string> arguments) {
+               std::vector<std::string> arguments, bool& has_run) {
   if (arguments.empty() && !options.as_planned) throw Error("usage.arguments", "run needs SCRIPT [ARGUMENT...]");
   try {
     if (arguments.empty()) arguments = take_planned_command(session, options);
@@ -115,6 +131,7 @@ int run_script(SessionOptions& session, RunOptions& options, const Modules& modu
     if (options.note) log(Level::warn, "--note is for procedures, and " + name + " is a plain script");
     if (outcome.returned && !options.fleet.empty())
       throw Error("usage.option", name + " is a plain script and has run on this machine; " + kOnlyProcedures);
+    has_run = journal->run() != nullptr;
     return loaded;
   }
   runtime->gate().journal = nullptr;
@@ -122,6 +139,7 @@ int run_script(SessionOptions& session, RunOptions& options, const Modules& modu
   hold_to_plan(options, *runtime);
   if (asks_for_help(*runtime, procedure, name, arguments))
     return show_description(*runtime, procedure, name, script.text, session.json);
+  has_run = true;
   ValueList words(arguments.begin(), arguments.end());
   return run_procedure(*runtime, procedure,
                        {{"mode", "run"},
@@ -149,7 +167,10 @@ Command run_command(const Modules& modules) {
   command.options.push_back(unchecked_option(session));
   command.options.push_back(json_option(session, "also print the result and errors as JSON on stdout"));
   command.run = [session, options, modules, ours = command.options](const std::vector<std::string>& arguments) {
-    return run_script(*session, *options, modules, ours, arguments);
+    bool has_run = false;
+    const int exit_code = run_script(*session, *options, modules, ours, arguments, has_run);
+    if (has_run && exit_code == 0) apply_retention(*session, modules);
+    return exit_code;
   };
   return command;
 }

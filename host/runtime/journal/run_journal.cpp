@@ -141,6 +141,7 @@ std::shared_ptr<RunJournal> RunJournal::reopen(asio::io_context& io, const RunFo
   auto read = read_run(folder);
   read.history.note_process_gone();
   auto file = open_journal(folder);
+  make_private_folder(folder.path + "/values");  // a run that has only read does not keep it
   if (read.torn && ::ftruncate(file.get(), static_cast<off_t>(read.good_bytes)) != 0) {
     throw Error("journal.not_writable", "the incomplete last line of " + folder.path +
                                             "/journal.jsonl cannot be removed (" + errno_text(errno) +

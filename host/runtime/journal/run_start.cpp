@@ -13,6 +13,8 @@
 #include "host/runtime/journal/fleet/shard_journal.hpp"
 #include "host/runtime/journal/identity.hpp"
 #include "host/runtime/journal/incident.hpp"
+#include "host/runtime/journal/store/reserve.hpp"
+#include "host/runtime/journal/store/run_index.hpp"
 
 namespace opshost::journal {
 
@@ -64,6 +66,16 @@ ValueMap with_session(RunJournal& run, ValueMap fields, const std::vector<FileHa
   return fields;
 }
 
+void give_back_space(RunJournal& run) {
+  const auto& history = run.history();
+  if (history.start() == nullptr || (history.unfinished() && !history.start()->flag("script"))) return;
+  release_reserve(run.folder());
+  // An empty folder takes as much space as a small journal. Only an older opshost, which does not create it again,
+  // needs it: to continue the run, or to send its copy.
+  if (history.state() == "done" && is_status_run(*history.start(), history) && run.copy_target().empty())
+    (void)::rmdir((run.folder().path + "/values").c_str());
+}
+
 }  // namespace
 
 Value file_fields(const FileHash& file) {
@@ -86,6 +98,7 @@ void write_start(RunJournal& run, ValueMap fields, const std::vector<FileHash>& 
 void write_session(RunJournal& run, ValueMap fields, const std::vector<FileHash>& files) {
   const auto mode = text_of(fields, "mode");
   write(run, "session", with_session(run, std::move(fields), files));
+  update_index(run.folder());
   record_in_incident("run", {{"id", run.folder().id}});
   to_syslog("run " + run.folder().id + " is continued (" + mode + "), by " + identity_text(identity()));
 }
@@ -97,6 +110,8 @@ void write_result(RunJournal& run, ValueMap fields) {
   const auto failure = run.flush();
   to_syslog("run " + run.folder().id + " ends: " + state);
   if (failure) throw Error(*failure);
+  give_back_space(run);
+  update_index(run.folder());
 }
 
 bool is_unchanged(const std::string& path, const std::string& sha256) {

@@ -2,26 +2,52 @@
 local native = ...
 
 local filter = native.internal("history/filter")
+local index = native.internal("history/index")
 local list = native.internal("history/list")
 local text = native.internal("front/text")
+
+local PAGE = 20
+
+--- An unfinished run keeps its hosts locked, so a page must not hide it.
+---@param id string  of the last run on the page
+---@return string?
+local function older_unfinished(id)
+  for folder in index.each { with = { "unfinished" }, without = { "script" }, after_run = id } do
+    if (index.summary(folder) or {}).unfinished then
+      return ("The older run %s is not finished; `opshost runs --state unfinished` lists such runs.\n")
+        :format(native.printable(folder.id))
+    end
+  end
+end
 
 ---@param _ string[]
 ---@param options table
 ---@return integer?
 return function(_, options)
-  local matches, explain = filter.new(options)
-  if options.prune then return native.internal("history/prune")(options, matches) end
-  if options.yes or options.plan then
-    text.fail("usage.option", "%s is for deleting old runs; say which ones with --prune 90d",
-      options.yes and "--yes" or "--plan")
+  local matches, explain, query = filter.new(options)
+  if options.prune then return native.internal("history/prune").command(options, matches) end
+  for _, name in ipairs { "--yes", "--plan", "--containers", "--leave-behind" } do
+    if options[name:sub(3):gsub("-", "_")] then
+      text.fail("usage.option", "%s is for deleting old runs; say which ones with --prune 90d", name)
+    end
   end
-  local runs, has_any = {}, false
-  local _, is_denied = list.each(native.list_runs(), function(run)
-    has_any = true
-    if matches(run) then runs[#runs + 1] = run end
+  local most = not options.json and not options.all and native.screen() and PAGE
+  local rows, count, has_more = {}, 0, false
+  local _, is_denied = list.each(index.each(query), function(run)
+    if not matches(run) then return false end
+    has_more = count == most
+    if has_more then return true end
+    count = count + 1
+    if options.json then native.write((count == 1 and "[" or ",") .. list.json(run)) end
+    rows[count] = not options.json and list.row(run) or nil
+    return false
   end)
-  if is_denied and #runs == 0 then return 1 end
-  native.write(options.json and list.json(runs) or #runs > 0 and list.table(runs)
-    or (has_any and native.printable(explain()) or "no runs") .. "\n")
+  if is_denied and count == 0 then return 1 end
+  native.write(options.json and (count > 0 and "]\n" or "[]\n") or count > 0 and list.table(rows)
+    or (index.latest() and native.printable(explain()) or "no runs") .. "\n")
+  if has_more then
+    native.write(("These are the latest %d runs. Add --all to list all, or a filter such as --since 7d.\n"):format(PAGE)
+      .. (not options.state and older_unfinished(rows[count].run) or ""))
+  end
   return is_denied and 1 or 0
 end

@@ -6,7 +6,7 @@ local facts = native.internal("procedure/step_facts")
 
 local backups = {}
 
---- internal/history/prune.lua finds the facts with the first name.
+--- prune.lua finds the facts with the first name.
 local ELSEWHERE, WITH_JOURNAL = "ops.ensure backup", "backup"
 
 --- Reads $backup from stdin, creates it and locks it: the script of a killed run may still be at work.
@@ -48,10 +48,10 @@ end
 --- The options of ssh.connect without secrets.
 ---@param options table?
 ---@return table?
-local function login_of(options)
+function backups.login_of(options)
   return options and { host = options.host, port = options.port, user = options.user, identity = options.key,
     known_hosts = options.known_hosts, fingerprint = options.host_key, options = options.options,
-    config = options.config, agent = options.agent, via = login_of(options.via) } or nil
+    config = options.config, agent = options.agent, via = backups.login_of(options.via) } or nil
 end
 
 --- The directory and its target, as `choose` has recorded them.
@@ -78,7 +78,8 @@ function backups.choose(target, step, uid)
   local base = options.backups and options.backups:gsub("/+$", "")
     or uid == "0" and "/var/lib/opshost-backups" or "/var/tmp/opshost-backups-" .. uid
   return step:remember(ELSEWHERE, { path = base .. own, kind = target.kind, name = target.name,
-    as_user = options.as_user, container = options.container, login = login_of(connections[target.place]) }).path
+    as_user = options.as_user, container = options.container,
+    login = backups.login_of(connections[target.place]) }).path
 end
 
 return backups

@@ -12,8 +12,10 @@ local machine
 ---@field inventory string?  as for --inventory, with commas between the sources
 ---@field scripts string[]
 ---@field vault_password_file string?  a leading "~/" is the home directory of the current user
+---@field retention { runs: number?, read_only_runs: number?, containers: boolean? }?  in seconds
 
-local KEYS = { "inventory", "scripts", "vault_password_file" }
+local KEYS = { "inventory", "retention", "scripts", "vault_password_file" }
+local RETENTION_KEYS = { "containers", "read_only_runs", "runs" }
 
 ---@param file string
 ---@param format string
@@ -92,6 +94,37 @@ local function check_script_folders(file, folders)
   end
 end
 
+---@param file string
+---@param given any
+---@return table?
+local function retention_of(file, given)
+  if given == nil then return nil end
+  if type(given) ~= "table" or given[1] ~= nil then
+    fail(file, 'retention must be a table, such as [retention] with runs = "90d"; got %s', native.describe(given))
+  end
+  local retention = {}
+  for _, key in ipairs(text.keys(given)) do
+    local value = given[key]
+    if not text.find(RETENTION_KEYS, key) then
+      fail(file, "the key %q of [retention] is unknown; it has %s%s", key, table.concat(RETENTION_KEYS, ", "),
+        native.nearest(key, RETENTION_KEYS))
+    elseif key == "containers" then
+      if type(value) ~= "boolean" then
+        fail(file, "retention.containers must be true or false, got %s", native.describe(value))
+      end
+      retention[key] = value
+    else
+      retention[key] = type(value) == "string" and native.parse_duration(value) or 0
+      if retention[key] <= 0 then
+        fail(file, 'retention.%s must be an age such as "90d" or "12h", got %s; without the key, runs are kept', key,
+          native.describe(value))
+      end
+    end
+  end
+  retention.read_only_runs = retention.read_only_runs or retention.runs
+  return retention.read_only_runs and retention or nil
+end
+
 ---@param path string
 ---@param is_named boolean  the operator has named the file with --project, and so trusts it
 ---@return Project
@@ -109,5 +142,5 @@ return function(path, is_named)
   if password and not password:find("^~/") then password = paths_of(file, "vault_password_file", password)[1] end
   local inventory = table.concat(paths_of(file, "inventory", document.inventory), ",")
   return { file = file, scripts = scripts, inventory = inventory ~= "" and inventory or nil,
-    vault_password_file = password, is_named = is_named }
+    vault_password_file = password, is_named = is_named, retention = retention_of(file, document.retention) }
 end

@@ -49,6 +49,7 @@ local NAMES = {
 ---@param options table  of the command
 ---@return fun(run: history.Summary): boolean matches
 ---@return fun(): string explain  why nothing has matched
+---@return history.Query  finds all runs that can match
 function filter.new(options)
   local since = options.since and filter.time("--since", options.since) or ""
   local before = options.before and filter.time("--before", options.before)
@@ -72,7 +73,10 @@ function filter.new(options)
         and ('; none has the %s "%s"%s'):format(one.noun, one.glob, native.nearest(one.glob, text.keys(one.seen)))
     end))
   end
-  return matches, explain
+  -- `explain` has to see all runs, to say which names exist.
+  local is_unfinished = #wanted == 1 and options.state == "unfinished"
+  return matches, explain, { with = is_unfinished and { "unfinished", "no_result" } or nil,
+    active_after = not wanted[1] and since or nil }
 end
 
 return filter

@@ -1,41 +1,78 @@
--- Finds stored runs without reading all journals.
+-- Finds stored runs without reading all journals. host/runtime/journal/store/run_index.hpp describes the index.
 local native = ...
 
-local text = native.internal("front/text")
+---@alias history.Trait "changing"|"unfinished"|"abandoned"|"handlers_due"|"script"|"prompt"|"status"|"done"
+---| "no_result"|"unreadable"
+
+--- The result can have runs that do not match, so read the journal before you decide. Unreadable runs match every
+--- field but `without` and `after_run`.
+---@class history.Query
+---@field with history.Trait[]?  any of these
+---@field without history.Trait[]?  none of these
+---@field procedures string[]?
+---@field target string?
+---@field project string?  the directory of its project file; of a plain script, its working directory
+---@field active_after string?  these two compare the time of its last record
+---@field ended_before string?
+---@field after_run string?  the list continues after this id
+---@field oldest_first true?
+---@field is_for_later_changes true?  also look for rollbacks by an older opshost
+
+---@class history.Folder
+---@field id string
+---@field path string
+---@field is_changing boolean?  false: it has changed nothing
 
 local index = {}
 
----@param folder { id: string, path: string }
----@return table|false|nil  false: the run cannot be read; nil: it has no record
-local function summary_of(folder)
-  local ok, summary = native.pcall(native.run_summary, folder)
-  if ok then return summary end
-  if native.is_stop(summary) or not native.is_error(summary) then error(summary, 0) end
-  return false
+--- Iterates over the runs that may match, latest first. It costs only as much as the caller takes.
+---@param query history.Query  is changed
+---@return fun(): history.Folder?
+function index.each(query)
+  local page, at, most = {}, 0, 0
+  return function()
+    if at == most then
+      query.after_run = page[at] and page[at].id or query.after_run
+      at, most = 0, math.min(math.max(most * 8, 32), 4096)
+      page = native.find_runs(query, most)
+    end
+    if not page[at + 1] then return nil end
+    at = at + 1
+    return page[at]
+  end
 end
 
---- The runs that may have changed something and have a record after `time`, latest first. Unreadable runs are included.
+---@param folder history.Folder
+---@return history.Summary?  nil: it cannot be read, or has no record
+function index.summary(folder)
+  local ok, summary = native.pcall(native.run_summary, folder)
+  if not ok and (native.is_stop(summary) or not native.is_error(summary)) then error(summary, 0) end
+  return ok and summary or nil
+end
+
+--- The runs that may have changed something and have a record after `time`, latest first. Unreadable runs are included,
+--- and so are changing runs without a result.
 ---@param time string  as in a record; "": any time
----@return { id: string, path: string }[]
+---@return history.Folder[]
 function index.changing_runs_since(time)
-  return text.map(native.list_runs(), function(folder)
-    local summary = summary_of(folder)
-    return (summary == false or summary and summary.last_time > time) and folder
-  end)
+  return native.find_runs { with = { "changing" }, active_after = time, is_for_later_changes = true }
 end
 
 --- Iterates over the runs of a procedure, latest first. Unreadable runs are left out.
 ---@param procedure string  as in the first record
----@return fun(): { id: string, path: string }?
-function index.runs_of(procedure)
-  local folders, at = native.list_runs(), 0
+---@param with history.Trait[]?  only those that may have one of these, such as "changing"
+---@return fun(): history.Folder?
+function index.runs_of(procedure, with)
+  local next_run = index.each { procedures = { procedure }, with = with }
   return function()
-    while folders[at + 1] do
-      at = at + 1
-      local summary = summary_of(folders[at])
-      if summary and summary.start.procedure == procedure then return folders[at] end
+    for folder in next_run do
+      local summary = index.summary(folder)
+      if summary and summary.start.procedure == procedure then return folder end
     end
   end
 end
+
+---@return history.Folder?
+function index.latest() return native.find_runs({}, 1)[1] end
 
 return index

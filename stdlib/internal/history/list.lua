@@ -4,7 +4,7 @@ local native = ...
 local text = native.internal("front/text")
 
 ---@class history.Summary
----@field folder { id: string, path: string }
+---@field folder history.Folder
 ---@field start table  the first record
 ---@field state string
 ---@field unfinished boolean
@@ -15,14 +15,21 @@ local text = native.internal("front/text")
 
 local list = {}
 
+--- Another process may prune runs while this one lists them.
+---@param folder history.Folder
+---@return boolean
+local function is_deleted(folder)
+  return not native.path_exists(folder.path) and native.path_exists(folder.path:match("^.*/") .. ".")
+end
+
 --- Calls `visit` for each run, and warns of each one that cannot be read.
----@param folders table[]
----@param visit fun(run: history.Summary, index: integer)
+---@param next_folder fun(): history.Folder?
+---@param visit fun(run: history.Summary): boolean?  true ends the list
 ---@return integer  the number of damaged runs that were abandoned; they get no warning
 ---@return boolean  true: this account may not read one of the runs
-function list.each(folders, visit)
+function list.each(next_folder, visit)
   local abandoned, is_denied = 0, false
-  for i, folder in ipairs(folders) do
+  for folder in next_folder do
     local ok, failure = native.pcall(function()
       local run = native.run_summary(folder)
       -- A run may be killed before its first record.
@@ -32,10 +39,11 @@ function list.each(folders, visit)
         local sessions = native.internal("history/run").read(folder, 0).sessions
         run.process = sessions[#sessions].first.who
       end
-      visit(run, i)
+      return visit(run)
     end)
-    if not ok then
-      if not native.is_error(failure) or native.is_stop(failure) then error(failure, 0) end
+    if ok and failure then break end
+    if not ok and (not native.is_error(failure) or native.is_stop(failure)) then error(failure, 0) end
+    if not ok and not is_deleted(folder) then
       is_denied = is_denied or failure.code == "journal.not_readable"
       if native.is_given_up(folder) then abandoned = abandoned + 1 else native.warn(failure.message) end
     end
@@ -58,18 +66,25 @@ local function fields_of(run)
     pending = run.pending[1] and run.pending, owes = table.concat(text.append(skipped, run.owed), ", ") }
 end
 
----@param runs history.Summary[]
----@return string
-function list.json(runs)
-  local objects = text.map(runs, function(run) return text.json_object(fields_of(run), MEMBERS) end)
-  return "[" .. table.concat(objects, ",") .. "]\n"
+---@param run history.Summary
+---@return string  an object
+function list.json(run) return text.json_object(fields_of(run), MEMBERS) end
+
+--- Much smaller than the summary.
+---@param run history.Summary
+---@return table
+function list.row(run)
+  local fields = fields_of(run)
+  local state = run.process and ("%s (pid %s on %s)"):format(run.state, run.process.pid, run.process.host) or run.state
+  return { run = fields.run, state = run.unfinished and { warning = state } or state, procedure = fields.procedure,
+    owes = fields.owes, targets = fields.targets, by = fields.by }
 end
 
 --- A terminal gets the important columns first, and no empty ones.
----@param runs history.Summary[]
+---@param rows table[]  from list.row
 ---@return string
-function list.table(runs)
-  local screen, rows = native.screen(), text.map(runs, fields_of)
+function list.table(rows)
+  local screen = native.screen()
   local titles = screen and { "run", "state", "procedure", "owes", "targets", "by" }
     or { "run", "procedure", "targets", "state", "owes", "by" }
   local columns = text.map(titles, function(title, i)
@@ -78,8 +93,6 @@ function list.table(runs)
       and { title = title, left = true, shrinks = true }
   end)
   local shown = native.fitted_table(columns, text.map(rows, function(row)
-    if row.process then row.state = ("%s (pid %s on %s)"):format(row.state, row.process.pid, row.process.host) end
-    if row.unfinished then row.state = { warning = row.state } end
     return text.map(columns, function(column) return row[column.title] end)
   end), screen and screen.width)
   if #shown.left_out == 0 then return shown.text end

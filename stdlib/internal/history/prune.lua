@@ -1,12 +1,16 @@
--- opshost runs --prune TIME: deletes the journals and backups of runs that ended before that time. The latest run of a
--- procedure on a host stays, because `ctx:last` reads it: without it nothing could start again what it stopped.
+-- Deletes the journals and backups of old runs, for `opshost runs --prune TIME` and for a project's retention. The
+-- latest run of a procedure on a host stays, because `ctx:last` reads it: without it nothing could start again what it
+-- stopped. A journal goes last, because only it says where the backups are.
 local native = ...
 
 local filter = native.internal("history/filter")
+local index = native.internal("history/index")
 local list = native.internal("history/list")
 local text = native.internal("front/text")
 
-local ANSWER_NEEDED, REFUSED, PLAN_HAS_CHANGES = 3, 5, 10
+local FAILED, ANSWER_NEEDED, REFUSED, PLAN_HAS_CHANGES = 1, 3, 5, 10
+--- Each of these runs takes a file descriptor.
+local BATCH = 200
 
 --- Why a run stays, for one run and for several.
 local REASONS = {
@@ -18,62 +22,145 @@ local REASONS = {
   { "damaged", "cannot be read", "cannot be read" },
 }
 
+---@class history.OldRun: history.Folder
+---@field last_time string
+---@field leftovers ensure.Leftover[]?
+---@field shown any  what the caller needs to list it
+
+---@class history.PruneOptions
+---@field containers boolean?  also delete the containers that the runs have replaced
+---@field leave_behind boolean?  delete a run although something of it remains on a host
+
+local prune = {}
+
 ---@param run history.Summary
 ---@return string?  why it stays
----@return table[]?  otherwise the backups of its ready steps
+---@return ensure.Leftover[]?  otherwise what its ready steps have kept
 local function inspect(run)
   if run.unfinished then return #run.owed > 0 and "cleanup" or "unfinished" end
+  if run.process then return "busy" end
+  if not run.folder.is_changing then return nil end
   if native.is_run_busy(run.folder) then return "busy" end
   -- The summary has read only the ends of the journal.
   local whole = native.read_run(run.folder, 0)
   if whole.unfinished then return "unfinished" end
-  return nil, text.map(whole.records, function(record)
-    return record.k == "fact" and not record.shard and record.path:find("/ops%.ensure backup$")
-      and native.stored_value(run.folder.path, record.value)
-  end)
+  return nil, native.internal("ensure/prune").of_run(whole)
 end
 
----@param runs history.Summary[]
----@param backups table<history.Summary, table[]>
----@param is_quiet boolean?
-local function delete(runs, backups, is_quiet)
-  local stayed, unused = native.remove_runs(text.map(runs, function(run)
-    return { id = run.folder.id, path = run.folder.path, last_time = run.last_time }
-  end)), {}
-  for _, id in ipairs(stayed) do native.warn("the run " .. id .. " was resumed in the meantime, and is kept") end
-  if not is_quiet then native.write("deleted " .. text.counted(#runs - #stayed, "run") .. "\n") end
-  for i = #runs, 1, -1 do
-    if not text.find(stayed, runs[i].folder.id) then text.append(unused, backups[runs[i]]) end
+---@param next_folder fun(): history.Folder?
+---@param is_old fun(run: history.Summary): boolean
+---@param show (fun(run: history.Summary): any)?
+---@return history.OldRun[]  those that can be deleted
+---@return table<string, integer>  the number of the other old runs, by their reason
+function prune.choose(next_folder, is_old, show)
+  local runs, staying = {}, {}
+  local function keep(reason) staying[reason] = (staying[reason] or 0) + 1 end
+  staying.damaged = list.each(next_folder, function(run)
+    if not is_old(run) then return end
+    local reason, kept = inspect(run)
+    if reason then return keep(reason) end
+    runs[#runs + 1] = { id = run.folder.id, path = run.folder.path, is_changing = run.folder.is_changing,
+      last_time = run.last_time, leftovers = kept, shown = show and show(run) }
+  end)
+  local changing, is_needed = text.map(runs, function(run) return run.is_changing and run end), {}
+  local folders = text.map(changing, function(run) return { id = run.id, path = run.path } end)
+  for i, answer in ipairs(folders[1] and native.latest_runs(folders) or {}) do
+    is_needed[changing[i]] = answer
+    if answer then keep(answer == true and "latest" or "damaged") end
   end
-  if #unused > 0 then native.internal("ensure/prune")(unused) end
+  return text.map(runs, function(run) return not is_needed[run] and run end), staying
 end
 
----@param options table
----@param matches fun(run: history.Summary): boolean
----@return integer?  the exit code
-return function(options, matches)
-  local before, folders = filter.time("--prune", options.prune), native.list_runs()
-  local latest, runs, backups, staying = native.latest_runs(folders), {}, {}, {}
-  staying.damaged = list.each(folders, function(run, i)
-    if type(latest[i]) == "string" then text.fail("journal.damaged", "%s", latest[i]) end
-    if run.last_time >= before or not matches(run) then return end
-    local reason
-    reason, backups[run] = inspect(run)
-    reason = reason or latest[i] and "latest"
-    if reason then staying[reason] = (staying[reason] or 0) + 1 else runs[#runs + 1] = run end
+---@param batch history.OldRun[]
+---@param cleaner ensure.Cleaner
+---@param options history.PruneOptions
+---@param result { deleted: table<history.OldRun, true>, failed: integer }
+local function delete_batch(batch, cleaner, options, result)
+  local ok, others = native.pcall(native.hold_runs, text.map(batch, function(run)
+    return { id = run.id, path = run.path, last_time = run.last_time }
+  end))
+  if not ok then
+    if native.is_stop(others) or not native.is_error(others) then error(others, 0) end
+    -- One run that cannot be read or locked must not keep the others.
+    for _, run in ipairs(batch[2] and batch or {}) do delete_batch({ run }, cleaner, options, result) end
+    if batch[2] then return end
+    result.failed = result.failed + 1
+    return native.warn(others.message)
+  end
+  local held = text.map(batch, function(run)
+    if not text.find(others, run.id) then return run end
+    if native.path_exists(run.path) then native.warn("the run " .. run.id .. " is in use again, and is kept") end
   end)
+  local has_remains = cleaner:delete(held)
+  local going = text.map(held, function(run) return (options.leave_behind or not has_remains[run]) and run end)
+  native.remove_runs(text.map(going, function(run) return run.id end))
+  for _, run in ipairs(going) do result.deleted[run] = true end
+  result.failed = result.failed + #held - #going
+end
+
+--- Warns of everything that it cannot delete.
+---@param runs history.OldRun[]
+---@param options history.PruneOptions
+---@return history.OldRun[] deleted
+---@return integer failed  the number of runs that stay because of a failure
+function prune.delete(runs, options)
+  local cleaner = native.internal("ensure/prune").cleaner(runs, options.containers)
+  local result = { deleted = {}, failed = 0 }
+  for first = 1, #runs, BATCH do
+    delete_batch({ unpack(runs, first, math.min(first + BATCH - 1, #runs)) }, cleaner, options, result)
+  end
+  index.latest()  -- updates the index now, and not in somebody's next resume
+  return text.map(runs, function(run) return result.deleted[run] and run end), result.failed
+end
+
+---@param runs history.OldRun[]
+---@return any[]
+local function shown(runs) return text.map(runs, function(run) return run.shown end) end
+
+---@param runs history.OldRun[]
+---@param staying table<string, integer>
+---@param options table
+---@return string
+local function overview(runs, staying, options)
   local reasons = text.map(REASONS, function(reason)
     local count = staying[reason[1]] or 0
     return count > 0 and count .. " " .. reason[count == 1 and 2 or 3]
   end)
-  native.write(options.json and list.json(runs) or (#runs > 0 and list.table(runs) or "no runs to delete\n")
-    .. (#reasons > 0 and "Other old runs are kept: " .. table.concat(reasons, ", ") .. ".\n" or ""))
+  local replacing = #text.map(runs, function(run) return text.find(run.leftovers or {}, "container", "kind") end)
+  return (#runs > 0 and list.table(shown(runs)) or "no runs to delete\n")
+    .. (#reasons > 0 and "Other old runs are kept: " .. table.concat(reasons, ", ") .. ".\n" or "")
+    .. (replacing == 0 and "" or ("The stopped containers that %s kept for a rollback %s.\n"):format(
+      text.counted(replacing, "run"), options.containers and "are deleted, too" or "stay; --containers deletes them"))
+end
+
+--- `opshost runs --prune`.
+---@param options table
+---@param matches fun(run: history.Summary): boolean
+---@return integer  the exit code
+function prune.command(options, matches)
+  local before = filter.time("--prune", options.prune)
+  local runs, staying = prune.choose(index.each {}, function(run) return run.last_time < before and matches(run) end,
+    options.json and list.json or list.row)
+  local function write_json(listed) native.write("[" .. table.concat(shown(listed), ",") .. "]\n") end
+  local deletes_now = options.yes and not options.plan and #runs > 0
+  if not options.json then native.write(overview(runs, staying, options)) end
+  if options.json and not deletes_now then write_json(runs) end
   if #runs == 0 then return 0 end
   if options.plan then return PLAN_HAS_CHANGES end
   local what = text.counted(#runs, "run")
   local answer = options.yes or native.ask_yes_or_no("Delete " .. what .. " for good?")
-  if answer then return delete(runs, backups, options.json) end
-  native.say(answer == false and "nothing was deleted\n"
-    or "opshost: there is no terminal to confirm this; nothing was deleted. Delete " .. what .. " with --yes\n")
-  return answer == false and REFUSED or ANSWER_NEEDED
+  if not answer then
+    native.say(answer == false and "nothing was deleted\n"
+      or "opshost: there is no terminal to confirm this; nothing was deleted. Delete " .. what .. " with --yes\n")
+    return answer == false and REFUSED or ANSWER_NEEDED
+  end
+  local deleted, failed = prune.delete(runs, options)
+  if options.json and deletes_now then write_json(deleted) end
+  if not options.json then native.write("deleted " .. text.counted(#deleted, "run") .. "\n") end
+  if failed == 0 then return 0 end
+  native.say(("opshost: %s could not be deleted. Correct the errors above, and repeat this command. If a host is gone"
+    .. " for good, add --leave-behind\n"):format(text.counted(failed, "run")))
+  return FAILED
 end
+
+return prune

@@ -4,27 +4,45 @@
 local native = ...
 
 local due_handlers = native.internal("procedure/due_handlers")
+local index = native.internal("history/index")
 local run = native.internal("procedure/run")
 local text = native.internal("front/text")
 
 local FINISHED = { done = true, rolled_back = true, abandoned = true }
 
---- The other runs of this procedure on these hosts, latest first. A damaged journal may be of any procedure; `runs`
+---@class procedure.OtherRun
+---@field folder history.Folder
+---@field unfinished boolean
+---@field is_abandoned boolean
+---@field has_due boolean
+
+--- Iterates over the other runs of this procedure on these hosts. A damaged journal may be of any procedure; `runs`
 --- reports it.
----@return { folder: table, unfinished: boolean, is_abandoned: boolean, has_due: boolean }[]
-local function other_runs()
+---@param query history.Query
+---@return fun(): procedure.OtherRun?
+local function other_runs(query)
   local own = run.mode ~= "plan" and native.run_folder().id
-  return text.map(native.list_runs(), function(folder)
-    local ok, summary = native.pcall(native.run_summary, folder)
-    if not ok and (native.is_stop(summary) or not native.is_error(summary)) then error(summary, 0) end
-    local procedure = ok and summary and folder.id ~= own and summary.start.procedure
-    return procedure and (run.checkout and run.checkout.here(procedure) or procedure) == run.procedure
-      and (not next(run.targets)
-        or text.map(summary.start.targets or {}, function(name) return run.targets[name] end)[1])
-      and { folder = folder, unfinished = summary.unfinished, is_abandoned = summary.state == "abandoned",
-        has_due = summary.state == "done" and due_handlers.is_marked(folder) }
-  end)
+  -- After a move to another checkout, the procedure has several names.
+  query.procedures = not run.checkout and { run.procedure } or nil
+  query.target = next(run.targets) and not next(run.targets, (next(run.targets))) and next(run.targets) or nil
+  local next_folder = index.each(query)
+  return function()
+    for folder in next_folder do
+      local summary = folder.id ~= own and index.summary(folder)
+      local procedure = summary and summary.start.procedure
+      if summary and (run.checkout and run.checkout.here(procedure) or procedure) == run.procedure
+        and (not next(run.targets)
+          or text.map(summary.start.targets or {}, function(name) return run.targets[name] end)[1]) then
+        return { folder = folder, unfinished = summary.unfinished, is_abandoned = summary.state == "abandoned",
+          has_due = summary.state == "done" and due_handlers.is_marked(folder) }
+      end
+    end
+  end
 end
+
+---@param other procedure.OtherRun
+---@return history.Run
+local function read(other) return native.internal("history/run").read(other.folder, 0) end
 
 ---@alias procedure.OpenChange { step: string, handler: string }
 
@@ -56,18 +74,19 @@ local function changes_of(other)
 end
 
 --- An unfinished run with a change that no handler has followed, in that run or a later one.
----@param runs table[]  see other_runs
 ---@return string? id
 ---@return string? handler
-local function find_unhandled(runs)
-  local function read(i) return native.internal("history/run").read(runs[i].folder, 0) end
-  for i, summary in ipairs(runs) do
-    local open = summary.unfinished and not summary.has_due and changes_of(read(i)) or {}
-    for later = i, 1, -1 do
-      if not open[1] then break end
+local function find_unhandled()
+  for other in other_runs { with = { "unfinished" } } do
+    local history = other.unfinished and not other.has_due and read(other)
+    local open = history and not_handled(changes_of(history), history) or {}
+    -- A handler runs only after a change.
+    local next_later = other_runs { with = { "changing" }, after_run = other.folder.id, oldest_first = true }
+    while open[1] do
+      local later = next_later()
+      if not later then return other.folder.id, open[1].handler end
       open = not_handled(open, read(later))
     end
-    if open[1] then return summary.folder.id, open[1].handler end
   end
 end
 
@@ -82,14 +101,14 @@ end
 
 --- Names the handlers that an abandoned run or a caught failure has left due. The operator may have done their work by
 --- hand, so this is a warning, and only the first run that finishes afterwards gives it.
----@param runs table[]  see other_runs
-local function warn_of_due(runs)
-  local function read(i) return native.internal("history/run").read(runs[i].folder, 0) end
-  for i, summary in ipairs(runs) do
-    local other = (summary.has_due or summary.is_abandoned and not native.is_given_up(summary.folder)) and read(i)
+local function warn_of_due()
+  for summary in other_runs { with = { "abandoned", "handlers_due", "no_result" } } do
+    local other = (summary.has_due or summary.is_abandoned and not native.is_given_up(summary.folder)) and read(summary)
     local open = other and not_handled(changes_of(other), other) or {}
-    for later = i - 1, 1, -1 do
-      if not open[1] then break end
+    local next_later = other_runs { after_run = summary.folder.id, oldest_first = true }
+    while open[1] do
+      local later = next_later()
+      if not later then break end
       local next_run = read(later)
       open = text.map(not_handled(open, next_run), function(change)
         return not (next_run.state == "done" and next_run.step[change.step]) and change
@@ -104,10 +123,10 @@ local function warn_of_due(runs)
 end
 
 local function check()
-  local runs = run.skipped_handlers[1] and other_runs() or {}
-  warn_of_due(runs)
+  if run.skipped_handlers[1] then warn_of_due() end
   if not run.is_unlocked then return end
-  local id, handler = find_unhandled(runs)
+  local id, handler
+  if run.skipped_handlers[1] then id, handler = find_unhandled() end
   if id and run.mode ~= "plan" then
     local earlier = run.found and run.found.message
     run.found = native.new_error("procedure.found", text.join("\n", earlier, message_for(id, handler)))

@@ -40,6 +40,19 @@ for name in "done" failed killed paused half_undone refused; do
   rolls_back "$name"
 done
 
+# All of them in one state directory, which is large enough for an index.
+left "done"
+for copy in a b c d; do
+  for folder in /mnt/runs/{failed,killed,paused,half_undone,refused}/state/runs/*; do cp -a "$folder" "/mnt/state/runs/${folder##*/}$copy"; done
+done
+for from in journals index; do
+  run runs --json
+  same "the runs, from the $from" "$(find /mnt/state/runs -name journal.jsonl | wc -l)" "$(jq length "$TMPDIR/stdout")"
+  same "the unfinished ones" "$(jq -c 'map(select(.unfinished).run)' "$TMPDIR/stdout")" \
+    "$("$OPSHOST" runs --json --state unfinished | jq -c 'map(.run)')"
+done
+holds "there is an index" test -s /mnt/state/index
+
 for name in failed killed paused refused; do
   left "$name"
   run resume last

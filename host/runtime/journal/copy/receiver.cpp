@@ -19,6 +19,7 @@
 #include "host/runtime/base/os/write_all.hpp"
 #include "host/runtime/base/text/output_text.hpp"
 #include "host/runtime/journal/copy/link.hpp"
+#include "host/runtime/journal/store/run_index.hpp"
 #include "host/runtime/journal/store/shared_files.hpp"
 
 namespace opshost::journal {
@@ -102,8 +103,10 @@ std::optional<std::string> records_kept(const RunFolder& folder) {
 void add_records(const RunFolder& folder, std::optional<std::string>& kept, const std::string& text) {
   if (text.empty()) return;
   const auto path = journal_path(folder);
-  if (const auto before = std::exchange(kept, std::nullopt))
-    return check_written(path, replace_state_file(path, *before + text));
+  if (const auto before = std::exchange(kept, std::nullopt)) {
+    check_written(path, replace_state_file(path, *before + text));
+    return update_index(folder);
+  }
   const Descriptor file(::open(path.c_str(), O_WRONLY | O_APPEND | O_CLOEXEC));
   check_written(path, file ? write_file(file.get(), text) : errno);
   if (::fdatasync(file.get()) != 0) check_written(path, errno);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "host/runtime/journal/fleet/shard_journal.hpp"
+#include "host/runtime/journal/store/run_index.hpp"
 #include "host/runtime/journal/store/run_summary.hpp"
 
 namespace opshost::journal {
@@ -44,34 +45,56 @@ Value document_of(const RunFolder& folder, const History& history) {
   return document;
 }
 
+RunQuery changing_runs_of(const std::string& procedure, const std::string& target) {
+  return {.with = trait::kChanging, .procedures = {procedure}, .target = target};
+}
+
+/// nullopt: the run is of another procedure or host, or has changed nothing.
+std::optional<History> changes_of(const RunFolder& folder, const std::string& procedure, const std::string& target) {
+  if (is_given_up(folder)) return std::nullopt;
+  const auto start = read_first(folder);
+  if (!start) read_run(folder);  // throws, unless the run was killed before its first record was written
+  if (!start || start->text("procedure") != procedure) return std::nullopt;
+  if (!target.empty() && !has_target(*start, target)) return std::nullopt;
+  auto history = whole_history(folder);
+  return has_changed_hosts(history) ? std::optional(std::move(history)) : std::nullopt;
+}
+
 }  // namespace
 
 std::optional<Value> last_run_of(const std::string& procedure, const std::string& target, const std::string& except) {
-  for (const auto& folder : list_runs()) {
-    if (folder.id == except) continue;
-    if (is_given_up(folder)) continue;
-    const auto start = read_first(folder);
-    if (!start) read_run(folder);  // throws, unless the run was killed before its first record was written
-    if (!start || start->text("procedure") != procedure) continue;
-    if (!target.empty() && !has_target(*start, target)) continue;
-    const auto history = whole_history(folder);
-    if (has_changed_hosts(history)) return document_of(folder, history);
-  }
-  return std::nullopt;
+  std::optional<History> history;
+  const auto last = first_run(changing_runs_of(procedure, target), [&](const RunFolder& folder) {
+    if (folder.id != except) history = changes_of(folder, procedure, target);
+    return history.has_value();
+  });
+  return last && history ? std::optional(document_of(*last, *history)) : std::nullopt;
+}
+
+void LastRuns::find_latest(const std::string& procedure, const std::string& target) {
+  latest_[{procedure, target}] = "";
+  // An unfinished run does not count: its resume asks for the one before it.
+  first_run(changing_runs_of(procedure, target), [&](const RunFolder& folder) {
+    try {
+      const auto history = changes_of(folder, procedure, target);
+      if (!history || history->unfinished()) return false;
+    } catch (const Error&) {
+      return false;  // so the run before the damaged one stays
+    }
+    latest_[{procedure, target}] = folder.id;
+    return true;
+  });
 }
 
 bool LastRuns::has(const RunFolder& folder, const Record& start) {
   if (start.flag("script") || is_given_up(folder)) return false;
   auto targets = targets_of(start);
-  targets.emplace_back();  // a question about any host
+  targets.insert(targets.begin(), "");  // a question about any host
   const auto procedure = start.text("procedure");
-  std::erase_if(targets, [&](const std::string& target) { return known_.contains({procedure, target}); });
-  if (targets.empty()) return false;
-  const auto history = whole_history(folder);
-  if (!has_changed_hosts(history)) return false;
-  if (history.unfinished()) return true;  // its resume asks for the one before it
-  for (const auto& target : targets) known_.emplace(procedure, target);
-  return true;
+  return std::ranges::any_of(targets, [&](const std::string& target) {
+    if (!latest_.contains({procedure, target})) find_latest(procedure, target);
+    return latest_[{procedure, target}] == folder.id;
+  });
 }
 
 }  // namespace opshost::journal

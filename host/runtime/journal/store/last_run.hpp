@@ -1,6 +1,6 @@
 #pragma once
+#include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
 
@@ -15,11 +15,13 @@ std::optional<Value> last_run_of(const std::string& procedure, const std::string
 /// Tells which runs last_run_of() can answer with.
 class LastRuns {
  public:
-  /// Ask about every run, latest first. Plain scripts, which have no facts and results, do not count.
+  /// For a finished run. Plain scripts, which have no facts and results, do not count.
   bool has(const RunFolder& folder, const Record& start);
 
  private:
-  std::set<std::pair<std::string, std::string>> known_;  ///< procedure and target
+  void find_latest(const std::string& procedure, const std::string& target);
+
+  std::map<std::pair<std::string, std::string>, std::string> latest_;  ///< by procedure and target; "": none
 };
 
 }  // namespace opshost::journal

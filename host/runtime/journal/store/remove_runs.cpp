@@ -1,11 +1,19 @@
 #include "host/runtime/journal/store/remove_runs.hpp"
 
+#include <fcntl.h>
+
 #include <algorithm>
+#include <chrono>
 #include <filesystem>
 #include <fstream>
+#include <map>
+#include <thread>
 
 #include "host/runtime/base/os/fault_point.hpp"
 #include "host/runtime/base/os/sync_folder.hpp"
+#include "host/runtime/journal/fleet/shard_journal.hpp"
+#include "host/runtime/journal/store/file_lock.hpp"
+#include "host/runtime/journal/store/run_index.hpp"
 #include "host/runtime/journal/store/shared_files.hpp"
 
 namespace opshost::journal {
@@ -22,14 +30,23 @@ namespace fs = std::filesystem;
 
 std::string note_path() { return state_folder() + "/latest-removed"; }
 
+struct HeldRun {
+  RunFolder folder;
+  Descriptor lock;
+  bool can_block_rollback = false;
+};
+
+std::map<std::string, HeldRun>& held_runs() {
+  static std::map<std::string, HeldRun> runs;
+  return runs;
+}
+
 /// Before the first run goes: after a crash in between, a rollback rather asks a person once too often.
-void note_latest_removed(const std::vector<OldRun>& runs) {
+void note_latest_removed(const std::vector<HeldRun>& runs) {
   auto latest = latest_removed_run();
   const auto known = latest;
   for (const auto& run : runs) {
-    // A prompt never blocks a rollback, so its deletion must not do that either.
-    const auto start = read_first(run.folder);
-    if (!start || !start->flag("prompt")) latest = std::max(latest, run.folder.id);
+    if (run.can_block_rollback) latest = std::max(latest, run.folder.id);
   }
   if (latest == known) return;
   if (const int failure = replace_state_file(note_path(), latest + "\n"); failure != 0) {
@@ -38,9 +55,30 @@ void note_latest_removed(const std::vector<OldRun>& runs) {
   }
 }
 
-bool is_as_chosen(const OldRun& run) {
+/// nullopt: the run is busy, or is not as it was chosen.
+std::optional<HeldRun> hold(const OldRun& run) {
+  auto lock = lock_run(run.folder);
+  if (!lock) return std::nullopt;
   const auto history = read_run(run.folder).history;
-  return history.last_time() == run.last_time && !history.unfinished();
+  if (history.start() == nullptr || history.last_time() != run.last_time || history.unfinished()) return std::nullopt;
+  // A prompt never blocks a rollback, so its deletion must not do that either.
+  const bool can_block = !history.start()->flag("prompt") && (history.has_acted() || is_fleet(history));
+  return HeldRun{run.folder, std::move(*lock), can_block};
+}
+
+/// Processes take turns with the note and with the folder of removed runs.
+Descriptor lock_removal() {
+  const auto path = state_folder() + "/prune.lock";
+  auto file = open_state_file(path, O_RDWR);
+  const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(30);
+  while (file && !take_lock(file, path)) {
+    if (std::chrono::steady_clock::now() > until)
+      throw Error("procedure.run_busy", "another process is deleting runs (it has locked " + path + "); try again");
+    std::this_thread::sleep_for(std::chrono::milliseconds(5));
+  }
+  if (file) return file;
+  throw Error("journal.not_writable",
+              "cannot write " + path + " (" + errno_text(errno) + "), so no run was deleted; check its folder");
 }
 
 }  // namespace
@@ -52,7 +90,27 @@ std::string latest_removed_run() {
   return id;
 }
 
-std::vector<std::string> remove_runs(const std::vector<OldRun>& runs) {
+std::vector<std::string> hold_runs(const std::vector<OldRun>& runs) {
+  held_runs().clear();
+  std::vector<std::string> others;
+  for (const auto& run : runs) {
+    try {
+      if (auto held = hold(run)) held_runs().emplace(run.folder.id, std::move(*held));
+    } catch (const Error&) {
+      if (run_with_id(run.folder.id)) throw;
+    }
+    if (!held_runs().contains(run.folder.id)) others.push_back(run.folder.id);
+  }
+  return others;
+}
+
+void remove_runs(const std::vector<std::string>& ids) {
+  std::vector<HeldRun> runs;
+  for (auto& [id, run] : std::exchange(held_runs(), {})) {
+    if (std::ranges::find(ids, id) != ids.end()) runs.push_back(std::move(run));
+  }
+  if (runs.empty()) return;
+  const auto turn = lock_removal();
   note_latest_removed(runs);
   // A run that is being deleted has its folder here, on the same disk as the others. It is no run, because it has no
   // journal of its own. What a crash left goes first.
@@ -61,13 +119,7 @@ std::vector<std::string> remove_runs(const std::vector<OldRun>& runs) {
   fs::remove_all(removed, failed);
   if (failed) cannot_remove(removed, failed.value());
   make_private_folder(removed);
-  std::vector<std::string> stayed;
   for (const auto& run : runs) {
-    const auto lock = lock_run(run.folder);
-    if (!lock || !is_as_chosen(run)) {
-      stayed.push_back(run.folder.id);
-      continue;
-    }
     fs::rename(run.folder.path, removed + "/" + run.folder.id, failed);
     if (failed) cannot_remove(run.folder.path, failed.value());
     fault_point("prune.renamed");
@@ -79,7 +131,6 @@ std::vector<std::string> remove_runs(const std::vector<OldRun>& runs) {
   fault_point("prune.synced");
   fs::remove_all(removed, failed);
   if (failed) cannot_remove(removed, failed.value());
-  return stayed;
 }
 
 }  // namespace opshost::journal

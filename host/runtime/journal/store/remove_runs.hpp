@@ -11,12 +11,17 @@ struct OldRun {
   std::string last_time;  ///< of its last record, when it was chosen
 };
 
-/// Deletes finished runs. A crash leaves each run whole or gone. Returns the ids of those that stayed: another process
-/// works on them, or has since they were chosen. Throws Error("journal.not_writable").
-std::vector<std::string> remove_runs(const std::vector<OldRun>& runs);
+/// Locks finished runs until remove_runs, so that nobody rolls one back while its backups are deleted. Returns the ids
+/// of the others: they are gone, or another process works on them or has since they were chosen. Each lock takes a file
+/// descriptor. Throws Error("journal...").
+std::vector<std::string> hold_runs(const std::vector<OldRun>& runs);
 
-/// The id of the latest run that was ever deleted; "": none was. A rollback of an earlier run cannot see whether that
-/// one made changes after it.
+/// Deletes these held runs, and unlocks all others. A crash leaves each run whole or gone. Throws
+/// Error("journal.not_writable").
+void remove_runs(const std::vector<std::string>& ids);
+
+/// The id of the latest run that has changed something and was deleted; "": none was. A rollback of an earlier run
+/// cannot see what that one has changed.
 std::string latest_removed_run();
 
 }  // namespace opshost::journal

@@ -23,6 +23,7 @@
 #include "host/runtime/base/text/json_text.hpp"
 #include "host/runtime/base/text/names.hpp"
 #include "host/runtime/journal/store/file_lock.hpp"
+#include "host/runtime/journal/store/run_index.hpp"
 #include "host/runtime/journal/store/shared_files.hpp"
 
 namespace opshost::journal {
@@ -172,9 +173,9 @@ std::string state_folder() {
   return folder;
 }
 
-RunFolder new_run_folder() {
-  const auto runs = state_folder() + "/runs";
-  make_private_folder(runs);
+namespace {
+
+RunFolder make_run_folder(const std::string& runs) {
   while (true) {
     auto id = new_id();
     auto path = runs + "/" + id;
@@ -190,56 +191,50 @@ RunFolder new_run_folder() {
   }
 }
 
+}  // namespace
+
+RunFolder new_run_folder() {
+  const auto runs = state_folder() + "/runs";
+  make_private_folder(runs);
+  return add_to_index([&runs] { return make_run_folder(runs); });
+}
+
+std::string runs_folder() { return wanted_state_folder() + "/runs"; }
+
+std::optional<RunFolder> run_with_id(const std::string& id) {
+  if (id.empty() || id.find('/') != std::string::npos || id == "." || id == "..") return std::nullopt;
+  RunFolder folder{id, runs_folder() + "/" + id};
+  // A run that this account cannot read counts: it may hold the lock of a host.
+  std::error_code hidden;
+  const bool is_run =
+      fs::exists(folder.path + kJournal, hidden) || (hidden && id.starts_with('2') && fs::exists(folder.path, hidden));
+  return is_run ? std::optional(std::move(folder)) : std::nullopt;
+}
+
 std::vector<RunFolder> list_runs() {
   std::vector<RunFolder> runs;
-  std::error_code failed;
-  const auto folder = wanted_state_folder() + "/runs";
-  for (auto entry = fs::directory_iterator(folder, failed); entry != fs::directory_iterator();
-       entry.increment(failed)) {
-    const auto path = entry->path().string();
-    const auto id = entry->path().filename().string();
-    // A run that this account cannot read is listed too: it may hold the lock of a host.
-    std::error_code hidden;
-    const bool is_run = fs::exists(path + kJournal, hidden) || (hidden && id.starts_with('2'));
-    if (is_run) runs.push_back({id, path});
-  }
-  if (failed && failed != std::errc::no_such_file_or_directory) not_readable(folder, failed.value());
-  std::sort(runs.begin(), runs.end(), [](const auto& one, const auto& other) { return one.id > other.id; });
+  for (auto& run : find_runs({})) runs.push_back(std::move(run.folder));
   return runs;
 }
 
-namespace {
-
-bool is_of_prompt(const RunFolder& folder) {
-  try {
-    const auto start = read_first(folder);
-    return start && start->flag("prompt");
-  } catch (const Error&) {  // the command that gets this run reports it
-    return false;
-  }
-}
-
-}  // namespace
-
 RunFolder find_run(const std::string& name) {
-  const auto runs = list_runs();
-  std::vector<RunFolder> fits;
-  std::vector<std::string> ids;
-  for (const auto& run : runs) {
-    ids.push_back(run.id);
-    if (run.id == name) return run;
-    if (run.id.starts_with(name) || run.id.ends_with("-" + name)) fits.push_back(run);
+  if (const auto run = run_with_id(name)) return *run;
+  if (name == "last") {
+    if (const auto last = find_runs({.without = trait::kPrompt, .most = 1}); !last.empty()) return last[0].folder;
+    if (const auto any = find_runs({.most = 1}); !any.empty()) {
+      throw Error("usage.run",
+                  "there is no run \"last\", because prompts and `eval` do not count; the latest of them is " +
+                      any[0].folder.id);
+    }
   }
-  if (name == "last" && !runs.empty()) {
-    if (const auto last = std::ranges::find_if_not(runs, is_of_prompt); last != runs.end()) return *last;
-    throw Error("usage.run",
-                "there is no run \"last\", because prompts and `eval` do not count; the latest of them is " + ids[0]);
-  }
-  if (fits.size() == 1) return fits.front();
+  const auto fits = find_runs({.part_of_id = name});
+  if (fits.size() == 1) return fits.front().folder;
   if (fits.size() > 1) {
     throw Error("usage.run", "\"" + name + "\" is the beginning of " + std::to_string(fits.size()) + " runs (" +
-                                 fits[0].id + ", " + fits[1].id + ", ...); give more of the id");
+                                 fits[0].folder.id + ", " + fits[1].folder.id + ", ...); give more of the id");
   }
+  std::vector<std::string> ids;
+  for (auto& run : list_runs()) ids.push_back(std::move(run.id));
   throw Error("usage.run", "there is no run \"" + name + "\"" + did_you_mean(name, ids) +
                                "; `opshost runs` lists those in " + wanted_state_folder());
 }

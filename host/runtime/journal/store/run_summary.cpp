@@ -1,6 +1,6 @@
 #include "host/runtime/journal/store/run_summary.hpp"
 
-#include <algorithm>
+#include "host/runtime/journal/store/run_index.hpp"
 
 namespace opshost::journal {
 
@@ -30,17 +30,9 @@ std::optional<RunSummary> from_history(const RunFolder& folder) {
   return summary;
 }
 
-/// True for a run such as a status. Steps of the site and of people may have made changes in spite of its `uses`.
 bool has_only_read(const RunFolder& folder, const Record& start) {
-  const auto* field = start.field("uses");
-  const auto* uses = field == nullptr ? nullptr : field->get_if<ValueMap>();
-  const auto observes = [](const auto& use) { return use.second == Value("observe"); };
-  if (uses == nullptr || uses->empty() || !std::ranges::all_of(*uses, observes)) return false;
-  if (is_given_up(folder)) return true;
-  const auto history = read_run(folder).history;
-  // An operator who adds an answer means the run that has asked.
-  return !history.has_acted() && history.owed().empty() && history.state() != "waiting for an answer" &&
-         history.state() != "paused";
+  // An empty history has done nothing, so the first test is about `uses` only.
+  return is_status_run(start, History()) && (is_given_up(folder) || is_status_run(start, read_run(folder).history));
 }
 
 }  // namespace
@@ -61,27 +53,30 @@ std::optional<RunSummary> read_summary(const RunFolder& folder) {
 std::vector<std::string> targets_of(const Record& start) { return start.texts("targets"); }
 
 RunFolder find_run_to_continue(const std::string& name) {
-  std::optional<RunFolder> reading;
-  for (const auto& folder : name == "last" ? list_runs() : std::vector<RunFolder>()) {
+  if (name != "last") return find_run(name);
+  const auto is_repair = [](const Record& start) { return start.text("procedure") == "shared.hosts"; };
+  const auto acting = first_run({.without = trait::kPrompt | trait::kStatus}, [&](const RunFolder& folder) {
     const auto start = read_first(folder);
-    if (start && (start->text("procedure") == "shared.hosts" || start->flag("prompt"))) continue;
-    if (!start || !has_only_read(folder, *start)) return folder;
-    if (!reading) reading = folder;
-  }
+    return !start || (!is_repair(*start) && !has_only_read(folder, *start));
+  });
+  if (acting) return *acting;
+  const auto reading = first_run({.without = trait::kPrompt}, [&](const RunFolder& folder) {
+    const auto start = read_first(folder);
+    return !start || !is_repair(*start);
+  });
   return reading ? *reading : find_run(name);
 }
 
 std::string open_run_hint() {
-  for (const auto& folder : list_runs()) {
+  const auto open = first_run({.with = trait::kUnfinished, .without = trait::kScript}, [](const RunFolder& folder) {
     try {
       const auto summary = read_summary(folder);
-      if (summary && summary->unfinished && !summary->start.flag("script"))
-        return "; the latest that is not finished is " + folder.id;
+      return summary && summary->unfinished && !summary->start.flag("script");
     } catch (const Error&) {
-      continue;  // a damaged run cannot be resumed
+      return false;  // a damaged run cannot be resumed
     }
-  }
-  return {};
+  });
+  return open ? "; the latest that is not finished is " + open->id : "";
 }
 
 }  // namespace opshost::journal

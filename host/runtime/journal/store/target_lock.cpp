@@ -15,6 +15,7 @@
 #include "host/runtime/base/os/write_all.hpp"
 #include "host/runtime/journal/run_state.hpp"
 #include "host/runtime/journal/store/file_lock.hpp"
+#include "host/runtime/journal/store/run_index.hpp"
 #include "host/runtime/journal/store/shared_files.hpp"
 
 namespace opshost::journal {
@@ -120,9 +121,8 @@ std::string owed_text(const std::vector<const Cleanup*>& owed) {
 
 /// Throws if the run named in the lock's file is unfinished. A deleted or finished run does not count.
 void check_holder(const std::string& target, const std::string& holder) {
-  const auto runs = list_runs();
-  const auto run = std::find_if(runs.begin(), runs.end(), [&](const RunFolder& known) { return known.id == holder; });
-  if (run == runs.end() || is_given_up(*run)) return;
+  const auto run = run_with_id(holder);
+  if (!run || is_given_up(*run)) return;
   const auto read = read_run(*run);
   if (keeps_lock(read.history, target)) throw_unfinished(target, holder, read.history);
 }

@@ -18,6 +18,7 @@
 #include "host/runtime/journal/run_start.hpp"
 #include "host/runtime/journal/run_state.hpp"
 #include "host/runtime/journal/store/last_run.hpp"
+#include "host/runtime/journal/store/run_index.hpp"
 #include "host/runtime/journal/store/run_summary.hpp"
 #include "host/runtime/journal/store/shared_files.hpp"
 #include "host/runtime/lua/error_object.hpp"
@@ -153,7 +154,8 @@ std::optional<Value> last_run(const std::string& procedure, const std::optional<
 
 Value locking_runs(const std::vector<std::string>& hosts) {
   ValueList found;
-  for (const auto& folder : journal::list_runs()) {
+  for (const auto& [folder, traits] :
+       journal::find_runs({.with = journal::trait::kUnfinished, .without = journal::trait::kScript})) {
     try {
       const auto summary = journal::read_summary(folder);
       if (!summary || !summary->unfinished) continue;

@@ -26,6 +26,7 @@ local text = native.internal("front/text")
 ---@field was_running boolean?
 ---@field was_healthy boolean?
 ---@field restart string?
+---@field engine table?  for ensure/prune.lua
 
 ---@class ensure.Container
 ---@field engine any
@@ -307,6 +308,7 @@ function Container:apply(step)
   local before = step:remember("container", now and { id = now.id, was_running = is_running(now),
     was_healthy = health.of(now.inspected) ~= "unhealthy" and now.inspected.State.Status == "running"
       and not self.probation,
+    engine = native.internal("docker/endpoints").route_of(self.engine),
     restart = settings.restart_policy(now.inspected.HostConfig) } or { was_running = false })
   if not native.is_plan() then self:tidy(step, before) end
   now = self.now

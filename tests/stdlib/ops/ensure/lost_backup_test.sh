@@ -60,7 +60,8 @@ rolls_back "with the whole backup"
 run run p.lua
 chmod 0 "$backups"
 run runs --prune 2200-01-01 --yes
-mentions "remains; delete it by hand"
+exits 1 "a backup cannot be pruned"
+mentions "on this machine remains: "
 chmod 700 "$backups"
 
 has_no_script() { ! pgrep -f -- "ops.ensure $dir" >/dev/null; }
