@@ -166,8 +166,45 @@ Any summary_table(const Any& folder) {
                   {"last_time", run->last_time}};
 }
 
-/// One change for each host or server, because a plain script can have a million changes. A run with locked hosts also
-/// has one in `local_changes` for each path on this machine.
+/// The changes after `since`, latest first, without repetitions. Of a plain script, which can have a million, only the
+/// last ones: then the result is false.
+bool list_calls(const journal::History& history, const std::string& since, ValueList& calls) {
+  constexpr std::size_t kMostOfScript = 1000;
+  std::set<std::string> known;
+  for (auto at = history.changes().rbegin(); at != history.changes().rend(); ++at) {
+    const auto& change = at->second;
+    if (!change.sent() || change.time <= since) continue;
+    if (journal::is_fleet(history) && journal::is_coordinator_step(change.step)) continue;
+    const bool is_of_server = change.subject.starts_with("mysql ") || change.subject.starts_with("ensemble ");
+    if (!known.insert(change.step + "\n" + change.subject + "\n" + (is_of_server ? "" : call_text(change))).second)
+      continue;
+    if (is_script(history) && calls.size() == kMostOfScript) return false;
+    const auto step = history.steps().find(change.step);
+    auto call = change_table(change, "");
+    auto& fields = *call.get_if<ValueMap>();
+    fields.emplace_back("called", change.function);
+    fields.emplace_back("arguments", journal::from_journal_form(change.arguments));
+    fields.emplace_back("has_undo", step != history.steps().end() && step->second.has_undo);
+    calls.push_back(std::move(call));
+  }
+  return true;
+}
+
+/// `left` is the fact of stdlib/internal/ensure/record.lua.
+ValueList ready_steps(const journal::History& history) {
+  ValueList steps;
+  for (const auto& [path, step] : history.steps()) {
+    if (step.subjects.empty()) continue;
+    const auto* fact = history.recorded("fact", "state left by " + path);
+    const auto* left = fact == nullptr ? nullptr : fact->field("value");
+    steps.push_back(present_fields({{"path", path},
+                                    {"subjects", text_list(step.subjects)},
+                                    {"left", left == nullptr ? Value() : journal::from_journal_form(*left)}}));
+  }
+  return steps;
+}
+
+/// stdlib/internal/history/footprint.lua describes the fields.
 Any run_footprint(const Any& folder, const std::string& since) {
   journal::History history;
   std::vector<std::string> targets;
@@ -184,21 +221,23 @@ Any run_footprint(const Any& folder, const std::string& since) {
     by_hand = by_hand || (record.kind == "answer" && record.text("kind") == "manual" && record.time > since);
   }
   std::set<std::string> servers;
-  std::set<std::string> local_paths;
   ValueList changes;
-  ValueList local_changes;
   for (const auto& [id, change] : history.changes()) {
     if (!change.sent() || change.time <= since) continue;
     if (journal::is_fleet(history) && journal::is_coordinator_step(change.step)) continue;
     if (servers.insert(change.subject.substr(0, change.subject.find(kWithin))).second)
       changes.push_back(change_table(change, ""));
-    const bool is_local = change.function.starts_with("local.") && change.function != "local.mkdir";
-    if (is_local && !targets.empty() && local_paths.insert(change.subject).second)
-      local_changes.push_back(change_table(change, ""));
   }
+  std::set<std::string> handlers;
+  for (const auto& [path, step] : history.steps()) handlers.insert(step.handlers.begin(), step.handlers.end());
+  ValueList calls;
+  const bool has_all_calls = list_calls(history, since, calls);
   return ValueMap{{"targets", text_list(targets)},
                   {"changes", std::move(changes)},
-                  {"local_changes", std::move(local_changes)},
+                  {"calls", std::move(calls)},
+                  {"has_all_calls", has_all_calls},
+                  {"ready_steps", ready_steps(history)},
+                  {"handlers", text_list(handlers)},
                   {"cwd", history.start() == nullptr ? std::string() : history.start()->text("cwd")},
                   {"by_hand", by_hand},
                   {"sessions", std::move(sessions)}};

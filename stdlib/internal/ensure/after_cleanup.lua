@@ -7,6 +7,7 @@ local outcomes = native.internal("ensure/outcome")
 local probe = native.internal("ensure/probe")
 local reopened = native.internal("procedure/reopened")
 local states = native.internal("ensure/states")
+local subjects = native.internal("procedure/subjects")
 local text = native.internal("front/text")
 
 -- Seconds. The checksum of a large file takes minutes.
@@ -14,31 +15,9 @@ local PROBE_TIMEOUT = 600
 
 ---@class ensure.RecordedOutcome: ensure.Outcome
 ---@field step string
+---@field target string
 ---@field record integer
 ---@field is_finished boolean
-
----@type table<string, ensure.RecordedOutcome[]?>?
-local by_target
-
---- What the ready steps of earlier processes have left on a target, in the order of the procedure.
----@param target string
----@return ensure.RecordedOutcome[]
-local function recorded_on(target)
-  if by_target then return by_target[target] or {} end
-  by_target = {}
-  local steps = native.recorded_steps("")
-  table.sort(steps, function(one, other) return one.first_begun < other.first_begun end)
-  for _, step in ipairs(steps) do
-    local fact = native.recorded("fact", effects.outcome_fact(step.path))
-    for _, outcome in ipairs(fact and (step.ever_finished or step.changed) and fact.value.outcomes or {}) do
-      local sent = effects.of_step(step.path)
-      outcome.step, outcome.is_finished = step.path, step.ever_finished
-      outcome.record = math.max(fact.record, sent[1] and sent[#sent].record or 0)
-      by_target[fact.value.target] = text.append(by_target[fact.value.target] or {}, { outcome })
-    end
-  end
-  return by_target[target] or {}
-end
 
 --- The state of a subject after a later step; nil: that step does not define it.
 ---@param before ensure.Outcome
@@ -51,26 +30,25 @@ local function state_after(before, later)
     local state = {}
     for name, value in pairs(before.state) do state[name] = later.state[name] or value end
     return { subject = subject, state = state }
-  elseif text.starts(subject, later.subject .. "/") and kind == "absent" then
+  elseif subjects.is_within(subject, later.subject) and kind == "absent" then
     return { subject = subject, state = { type = "absent" } }
-  elseif text.starts(later.subject, subject .. "/") and kind ~= "absent" and before.state.type == "absent" then
+  elseif subjects.is_within(later.subject, subject) and kind ~= "absent" and before.state.type == "absent" then
     return { subject = subject, state = { type = "directory" } }
   end
 end
 
 --- A step that did not finish may or may not have made its change, so several states can be the run's own.
----@param target string
 ---@param own ensure.RecordedOutcome
 ---@return ensure.Outcome[]
 ---@return integer  the record of the last step that has set one of them
 ---@return string[]  the steps whose changes have made them
-local function expected_states(target, own)
+local function expected_states(own)
   local expected, since, makers, is_later = { own }, own.record, {}, false
-  for _, other in ipairs(recorded_on(target)) do
+  for _, other in ipairs(subjects.recorded_on(own.target .. " " .. own.subject, "outcome")) do
     local state = is_later and state_after(expected[1], other)
     if state and other.is_finished then expected, since = {}, math.max(since, other.record) end
     expected[#expected + 1] = state or nil
-    if (state == other or other == own) and effects.of_step(other.step)[1] then
+    if (state == other or other == own) and subjects.changes_of(other.step)[1] then
       makers = text.append(other.is_finished and {} or makers, { other.step })
     end
     is_later = is_later or other == own
@@ -95,7 +73,7 @@ end
 ---@return procedure.Reopened
 local function verdict_of(target, goal, own, step)
   local id = native.redact_as_stored(target.id)
-  local expected, since, makers = expected_states(id, own)
+  local expected, since, makers = expected_states(own)
   local found = not goal.read
     and probe.path(target, own.subject, { limit = states.SMALL, timeout = PROBE_TIMEOUT }).state
   local current = found and outcomes.of_path(own.subject, found).state or goal.read()
@@ -132,8 +110,8 @@ end
 ---@return procedure.Reopened
 return function(target, goals, step, record)
   local id = native.redact_as_stored(target.id)
-  local own = text.map(recorded_on(id), function(outcome) return outcome.step == step.path and outcome end)
-  if #own ~= #goals then
+  local own = (subjects.step(step.path) or {}).outcomes or {}
+  if #own ~= #goals or own[1].target ~= id then
     -- Packages, reboots and the steps of version 0.2 have no recorded state.
     local subject = goals[#goals].subject
     local service = subject:match("^service (.*)")

@@ -9,6 +9,7 @@ local frames = native.internal("procedure/frame")
 local records = native.internal("ensure/record")
 local results = native.internal("history/comparison")
 local run = native.internal("procedure/run")
+local subjects = native.internal("procedure/subjects")
 local text = native.internal("front/text")
 
 --- A goal that has left its subject, or a part of it.
@@ -76,7 +77,7 @@ end
 ---@param with_old_content table<string, true?>  paths of steps
 ---@return procedure.Compared[][]  by target
 local function select_goals(with_old_content)
-  local targets, by_id, by_subject = {}, {}, {}
+  local targets, by_id, kind = {}, {}, "goal of the " .. run.mode
   for _, new in ipairs(finished_goals(with_old_content)) do
     local id = new.ready.target.id .. (new.ready.target.options.container or "")
     if not by_id[id] then
@@ -84,12 +85,12 @@ local function select_goals(with_old_content)
       table.insert(targets, by_id[id])
     end
     table.insert(by_id[id], new)
-    local key = id .. " " .. (new.recorded and new.subject.names[1] or new.goal.subject)
-    by_subject[key] = text.append(text.map(by_subject[key] or {}, function(old)
-      old.is_superseded = supersedes(new, old)
+    local subject = id .. " " .. (new.recorded and new.subject.names[1] or new.goal.subject)
+    for _, old in ipairs(subjects.at(subject, kind)) do
       if new.goal.is_edit or new.goal.parts then table.insert(old.followers, new) end
-      return not old.is_superseded and old
-    end), { new })
+      old.is_superseded = old.is_superseded or supersedes(new, old)
+    end
+    subjects.add(subject, kind, new)
   end
   return text.map(targets, function(goals)
     return text.map(goals, function(one) return not one.is_superseded and one end)

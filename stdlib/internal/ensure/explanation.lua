@@ -6,6 +6,7 @@ local difference = native.internal("ensure/difference")
 local effects = native.internal("procedure/effects")
 local later_changes = native.internal("ensure/later_changes")
 local run = native.internal("procedure/run")
+local subjects = native.internal("procedure/subjects")
 local text = native.internal("front/text")
 
 --- True if the clean-up that was registered right before the step has reverted it, as for a maintenance flag.
@@ -13,7 +14,7 @@ local text = native.internal("front/text")
 ---@return boolean
 local function is_cleaned_up(one)
   local path = run.mode ~= "rollback" and cleanup.before(one.path)
-  local changes = path and effects.of_step("clean-up: " .. path) or {}
+  local changes = path and subjects.changes_of("clean-up: " .. path) or {}
   if not changes[1] then return false end
   local names = text.append({ one.goal.subject }, one.subject.names)
   for _, effect in ipairs(changes) do

@@ -2,6 +2,7 @@
 local native = ...
 
 local effects = native.internal("procedure/effects")
+local subjects = native.internal("procedure/subjects")
 local text = native.internal("front/text")
 
 ---@class ensure.LaterChanges
@@ -10,9 +11,6 @@ local text = native.internal("front/text")
 ---@field all procedure.Effect[]
 
 local later_changes = {}
-
---- Of a plain script, which can have a million.
-local LAST_CHANGES = 1000
 
 --- False only if both are known to be different machines. A call to a database or an API can reach any.
 ---@param one string?
@@ -32,8 +30,8 @@ end
 local function changes_subject(effect, names, has_children)
   for _, changed in ipairs(effect.names or effect.subjects) do
     for _, name in ipairs(names) do
-      local is_above = text.starts(name, changed .. "/") and not effect.keeps_content and effect.kind ~= "directory"
-      if changed == name or is_above or has_children and text.starts(changed, name .. "/") then return true end
+      local is_above = subjects.is_within(name, changed) and not effect.keeps_content and effect.kind ~= "directory"
+      if changed == name or is_above or has_children and subjects.is_within(changed, name) then return true end
     end
   end
   return false
@@ -48,7 +46,7 @@ end
 ---@return ensure.LaterChanges
 function later_changes.of_run(path, since, target, names, has_children)
   local later, machine = { of_subject = {}, commands = {}, all = {} }, effects.machine_of(target)
-  for _, effect in ipairs(effects.since(since)) do
+  for _, effect in ipairs(subjects.changes_since(since)) do
     if effect.step ~= path and may_reach(effect.target, target) then
       table.insert(later.all, effect)
       if effects.machine_of(effect.target) == machine and changes_subject(effect, names, has_children) then
@@ -62,56 +60,29 @@ function later_changes.of_run(path, since, target, names, has_children)
 end
 
 --- True if later package steps name all these packages. What is unknown counts as named.
----@param subjects ensure.RecordedSubject[]  of those steps
+---@param recorded ensure.RecordedSubject[]  of those steps
 ---@param parts string[]?
 ---@return boolean
-function later_changes.cover(subjects, parts)
+function later_changes.cover(recorded, parts)
   local named = {}
-  for _, subject in ipairs(subjects) do
+  for _, subject in ipairs(recorded) do
     if not subject.parts then return true end
     text.append(named, subject.parts)
   end
-  return subjects[1] ~= nil and not text.map(parts or {}, function(part) return not text.find(named, part) end)[1]
+  return recorded[1] ~= nil and not text.map(parts or {}, function(part) return not text.find(named, part) end)[1]
 end
 
----@type history.Run[]?
+---@type history.Footprint[]?
 local other_runs
 
 --- The runs that have worked since this one began. A damaged one was already reported by the check for later runs.
----@return history.Run[]
+---@return history.Footprint[]
 local function read_other_runs()
-  local own = native.run_folder()
+  local footprint, own = native.internal("history/footprint"), native.run_folder()
   local start = (native.run_summary(own) or {}).start
-  return text.map(start and native.list_runs() or {}, function(folder)
-    if folder.id == own.id or folder.id < own.id and start.mock then return nil end
-    local ok, result = native.pcall(function()
-      local summary = native.run_summary(folder)
-      return summary and (folder.id > own.id or summary.last_time > start.t)
-        and native.internal("history/run").read(folder, LAST_CHANGES)
-    end)
-    if not ok and (native.is_stop(result) or not native.is_error(result)) then error(result, 0) end
-    return ok and result
+  return text.map(start and footprint.runs_after(own, start) or {}, function(folder)
+    return (footprint.try_read(folder, ""))
   end)
-end
-
---- What a change of another run has touched, in the form of this run's effects.
----@param other history.Run
----@param change table
----@param ready table<string, ensure.Record?>  by the path of their fact
----@return procedure.Effect
-local function effect_in(other, change, ready)
-  local fact = ready[effects.outcome_fact((change.step or ""):gsub("^undo: ", ""))]
-  local effect = { subjects = {} }
-  if fact and fact.subjects then return effects.describe_ready(effect, fact) end
-  local server, path = (change.subject or ""):match("^(.-) > (.*)$")
-  server = server or change.subject or ""
-  path = path or change.call:match('^Host:put%(".-", "(/[^"]*)"') or change.call:match('^Host:[%l_]+%("(/[^"]*)"')
-  effect.target, effect.is_complete = server == "this machine" and "local" or "<" .. server .. ">", path ~= nil
-  if path then
-    local absolute = path:find("^/") and path or (other.start.cwd or "") .. "/" .. path
-    effect.subjects[1] = effects.normalized(effect.target, absolute)
-  end
-  return effect
 end
 
 --- What other runs have done after that time.
@@ -126,11 +97,8 @@ function later_changes.of_other_runs(since, target, names, has_children, is_edit
   other_runs = other_runs or read_other_runs()
   local command, machine = nil, effects.machine_of(target)
   for _, other in ipairs(other_runs) do
-    local ready = {}
-    for _, fact in ipairs(other:records_of("fact")) do ready[fact.path] = type(fact.value) == "table" and fact.value end
-    for _, change in ipairs(other.changes) do
-      local effect = (change.time >= since or other.start.mock) and not text.starts(change.state, "not applied")
-        and effect_in(other, change, ready)
+    for _, call in ipairs(other.calls) do
+      local effect = (call.time >= since or other.start.mock) and call.effect
       if effect and effects.machine_of(effect.target) == machine and changes_subject(effect, names, has_children) then
         if not (is_edit and effect.is_edit) then return true end
         command = other.id

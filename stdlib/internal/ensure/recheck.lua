@@ -173,7 +173,7 @@ end
 function Finished:is_removed_by(position, commands)
   local names = text.append({ self.ready.goals[position].subject }, self.recorded.subjects[position].names)
   return (self.ready.step:recall("before") or {}).state == "absent" and text.map(commands, function(effect)
-    return effects.mentions(effect, names) and effects.mentions(effect, { "rm", "mv", "unlink", "rmdir" })
+    return effects.mentions(effect, names) and effects.removes(effect)
   end)[1] ~= nil
 end
 

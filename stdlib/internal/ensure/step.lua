@@ -106,6 +106,7 @@ local function options_of(ready)
     local to_apply = open or pending or {}
     pending = nil
     records.write(ready)
+    if run.resuming and run.mode == "run" then native.internal("ensure/later_work")(ready) end
     if is_reopened then native.internal("procedure/undo_order").release(step.path) end
     for _, goal in ipairs(to_apply) do goal.apply(step) end
     is_applied = true

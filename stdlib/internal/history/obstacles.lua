@@ -1,119 +1,34 @@
 -- Finds the runs whose changes a resume or a rollback could overwrite.
 local native = ...
 
+local footprint = native.internal("history/footprint")
+local Overlap = native.internal("history/overlap")
+local subjects = native.internal("procedure/subjects")
 local text = native.internal("front/text")
 
-local THIS_MACHINE = "this machine"
 local MOST_CHANGES = 3
-local LOOPBACK = { ["127.0.0.1"] = true, ["::1"] = true, localhost = true }
-
----@class history.Footprint
----@field targets string[]  the hosts that the run has locked
----@field changes table[]  one for each host or server
----@field local_changes table[]  one for each path on this machine, if the run has targets
----@field cwd string  relative paths start there
----@field by_hand boolean  a person has done a manual step
----@field sessions { time: string, ignored_runs: string[], rolls_back: boolean }[]
----@field folder { id: string, path: string }?  these three only of the run that is to continue
----@field pending table[]?  the only work that it will do
----@field unlocked string?  its procedure, if it goes forward without locked hosts
-
---- The names and addresses of the hosts or servers that a change went to. Empty: they cannot be identified.
----@param change table
----@return string[]
-local function servers_of(change)
-  local server = (change.subject or ""):gsub(" > .*", "")
-  if server == THIS_MACHINE then return { server } end
-  -- Two contexts can be one cluster, and a journal has only the name of the context.
-  if server:find("^cluster ") then return { "Kubernetes" } end
-  local ensemble, jump_host = server:match("^ensemble ([^ /]+)"), server:match(" via [^ @]*@([^ :]+)")
-  local addresses = ensemble and text.words(ensemble .. ",", "%[?([^,]-)%]?:%d+,") or { change.address }
-  return text.append(text.map(addresses, function(address)
-    return LOOPBACK[address] and (jump_host or "localhost") or address:lower()
-  end), { change.host })
-end
-
---- nil: the run may have worked anywhere.
----@param footprint history.Footprint
----@return table<string, true?>?
-local function all_servers(footprint)
-  local names = {}
-  for _, name in ipairs(footprint.targets) do names[name] = true end
-  for _, change in ipairs(footprint.changes) do
-    local servers = servers_of(change)
-    if not servers[1] then return nil end
-    for _, name in ipairs(servers) do names[name] = true end
-  end
-  return next(names) and names or nil
-end
-
---- The absolute path of a change on this machine; nil: it is a command.
----@param change table
----@param cwd string
----@return string?
-local function local_path(change, cwd)
-  local path = change.subject:match("^" .. THIS_MACHINE .. " > (.+)")
-  if not path then return nil end
-  path = path:find("^/") and path or cwd .. "/" .. path
-  -- Links are resolved as they are now. The file itself may be gone.
-  local directory, name = path:match("^(.*/)([^/]*)$")
-  path = native.real_path(path) or (native.real_path(directory) or directory) .. "/" .. name
-  local parts = {}
-  for part in path:gmatch("[^/]+") do
-    if part == ".." then parts[#parts] = nil elseif part ~= "." then parts[#parts + 1] = part end
-  end
-  return "/" .. table.concat(parts, "/")
-end
-
---- The changes of the later run to local paths that the run has changed, too.
----@param own history.Footprint
----@param later history.Footprint
----@return table[]
-local function shared_local_changes(own, later)
-  local paths = {}
-  for _, path in ipairs(text.map(own.local_changes, function(change) return local_path(change, own.cwd) end)) do
-    paths[path] = true
-  end
-  return text.map(later.local_changes, function(change)
-    return paths[local_path(change, later.cwd) or ""] and change
-  end)
-end
-
---- What the later run has done where the run has worked; nil: nothing.
----@param own history.Footprint
----@param later history.Footprint
----@return string?
-local function conflict(own, later)
-  if not later.changes[1] and not later.by_hand then return nil end
-  local names = all_servers(own)
-  -- Runs for different hosts all keep their notes and downloads on the operator's machine, so only equal paths count.
-  if names and own.targets[1] and later.targets[1] then names[THIS_MACHINE] = nil end
-  local function shares(servers)
-    return not names or not servers[1] or text.map(servers, function(name) return names[name] end)[1]
-  end
-  local function describe(change) return native.internal("history/run").without_checksums(change.call) end
-  local shared = text.map(later.changes, function(change) return shares(servers_of(change)) and describe(change) end)
-  if not shared[1] then shared = text.map(shared_local_changes(own, later), describe) end
-  if shared[1] then return table.concat(text.append({}, shared, MOST_CHANGES), "; ") end
-  if not (later.targets[1] or later.by_hand) or not shares(later.targets) then return nil end
-  return later.changes[1] and describe(later.changes[1]) or "a manual step"
-end
 
 ---@class history.Obstacle
 ---@field id string
 ---@field text string
----@field is_procedure boolean?
----@field only_warns boolean?
 ---@field blocks boolean?  it needs --ignore-later-runs
 ---@field can_roll_back boolean?
+---@field overlap history.Overlap?  it blocks if the run reaches one of its subjects
+
+---@class history.Continuation  the run that is to continue
+---@field run history.Footprint
+---@field folder { id: string, path: string }
+---@field rolls_back boolean
+---@field is_done boolean?
+---@field is_partial boolean?  it does only its pending work
 
 --- An override for a rollback does not hold for a resume, which also reaches hosts that the run has not changed yet.
----@param footprint history.Footprint
+---@param run history.Footprint
 ---@param rolls_back boolean
 ---@return table<string, string?>  id of a run -> the time at which the operator last ignored it
-local function ignored_times(footprint, rolls_back)
+local function ignored_times(run, rolls_back)
   local times = {}
-  for _, session in ipairs(footprint.sessions) do
+  for _, session in ipairs(run.sessions) do
     if rolls_back or not session.rolls_back then
       for _, id in ipairs(session.ignored_runs) do times[id] = session.time end
     end
@@ -121,77 +36,77 @@ local function ignored_times(footprint, rolls_back)
   return times
 end
 
----@param work { path: string }[]
----@param change table
----@return boolean
-local function is_part_of(work, change)
-  local step = (change.step or ""):gsub("^undo: ", "") .. "/"
-  return text.map(work, function(part) return text.starts(step, part.path:gsub("^undo: ", "") .. "/") end)[1] ~= nil
-end
-
 --- Reduces the footprint of a partial run to its pending work, if that belongs to known hosts.
----@param footprint history.Footprint
----@param folder { id: string, path: string }
+---@param run history.Footprint
 ---@param pending { path: string, host: string? }[]
-local function keep_pending(footprint, folder, pending)
+local function keep_pending(run, pending)
   local hosts = text.map(pending, function(work) return work.host end)
   if #hosts < #pending then return end
-  footprint.targets, footprint.pending = hosts, pending
-  footprint.changes = text.map(native.internal("history/run").read(folder).changes, function(change)
-    return is_part_of(pending, change) and change
-  end)
-  footprint.local_changes = text.map(footprint.changes, function(change) return change.subject and change end)
+  local function if_pending(one)
+    local step = (one.step or ""):gsub("^undo: ", "")
+    return text.map(pending, function(work) return subjects.is_within(step, (work.path:gsub("^undo: ", ""))) end)[1]
+      and one
+  end
+  run.targets, run.calls, run.subjects = hosts, text.map(run.calls, if_pending), text.map(run.subjects, if_pending)
+  run.changes = run.calls
 end
 
---- A run that locks no hosts does not show where it has yet to work. Another run of its procedure may have been there.
----@param own history.Footprint
----@param other { id: string, path: string }
----@param since string
----@return string?
-local function conflict_in_procedure(own, other, since)
-  local Run = native.internal("history/run")
-  return text.map(Run.read(other).changes, function(change)
-    local counts = change.time > since and not text.starts(change.state, "not applied")
-    return counts and (not own.pending or is_part_of(own.pending, change)) and Run.without_checksums(change.call)
-  end)[1]
+--- True if the run was begun by a release before 0.MINOR.
+---@param run history.Footprint
+---@param minor integer
+---@return boolean
+local function is_older_than(run, minor) return (tonumber(run.start.version:match("^0%.(%d+)")) or minor) < minor end
+
+--- The changes of the later run that stop the resume or the rollback. A run keeps the promises of its release: before
+--- 0.4.0 only the resume of pending work was checked, and before 0.3.0 only the rollback of a run that was done.
+---@param own history.Continuation
+---@param overlap history.Overlap
+---@return table[]
+local function conflicts(own, overlap)
+  local found = overlap:on_subjects(text.map(own.run.subjects, function(subject)
+    return (subject.call or not own.rolls_back) and subject
+  end), own.rolls_back)
+  if found[1] or own.rolls_back and not own.is_done and is_older_than(own.run, 3) then return found end
+  found = overlap:in_procedure(not own.rolls_back)
+  return own.rolls_back and not found[1] and overlap:with_commands() or found
 end
 
 --- True if this run is in the way of a rollback of the other one, too.
----@param folder { id: string, path: string }
----@param other { id: string, path: string }
----@param other_start table
+---@param own history.Continuation
+---@param folder { id: string, path: string }  of the other run
 ---@return boolean
-local function blocks_in_turn(folder, other, other_start)
-  local theirs = native.run_footprint(other, "")
-  local since = ignored_times(theirs, true)[folder.id] or folder.id > other.id and "" or other_start.t
-  return conflict(theirs, native.run_footprint(folder, since)) ~= nil
+local function blocks_in_turn(own, folder)
+  local other = assert(footprint.read(folder, ""))
+  local since = ignored_times(other, true)[own.run.id] or own.run.id > other.id and "" or other.start.t
+  local overlap = Overlap.new(other, assert(footprint.read(own.folder, since)))
+  return conflicts({ run = other, folder = folder, rolls_back = true }, overlap)[1] ~= nil
 end
 
----@param other { id: string, path: string }
----@param own history.Footprint
----@param since string  only changes after this time count
+---@param own history.Continuation
+---@param folder { id: string, path: string }
+---@param later history.Footprint
 ---@return history.Obstacle?
-local function obstacle_of(other, own, since)
-  local summary = native.run_summary(other)
-  if not summary or summary.last_time <= since then return nil end
-  local is_same = own.unlocked == summary.start.procedure
-  local change = conflict(own, native.run_footprint(other, since))
-    or is_same and conflict_in_procedure(own, other, since)
-  if not change then return nil end
-  if summary.state == "rolled_back" then
-    local left = native.internal("history/run").read(other):remains()[1]
-    return left and { id = other.id, only_warns = true,
-      text = ("the run %s is rolled back, except for %s"):format(other.id, left) }
+local function obstacle_of(own, folder, later)
+  if not later.changes[1] and not later.by_hand then return nil end
+  local Run, overlap = native.internal("history/run"), Overlap.new(own.run, later)
+  local blocking, start, state = conflicts(own, overlap), later.start, later.summary.state
+  local changes = blocking[1] and blocking or overlap:on_servers()
+  -- Repairs by hand must not block an unfinished run.
+  local may_block = not start.prompt and (not later.is_script or own.is_done)
+    and (own.rolls_back or own.is_partial or not is_older_than(own.run, 4))
+  if state == "rolled_back" then
+    local left = (changes[1] or later.by_hand) and Run.read(folder):remains()[1]
+    return left and { id = later.id, text = ("the run %s is rolled back, except for %s"):format(later.id, left) } or nil
   end
-  local is_procedure = summary.start.script ~= true
-  local name = summary.start.procedure == "shared.hosts" and "`opshost hosts run`"
-    or summary.start.prompt and ("`opshost %s`"):format(summary.start.procedure) or summary.start.procedure
-  -- Nothing says that another procedure works where a run without hosts and changes will.
-  local is_guess = own.unlocked and not is_same and not own.changes[1] and not own.pending
-  return { id = other.id, is_procedure = is_procedure, only_warns = summary.start.prompt or is_guess,
-    can_roll_back = is_procedure and summary.state ~= "abandoned"
-      and not blocks_in_turn(own.folder, other, summary.start),
-    text = ("the run %s of %s (%s), for example: %s"):format(other.id, name, summary.state, change) }
+  if not changes[1] then changes = overlap:with_commands() end
+  local name = start.procedure == "shared.hosts" and "`opshost hosts run`"
+    or start.prompt and ("`opshost %s`"):format(start.procedure) or start.procedure
+  local calls = text.unique(text.map(changes, function(change) return Run.without_checksums(change.call) end))
+  return { id = later.id, blocks = may_block and blocking[1] ~= nil, overlap = may_block and overlap or nil,
+    can_roll_back = own.rolls_back and blocking[1] and not later.is_script and state ~= "abandoned"
+      and not blocks_in_turn(own, folder),
+    text = calls[1] and ("the run %s of %s (%s), for example: %s"):format(later.id, name, state,
+      table.concat(calls, "; ", 1, math.min(#calls, MOST_CHANGES))) }
 end
 
 ---@param start table  the first record of a run
@@ -202,33 +117,34 @@ local function only_observes(start)
   end)[1]
 end
 
+--- With `with_all`, the list also has the runs that have worked elsewhere. They have no `text`.
 ---@param folder { id: string, path: string }
----@param options { rolls_back: boolean, is_done: boolean? }
+---@param options { rolls_back: boolean, is_done: boolean?, with_all: boolean? }
 ---@return history.Obstacle[]  latest first
 return function(folder, options)
-  local summary, own = native.run_summary(folder), native.run_footprint(folder, "")
-  local start, pending, ignored_at = summary.start, summary.pending, ignored_times(own, options.rolls_back)
-  if not own.changes[1] and (options.rolls_back or only_observes(start)) then return {} end
-  own.folder, own.unlocked = folder, not options.rolls_back and not own.targets[1] and start.procedure or nil
-  if summary.state == "partial" and pending[1] and text.starts(pending[1].path, "undo: ") == options.rolls_back then
-    keep_pending(own, folder, pending)
+  local start = native.run_summary(folder).start
+  local others, pruned = footprint.runs_after(folder, start), native.latest_removed_run()
+  if not others[1] and pruned <= folder.id then return {} end
+  local run = assert(footprint.read(folder, ""))
+  local pending, ignored_at = run.summary.pending, ignored_times(run, options.rolls_back)
+  if not run.changes[1] and (options.rolls_back or only_observes(start)) then return {} end
+  local own = { run = run, folder = folder, rolls_back = options.rolls_back, is_done = options.is_done,
+    is_partial = run.summary.state == "partial" }
+  if own.is_partial and pending[1] and text.starts(pending[1].path, "undo: ") == options.rolls_back then
+    keep_pending(run, pending)
   end
-  local found = text.map(native.list_runs(), function(other)
-    -- An earlier run may have been resumed since. The clock of a test does not show that.
+  local found = text.map(others, function(other)
     local is_later = other.id > folder.id
-    if other.id == folder.id or not is_later and start.mock then return nil end
-    local ok, result = native.pcall(obstacle_of, other, own, ignored_at[other.id] or is_later and "" or start.t)
-    if ok then return result end
-    if native.is_stop(result) or not native.is_error(result) then error(result, 0) end
-    return is_later and not ignored_at[other.id]
-      and { id = other.id, is_procedure = true, text = ("the run %s: %s"):format(other.id, result.message) }
+    local later, problem = footprint.try_read(other, ignored_at[other.id] or is_later and "" or start.t)
+    local obstacle = later and obstacle_of(own, other, later)
+    if obstacle then return (obstacle.text or options.with_all) and obstacle end
+    return problem and is_later and not ignored_at[other.id] and { id = other.id,
+      blocks = own.rolls_back and (own.is_done or not is_older_than(run, 3)),
+      text = ("the run %s: %s"):format(other.id, problem) }
   end)
-  local pruned = native.latest_removed_run()
   if pruned > folder.id and not ignored_at[pruned] then
-    found[#found + 1] = { id = pruned,
+    found[#found + 1] = { id = pruned, blocks = options.is_done,
       text = ("runs up to %s were deleted (`opshost runs --prune`), so their changes are unknown"):format(pruned) }
   end
-  -- Repairs by hand must not block an unfinished run.
-  for _, one in ipairs(found) do one.blocks = (one.is_procedure or options.is_done) and not one.only_warns end
   return found
 end

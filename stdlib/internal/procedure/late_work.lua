@@ -4,6 +4,7 @@ local native = ...
 
 local run = native.internal("procedure/run")
 local skips = native.internal("procedure/skips")
+local subjects = native.internal("procedure/subjects")
 local text = native.internal("front/text")
 
 local late_work = {}
@@ -12,7 +13,9 @@ local MOST_NAMED = 20
 --- The kinds of ready steps that replace all that was at their path.
 local REPLACES = { file = true, template = true, copy = true, link = true, absent = true, archive = true }
 
----@type { path: string, subjects: string[], source: string?, replaces: boolean? }[]  in the order of the procedure
+---@alias procedure.Reached { path: string, options: table, position: integer, state: table? }
+
+---@type procedure.Reached[]  in the order of the procedure
 local ready_steps = {}
 ---@type table<string, true>
 local followers = {}
@@ -35,11 +38,11 @@ function late_work.note_step(step, record)
   if is_finished and not (step.frame.item_host or step.options.is_handler) and late_work.follows_skip(step.path) then
     followers[step.path] = true
   end
-  local options = step.options
-  if options.subjects then
-    table.insert(ready_steps, { path = step.path, subjects = options.subjects, source = options.source_subject,
-      replaces = REPLACES[options.kind] })
-  end
+  if not step.options.subjects then return end
+  local reached = { path = step.path, options = step.options, position = #ready_steps + 1 }
+  table.insert(ready_steps, reached)
+  for _, subject in ipairs(step.options.subjects) do subjects.add(subject, "writer", reached) end
+  if step.options.source_subject then subjects.add(step.options.source_subject, "reader", reached) end
 end
 
 --- Call it for a finished step that a resume has not reached. False: no skip explains that.
@@ -76,49 +79,40 @@ local function is_of_later_process(late, early)
   return late > early and text.map(timeline().resumes, function(at) return early < at and at < late end)[1] ~= nil
 end
 
---- The journal decides, because the resume that ran the late step may have stopped before it reached the later one.
----@return string[]
-local function overwritten_steps()
-  -- subject -> the step with the latest change so far: of any kind, and of the kinds that replace it
-  local changed_by, replaced_by, lines = {}, {}, {}
-  for _, step in ipairs(ready_steps) do
-    local state = native.step_state(step.path) or {}
-    for _, subject in ipairs(step.subjects) do
-      -- Two edits of a file keep each other's lines, so their order matters only if one step replaces the whole file.
-      local by = (step.replaces and changed_by or replaced_by)[subject]
-      if by and state.ever_finished and is_of_later_process(by.at, state.last_change) then
-        table.insert(lines, ("%s (by %s)"):format(step.path, by.path))
-      end
-      for _, latest in ipairs(state.changed and { changed_by, step.replaces and replaced_by } or {}) do
-        if not latest[subject] or latest[subject].at < state.last_change then
-          latest[subject] = { path = step.path, at = state.last_change }
-        end
-      end
-    end
-  end
-  return lines
+--- The earlier steps of the procedure that have written or read a subject of this one.
+---@param step procedure.Reached
+---@param kind "writer"|"reader"
+---@return procedure.Reached[]
+local function earlier_steps(step, kind)
+  local found = {}
+  for _, subject in ipairs(step.options.subjects) do text.append(found, subjects.at(subject, kind)) end
+  return text.map(found, function(other) return other.position < step.position and other end)
 end
 
---- The steps that have read their source after a later step had changed it.
+--- The journal decides, because the resume that ran the late step may have stopped before it reached the later one.
+---@param step procedure.Reached
+---@return string?
+local function overwritten(step)
+  local by
+  for _, other in ipairs(step.state.ever_finished and earlier_steps(step, "writer") or {}) do
+    -- Two edits of a file keep each other's lines, so their order matters only if one step replaces the whole file.
+    local counts = other.state.changed and (REPLACES[step.options.kind] or REPLACES[other.options.kind])
+    if counts and other.state.last_change > (by and by.state.last_change or 0) then by = other end
+  end
+  return by and is_of_later_process(by.state.last_change, step.state.last_change)
+    and ("%s (by %s)"):format(step.path, by.path) or nil
+end
+
+--- The steps that have read their source after this later step had changed it.
+---@param step procedure.Reached
 ---@return string[]
-local function late_readers()
-  local read_by, lines = {}, {}
-  local function first_end(path)
-    local state = native.step_state(path)
-    return state and state.ever_finished and (timeline().first_end[path] or state.ended)
-  end
-  for _, step in ipairs(ready_steps) do
-    for _, subject in ipairs(step.subjects) do
-      for _, reader in ipairs(read_by[subject] or {}) do
-        local read, written = first_end(reader), first_end(step.path)
-        if read and written and native.step_state(step.path).changed and is_of_later_process(read, written) then
-          table.insert(lines, ("%s (changed by %s)"):format(reader, step.path))
-        end
-      end
-    end
-    if step.source then read_by[step.source] = text.append(read_by[step.source] or {}, { step.path }) end
-  end
-  return lines
+local function late_readers(step)
+  local function first_end(one) return timeline().first_end[one.path] or one.state.ended end
+  return text.map(step.state.changed and step.state.ever_finished and earlier_steps(step, "reader") or {},
+    function(reader)
+      return reader.state.ever_finished and is_of_later_process(first_end(reader), first_end(step))
+        and ("%s (changed by %s)"):format(reader.path, step.path)
+    end)
 end
 
 ---@param heading string
@@ -130,12 +124,16 @@ local function warn(heading, lines)
 end
 
 function late_work.report()
+  local readers = {}
+  for _, step in ipairs(ready_steps) do
+    step.state = native.step_state(step.path) or {}
+    text.append(readers, late_readers(step))
+  end
   warn("these steps ran while a host was skipped, and are not repeated. If they used the results of the hosts, they"
     .. " may be outdated; check them, or start a new run:", not skips.has_pending and text.keys(followers) or {})
   warn("these finished steps were overwritten by an earlier step that ran late; start a new run to apply them again:",
-    overwritten_steps())
-  warn("these steps ran late, after a later step had changed their source; check what they have copied:",
-    late_readers())
+    text.map(ready_steps, overwritten))
+  warn("these steps ran late, after a later step had changed their source; check what they have copied:", readers)
 end
 
 return late_work

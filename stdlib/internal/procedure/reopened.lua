@@ -4,7 +4,7 @@ local native = ...
 
 local connections = native.internal("connections")
 local place = native.internal("place")
-local effects = native.internal("procedure/effects")
+local subjects = native.internal("procedure/subjects")
 
 --- "keep": it is still done. "ask": the operator decides, unless its goal holds. nil: the rules of a resume apply.
 ---@alias procedure.Reopened "keep"|"ask"|nil
@@ -20,26 +20,24 @@ local reopened = {}
 ---@param path string  of the step
 ---@param since integer
 ---@param target string
----@param names string[]  see effects.on
+---@param names string[]  see subjects.changes_on
 ---@return procedure.Causes
 function reopened.causes(path, since, target, names)
-  local position, causes, last_later, last_certain = effects.position(path), {}, 0, nil
-  local function search(list, is_certain)
-    for i = #list, 1, -1 do
-      local effect = list[i]
-      if effect.record <= since then return end
+  local position, causes, last_later, last_certain = subjects.position(path), {}, 0, nil
+  for _, list in ipairs(subjects.changes_on(target, names)) do
+    for i = #list.entries, 1, -1 do
+      local effect = list.entries[i]
+      if effect.record <= since then break end
       if effect.last_cleanup == effect.record or effect.last_cleanup > since and effect.position < position then
+        local is_certain = list.relation == "at" or list.relation == "above" and effect.deletes
         causes.reverted = "maybe"
         if is_certain and effect.record > (last_certain and last_certain.record or 0) then last_certain = effect end
       elseif effect.step ~= path then
         causes.later_step, last_later = causes.later_step or effect.step, math.max(last_later, effect.record)
-        if causes.reverted or effect.last_cleanup <= since then return end
+        if causes.reverted or effect.last_cleanup <= since then break end
       end
     end
   end
-  local certain, possible = effects.on(target, names)
-  for _, list in ipairs(certain) do search(list, true) end
-  for _, list in ipairs(possible) do search(list, false) end
   if last_certain and last_certain.record > last_later then
     causes.reverted, causes.keeps_content = "surely", last_certain.keeps_content
   end
@@ -69,7 +67,7 @@ end
 ---@return procedure.Reopened
 local function of_own_step(step, record)
   local may_be_reverted, is_at_risk = false, false
-  for _, effect in ipairs(effects.of_step(step.path)) do
+  for _, effect in ipairs(subjects.changes_of(step.path)) do
     may_be_reverted = may_be_reverted or not effect.is_complete
     for _, subject in ipairs(effect.is_complete and effect.record > record.attempted and effect.subjects or {}) do
       local causes = reopened.causes(step.path, record.last_change, effect.target, { subject })

@@ -74,6 +74,21 @@ exits 0 "steps that the script no longer has are undone from the journal"
 ends_as rolled_back before
 cp "$fixtures/upgrade.lua" /mnt
 
+left killed
+id=$(basename /mnt/state/runs/*)
+cat >/mnt/later.lua <<'LUA'
+return require("ops.procedure").define { summary = "x", api = 1, uses = { ["local"] = "change" },
+  run = function(ctx) ctx:step("write", { run = function() require("local").chmod("login", "0644") end }) end }
+LUA
+run run /mnt/later.lua
+run resume "$id"
+if [[ $release == 2aae08a1 ]]; then
+  exits 0 "that release did not check a resume for later runs"
+  holds "it is a warning" grep -qF "could overwrite later changes" "$TMPDIR/stderr"
+else
+  exits 5 "a later run has changed a file of the run"
+fi
+
 left half_undone
 run resume last
 exits 0 "a resume continues a rollback that has made changes"
