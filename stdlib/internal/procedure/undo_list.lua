@@ -5,6 +5,7 @@ local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local replay = native.internal("procedure/replay")
 local skips = native.internal("procedure/skips")
+local subjects = native.internal("procedure/subjects")
 local text = native.internal("front/text")
 local tracked = native.internal("procedure/tracked")
 local undo_order = native.internal("procedure/undo_order")
@@ -97,8 +98,8 @@ local function has_to_follow(undo, earlier)
   -- An undo that has restored its own subject did not need the skipped one.
   for _, subject in ipairs(undo.options.subjects or {}) do
     for _, other in ipairs(earlier.options.subjects or {}) do
-      local overlaps = text.starts(subject .. "/", other .. "/") or text.starts(other, subject .. "/")
-      if overlaps and not (subject == other and native.step_state(undo.path).changed) then return true end
+      local has_restored = subject == other and native.step_state(undo.path).changed
+      if subjects.overlaps(subject, other) and not has_restored then return true end
     end
   end
   return false
