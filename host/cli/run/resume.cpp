@@ -64,6 +64,14 @@ Value check_later_runs(journal::RunJournal& run, const std::string& mode, const 
                                   {"ignore", options.ignore_later_runs}}});
 }
 
+/// True if the rollback has nothing to undo. It then names the run that has made the changes.
+bool report_idle_rollback(journal::RunJournal& run, Runtime& runtime) {
+  if (run.history().rolling_back()) return false;
+  return call_front_end(runtime, "history/idle_rollback",
+                        {ValueMap{{"id", run.folder().id}, {"path", run.folder().path}}, program_for_runs()}) ==
+         Value(true);
+}
+
 /// Files of the run decide which steps follow, so a difference needs a confirmation. Returns the files that differ.
 std::vector<std::string> check_files(journal::RunJournal& run, Runtime& runtime, bool only_warns,
                                      const RunOptions& options, const Checkout& checkout) {
@@ -107,8 +115,6 @@ void confirm_rollback_of_success(journal::RunJournal& run, const RunOptions& opt
   const auto text = "The run " + run.folder().id + " of " + printable(redact(history.start()->text("procedure"))) +
                     " succeeded " + humanize_duration(seconds_to_duration(std::max(age, 0.0)).value_or(Duration{})) +
                     " ago.";
-  if (const auto hint = history.has_acted() ? "" : journal::open_run_hint(); !hint.empty())
-    log(Level::warn, "the run " + run.folder().id + " made no changes, so there is nothing to undo" + hint);
   const auto answer = options.yes ? std::nullopt : confirm(text + "\nUndo its changes?");
   if (!answer) return say(text + " Rolling it back.\n");
   if (!*answer)
@@ -159,7 +165,8 @@ int take_on(const journal::RunFolder& folder, const std::string& mode, const Ses
   auto run = reopen_run(runtime.scheduler().io(), folder);
   check_state_allows(*run, mode, options);
   const auto ignored_runs = check_later_runs(*run, mode, options, runtime);
-  if (mode == "rollback" && run->history().state() == "done") confirm_rollback_of_success(*run, options);
+  const bool is_idle = mode.ends_with("rollback") && report_idle_rollback(*run, runtime);
+  if (mode == "rollback" && !is_idle && run->history().state() == "done") confirm_rollback_of_success(*run, options);
   const auto hosts = take_on_hosts(*run, session.inventory, options.edited, checkout);
   const auto edited = check_files(*run, runtime, plans, options, checkout);
   go_to_folder_of(*run, checkout);

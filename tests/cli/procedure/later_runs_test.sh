@@ -87,8 +87,43 @@ Nothing was changed. Check these changes and add --ignore-later-runs, or abandon
   "$(head -n 3 "$TMPDIR/stderr")"
 serves "newer old old"
 run run script.lua
+run plan --rollback "$later"
+exits 10 "a script that has written another file does not block a finished run"
+echo 'require("local").run { "true" }' >command.lua
+run run command.lua
 run resume "$later" --rollback
-exits 5 "a script blocks a finished run"
+exits 5 "a script with a command does"
+
+scenario "on:file('conf', 'new') need('repaired') on:file('version', 'new')"
+sed -i '/params =/d' p.lua
+cd a
+run run ../p.lua
+id=$(last_id)
+cd ../b
+touch repaired ../a/repaired
+run run ../p.lua
+cd ..
+run resume "$id"
+exits 0 "the same procedure in another directory of this machine is only a warning"
+said "could overwrite later changes"
+
+scenario "ctx:each(p.hosts, {}, deploy) ctx:step('check', { run = function() machine.run { 'true' } end })"
+run run p.lua --hosts a
+id=$(last_id)
+run run p.lua --hosts b
+run run p.lua --hosts a
+idle=$(last_id)
+for command in "plan --rollback" "resume --rollback"; do
+  # shellcheck disable=SC2086  # two words
+  run $command last
+  exits 0 "$command with nothing to undo"
+  same "it names the run with the changes" "warning: the run $idle made no changes in steps with an \`undo\`, so there is nothing to undo.
+  The changes were made by the run $id (done). To undo them: opshost resume $id --rollback" "$(head -n 2 "$TMPDIR/stderr" | sed '1s/^[0-9:]* //')"
+  holds "it claims no rollback" test "$(grep -c 'Rolling it back' "$TMPDIR/stderr")" = 0
+done
+run resume "$id" --rollback
+exits 0 "that command works"
+serves "old new old"
 
 scenario "need('repaired') deploy('a')"
 run run p.lua

@@ -21,7 +21,7 @@ run run p.lua
 exits 2 "a new run is no success"
 said "$message"
 run resume last --rollback
-said "made no changes, so there is nothing to undo; the latest that is not finished is $first"
+said "The changes were made by the run $first (failed). To undo them: opshost resume $first --rollback"
 run resume "$first"
 exits 0 "the resume restarts"
 run run p.lua
