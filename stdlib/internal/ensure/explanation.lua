@@ -62,6 +62,28 @@ local function is_work_of_followers(one, found)
   return not last.subject.left or not difference.from_record(last.goal, last.subject).seen
 end
 
+--- True if the command names the subject, and so may have restored its old state on purpose. A restart also names the
+--- files that it reads, so a handler counts only if it removes the subject.
+---@param one procedure.Compared
+---@param command procedure.Effect
+---@return boolean
+local function may_revert(one, command)
+  if command.kind then return one.goal.parts ~= nil and text.find(command.names, one.subject.names[1]) ~= nil end
+  local names = text.append(text.append({ one.goal.subject }, one.subject.names), one.subject.parts or {})
+  if not effects.mentions({ call = command.call or command.step }, names) then return false end
+  return not text.find(run.handlers, (command.step:gsub(" %(%d+%)$", "")), "path") or effects.removes(command)
+end
+
+--- True if the target is back in its state from before the step, and no command of the run explains that.
+---@param one procedure.Compared
+---@param commands procedure.Effect[]
+---@return boolean
+local function is_reverted(one, commands)
+  return run.mode ~= "rollback" and one.state.changed and not one.goal.is_transient
+    and not text.map(commands, function(command) return may_revert(one, command) end)[1]
+    and difference.is_none(difference.from_start(one.ready, one.position))
+end
+
 ---@param one procedure.Compared
 ---@param found ensure.Difference
 ---@return boolean is_changed_later  by a later step or run
@@ -79,6 +101,7 @@ return function(one, found)
   local is_changed, other_run = later_changes.of_other_runs(one.state.began, recorded.target, names, has_children,
     one.goal.is_edit)
   local command = later.commands[#later.commands]
+  if not is_changed and (command or other_run) and is_reverted(one, later.commands) then return false end
   return is_changed, command and (command.step == "" and "a command at the prompt" or ('"%s"'):format(command.step))
     or other_run and "the run " .. other_run
 end

@@ -97,6 +97,20 @@ exits 0 "after a later command"
 said 'file a/conf: its content differs; it is a file, 0644 '
 said '; "start" ran later, and may have changed it'
 
+fails_after "ctx:each({ 'a' }, {}, deploy) ctx:step('check', { run = function() machine.run { 'true' } end })" \
+  "deploy('b')"
+echo old | tee a/conf >a/served
+run resume last --json
+exits 2 "neither a handler nor another command explains that a finished host is back in its old state"
+differ a/conf
+run run p.lua
+serves "new new old"
+
+fails_after "on:file('a/flag', '') ctx:handler('import', { run = function() machine.run { 'sh', '-c', 'rm a/job' } end },
+  function() on:file('a/job', '') end)" "ctx:step('open', { run = function() machine.run { 'sh', '-c', 'gzip a/flag' } end })"
+run resume last
+exits 0 "unless the command names the path, and a handler also removes it"
+
 fails_after "on:file('a/conf', 'new') on:file('b/conf', 'new')"
 id=$(last_id)
 echo 'require("local").write_file("a/conf", "by a script")' >script.lua
