@@ -3,6 +3,7 @@
 local native = ...
 
 local effects = native.internal("procedure/effects")
+local subjects = native.internal("procedure/subjects")
 local text = native.internal("front/text")
 
 --- The undos of these ready steps change no files.
@@ -49,7 +50,7 @@ local function is_suspect(undo, obstacle)
   if undo.block_action or undo.options.is_handler then return false end
   if not obstacle.target then return not undo.options.is_ready_step end
   if undo.options.is_ready_step and WITHOUT_FILES[undo.options.kind] then return false end
-  local changes = effects.of_step(undo.path:sub(#"undo: " + 1))
+  local changes = subjects.changes_of(undo.path:sub(#"undo: " + 1))
   -- A manual task has no changes in the journal.
   return not changes[1] or text.map(changes, function(effect) return may_reach(effect, obstacle.target) end)[1] ~= nil
 end
