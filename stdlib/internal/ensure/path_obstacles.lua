@@ -115,8 +115,8 @@ end
 ---@param path string
 ---@return boolean
 local function comes_back(target, path)
-  for _, list in ipairs((native.internal("procedure/effects").on(target.id, { path }))) do
-    for _, effect in ipairs(list) do
+  for _, list in ipairs(native.internal("procedure/subjects").changes_on(target.id, { path })) do
+    for _, effect in ipairs((list.relation == "at" or list.relation == "above") and list.entries or {}) do
       local is_open = run.undos[effect.step] and not (native.step_state("undo: " .. effect.step) or {}).finished
       if effect.deletes and is_open and not model.of(target).paths[effect.subjects[1]] then return true end
     end
