@@ -134,6 +134,9 @@ return function(target, default_name, given, ...)
   local goals = { ... }
   local key = given.name or default_name:gsub("%c", function(c) return ("\\%d"):format(c:byte()) end)
     .. (target.name and " on " .. target.name or "")
+  if given.name and run.dropped and goals[1].is_path and not goals[2] then
+    key = native.internal("ensure/corrected_path")(key, goals[1].subject)
+  end
   local step = setmetatable({ path = frames.path(key) }, Step)
   local ready = { target = target, step = step, goals = goals, kind = default_name:match("^%S+"), given = given,
     arguments = records.take_arguments(), subjects = {}, frame = frames.current() }

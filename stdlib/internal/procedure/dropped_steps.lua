@@ -139,6 +139,10 @@ end
 ---@return boolean
 function dropped.is_passed(step) return step.first_begun < (latest[step.process .. " " .. step.parent] or 0) end
 
+---@param path string
+---@return procedure.RecordedStep?
+function dropped.recorded(path) return by_path[path] end
+
 ---@param step procedure.RecordedStep
 ---@return boolean
 function dropped.is_missing(step) return not run.claimed["step:" .. step.path] end

@@ -85,6 +85,26 @@ exits 2 "a resume that fails again, and rolls back by itself"
 mentions 'but that block is still in effect for b; it now holds for both'
 same "has removed the file of the old path" "" "$(ls b)"
 
+deployment 'on:file(host .. "/shpo", "new\n", { name = "config" })'
+fails_on a
+sed -i s/shpo/shop/ p.lua
+run resume last --edited
+exits 0 "a resume with the corrected path of a step that has a name"
+logged "restart-a shop shpo return-a drain-b restart-b shop return-b"
+mentions "\"a/drained/config\" created $PWD/a/shpo"
+run resume last --rollback
+exits 0 "its rollback"
+same "removes both files" "" "$(find a b -type f)"
+
+procedure_2 "$ON"'
+on:absent(machine.read_file("next"), { name = "remove" })
+ctx:step("check", function() sh("check") end)'
+touch one two fail-check && printf one >next
+run run p.lua
+rm fail-check && printf two >next && echo "-- edited" >>p.lua
+run resume last --edited
+holds "a path that the script reads is no correction" test ! -e one -a -e two
+
 # A renamed step finds nothing to change, and its handler still has to run.
 deployment 'on:file(host .. "/shop", "new\n", { name = "confgi" })'
 fails_on a
