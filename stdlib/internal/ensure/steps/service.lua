@@ -45,18 +45,28 @@ local function read_boot(target, name, attributes)
   attributes.boot, attributes.links = boot, links[1] and table.concat(links, "\n")
 end
 
+--- True if an earlier change of the plan may install the service. For an undo that is one which restores packages or
+--- units, so that the plan finds a service that somebody has removed.
+---@param target ensure.Target
+---@param name string
+---@return boolean
+local function may_be_installed(target, name)
+  if not native.is_plan() or native.planned_changes() == 0 then return false end
+  local planned = model.of(target)
+  if not (native.step_path() or ""):find("^undo: ") or planned.resources["restored packages"] then return true end
+  for path in pairs(planned.paths) do
+    if path:find("/systemd", 1, true) or path:find(name:match("^[^.@]*"), 1, true) then return true end
+  end
+  return false
+end
+
 ---@param target ensure.Target
 ---@param name string
 ---@param options table
 ---@return ensure.Attributes
 local function read(target, name, options)
   local function status() return service.status(target.place, name, { as_user = target.options.as_user }) end
-  -- An earlier change of the plan may install it.
-  local may_come = native.is_plan() and native.planned_changes() > 0
-  if may_come and (native.step_path() or ""):find("^undo: ") then
-    local planned = model.of(target)
-    may_come = next(planned.paths) ~= nil or planned.resources["restored packages"] ~= nil
-  end
+  local may_come = may_be_installed(target, name)
   local found = may_come and waiting.try(status, { "service.not_found" }) or not may_come and status()
   if not found then return { state = "stopped", boot = "disabled" } end
   if found.state == "unknown" then
