@@ -79,11 +79,18 @@ function leftovers.of_run(run)
   return found
 end
 
+---@param value any
+---@return string  equal for equal tables
+local function text_of(value)
+  if type(value) ~= "table" then return ("%q"):format(tostring(value)) end
+  return "{" .. table.concat(text.map(text.keys(value), function(key) return key .. text_of(value[key]) end)) .. "}"
+end
+
 ---@param options table
 ---@param connect fun(): any
 ---@return any
 function Cleaner:handle(options, connect)
-  local key = native.globals.require("json").encode(options)
+  local key = text_of(options)
   self.handles[key] = self.handles[key] or connect()
   return self.handles[key]
 end
