@@ -46,7 +46,7 @@ for _, entry in ipairs {
     "review that change, then resume. A rollback keeps it with `--obstacles keep`, or saves and replaces it with"
     .. " `--obstacles restore`" },
   { "no_target", "a rollback would restore a link whose target no longer exists",
-    "put that target back and roll back again, or keep the present link with `--obstacles keep`" },
+    "put that target back and roll back again; `--obstacles keep` undoes everything but the link and its target" },
   { "no_backup", "the backup that an undo needs was deleted, or belongs to another user",
     "resume as the user who made the change, or restore the previous state by hand and resume. Without the backup,"
     .. " opshost cannot verify a secret or a directory's content: continue with `--obstacles keep`" },

@@ -5,8 +5,8 @@
 --   before    the state before the first change; written after `old` is complete, and never replaced
 --   old       the previous file, link or directory; old.PID: another one that a retry has found
 --   after     the states that the step has made, each written before its change; and "inode N" if `old` is a hard link
---             of a removed file, which a process that has it open may still write to; and "dangling" if `old` is a link
---             whose target was missing
+--             of a removed file, which a process that has it open may still write to; and if `old` is a link,
+--             "resolves" or "dangling"
 --   found-*   what somebody else had put there, if the operator had it restored anyway
 -- The mode "inherit" leaves a new file or directory as the kernel creates it: with a default ACL or a setgid bit.
 local native = ...
@@ -173,6 +173,9 @@ check() {
 ]]
 scripts.CHANGE = CHANGE
 
+--- Reads names below the root directory after the header.
+scripts.SAVE = CHANGE .. "cd /; save_found"
+
 scripts.FORWARD = CHANGE .. [[
 # save COPY AFTER...: makes the backup with the command COPY, and checks that the path is still as it was probed.
 save() {
@@ -185,7 +188,9 @@ save() {
     mv "$backup/part" "$old"
   fi
   note "$@" >>"$backup/after"
-  if [ -L "$path" ] && [ ! -e "$path" ] && [ ! -s "$backup/before" ]; then note dangling >>"$backup/after"; fi
+  if [ -L "$path" ] && [ ! -s "$backup/before" ]; then
+    if [ -e "$path" ]; then note resolves; else note dangling; fi >>"$backup/after"
+  fi
   [ -s "$backup/before" ] || note "$expected" >"$backup/before"
   set -- "$backup/before" "$backup/after" "$backup"
   for file in "$old" "$new"; do

@@ -20,14 +20,6 @@ local undo = {}
 ---@return string
 function undo.stage(top, backup) return top .. "/.opshost-" .. native.sha256(backup):sub(1, 16) end
 
---- Where an undo saves what somebody else has changed. Each attempt has its own, so that none replaces another's copy.
----@param step ensure.Step
----@param backup string
----@return string
-function undo.directory_for_found(step, backup)
-  return ("%s/found-%d"):format(backup, (native.step_state("undo: " .. step.path) or { attempts = 1 }).attempts)
-end
-
 ---@class ensure.Situation
 ---@field fact table
 ---@field backup string
@@ -112,7 +104,9 @@ local function foreign_state(target, path, now, timeout)
   local can_restore = current.type == "directory" and (previous.type == "directory" or now.fact.to == "directory"
     and previous.type == "absent") or current.type ~= "directory" and current.type ~= "special"
     and previous.type ~= "directory" and now.found.top == probe.parent(now.found.path)
-  return { code = "ensure.changed", changed = { now.found.path }, can_restore = can_restore or nil,
+  return { code = "ensure.changed", can_restore = can_restore or nil,
+    changed = { current.type == "absent" and now.found.top .. "/" or now.found.path },
+    files = (current.type == "file" or current.type == "link") and { now.found.path } or nil,
     reason = current.type == "absent" and "it was removed since the step" or "it has changed since the step",
     details = ("it has changed since the step. It is %s. Before the step it was %s%s%s"):format(states.text(current),
       now.fact.state, previous.type == "file" and ", saved as " .. now.backup .. "/old" or "",
@@ -198,10 +192,12 @@ local function obstacle_of(target, step, path, spec, now, timeout)
         .. "/old is missing" }
   end
   local gone = previous.type == "link" and not now.after:find("\ndangling\n", 1, true)
-    and path_obstacles.missing_destination(target, now.found.path, previous.detail or "", timeout)
+    and path_obstacles.missing_destination(target, now.found.path, previous.detail or "",
+      now.after:find("\nresolves\n", 1, true) ~= nil, timeout)
   if gone then
     now.found.is_unmodelled = now.found.is_unmodelled or gone.is_unmodelled
-    return { code = "ensure.no_target", reason = ("its previous target %s no longer exists"):format(previous.detail) }
+    return { code = "ensure.no_target", changed = { gone.top .. "/" },
+      reason = ("its previous target %s no longer exists"):format(previous.detail) }
   end
   return not now.is_own and foreign_state(target, path, now, timeout) or nil
 end
@@ -220,12 +216,13 @@ local function changed_members(target, step, now, timeout)
   local changed = text.map(text.words(names, "%.(/[^\n]*)"), function(name)
     -- An earlier undo restores or removes it, or a directory around it.
     for slash in (name .. "/"):gmatch(".()/") do
-      if planned[directory .. name:sub(1, slash - 1)] then return nil end
+      local state = planned[directory .. name:sub(1, slash - 1)]
+      if state and (state.type ~= "directory" or state.unmodelled or state.removed_members) then return nil end
     end
     return directory .. name
   end)
   local listed = changed[1] and native.internal("ensure/resource").short_list(changed)
-  return listed and { code = "ensure.changed", what = listed, changed = changed, can_restore = true,
+  return listed and { code = "ensure.changed", what = listed, changed = changed, files = changed, can_restore = true,
     reason = "changed since it was unpacked", details = "somebody else has changed these files since the step: "
       .. listed } or nil
 end
@@ -241,7 +238,8 @@ function undo.run(target, step, path, spec, timeout)
   local current, fact = now.found.state, now.fact
   local differs = now.before ~= nil and now.before ~= states.line(current) and not now.is_same_file
   local is_archive = now.before and spec.undo_script and current.type == "directory" or false
-  if (differs or is_archive) and path_obstacles.is_needed(target, path, now.found.path, is_archive, timeout) then
+  local takes_content = is_archive or current.type == "link" and now.before == "absent"
+  if (differs or is_archive) and path_obstacles.is_needed(target, path, now.found.path, takes_content, timeout) then
     return
   end
   local function decide(obstacle)
@@ -253,7 +251,7 @@ function undo.run(target, step, path, spec, timeout)
   if choice == "keep" then return end
   local members = is_archive and decide(changed_members(target, step, now, timeout))
   local saves = members == "restore" or choice == "restore" and (current.type == "file" or current.type == "link")
-  local saved_in = saves and undo.directory_for_found(step, now.backup)
+  local saved_in = saves and path_obstacles.directory_for_found(step.path, now.backup)
   local has_rest = now.before and (#now.found.top > #fact.top or is_archive)
   if not differs and not has_rest and not now.is_staged then return end
   local previous = differs and previous_state(target, now, timeout) or current

@@ -86,6 +86,23 @@ function tree_undo.inspect(target, step, timeout)
   return situation
 end
 
+--- False if the previous state of an entry cannot replace what somebody else has left there.
+---@param target ensure.Target
+---@param change ensure.TreeChange
+---@param changes ensure.TreeChange[]
+---@param timeout number
+---@return boolean
+local function is_restorable(target, change, changes, timeout)
+  local from, to, parent = change.from.type, change.to.type, probe.parent(change.path)
+  -- A directory or a special file in the place of a file may be large, or in use.
+  if (from == "directory" or from == "special") and from ~= to then return false end
+  -- A step that has changed only the attributes has saved no content.
+  local needs_content = (to == "file" or to == "link") and change.from.detail ~= change.to.detail
+  if needs_content and not change.attempt then return false end
+  return from ~= "absent" or text.find(changes, parent, "path") ~= nil
+    or probe.path(target, parent, { timeout = timeout }).state.type == "directory"
+end
+
 --- Decides about the entries that somebody else has changed. Takes those that stay out of the changes.
 ---@param target ensure.Target
 ---@param now ensure.TreeSituation
@@ -96,14 +113,14 @@ end
 local function settle_foreign(target, now, path, backup, timeout)
   local listed, to_save, can_restore = resource.short_list(now.foreign), {}, true
   for _, change in ipairs(now.changes) do
-    if text.find(now.foreign, change.path) and change.from.type ~= "absent" then
-      to_save[#to_save + 1] = change.from.type ~= "directory" and change.path or nil
-      -- A directory or a special file in the place of a file may be large, or in use.
-      can_restore = can_restore and (change.from.type:find("^[fl]") ~= nil or change.from.type == change.to.type)
+    if text.find(now.foreign, change.path) then
+      to_save[#to_save + 1] = (change.from.type == "file" or change.from.type == "link") and change.path or nil
+      can_restore = can_restore and is_restorable(target, change, now.changes, timeout)
     end
   end
   local choice = path_obstacles.meet(target, { code = "ensure.changed", path = path, what = listed,
-    reason = "changed since the step", can_restore = can_restore or nil, changed = now.foreign, backup = backup,
+    reason = "changed since the step", can_restore = can_restore or nil, changed = now.foreign, files = to_save,
+    backup = backup,
     found = native.is_plan() and probe.path(target, path, { follow = true, timeout = timeout }) or nil,
     details = ("somebody else has changed %s since the step. The previous files are below %s"):format(listed, backup) },
     timeout)
@@ -132,7 +149,7 @@ function tree_undo.run(target, step, path, timeout)
   end
   if now.changes[1] and path_obstacles.is_needed(target, path, fact.path, true, timeout) then return end
   local to_save = now.foreign[1] and settle_foreign(target, now, path, backup or "", timeout) or {}
-  local saved_in = to_save[1] and path_undo.directory_for_found(step, backup or "")
+  local saved_in = to_save[1] and path_obstacles.directory_for_found(step.path, backup or "")
   if not now.changes[1] and not now.is_staged then return end
   local summary, listing = tree_changes.describe(now.changes, fact.path)
   local ops = { name = "ops", content = tree_changes.ops(now.changes, fact.top) }

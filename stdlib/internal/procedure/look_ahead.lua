@@ -4,8 +4,8 @@
 local native = ...
 
 local run = native.internal("procedure/run")
+local causes = native.internal("procedure/obstacle_cause")
 local frames = native.internal("procedure/frame")
-local may_be_removed = native.internal("procedure/obstacle_cause")
 local obstacles = native.internal("procedure/obstacles")
 local text = native.internal("front/text")
 
@@ -53,12 +53,10 @@ local function as_plan(fn)
   if not ok then error(failure, 0) end
 end
 
---- Marks the obstacles of the undo at this position that an earlier undo may remove.
+--- Marks the obstacles that an earlier undo may remove.
 ---@param findings procedure.UndoFindings
----@param undos procedure.Undo[]
----@param position integer
-function look_ahead.judge(findings, undos, position)
-  for _, obstacle in ipairs(findings.met) do obstacle.is_uncertain = may_be_removed(obstacle, undos, position) end
+function look_ahead.judge(findings)
+  for _, obstacle in ipairs(findings.met) do obstacle.is_uncertain = causes.may_be_removed(findings.undo, obstacle) end
 end
 
 --- Any other failure of a planned undo is no obstacle: an earlier undo or the time until then may cure it.
@@ -67,7 +65,7 @@ end
 ---@return table<string, true?>  the items that have an obstacle whose change is still in effect
 local function look(undos, scope_of)
   local blocked_items, unreachable = {}, {}
-  for position, undo in ipairs(undos) do
+  for _, undo in ipairs(undos) do
     local record, item = native.step_state(undo.path), look_ahead.item_of(undo)
     -- The command of an undo that was cut off may still be at work.
     if (undo.options or {}).is_ready_step and not unreachable[item or ""] and (record or {}).state ~= "begun" then
@@ -78,13 +76,13 @@ local function look(undos, scope_of)
       if not ok and native.is_error(failure) and NO_ANSWER[failure.code:match("[^.]*$")] then
         unreachable[item or ""] = true
       end
-      look_ahead.judge(findings, undos, position)
+      look_ahead.judge(findings)
       for _, obstacle in ipairs(findings.met) do
         obstacles.expected[findings.step] = true
         forbids_keeping = forbids_keeping or findings.forbids_keeping
         if not text.find(ahead, obstacle.what, "what") then table.insert(ahead, obstacle) end
         if item and obstacle.is_in_effect and not obstacle.is_uncertain then blocked_items[item] = true end
-        obstacle.item = item
+        obstacle.item, obstacle.host = item, undo.frame.item_host
       end
     end
   end
@@ -101,7 +99,17 @@ end
 ---@param list procedure.Obstacle[]
 ---@return string
 local function text_of(list)
-  if not list[2] then return list[1].error.message end
+  local notes = {}
+  for _, obstacle in ipairs(list) do
+    for _, entry in ipairs(obstacles.consequences(obstacle)) do
+      notes[#notes + 1] = native.printable(("With the link, %s stays too: %s"):format(entry.what, entry.reason))
+    end
+    notes[#notes + 1] = obstacle.needs and obstacle.is_in_effect and obstacle.host and not forbids_keeping
+      and native.printable(("To leave all of %s as it is, add --skip-host %s"):format(obstacle.host,
+        native.shell_word(obstacle.host))) or nil
+  end
+  local ending = table.concat(text.append({ "" }, text.unique(notes), MOST_NAMED), "\n")
+  if not list[2] then return list[1].error.message .. ending end
   local can_restore = choices_for(list).restore
   local lines = text.map(text.append({}, list, MOST_NAMED), function(obstacle)
     return native.printable(("%s: %s%s%s"):format(obstacle.what, obstacle.reason,
@@ -109,8 +117,9 @@ local function text_of(list)
       can_restore and not obstacle.can_restore and "; it can only be kept" or ""))
   end)
   lines[#lines + 1] = #list > MOST_NAMED and ("and %d more"):format(#list - MOST_NAMED) or nil
-  return ("the rollback has %d obstacles:\n  %s"):format(#list, table.concat(lines, "\n  ")) .. (native.is_plan() and ""
-    or ("\nFor the details: %s plan --rollback %s"):format(native.program_for_runs(), native.run_folder().id))
+  return ("the rollback has %d obstacles:\n  %s"):format(#list, table.concat(lines, "\n  ")) .. ending
+    .. (native.is_plan() and ""
+      or ("\nFor the details: %s plan --rollback %s"):format(native.program_for_runs(), native.run_folder().id))
 end
 
 --- It has the code of the first obstacle, as the undo itself would have.
@@ -193,6 +202,12 @@ function look_ahead.run(undos, scope_of, after_failure)
   end
   if is_automatic then
     postponed = text.map(ahead, function(obstacle) return blocked_items[obstacle.item or ""] and obstacle end)
+    -- Without a fan-out nothing tells which undos are those of the host that cannot go back.
+    for _, obstacle in ipairs(ahead) do
+      if obstacle.needs and obstacle.is_in_effect and not obstacle.item and not obstacle.is_uncertain then
+        error(error_of(ahead), 0)
+      end
+    end
     return blocked_items
   end
   if text.find(ahead, false, "is_uncertain") then ask(ahead) end

@@ -1,10 +1,12 @@
--- Whether an earlier undo may remove an obstacle. A plan knows what the undo of a step on a path leaves. But a script's
--- own step or a package may have changed the same file later in the run, and its undo may take that back.
+-- What the undos before and after an obstacle may do to it. A plan knows what the undo of a step on a path leaves. But
+-- a script's own step or a package may have changed the same file, and its undo may take that back.
 local native = ...
 
 local effects = native.internal("procedure/effects")
 local subjects = native.internal("procedure/subjects")
 local text = native.internal("front/text")
+
+local causes = {}
 
 --- The undos of these ready steps change no files.
 local WITHOUT_FILES = { service = true, sysctl = true, manifests = true, rebooted = true }
@@ -17,7 +19,8 @@ local WITHOUT_FILES = { service = true, sysctl = true, manifests = true, reboote
 local times
 
 ---@return procedure.StepTimes
-local function read_times()
+local function step_times()
+  if times then return times end
   local history, first_change, ended = native.read_run(native.run_folder()), {}, {}
   for _, change in ipairs(history.changes) do
     if change.step then first_change[change.step] = first_change[change.step] or native.parse_timestamp(change.time) end
@@ -25,8 +28,13 @@ local function read_times()
   for _, step in ipairs(history.steps) do
     ended[step.path] = step.state ~= "begun" and step.ended_at and native.parse_timestamp(step.ended_at) or nil
   end
-  return { first_change = first_change, ended = ended }
+  times = { first_change = first_change, ended = ended }
+  return times
 end
+
+---@param undo procedure.Undo
+---@return string
+local function step_of(undo) return undo.path:sub(#"undo: " + 1) end
 
 --- True if this change of the run may have reached the files of the target in a way that a plan does not follow.
 ---@param effect procedure.Effect
@@ -43,44 +51,106 @@ local function may_reach(effect, target)
   return is_remote or effect.target:find("^<container ") ~= nil or effect.target:find("^<pod ") ~= nil
 end
 
----@param undo procedure.Undo  it runs before the undo with the obstacle
----@param obstacle procedure.Obstacle
+---@param undo procedure.Undo
+---@param target string
 ---@return boolean
-local function is_suspect(undo, obstacle)
-  if undo.block_action or undo.options.is_handler then return false end
-  if not obstacle.target then return not undo.options.is_ready_step end
-  if undo.options.is_ready_step and WITHOUT_FILES[undo.options.kind] then return false end
-  local changes = subjects.changes_of(undo.path:sub(#"undo: " + 1))
+local function may_change_files(undo, target)
+  local changes = subjects.changes_of(step_of(undo))
   -- A manual task has no changes in the journal.
-  return not changes[1] or text.map(changes, function(effect) return may_reach(effect, obstacle.target) end)[1] ~= nil
+  return not changes[1] or text.map(changes, function(effect) return may_reach(effect, target) end)[1] ~= nil
 end
 
---- True if the foreign change came after the end of all these steps, so that none of them has made it. Only durations
+---@param undo procedure.Undo
+---@return boolean
+local function is_own(undo) return not (undo.block_action or undo.options.is_handler or undo.options.is_ready_step) end
+
+--- The entries before the undo that may change what it finds. Of the blocks, only those around it are in effect then.
+---@param undo procedure.Undo
+---@param obstacle procedure.Obstacle
+---@return procedure.Undo[]
+local function suspects_before(undo, obstacle)
+  local around, block = {}, obstacle.error.code == "ensure.changed" and undo.frame.block
+  while block do around["undo: " .. block:step_path("enter", 1)], block = true, block.outer end
+  return text.map(text.append({}, undo.undos, undo.position - 1), function(other)
+    if not obstacle.target then return is_own(other) and other end
+    local is_candidate = other.block_action and around[other.path] or not other.block_action
+      and not other.options.is_handler and not (other.options.is_ready_step and WITHOUT_FILES[other.options.kind])
+    return is_candidate and may_change_files(other, obstacle.target) and other
+  end)
+end
+
+--- True if the foreign change came after all that the run and its rollback have done on that machine. Only durations
 --- are compared, because the clock of the target may differ from ours.
 ---@param obstacle procedure.Obstacle
 ---@param suspects procedure.Undo[]
 ---@return boolean
-local function is_later_than(obstacle, suspects)
+local function is_after_run(obstacle, suspects)
   local delay = obstacle.changed_after and obstacle.changed_after()
-  if not delay then return false end
-  times = times or read_times()
-  local began = times.first_change[obstacle.step]
-  for _, undo in ipairs(suspects) do
-    local ended = times.ended[undo.path:sub(#"undo: " + 1)]
-    if not began or not ended or began + delay <= ended then return false end
+  local began = delay and step_times().first_change[obstacle.step]
+  if not began then return false end
+  local steps = text.map(suspects, step_of)
+  for path in pairs(step_times().first_change) do
+    steps[#steps + 1] = text.map(subjects.changes_of(path), function(effect)
+      return effect.target == obstacle.target or may_reach(effect, obstacle.target or "")
+    end)[1] and path or nil
+  end
+  for _, path in ipairs(steps) do
+    if began + delay <= (step_times().ended[path] or math.huge) then return false end
   end
   return true
 end
 
+--- True if an earlier undo may remove the obstacle, so that it cannot be predicted.
+---@param undo procedure.Undo  that has met it
 ---@param obstacle procedure.Obstacle
----@param undos procedure.Undo[]  in their order
----@param position integer  of the undo that has met it
----@return boolean  true: it cannot be predicted
-return function(obstacle, undos, position)
+---@return boolean
+function causes.may_be_removed(undo, obstacle)
+  if obstacle.follows then return obstacle.follows.is_uncertain == true end
   if obstacle.is_unmodelled then return true end
   if obstacle.is_certain or obstacle.error.code == "ensure.no_backup" then return false end
-  local suspects = text.map(text.append({}, undos, position - 1), function(undo)
-    return is_suspect(undo, obstacle) and undo
-  end)
-  return suspects[1] ~= nil and not is_later_than(obstacle, suspects)
+  local suspects = suspects_before(undo, obstacle)
+  return suspects[1] ~= nil and not is_after_run(obstacle, suspects)
 end
+
+--- The script's own undos that follow this one, and may change files of the target.
+---@param undo procedure.Undo
+---@param target string
+---@return procedure.Undo[]
+function causes.own_undos_after(undo, target)
+  return text.map(undo.undos, function(other, position)
+    return position > undo.position and is_own(other) and may_change_files(other, target) and other
+  end)
+end
+
+--- True if a ready step whose undo follows this one has made one of these paths, or something in them.
+---@param undo procedure.Undo
+---@param target string
+---@param paths string[]
+---@return boolean
+function causes.are_made_by_ready_step(undo, target, paths)
+  for position = undo.position + 1, #undo.undos do
+    for _, effect in ipairs(subjects.changes_of(step_of(undo.undos[position]))) do
+      for _, name in ipairs(effect.target == target and effect.names or {}) do
+        local has_content = effect.kind == "archive" or effect.kind == "tree"
+        for _, path in ipairs(paths) do
+          if name == path or has_content and text.starts(path, name .. "/") then return true end
+        end
+      end
+    end
+  end
+  return false
+end
+
+--- The script's own undos after this one whose steps may have made a path.
+---@param undo procedure.Undo
+---@param target string
+---@param delay number?  the path last changed at most this many seconds after the change of the undo's step
+---@return procedure.Undo[]
+function causes.possible_makers(undo, target, delay)
+  local ended = delay and step_times().ended[step_of(undo)]
+  return text.map(causes.own_undos_after(undo, target), function(other)
+    return not (ended and ended + delay < (step_times().first_change[step_of(other)] or 0)) and other
+  end)
+end
+
+return causes

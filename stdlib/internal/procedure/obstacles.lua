@@ -12,7 +12,9 @@ local text = native.internal("front/text")
 ---@field can_restore boolean?  the undo can save what is there, and restore it anyway
 ---@field is_in_effect boolean?  the change of the step is still there, and may need the changes of earlier steps
 ---@field target string?  of a path: the id of its target
----@field needs string?  of a link: the resolved path to which it points now
+---@field needs string[]?  of a link: the path to which it points now, and the links on the way there
+---@field follows procedure.KeptLink?  it is an obstacle only because this link stays
+---@field withholds procedure.Undo[]?  later undos of the script that may remove those
 ---@field is_certain boolean?  no earlier undo can remove it
 ---@field is_unmodelled boolean?  the plan lacks the effect of an earlier undo on it
 ---@field changed_after (fun(): number?)?  at least this many seconds passed between the step and the foreign change
@@ -20,16 +22,18 @@ local text = native.internal("front/text")
 ---@field choice "keep"|"restore"|nil
 ---@field is_uncertain boolean?  an earlier undo may remove it
 ---@field item string?  the item of a fan-out that its step belongs to
+---@field host string?  that item, if it is a host
 
 ---@class procedure.NotRestored
 ---@field what string
 ---@field reason string
 ---@field step string
 ---@field target string?
----@field needs string?
+---@field needs string[]?
 
 --- What one call of an undo has reported.
 ---@class procedure.UndoFindings
+---@field undo procedure.Undo
 ---@field step string
 ---@field forbids_keeping boolean
 ---@field met procedure.Obstacle[]
@@ -40,6 +44,9 @@ local obstacles = {
   --- Gets an obstacle that has no answer yet, and returns the answer or raises. nil: the undo refuses.
   ---@type (fun(obstacle: procedure.Obstacle): "keep"|"restore"|"postpone")?
   decide = nil,
+  --- A rollback calls these after its last undo.
+  ---@type fun()[]
+  last_checks = {},
   ---@type table<string, true?>  the paths of the steps in which the look ahead has met something
   expected = {},
 }
@@ -48,7 +55,11 @@ local obstacles = {
 ---@type procedure.UndoFindings?
 local current
 
----@alias procedure.KeptLink { what: string, target: string, needs: string }
+---@alias procedure.KeptLink { what: string, target: string, needs: string[], is_uncertain: boolean? }
+
+--- The undos that must not run, because a kept link may need what their steps have made.
+---@type table<string, procedure.NotRestored?>  by the path of the step
+local withheld = {}
 
 --- The links that this process keeps, or plans to keep.
 ---@type procedure.KeptLink[]
@@ -88,14 +99,34 @@ end
 ---@return procedure.UndoFindings
 ---@return any ...  the results of pcall
 function obstacles.watch(undo, fn, ...)
-  local findings = { step = undo.path:sub(#"undo: " + 1), forbids_keeping = undo.frame.forbid_skips ~= nil, met = {},
-    unrestorable = {} }
+  local findings = { undo = undo, step = undo.path:sub(#"undo: " + 1), forbids_keeping = undo.frame.forbid_skips ~= nil,
+    met = {}, unrestorable = {} }
   local function ended(...)
     current = nil
     return findings, ...
   end
   current = findings
   return ended(native.pcall(fn, ...))
+end
+
+---@return procedure.Undo?  whose function is running or being planned
+function obstacles.current_undo() return current and current.undo end
+
+---@param obstacle procedure.Obstacle
+---@return procedure.NotRestored[]  the undos that its keeping leaves out
+function obstacles.consequences(obstacle)
+  return text.map(obstacle.withholds or {}, function(undo)
+    local step = undo.path:sub(#"undo: " + 1)
+    return { step = step, what = ('the step "%s"'):format(step),
+      reason = ("its undo may remove the target of the link %s"):format(obstacle.what) }
+  end)
+end
+
+--- Why the script's own undo of this step does not run; nil: it runs.
+---@param step string
+---@return procedure.NotRestored?
+function obstacles.withheld(step)
+  return withheld[step] or text.find(obstacles.not_restored(step), ('the step "%s"'):format(step), "what")
 end
 
 --- Returns "keep": the undo leaves this one thing, and goes on with the rest. Or "restore": it saves what is there,
@@ -117,8 +148,11 @@ function obstacles.meet(obstacle)
   obstacle.choice = answer == "restore" and obstacle.can_restore and "restore" or "keep"
   if obstacle.choice == "restore" then return "restore" end
   kept_links[#kept_links + 1] = obstacle.needs and obstacle or nil
+  if findings.forbids_keeping and not native.is_plan() then error(obstacle.error, 0) end
+  for _, entry in ipairs(obstacles.consequences(obstacle)) do
+    if native.is_plan() then withheld[entry.step] = entry else record(entry.step, entry) end
+  end
   if native.is_plan() then return "keep" end
-  if findings.forbids_keeping then error(obstacle.error, 0) end
   if answer == "postpone" then findings.is_postponed = true else record(findings.step, obstacle) end
   return "keep"
 end
@@ -159,11 +193,11 @@ local function is_within(inner, outer) return text.starts(inner .. "/", outer ..
 ---@param path string  resolved
 ---@param with_content boolean  the undo also removes what is below the path
 ---@param others procedure.KeptLink[]  links that stay for another reason
----@return string?  its `what`
+---@return procedure.KeptLink?
 function obstacles.link_that_needs(target, path, with_content, others)
   for _, link in ipairs(text.append(others, kept_links)) do
-    if link.target == target and (is_within(path, link.needs) or with_content and is_within(link.needs, path)) then
-      return link.what
+    for _, needed in ipairs(link.target == target and link.needs or {}) do
+      if is_within(path, needed) or with_content and is_within(needed, path) then return link end
     end
   end
   return nil
@@ -171,6 +205,7 @@ end
 
 --- Call it before each pass through the undos: it forgets what a plan has assumed.
 function obstacles.begin_pass()
+  withheld = {}
   kept_links = text.map(obstacles.all_not_restored(), function(entry) return entry.needs and entry end)
 end
 

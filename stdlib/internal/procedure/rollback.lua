@@ -161,6 +161,10 @@ local function run_one(undo)
   local record = native.step_state(undo.path)
   if not record and not undo.is_within_batch then native.internal("procedure/pause")(undo.path) end
   if undo.block_action then return undo.block_action() end
+  if obstacles.withheld(step_path(undo)) then
+    native.append("step", { path = undo.path })
+    return finish(undo, "skipped")
+  end
   if undo.overtaken and not follows_changes(undo) then return finish(undo, record.state) end
   -- It follows new changes, so its earlier attempt must not count as this one, also after a crash.
   if undo.overtaken and record.may_repeat then native.append("attempt", { path = undo.path }) end
@@ -198,7 +202,9 @@ local function with_blocks(undos)
   for _, undo in ipairs(undos) do
     undo.is_undo, undo.api = true, not undo.options.is_ready_step and undo.frame.api or 1
   end
-  return run.blocks[1] and native.internal("procedure/block_undos").arrange(undos) or undos
+  undos = run.blocks[1] and native.internal("procedure/block_undos").arrange(undos) or undos
+  for position, undo in ipairs(undos) do undo.undos, undo.position = undos, position end
+  return undos
 end
 
 --- Rolls back in the run's root frame. A failed undo ends the rollback; a resume continues with it.
@@ -234,6 +240,7 @@ function rollback.run(after_failure)
     end
     raw_error(failure, 0)
   end)
+  for _, check in ipairs(obstacles.last_checks) do check() end
   look_ahead.report_postponed()
   if run.ready_steps[1] then run.compare({}) end
   native.record("rollback", { state = skips.has_pending and "partial" or "done" }, true)
@@ -266,7 +273,8 @@ local function plan_findings(undo, findings, note, behind)
       note.is_refused = note.is_refused or not obstacle.is_uncertain
       native.plan_unknown(undo.path, planned.passing(obstacle.error, true))
     elseif obstacle.choice == "keep" then
-      native.plan_remark(undo.path, ("keeps %s: %s"):format(obstacle.what, obstacle.reason))
+      native.plan_remark(undo.path, ("keeps %s%s: %s"):format(obstacle.what,
+        obstacle.is_uncertain and ", unless an earlier undo corrects that" or "", obstacle.reason))
     end
   end
   for _, entry in ipairs(findings.unrestorable) do
@@ -274,8 +282,10 @@ local function plan_findings(undo, findings, note, behind)
   end
 end
 
-local function plan_one(undo, undos, position)
+local function plan_one(undo)
   local note = describe("undo: ", step_path(undo))
+  local withheld = obstacles.withheld(step_path(undo))
+  if withheld then return native.plan_remark(undo.path, "does not run: " .. withheld.reason) end
   local record = native.rolling_back() and native.step_state(undo.path)
   if record and record.verdict == "verify" and (is_incomplete(undo) or has_worked(undo)) then return end
   if record and not record.may_repeat then
@@ -286,7 +296,7 @@ local function plan_one(undo, undos, position)
   local before = native.planned_changes()
   local findings, _, behind, _, ok, failure = obstacles.watch(undo, planned.watch, scope_of(undo), enclosures.guarded,
     undo.enclosure, undo.options.undo, undo.value, undo.s)
-  look_ahead.judge(findings, undos, position)
+  look_ahead.judge(findings)
   plan_findings(undo, findings, note, behind)
   if not ok or native.planned_changes() > before then planned.changing[undo.path] = "surely" end
   if ok then return end
@@ -301,7 +311,7 @@ function rollback.plan()
   native.internal("procedure/cleanup").warn_of_undos(list.undos)
   local undos = with_blocks(list.undos)
   obstacles.begin_pass()
-  for position, undo in ipairs(undos) do (undo.block_action or plan_one)(undo, undos, position) end
+  for _, undo in ipairs(undos) do (undo.block_action or plan_one)(undo) end
   for _, work in ipairs(list.skipped) do
     planned.describe_step(work.path, work.path .. " (skipped; it stays pending)", nil, false)
     native.internal("plan/notes").steps[work.path] = { remains = true }

@@ -20,6 +20,8 @@ local undo_order = native.internal("procedure/undo_order")
 ---@field enclosure procedure.Enclosure?
 ---@field body string[]?  of a handler: the paths of its steps
 ---@field is_within_batch boolean?  a pause must not come before it
+---@field undos procedure.Undo[]  all entries of the rollback; rollback.lua sets this and the next
+---@field position integer  in them
 ---@field block_action function?  it is no undo, but enters or leaves a block (block_undos.lua)
 ---@field overtaken { path: string }[]?  it has already run, but before these skipped undos, which it has to follow
 
