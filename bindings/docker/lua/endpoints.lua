@@ -36,7 +36,9 @@ function endpoints.route_of(engine)
   for _, name in ipairs { "cert_path", "ca_file", "cert_file", "identity" } do
     route[name] = route[name] and native.absolute_path(route[name])
   end
-  route.via = native.internal("ensure/backups").login_of(route.via)
+  local host = route.via
+  route.via = native.internal("ensure/backups").login_of(host)
+  if host then route.via.as_user = host.as_user end  -- this user opens the socket
   return route.endpoint and route or nil
 end
 

@@ -40,6 +40,18 @@ local function no_route_in(login)
   return login and (not login.host and "it was reached through a pod" or no_route_in(login.via)) or nil
 end
 
+--- Relative paths start in the directory in which the run began.
+---@param login table?  is changed
+---@param cwd string?
+local function anchor(login, cwd)
+  if not login or not cwd then return end
+  for _, name in ipairs { "identity", "known_hosts", "config" } do
+    local path = login[name]
+    if type(path) == "string" and path:find("^[^/~]") and path ~= "none" then login[name] = cwd .. "/" .. path end
+  end
+  anchor(login.via, cwd)
+end
+
 ---@param fact table  see backups.lua
 ---@return ensure.Leftover?
 local function backup_of(fact)
@@ -63,9 +75,8 @@ end
 ---@param run table  from native.read_run
 ---@return ensure.Leftover[]
 function leftovers.of_run(run)
-  local found, known, subjects = {}, {}, {}
+  local found, known, subjects, replaced = {}, {}, {}, {}
   for _, change in ipairs(run.changes) do subjects[change.step or ""] = change.subject end
-  local replaced = {}
   for _, record in ipairs(run.records) do
     local step, name = (record.k == "fact" and not record.shard and record.path or ""):match("^(.*)/([^/]*)$")
     local fact = (name == "ops.ensure backup" or name == "container") and native.stored_value(run.path, record.value)
@@ -74,7 +85,10 @@ function leftovers.of_run(run)
     if name == "container" and type(fact) == "table" and type(fact.id) == "string" and subjects[step] then
       replaced[step] = container_of(fact, subjects[step])
     end
-    if one and not known[one.target .. one.name] then known[one.target .. one.name], found[#found + 1] = true, one end
+    if one and not known[one.target .. one.name] then
+      known[one.target .. one.name], found[#found + 1] = true, one
+      anchor(one.login or one.engine and one.engine.via, run.start.cwd)
+    end
   end
   return found
 end
@@ -101,7 +115,7 @@ function Cleaner:host(login)
   return self:handle(login, function()
     return native.globals.require("ssh").connect { host = login.host, port = login.port, user = login.user,
       key = login.identity, known_hosts = login.known_hosts, host_key = login.fingerprint, options = login.options,
-      config = login.config, agent = login.agent, via = login.via and self:host(login.via) }
+      config = login.config, agent = login.agent, as_user = login.as_user, via = login.via and self:host(login.via) }
   end)
 end
 
