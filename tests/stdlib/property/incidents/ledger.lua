@@ -13,7 +13,7 @@ local violation = ledger.violation
 --- Each step gets a record `apply` and a record `undone`: { sent =, applied =, finished = }.
 function ledger.new(case, files, number, version)
   local self = setmetatable({ steps = model.steps(case), first = copy(files), files = files, number = number,
-    first_version = version, version = version, edited = {} }, ledger)
+    first_version = version, version = version, edited = {}, replaced = {} }, ledger)
   for _, step in ipairs(self.steps) do step.apply, step.undone, step.file = {}, {}, model.file(step, number) end
   self:goal()
   return self
@@ -112,11 +112,14 @@ local function apply(self, step)
   step.left[self.files[step.file] or "absent"] = true
 end
 
-local function undo(self, step)
+local function undo(self, step, command)
   local now = self.files[step.file]
   if not step.found or now == step.found[step.file] then return end
   if step.kind ~= "own" and not step.left[now or "absent"] then
-    violation(2, "the undo of %s has overwritten content that the step did not write", step.name)
+    if command.obstacles ~= "restore" then
+      violation(2, "the undo of %s has overwritten content that the step did not write", step.name)
+    end
+    self.replaced[#self.replaced + 1] = now and now:find("foreign") and now or nil
   end
   local content = model.subtree(self.files, step.file)
   content[step.file] = nil
@@ -161,7 +164,7 @@ local function follow_change(self, step, call, command)
     if reverts_line then
       self.files[step.file] = model.without_edit(step, self.files[step.file], step.found[step.file])
     elseif step.file then
-      (is_undo and undo or apply)(self, step)
+      (is_undo and undo or apply)(self, step, command)
     end
   end
   return record

@@ -28,7 +28,8 @@ function operator:parse(line)
     rolls_back = rolls_back, may_roll_back = rolls_back or self.case.auto_rollback,
     skip_host = line:match("%-%-skip%-host (%w+)"), skip_step = line:match("%-%-skip%-step '(.-)'"),
     in_doubt = line:match("%-%-in%-doubt=(%l+)"), reopened = line:match("%-%-reopened=(%l+)"),
-    ignores_later_runs = has "--ignore-later-runs", lacks_backups = self.lacks_backups }
+    obstacles = line:match("%-%-obstacles[= ](%l+)"), ignores_later_runs = has "--ignore-later-runs",
+    lacks_backups = self.lacks_backups }
 end
 
 -- The option that a question or a refusal names. "skip" is a claim that the change is there, so it has to be true.
@@ -99,6 +100,11 @@ function operator:has_sent()
   return self.run:find(function(step) return step.apply.sent end) ~= nil
 end
 
+-- A change of this file by somebody else is in the way of the run.
+function operator:has_changed(file)
+  return self.run:find(function(step) return step.file == file and step.apply.applied and not step.undone.sent end)
+end
+
 function operator:host_to_skip(pick)
   for _, host in ipairs(self.case.hosts) do
     if self.site:has_flag(host, "dead") then return host end
@@ -106,9 +112,11 @@ function operator:host_to_skip(pick)
   return choose(self.case.hosts, pick)
 end
 
--- The step whose undo has failed in the latest command.
+-- The step whose undo has failed in the latest command, or has its first obstacle.
 function operator:failed_undo()
-  return self.report.step and self.run.steps[self.report.step.path:match("^undo: (.*)") or ""]
+  local obstacle = oracle.obstacles(self.report)[1]
+  return obstacle and self.run.steps[obstacle.step]
+    or self.report.step and self.run.steps[self.report.step.path:match("^undo: (.*)") or ""]
 end
 
 -- A text file of the procedure, and a new line for it.
@@ -189,10 +197,11 @@ ACTIONS["one-liner"] = function(self, action)
 end
 
 function ACTIONS.script(self, action)
-  self.site:write("script.lua", self:edit_code(action.pick) .. "\n")
+  local code = self:edit_code(action.pick)
+  self.site:write("script.lua", code .. "\n")
   self:by_hand("opshost run script.lua")
-  -- The rollback of a run that has changed nothing cannot overwrite the script's work.
-  self.run.later.script = self.run.later.script or self.run.state == "done" and self:has_sent()
+  self.run.later.script = self.run.later.script
+    or self.run.state == "done" and self:has_changed(code:match('hosts/(.-)"'))
   self.run.has_later_script = true
 end
 
@@ -210,8 +219,7 @@ ACTIONS["other procedure"] = function(self, action)
   if variant == "no change" then return end
   -- All hosts are on one machine, so opshost may take a run on another host as overlapping.
   run.may_be_blocked = true
-  run.later.procedure = run.later.procedure
-    or run:find(function(step) return step.file == file and step.apply.applied and not step.undone.sent end)
+  run.later.procedure = run.later.procedure or self:has_changed(file)
 end
 
 ACTIONS["run again"] = function(self)
@@ -265,6 +273,14 @@ function operator:finish()
     if count == MOST_FINAL_COMMANDS then violation(4, "the printed commands do not end the run") end
     local result, obstacle = self:command(line, { pick = #self.case.actions })
     if obstacle then violation(4, "a printed command is refused for " .. obstacle) end
+    -- One answer has to cover all obstacles. Without one, the operator repairs the files.
+    local answer = oracle.obstacles(result.report)[1] and not self.case.forbid_skips
+      and choose({ false, "keep", "restore" }, #self.case.actions)
+    if answer then
+      self:reach("answer --obstacles " .. answer)
+      result = self:command(ROLLBACK .. " --obstacles " .. answer, { pick = #self.case.actions })
+      if oracle.obstacles(result.report)[1] then violation(4, "an obstacle remains after the answer %s", answer) end
+    end
     -- The oracle has accepted that this undo cannot be verified. No repair changes that.
     if result.code == "ensure.no_backup" then return self:abandon() end
     if not self:repair_file() then count = count + 1 end

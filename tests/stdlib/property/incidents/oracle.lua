@@ -24,6 +24,11 @@ function oracle.asks(result)
   return result.exit_code == QUESTION or result.code == "procedure.tolerated" and names(result, "=retry")
 end
 
+--- The obstacles that a rollback has listed.
+function oracle.obstacles(report)
+  return type(report.error) == "table" and (report.error.detail or {}).obstacles or {}
+end
+
 local function first_change(result)
   for _, call in ipairs(result.calls) do
     if call.verb == "apply" or call.verb == "undo" then return call end
@@ -41,6 +46,10 @@ local function excused_steps(run, report)
       violation(1, "the rollback has ended without the undo of %s", name)
     end
     if step then excused[step] = true end
+  end
+  for _, kept in ipairs(report.not_restored or {}) do
+    if not run.has_answered then violation(1, "%s is not restored, but the operator was not asked", kept.what) end
+    excused[run.steps[kept.step]] = true
   end
   for _, pending in ipairs(report.pending or {}) do
     if not run.has_skipped then violation(1, "%s is pending, but nothing was skipped", pending.path) end
@@ -114,7 +123,8 @@ local function check_success(run, command, result, site)
   end
   run.rolls_back = run.rolls_back or command.rolls_back or report.state == "rolled_back"
   local state = (report.pending or {})[1] and "partial" or run.rolls_back and "rolled_back" or "done"
-  if report.state ~= state or result.exit_code == 0 and (state == "partial" or report.owed[1]) then
+  if report.state ~= state or result.exit_code == 0 and (state == "partial" or report.owed[1]
+    or (report.not_restored or {})[1]) then
     violation(1, "exit code %s with the state %s; expected %s", result.exit_code, report.state, state)
   end
   local excused = excused_steps(run, report)
@@ -145,6 +155,9 @@ local function obstacle(run, command, case)
     and (run.later.procedure or run.later.script and run.state == "done") then
     return "a later run"
   end
+  if not command.rolls_back and not command.ignores_later_runs and not run.has_skipped and run.later.procedure then
+    return "a later run"
+  end
   local half_done = command.skip_host and not command.rolls_back and not command.yes and not run.has_skipped
     and run:find(function(step)
       return step.host == command.skip_host and step.apply.sent and not step.apply.applied
@@ -154,6 +167,7 @@ end
 
 -- A guard or a question about one step stops a run that is under way. A refusal rejects the command.
 local function is_refusal(result)
+  if names(result, "would overwrite a change of the later run") then return false end
   return result.code == "procedure.nothing_to_do" or result.exit_code == REFUSED and result.code ~= "procedure.guard"
     and result.code ~= "procedure.paused" and result.code ~= "group.failed" and result.code ~= "procedure.tolerated"
     or result.exit_code == QUESTION and names(result, "resume with --edited")
@@ -208,7 +222,11 @@ function oracle.judge(run, command, result, site, case)
   -- A resume that fails, even at a read, ends with the exit code of its automatic rollback if that is refused.
   local has_run = case.auto_rollback and (first_change(result) or names(result, "The rollback was refused: "))
   if command.verb ~= "run" and is_refusal(result) and not has_run then oracle.check_unchanged(run, result, site) end
+  run.has_answered = run.has_answered or command.obstacles
   run:follow(command, result, site:files())
+  for _, content in ipairs(run.replaced) do
+    if not site:has_saved(content) then violation(2, "--obstacles restore has not saved what it has replaced") end
+  end
   if not reason then
     run.has_skipped = run.has_skipped or command.skip_host or command.skip_step
     run.has_skipped_step = run.has_skipped_step or command.skip_step

@@ -67,6 +67,13 @@ function site:write_template(version) self:write("conf.j2", ("template %d for {{
 
 function site:has_flag(host, name) return machine.exists(("%s/flags/%s/%s"):format(self.work, host, name)) ~= nil end
 
+function site:has_saved(content)
+  for _, file in ipairs(machine.list(self.work .. "/backups", { recursive = true })) do
+    if file.type == "file" and machine.read_file(file.path) == content then return true end
+  end
+  return false
+end
+
 --- The files of all hosts, in the form of the model.
 function site:files()
   local files, top = {}, self.work .. "/hosts"

@@ -62,8 +62,11 @@ function operator:check_end(result)
         violation(1, "%s has %s of its %s instead of %d, and the output does not name that step", host, disk, kind,
           wanted)
       end
-      if result.exit_code ~= DIFFERENCE and disk == FIRST_RELEASE and self:has_only_paths() then
-        violation(1, "no command can explain that %s has the old %s, but the exit code is 0", host, kind)
+      -- Without its backup, opshost cannot recognise the old state. Then a restart may have made the difference.
+      local is_recognised = self:has_only_paths()
+        or not (self.lacks_backups or self.has_later_run or subjects[kind].fails_midway) and self.changed[host .. kind]
+      if result.exit_code ~= DIFFERENCE and disk == FIRST_RELEASE and is_recognised then
+        violation(1, "%s is back at the old %s, but the exit code is 0", host, kind)
       end
       self:reach(result.exit_code == DIFFERENCE and "difference with exit code 2" or "difference as a warning")
     elseif loaded and loaded ~= wanted and not names(result, host) then
