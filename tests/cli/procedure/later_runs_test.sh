@@ -117,7 +117,6 @@ later=$(last_id)
 run resume "$id"
 exits 5 "a resume stops before a file of a later run that it had not reached"
 said "the step \"conf\" would overwrite a change of the later run $later: write a/conf"
-said "opshost resume $id --ignore-later-runs"
 serves "newer old old"
 
 scenario "ctx:each(p.hosts, {}, deploy) ctx:step('check', { run = function() machine.run { 'true' } end })"

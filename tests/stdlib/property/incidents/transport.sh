@@ -9,7 +9,14 @@ trap '' TERM PIPE
 # A script that starts `sh` itself gets the real one.
 PATH=${PATH#*:}
 script=$2 backup='' step=- applied=no fault=none
-host=${4##*hosts/}
+path=$4
+# The reads with which a rollback looks ahead have their paths only among the arguments.
+if [ "$3" != own ] && [ "${4:-/dev/null}" = /dev/null ]; then
+  for argument; do
+    case $argument in "$script") ;; *hosts/* | *flags/*) path=$argument ;; esac
+  done
+fi
+host=${path##*hosts/}
 host=${host##*flags/}
 host=${host%%/*}
 case $3,$5 in
