@@ -149,7 +149,10 @@ local function goal_of(target, name, wanted, options)
       if has_finished then own:remember("finished", true) end
     end,
     restore = function(before, from) set(before, from) end,
-    obstacle = function(before, from) return wanted.boot and before.boot ~= from.boot and from.obstacle or nil end,
+    -- The recorded links also enable a static unit.
+    obstacle = function(before, from)
+      return wanted.boot and before.boot ~= from.boot and (from.obstacle or ""):match("^it is masked.*") or nil
+    end,
   })
   local check, undo, is_undone = goal.check, goal.undo, goal.is_undone
   ---@cast undo function
