@@ -7,6 +7,7 @@
 #include <sstream>
 
 #include <cstdlib>
+#include "host/cli/ending_text.hpp"
 #include "host/cli/history/run_words.hpp"
 #include "host/cli/natives/front_end.hpp"
 #include "host/cli/project.hpp"
@@ -82,6 +83,44 @@ std::string causes_text(const Error& error, bool may_repeat) {
     text += "  because: " + lua::one_line(*cause, {}) + "\n";
   }
   return text;
+}
+
+/// True for the error() of built-in code. The advice for error() is about a line of the user's script.
+bool has_no_line(const Outcome& outcome) {
+  const auto raised_in = trimmed(std::string_view(outcome.traceback).substr(0, outcome.traceback.find(':')), " ");
+  return outcome.error.code() == "script.error" && outcome.at.empty() &&
+         (raised_in.empty() ||
+          (raised_in.starts_with("scripts/") && !lua::embedded_text(std::string(raised_in)).empty()));
+}
+
+std::string shown_advice(const Outcome& outcome, Runtime& runtime) {
+  return has_no_line(outcome) ? std::string() : advice_for(outcome.error, runtime);
+}
+
+/// See ending.Error. Secrets are masked first, because the Lua cuts the message into lines.
+Value error_table(const Error& error, Runtime& runtime) {
+  return present_fields({{"code", error.code()},
+                         {"message", redact(error.message())},
+                         {"op", error.op()},
+                         {"target", error.target()},
+                         {"maybe_applied", error.is_maybe_applied()},
+                         {"detail", error.detail()},
+                         {"advice", advice_for(error, runtime)},
+                         {"cause", error.cause() ? error_table(*error.cause(), runtime) : Value()}});
+}
+
+std::string error_text(const Outcome& outcome, const std::string& advice, bool is_verbose) {
+  const auto& error = outcome.error;
+  std::string text = "opshost: " + lua::one_line(error, outcome.at) + "\n" + causes_text(error, is_verbose);
+  const bool says_more = outcome.traceback != "  " + outcome.at + "\n";
+  // An unanswered question is not a defect of the script, and its message has the question's path.
+  const bool is_question = error.code() == "answer.needed" && error.message().starts_with("the question ");
+  // Nor is a refusal, or a message of built-in code.
+  const bool is_expected = has_no_line(outcome) || outcome.exit_code == static_cast<int>(ExitCode::refused);
+  if (says_more && !is_question && (!is_expected || is_verbose)) text += outcome.traceback;
+  const auto option = error.code() == "answer.needed" ? text_field(error.detail(), "option") : std::string();
+  if (!option.empty()) return text + "To answer yes: " + own_command() + " " + option + "\n";
+  return advice.empty() ? text : text + "What to do: " + advice + ".\n";
 }
 
 /// Sets `native.project`.
@@ -211,34 +250,65 @@ std::optional<int> read_inventory(const SessionOptions& options, Runtime& runtim
   return outcome.exit_code;
 }
 
-void report(const Outcome& outcome, const SessionOptions& options, Runtime& runtime, ValueMap document) {
+std::optional<EndingText> ending_text(ValueMap facts, const Outcome* failure, const SessionOptions& options,
+                                      Runtime& runtime) {
+  facts.emplace_back("is_verbose", options.verbose);
+  facts.emplace_back("is_terminal", is_terminal(STDERR_FILENO));
+  facts.emplace_back("own_command", own_command());
+  if (failure != nullptr) {
+    facts.emplace_back("error", error_table(failure->error, runtime));
+    facts.emplace_back("at", failure->at);
+    facts.emplace_back("traceback", failure->traceback);
+    facts.emplace_back("exit_code", failure->exit_code);
+  }
+  const Value argument = present_fields(std::move(facts));
+  const auto call = [&](lua_State* inner) {
+    add_front_natives(inner, runtime);
+    lua::push_internal(inner, "ending/report");
+    lua::push_value(inner, argument);
+    lua_call(inner, 1, 1);
+    return 1;
+  };
+  lua_State* state = runtime.vm().state();
+  if (int count = 0; !lua::protect(state, call, count)) {
+    log(Level::debug, "the report is short, because: " + lua::to_error(state, -1).message());
+    lua_pop(state, 1);
+    return std::nullopt;
+  }
+  const auto result = lua::value_from_lua(state, -1);
+  lua_pop(state, 1);
+  const auto* commands = result.field("commands");
+  const auto* list = commands == nullptr ? nullptr : commands->get_if<ValueList>();
+  // A Lua table has no order, and programs have always got these fields in this one.
+  const auto in_order = [](const Value& next) {
+    return ValueMap{{"action", text_field(next, "action")},
+                    {"purpose", text_field(next, "purpose")},
+                    {"command", text_field(next, "command")}};
+  };
+  return EndingText{text_field(result, "text"), list == nullptr ? ValueList() : list_of(*list, in_order)};
+}
+
+void report_as(const std::optional<EndingText>& ending, const Outcome& outcome, const SessionOptions& options,
+               Runtime& runtime, ValueMap document) {
   const auto& error = outcome.error;
-  if (error.code() == "exit") return;
+  if (error.code() == "exit") return ending ? say(ending->text) : void();
   // After an interruption, do not wait long for a slow reader.
   if (error.code() == "interrupted") standard_output().flush_within(kReaderPatience);
-  // The advice for error() is about a line of the user's script. A message of built-in code has none.
-  const auto raised_in = trimmed(std::string_view(outcome.traceback).substr(0, outcome.traceback.find(':')), " ");
-  const bool has_no_line =
-      error.code() == "script.error" && outcome.at.empty() &&
-      (raised_in.empty() || (raised_in.starts_with("scripts/") && !lua::embedded_text(std::string(raised_in)).empty()));
-  const auto advice = has_no_line ? std::string() : advice_for(error, runtime);
+  const auto advice = shown_advice(outcome, runtime);
   log_in_file(Level::error, lua::one_line(error, outcome.at),
               {{"code", error.code()}, {"at", outcome.at}, {"exit_code", std::to_string(outcome.exit_code)}});
   if (options.json) {
     document.emplace_back("error", error_document(outcome, advice));
     standard_output().write(json_text(document) + "\n");
   }
-  std::string text = "opshost: " + lua::one_line(error, outcome.at) + "\n" + causes_text(error, options.verbose);
-  const bool says_more = outcome.traceback != "  " + outcome.at + "\n";
-  // An unanswered question is not a defect of the script, and its message has the question's path.
-  const bool is_question = error.code() == "answer.needed" && error.message().starts_with("the question ");
-  // Nor is a refusal, or a message of built-in code.
-  const bool is_expected = has_no_line || outcome.exit_code == static_cast<int>(ExitCode::refused);
-  if (says_more && !is_question && (!is_expected || options.verbose)) text += outcome.traceback;
-  if (!advice.empty()) text += "What to do: " + advice + ".\n";
-  const auto option = error.code() == "answer.needed" ? text_field(error.detail(), "option") : std::string();
-  if (!option.empty()) text += "To answer yes: " + own_command() + " " + option + "\n";
-  say(text);
+  say(ending ? ending->text : error_text(outcome, advice, options.verbose));
+}
+
+void report(const Outcome& outcome, const SessionOptions& options, Runtime& runtime, ValueMap document) {
+  // The next commands are those of the run that locks the host.
+  const bool is_locked = outcome.error.code() == "procedure.unfinished";
+  const auto ending = is_locked ? ending_text({{"kind", "locked"}}, &outcome, options, runtime) : std::nullopt;
+  report_as(ending, outcome, options, runtime, std::move(document));
 }
 
 void report_text(const Outcome& outcome, SessionOptions options, Runtime& runtime) {

@@ -8,6 +8,7 @@
 #include "host/runtime/base/text/json_text.hpp"
 #include "host/runtime/journal/change_text.hpp"
 #include "host/runtime/journal/copy/receiver.hpp"
+#include "host/runtime/journal/doubt.hpp"
 #include "host/runtime/journal/fleet/shard_journal.hpp"
 #include "host/runtime/journal/identity.hpp"
 #include "host/runtime/journal/run_state.hpp"
@@ -57,6 +58,10 @@ Value change_table(const journal::Change& change, const std::string& answered_at
                          {"call", call_text(change)},
                          {"text", change_text(change)},
                          {"state", change.state()},
+                         {"sent", change.sent()},
+                         {"answered", change.answered},
+                         {"repeatable", change.repeatable},
+                         {"can_be_asked", change.can_be_asked()},
                          {"diff", change.diff},
                          {"description", change.description},
                          {"error", decoded(change.error)},
@@ -74,6 +79,12 @@ Value step_table(const journal::History& history, const journal::Step& step) {
                          {"at", step.at},
                          {"attempts", step.attempts},
                          {"changes", ValueList(step.changes.begin(), step.changes.end())},
+                         {"earlier_changes", step.first_of_attempt},
+                         {"api", step.api},
+                         {"has_undo", step.has_undo},
+                         {"given_up", step.given_up},
+                         {"is_reverted", step.reopened_at > step.attempted},
+                         {"is_in_doubt", journal::is_in_doubt(history, step)},
                          {"acted", step.acted},
                          {"changed", history.changed(step)},
                          {"finished", step.finished()},

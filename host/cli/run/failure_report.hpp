@@ -1,5 +1,5 @@
 #pragma once
-// The report at the end of a run.
+// The report at the end of a run: its JSON, and the facts for its text, which stdlib/internal/ending writes.
 #include "host/cli/session.hpp"
 #include "host/runtime/journal/run_journal.hpp"
 
@@ -8,7 +8,7 @@ namespace opshost::cli {
 /// Reports a successful end in one line, or as JSON under --json: done, settled or rolled back, and which clean-ups are
 /// owed. JSON also has the failure that the procedure ignored (`overlooked`).
 void report_end(journal::RunJournal& run, const std::string& state, const Value& value, const SessionOptions& session,
-                const Error* overlooked);
+                const Error* overlooked, Runtime& runtime);
 
 /// Reports a failure on stderr; under --json also as JSON on stdout: the error, its step, the state of what the step
 /// changed, its last output, what was undone, the owed clean-ups, and the command that resumes the run.

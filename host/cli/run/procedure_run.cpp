@@ -131,7 +131,7 @@ int finish(Runtime& runtime, const Outcome& outcome, const Value& returned, std:
   if (journal::is_fleet(run->history())) run->history() = journal::history_with_shards(run->folder());
   if (outcome.returned || run->history().rolled_back()) warn_if_copy_is_behind(*run);
   if (outcome.returned) {
-    report_end(*run, ending.state, ending.value, session, overlooked ? &overlooked->error : nullptr);
+    report_end(*run, ending.state, ending.value, session, overlooked ? &overlooked->error : nullptr, runtime);
     if (overlooked) report_text(*overlooked, session, runtime);
   } else {
     report_failure(outcome, *run, session, runtime);

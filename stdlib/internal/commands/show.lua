@@ -3,6 +3,7 @@ local native = ...
 
 local comparison = native.internal("history/comparison")
 local last_output = native.internal("history/last_output")
+local next_commands = native.internal("history/next_commands")
 local Run = native.internal("history/run")
 local text = native.internal("front/text")
 
@@ -136,6 +137,7 @@ local function lines_of(run)
       return record.k == "shell" and "!" .. record.line or change_line(run, run.change[record.id])
     end))
   end
+  section("not restored", run:not_restored_lines())
   section("not rolled back", native.screen() and run:remains() or {})
   local compared = run:comparison()
   section("differences", text.map(compared.differences, comparison.line))
@@ -151,6 +153,7 @@ local function lines_of(run)
     end))
   end
   section(run.abandoned and "skipped, and given up" or "pending", run:pending_lines())
+  run.commands = next_commands.for_people(run)
   section("later runs in the way", run:check_later_runs())
   for _, next_step in ipairs(not run.is_running and run.commands or {}) do
     lines[#lines + 1] = next_step.purpose .. ": " .. next_step.command
@@ -158,15 +161,23 @@ local function lines_of(run)
   return lines
 end
 
---- Adds `differences` and `not_checked`, if the run has any.
----@param json string
+--- Has `differences`, `not_checked` and `not_restored` only if the run has any.
 ---@param folder { id: string, path: string }
 ---@return string
-local function with_comparison(json, folder)
-  if not json:find(comparison.FACT, 1, true) then return json end
-  local compared, members = Run.read(folder, 0):comparison(), ""
-  for _, name in ipairs { "differences", "not_checked" } do
-    members = members .. (compared[name][1] and (',"%s":%s'):format(name, native.json_text(compared[name])) or "")
+local function json_of(folder)
+  local json = native.run_json(folder)
+  local function has(part) return json:find(part, 1, true) ~= nil end
+  local is_open = (native.run_summary(folder) or {}).unfinished or has('"obstacles"')
+  if not (is_open or has(comparison.FACT) or has("not restored: ")) then return json end
+  local run = Run.read(folder, 0)
+  local usual, members = run.commands, ""
+  run.commands = next_commands.of(run)
+  local has_later_runs = is_open and run:check_later_runs()[1]
+  if has_later_runs or run.commands ~= usual then json = native.run_json(folder, run.commands) end
+  local lists = run:comparison()
+  lists.not_restored = run:not_restored()
+  for _, name in ipairs { "differences", "not_checked", "not_restored" } do
+    members = members .. (lists[name][1] and (',"%s":%s'):format(name, native.json_text(lists[name])) or "")
   end
   return json:sub(1, -2) .. members .. "}"
 end
@@ -190,9 +201,7 @@ return function(arguments, options)
   if options.markdown then text.fail("usage.option", "--markdown is for a saved plan; for a run use `report`") end
   local folder = native.find_run(arguments[1])
   if options.json then
-    local run = (native.run_summary(folder) or {}).unfinished and Run.read(folder, 0)
-    local json = native.run_json(folder, run and run:check_later_runs()[1] and run.commands or nil)
-    native.write(with_comparison(json, folder) .. "\n")
+    native.write(json_of(folder) .. "\n")
     return
   end
   local run = Run.read(folder, LAST_CHANGES)

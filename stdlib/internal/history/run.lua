@@ -30,7 +30,7 @@ local text = native.internal("front/text")
 ---@field journal_copy string?
 ---@field last_time string
 ---@field next_command string?
----@field commands { action: string, purpose: string, command: string }[]  those that its state allows
+---@field commands history.NextCommand[]  those that its state allows
 ---@field pending { path: string, host: string?, by: string }[]  work that the operator has skipped
 ---@field due_handlers string[]
 ---@field is_bound_to_rollback boolean
@@ -221,7 +221,8 @@ function Run:check_later_runs()
         { id = self.id, path = self.path }, { rolls_back = rolls_back }), function(other)
         return other.blocks and other.text
       end)
-      if by_direction[rolls_back][1] then one.command = one.command .. " --ignore-later-runs" end
+      local is_missing = by_direction[rolls_back][1] and not one.command:find(" --ignore-later-runs", 1, true)
+      if is_missing then one.command = one.command .. " --ignore-later-runs" end
       text.append(lines, by_direction[rolls_back])
     end
   end
@@ -255,6 +256,23 @@ function Run:secret_files()
     local file = name and self.path .. "/" .. native.stored_value(self.path, fact.value).file
     return name and name .. ": " .. file .. (native.real_path(file) and "" or " (not on this machine)")
   end))
+end
+
+--- What a finished rollback has left as it is (procedure/obstacles.lua).
+---@return { what: string, reason: string, step: string }[]
+function Run:not_restored()
+  local latest, all = {}, {}
+  local has_ended = self.rolled_back or self.is_bound_to_rollback and self.state == "partial"
+  for _, fact in ipairs(has_ended and self:records_of("fact") or {}) do
+    if text.starts(fact.path, "not restored: ") then latest[fact.path] = fact.value end
+  end
+  for _, path in ipairs(text.keys(latest)) do text.append(all, native.stored_value(self.path, latest[path])) end
+  return all
+end
+
+---@return string[]
+function Run:not_restored_lines()
+  return text.unique(text.map(self:not_restored(), function(one) return text.join(": ", one.what, one.reason) end))
 end
 
 --- What a finished rollback has left: steps without an undo, the warnings of ready steps, and the work of people.

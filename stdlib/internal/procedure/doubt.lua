@@ -4,6 +4,7 @@
 local native = ...
 
 local run = native.internal("procedure/run")
+local plain_calls = native.internal("front/plain_calls")
 
 local raw_error = error
 
@@ -49,7 +50,7 @@ local UNREACHED = {
 }
 
 local function text(step, kind, failure)
-  local sent = native.attempt_text(step.path)
+  local sent = plain_calls(native.attempt_text(step.path))
   return 'The step "' .. step.path .. '" ' .. kind.state .. ":\n" .. (sent == "" and "  nothing\n" or sent)
     .. (kind == REOPENED and step.later_step
       and "Running it again may delete or overwrite the work of later steps.\n" or "")
@@ -66,16 +67,6 @@ local function others_text(step)
   local unless = step.also_unreached and "" or ", if their `done` cannot decide"
   return "The answer also applies to these steps" .. unless .. ": " .. table.concat(names, ", ")
     .. (#others > MOST_NAMED and " and " .. #others - MOST_NAMED .. " more" or "") .. ".\n" .. further
-end
-
--- The answers for the other kinds have to be given again.
-local function given_text(kind)
-  local given = ""
-  for _, other in ipairs { CUT_OFF, REOPENED, GIVEN_UP } do
-    local answer = other.key ~= kind.key and run.options[other.key]
-    if answer then given = given .. other.option .. "=" .. answer .. " and " end
-  end
-  return given
 end
 
 local ASKED = "asked about reopened steps"
@@ -97,18 +88,26 @@ local function command_line(option, answer)
   return ("%s %s %s\n"):format(command, option, answer)
 end
 
+--- A line for each answer. With `option`, its command follows; ending/failure.lua looks for the first line.
+local function answers_text(choices, meanings, option)
+  local answers = not option and "Valid answers:\n"
+    or "There is no terminal to ask what to do. Check the state, then run one of these commands:\n"
+  for _, choice in ipairs(choices) do
+    answers = answers .. ("  %-10s %s\n"):format(choice, meanings[choice])
+      .. (option and choice ~= "stop" and (" "):rep(13) .. command_line(option, choice) or "")
+  end
+  return answers:sub(1, -2)
+end
+
 local function refuse_without_terminal(step, kind, failure)
   if kind.key == REOPENED.key then run.awaits_reopened = true end
   if kind.key == CUT_OFF.key then native.append("fact", { path = asked_fact(step), value = true }, true) end
   if kind == REOPENED then
     native.append("fact", { path = step.may_delete and ASKED .. ": " .. step.path or ASKED, value = true }, true)
   end
-  local retry = kind.cannot_retry and "" or kind.option .. "=retry (send it again), "
   raw_error(native.new_error("answer.needed", text(step, kind, failure) .. others_text(step)
-    .. (kind.cannot_retry and "" or "To answer retry: " .. command_line(kind.option, "retry"))
-    .. "To answer skip: " .. command_line(kind.option, "skip")
-    .. "There is no terminal to ask what to do. Check the state, then resume with " .. given_text(kind) .. retry
-    .. kind.option .. "=skip (" .. kind.skip .. ") or " .. kind.option .. "=stop", { cause = failure }), 0)
+    .. answers_text(kind.cannot_retry and { "skip", "stop" } or { "retry", "skip", "stop" },
+      { retry = "send it again", skip = kind.skip, stop = "change nothing" }, kind.option), { cause = failure }), 0)
 end
 
 function doubt.refuse(step)
@@ -225,28 +224,22 @@ function doubt.choose(step, question)
     return record_answer(step, given, CUT_OFF.option)
   end
   await_single_step(step)
-  local shown = question.text .. (question.failure and "  " .. tostring(question.failure) .. "\n" or "")
-  local has_terminal, answers = native.has_terminal(), ""
-  for _, choice in ipairs(question.choices) do
-    answers = answers .. ("  %-10s %s\n"):format(choice, question.meanings[choice])
-    if not has_terminal and choice ~= "stop" then
-      answers = answers .. (" "):rep(13) .. command_line(CUT_OFF.option, choice)
-    end
-  end
+  -- The first line may compare two calls that differ only in their options.
+  local shown = question.text:gsub("\n.*", plain_calls)
+    .. (question.failure and "  " .. tostring(question.failure) .. "\n" or "")
   if run.options.in_doubt then
     shown = shown .. ("--in-doubt %s does not answer this question%s.\n"):format(run.options.in_doubt,
       is_valid(run.options.in_doubt) and ": it was given for another doubt" or "")
   end
-  if has_terminal then
-    return record_answer(step, native.internal("procedure/question").choose_at_terminal(shown .. "Valid answers:\n"
-      .. answers:sub(1, -2), question.choices), "terminal")
+  if native.has_terminal() then
+    return record_answer(step, native.internal("procedure/question").choose_at_terminal(
+      shown .. answers_text(question.choices, question.meanings), question.choices), "terminal")
   end
   native.append("fact", { path = asked_fact(step), value = true }, true)
   local others = (is_valid("retry") or is_valid("skip")) and others_text(step) or ""
-  raw_error(native.new_error("answer.needed", shown .. "Valid answers:\n" .. answers
+  raw_error(native.new_error("answer.needed", shown
     .. others:gsub("^The answer also applies", "retry and skip also apply")
-    .. "There is no terminal to ask what to do. Check the state, then run one of these commands",
-    { cause = question.failure }), 0)
+    .. answers_text(question.choices, question.meanings, CUT_OFF.option), { cause = question.failure }), 0)
 end
 
 --- Asks whether a finished ready step runs again whose target is back in the state before it.

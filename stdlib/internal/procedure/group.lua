@@ -65,6 +65,7 @@ local function run_item(name, scope, fn, item, index)
     end
     return item_ended(raw_pcall(fn, item, index))
   end, scope)
+  if ok and run.loop and run.loop.path == parent.path then run.loop.done[name] = true end
   if ok then return value end
   -- The script has to take the branch that it took after the skip.
   raw_error(not parent.settled and frames.is_unwinding(value) and skips.error_of(path) or value, 0)
@@ -106,7 +107,9 @@ local function announce(frame, list, are_hosts)
   if run.mode ~= "run" then return end
   local names = {}
   for i = 1, #list do names[i] = fan_out.item_name(list[i]) end
-  native.expect_items(frame.path, names, are_hosts or is_host(list[1]) or false)
+  are_hosts = are_hosts or is_host(list[1]) or false
+  if not frame.item then run.loop = { path = frame.path, names = names, done = {}, are_hosts = are_hosts } end
+  native.expect_items(frame.path, names, are_hosts)
 end
 
 -- Does not read `failed`, which would count as the script's look at the failures.

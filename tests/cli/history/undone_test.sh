@@ -50,7 +50,7 @@ END
 on_terminal run --no-live ready.lua
 exits 2 "a failed ready step"
 same "errors, descriptions and internal calls" "1 1 0" \
-  "$(count 'disk full') $(count '^  write bad \(mode 0644\): it ran and failed') $(count ops.ensure)"
+  "$(count 'disk full') $(count '^  failed: write bad \(mode 0644\)$') $(count ops.ensure)"
 on_terminal show last
 same "errors, descriptions, titles and internals in show" "1 11 1 0" "$(count 'disk full') $(
   count '^    link link[0-9]+ to target: sent') $(count '^  drain \(Drain the shop\): done') $(count 'ops.ensure|sha256')"

@@ -33,11 +33,13 @@ exits 2 "one failed of one that may"
 hide_ids
 says <<'SAYS'
 opshost: 1 host failed, which max_fail allows:
-  b: broken; seen: "b"
+  b: broken; seen: "b" [procedure.failed]
 The others are done; a resume runs it again [procedure.tolerated]
-What to do: repair them, then resume.
 Step: b/work  (p.lua:5)
-  local.write_file("order", {bytes = 2, sha256 = "fb8e20fc2e4c3f248c60c39bd652f3c1347298bb977b8b4d5903b85055620603"}): sent
+  done: local.write_file("order", <2 bytes>)
+Hosts:
+  done (3): a, c, d
+  failed at "work" (1): b
 The run RUN is not finished. To continue: opshost resume RUN
 Or continue without b: opshost resume RUN --skip-host b
 SAYS
@@ -51,7 +53,7 @@ empty
 touch broken-b broken-c
 run run p.lua
 exits 2 "one more than may fail"
-first_line 'opshost: p.lua:7: 2 items of 4 failed, 1 not begun or stopped:'
+first_line 'opshost: p.lua:7: b, c: broken; seen: "<name>" [procedure.failed]'
 holds "the batches after it were not begun" test "$(cat order)" = abc -a ! -e after
 rm broken-b broken-c order
 run resume last --in-doubt retry
@@ -91,7 +93,7 @@ ctx:step("second", { run = function() machine.run({ "sleep", "60" }, { timeout =
 ctx:step("third", { run = function() machine.write_file("third", "x") end })'
 TZ=$(showing 11 59 50) run run p.lua --until 12:00
 exits 124 "the time comes while it is at work"
-holds "what was at work is stopped" grep -q 'reached while waiting for local.run({"sleep", "60"}' "$TMPDIR/stderr"
+holds "what was at work is stopped" grep -qF "reached while waiting for \`sleep 60\`" "$TMPDIR/stderr"
 holds "clean-ups run" test -e first -a -e tidied -a ! -e third
 run show last
 holds "the run can be taken on" grep -q '^state      stopped at its deadline' "$TMPDIR/stdout"

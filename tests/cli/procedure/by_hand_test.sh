@@ -26,7 +26,6 @@ exits 5 "refused after a person has done something"
 hide_ids
 says <<'SAYS'
 opshost: p.lua:7: the precondition "room" does not hold; seen: "room"; nothing that depends on it was started. Make it true, then resume or run again [procedure.require]
-What to do: make it true, then resume or run again.
 Done by hand: "scale down"
 The run RUN on a is not finished. To continue: opshost resume RUN
 SAYS
@@ -34,7 +33,7 @@ run runs --json
 holds "the list says so too" grep -q '"unfinished":true' "$TMPDIR/stdout"
 run run p.lua --target a
 exits 5 "a new run on the host"
-first_line 'opshost: the run RUN of /PWD/p.lua on a is not finished (refused). Resume it: `opshost resume RUN`; run only its pending clean-ups: `opshost cleanup RUN`; or abandon it: `opshost abandon RUN --reason TEXT` [procedure.unfinished]'
+first_line 'opshost: the run RUN of /PWD/p.lua on a is not finished (refused) [procedure.unfinished]'
 
 cat >after.lua <<'LUA'
 local last

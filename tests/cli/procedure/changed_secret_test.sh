@@ -29,11 +29,12 @@ hide_ids
 same "the question" "$(cat <<'SAYS'
 opshost: /PWD/p.lua:6: the question "changed env PW" needs an answer: The secret from env PW has another value than the one that the run has stored in "one". The step "two" would store the new value, and finished steps keep the old one. Restore the old value, or roll back, or accept the new one.
 If the procedure generates this secret, let its next run use ctx:secret, which gives a resume the same value.
+The run RUN is waiting for an answer [answer.needed].
 There is no terminal. Valid answers: "accept", "stop". Answer with:
   opshost resume RUN --answer 'changed env PW=accept'
   opshost resume RUN --answer 'changed env PW=stop'
 SAYS
-)" "$(head -n 5 "$TMPDIR/stderr")"
+)" "$(head -n 6 "$TMPDIR/stderr")"
 PW=second-value on_terminal resume last <<<stop
 exits 5 "stop, at a terminal"
 holds "nothing was written" test ! -e two

@@ -21,15 +21,16 @@ echo 'echo "unpacking shop"; echo "no space" >&2; eval "$1"' >job.sh
 step 1 '' 'machine.run { "sh", "job.sh", "exit 1" }'
 run run p.lua
 exits 2 "a failed command"
-holds "the report has both" has stderr 'exit code 1; stderr: no space; stdout: unpacking shop [local.exit]'
+same "the report has both" "  stdout: unpacking shop
+  stderr: no space" "$(sed -n 2,3p "$TMPDIR/stderr")"
 run show last
 holds "show has both" has stdout 'stderr: no space; stdout: unpacking shop'
 run abandon last --reason test
 
 step 1 '' 'ops.deadline("2s", function() machine.run { "sh", "job.sh", "exec sleep 100" } end)'
 run run p.lua
-holds "after a deadline: stdout" has stderr '    unpacking shop'
-holds "after a deadline: stderr" has stderr '    no space'
+holds "after a deadline: stdout" has stderr '  stdout: unpacking shop'
+holds "after a deadline: stderr" has stderr '  stderr: no space'
 run show last
 holds "show after a deadline: stdout" has stdout 'stdout: unpacking shop'
 holds "show after a deadline: stderr" has stdout 'stderr: no space'

@@ -131,7 +131,6 @@ says <<'SAYS'
 opshost: These files of the run were edited since it began:
   /PWD/steps.lua
 There is no terminal to confirm this; check the differences, then resume with --edited [answer.needed]
-What to do: run it on a terminal, or give the answer as the message says.
 To answer yes: opshost resume RUN --edited
 SAYS
 run resume --edited "$(id)"
@@ -241,10 +240,8 @@ sed -i 's/pid [0-9]*/pid 1/' "$TMPDIR/stderr"
 says <<'SAYS'
 
 opshost: interrupted; changes in flight get 10 s to answer, clean-ups run. Interrupt again to stop now.
-opshost: hold.lua:12: interrupted while waiting for local.run({"sh", "-c", "touch work/began; until [ -e work/go ]; do sleep 0.02; done; touch work/held"}); last seen: pid 1 was still running and was killed; it may have been applied [interrupted]
-What to do: resume a procedure, or run a plain script again.
+opshost: hold.lua:12: interrupted while waiting for `sh -c 'touch work/began; until [ -e work/go ]; do sleep 0.02; done; touch work/held'`; last seen: pid 1 was still running and was killed; it may have been applied [interrupted]
 Step: hold  (hold.lua:11)
-  local.run({"sh", "-c", "touch work/began; until [ -e work/go ]; do sleep 0.02; done; touch work/held"}): may have been applied: cancelled
 The run RUN on a is not finished. To continue: opshost resume RUN
 SAYS
 holds "the clean-up ran" test -e work/back
@@ -288,8 +285,11 @@ run run steps.lua --target a
 exits 5 "a new run on the host"
 hide_ids
 says <<'SAYS'
-opshost: the run RUN of /PWD/hold.lua on a is not finished (interrupted) and has the pending clean-up "put back". Resume it: `opshost resume RUN`; run only its pending clean-ups: `opshost cleanup RUN`; or abandon it: `opshost abandon RUN --reason TEXT` [procedure.unfinished]
-What to do: resume that run, run its clean-ups with `opshost cleanup`, or `opshost abandon` it.
+opshost: the run RUN of /PWD/hold.lua on a is not finished (interrupted) and has the pending clean-up "put back" [procedure.unfinished]
+End that run first; `opshost show RUN` shows where it stopped.
+To continue: opshost resume RUN
+Or only run its pending clean-ups: opshost cleanup RUN
+Or keep its changes, and free its hosts: opshost abandon RUN --reason TEXT
 SAYS
 first=$(id)
 run cleanup "$first"

@@ -31,13 +31,12 @@ cp "$TMPDIR/stderr" question
 hide_ids
 says <<'SAYS'
 opshost: /PWD/p.lua:5: the question "mode" needs an answer: Which?
+Done by hand: "press"
+The run RUN is waiting for an answer [answer.needed].
 There is no terminal. Valid answers: "drain", "don't wait". Answer with:
   opshost resume RUN --answer mode=drain
   opshost resume RUN --answer 'mode=don'\''t wait'
-`opshost run` takes --answer, too, or a JSON file with --answers [answer.needed]
-What to do: run it on a terminal, or give the answer as the message says.
-Done by hand: "press"
-The run RUN is not finished. To continue: opshost resume RUN
+`opshost run` takes --answer, too, or a JSON file with --answers
 SAYS
 run resume last --answer mode=fast
 refusal "an invalid answer" 'the answer "fast" given for "mode" is not valid; nothing that depends on it was started. Valid answers: "drain", "don'\''t wait" [procedure.refused]'

@@ -60,33 +60,30 @@ run run three_files.lua --target a --fail-at 2
 exits 2 "a step fails"
 hide_ids
 says <<'SAYS'
-opshost: three_files.lua:23: local.run: sh -c 'echo oh no >&2; exit 3' ended with exit code 3; stderr: oh no [local.exit]
-  three_files.lua:23
-  three_files.lua:20
-What to do: read the program's stderr in the message; add the code to `accept` if it is expected.
+opshost: three_files.lua:23: sh -c 'echo oh no >&2; exit 3' ended with exit code 3 [local.exit]
+  stderr: oh no
 Step: file 2  (three_files.lua:20)
-  local.run({"sh", "-c", "echo oh no >&2; exit 3"}): it ran and failed: local.exit
-The run RUN on a is not finished. To continue: opshost resume RUN
+The run RUN on a is not finished.
+To retry the failed command and continue: opshost resume RUN --in-doubt retry
+Or, if you have done its work by hand: opshost resume RUN --in-doubt skip
 Or roll back with: opshost resume RUN --rollback
 SAYS
 run run three_files.lua --target a
 exits 5 "a new run on the host"
-first_line 'opshost: the run RUN of /PWD/three_files.lua on a is not finished (failed). Resume it: `opshost resume RUN`; run only its pending clean-ups: `opshost cleanup RUN`; or abandon it: `opshost abandon RUN --reason TEXT` [procedure.unfinished]'
+first_line 'opshost: the run RUN of /PWD/three_files.lua on a is not finished (failed) [procedure.unfinished]'
 run resume last
 exits 3 "a step in doubt, off a terminal"
 hide_ids
 says <<'SAYS'
 opshost: /PWD/three_files.lua:20: The step "file 2" did not finish, and what it sent may have been applied:
-  local.run({"sh", "-c", "echo oh no >&2; exit 3"}): it ran and failed: local.exit, pid 1
-To answer retry: opshost resume RUN --in-doubt retry
-To answer skip: opshost resume RUN --in-doubt skip
-There is no terminal to ask what to do. Check the state, then resume with --in-doubt=retry (send it again), --in-doubt=skip (treat it as done) or --in-doubt=stop [answer.needed]
-What to do: run it on a terminal, or give the answer as the message says.
-Step: file 2  (/PWD/three_files.lua:20)
-  local.run({"sh", "-c", "echo oh no >&2; exit 3"}): it ran and failed: local.exit
-  last output:
-    oh no
-The run RUN on a is not finished. To continue: opshost resume RUN
+  `sh -c 'echo oh no >&2; exit 3'`: it ran and failed: local.exit, pid 1
+  stderr: oh no
+The run RUN on a is waiting for an answer [answer.needed].
+There is no terminal to ask what to do. Check the state, then run one of these commands:
+  retry      send it again
+             opshost resume RUN --in-doubt retry
+  skip       treat it as done
+             opshost resume RUN --in-doubt skip
 Or roll back with: opshost resume RUN --rollback
 SAYS
 run resume last --in-doubt maybe
@@ -96,7 +93,7 @@ exits 5 "stop"
 run resume last --json --in-doubt=stop
 exits 5 "the report as JSON"
 hide_ids
-holds "with all of it" grep -q '^{"run":"RUN","state":"refused","error":{"code":"procedure.refused",.*"exit_code":5},"targets":\["a"\],"step":{"path":"file 2","at":".*","changes":\[{"call":"local.run(.*","subject":"this machine","state":"it ran and failed: local.exit"}\],"output":"oh no\\n"},"undone":\[\],"not_undone":\[\],"changes_remain":false,"old_content":\[\],"differences":\[\],"not_checked":\[\],"by_hand":\[\],"owed":\[\],"command":"opshost resume RUN","pending":\[\],"commands":\[{.*}\]}$' "$TMPDIR/stdout"
+holds "with all of it" grep -q '^{"run":"RUN","state":"refused","error":{"code":"procedure.refused",.*"exit_code":5},"targets":\["a"\],"step":{"path":"file 2","at":".*","changes":\[{"call":"local.run(.*","subject":"this machine","state":"it ran and failed: local.exit"}\],"output":"oh no\\n"},"undone":\[\],"not_undone":\[\],"not_restored":\[\],"changes_remain":false,"old_content":\[\],"differences":\[\],"not_checked":\[\],"by_hand":\[\],"owed":\[\],"command":"opshost resume RUN","pending":\[\],"commands":\[{.*}\]}$' "$TMPDIR/stdout"
 run resume last --in-doubt skip
 exits 0 "skip"
 says_nothing
@@ -332,7 +329,6 @@ exits 5 "a precondition"
 hide_ids
 says <<'SAYS'
 opshost: p.lua:4: the precondition "never" does not hold; seen: 3; nothing that depends on it was started. Make it true, then resume or run again [procedure.require]
-What to do: make it true, then resume or run again.
 The run RUN has changed nothing; fix the cause, then run it again.
 SAYS
 procedure 'local asked = 0

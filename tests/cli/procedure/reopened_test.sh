@@ -31,15 +31,14 @@ exits 3 "the answer for the third says nothing about the first"
 hide_ids
 says <<'SAYS'
 opshost: /PWD/p.lua:5: The step "first" was done, but a clean-up ran since and may have undone it. It sent:
-  local.run({"sh", "-c", "echo first >>log"}): sent, pid 1
+  `sh -c 'echo first >>log'`: sent, pid 1
 The answer also applies to these steps, if their `done` cannot decide: "second".
-To answer retry: opshost resume RUN --in-doubt retry --reopened retry
-To answer skip: opshost resume RUN --in-doubt retry --reopened skip
-There is no terminal to ask what to do. Check the state, then resume with --in-doubt=retry and --reopened=retry (send it again), --reopened=skip (it is still done) or --reopened=stop [answer.needed]
-What to do: run it on a terminal, or give the answer as the message says.
-Step: first  (/PWD/p.lua:5)
-  local.run({"sh", "-c", "echo first >>log"}): sent
-The run RUN is not finished. To continue: opshost resume RUN
+The run RUN is waiting for an answer [answer.needed].
+There is no terminal to ask what to do. Check the state, then run one of these commands:
+  retry      send it again
+             opshost resume RUN --in-doubt retry --reopened retry
+  skip       it is still done
+             opshost resume RUN --in-doubt retry --reopened skip
 SAYS
 log_is "first second third"
 run resume last --in-doubt=retry --reopened=skip
@@ -53,7 +52,7 @@ $(sends first)
 $(sends second "$fails")"
 run resume last --reopened=retry
 exits 3 "the answer for the first says nothing about the second"
-holds "names both" grep -qF 'resume with --reopened=retry and --in-doubt=retry (send it again)' "$TMPDIR/stderr"
+holds "names both" grep -qF -- ' --reopened retry --in-doubt retry' "$TMPDIR/stderr"
 log_is "first second first"
 run resume last --reopened=skip --in-doubt=skip
 exits 0 "both are done"

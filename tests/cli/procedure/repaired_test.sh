@@ -154,7 +154,7 @@ echo right >conf
 run resume last
 exits 3 "the operator decides"
 hide_ids
-holds "seeing what was sent" grep -qF '  local.run({"./service", "start"}): sent' "$TMPDIR/stderr"
+holds "seeing what was sent" grep -qF '  `./service start`: sent' "$TMPDIR/stderr"
 holds "nothing was sent" test "$(grep -c start calls)" = 1
 run resume last --in-doubt retry
 exits 0 "sent again, as said"

@@ -14,7 +14,6 @@ exits 5 "a precondition, after a step that a try took"
 hide_ids
 says <<'SAYS'
 opshost: p.lua:6: the precondition "power" does not hold; seen: "off"; nothing that depends on it was started. Make it true, then resume or run again [procedure.require]
-What to do: make it true, then resume or run again.
 The run RUN has changed nothing; fix the cause, then run it again.
 SAYS
 
@@ -27,11 +26,8 @@ run run p.lua --target web1
 exits 2 "a step that failed twice"
 hide_ids
 says <<'SAYS'
-opshost: p.lua:5: local.run: sh -c 'exit $(cat code)' ended with exit code 3; it wrote nothing [local.exit]
-What to do: look up the exit code in the program's manual; add the code to `accept` if it is expected.
-Step: stop it  (p.lua:5)
-  local.run({"sh", "-c", "exit $(cat code)"}): it ran and failed: local.exit (in an earlier attempt)
-  local.run({"sh", "-c", "exit $(cat code)"}): it ran and failed: local.exit
+opshost: p.lua:5: sh -c 'exit $(cat code)' ended with exit code 3; it wrote nothing [local.exit]
+Step: stop it
 The run RUN on web1 is not finished. To continue: opshost resume RUN
 SAYS
 run resume last --json

@@ -33,9 +33,10 @@ run resume last
 exits 3 "a failed change is a question"
 hide_ids
 same "the question" 'opshost: p.lua:8: The step "three" has a change that is not repeatable, and that has failed or may have been applied:
-  finished:   local.run({"true"}): succeeded
-  unfinished: local.run({"false"}): it ran and failed: local.exit
-Valid answers:
+  finished:   `true`: succeeded
+  unfinished: `false`: it ran and failed: local.exit
+The run RUN is waiting for an answer [answer.needed].
+There is no terminal to ask what to do. Check the state, then run one of these commands:
   retry      send the unfinished change again, and continue
              opshost resume RUN --in-doubt retry
   skip       the unfinished change is done: continue after it
@@ -43,10 +44,8 @@ Valid answers:
   restart    run the whole function of this step again, including its finished changes
              opshost resume RUN --in-doubt restart
   skip-rest  you have done the rest by hand: treat the whole step as done
-             opshost resume RUN --in-doubt skip-rest
-  stop       change nothing
-There is no terminal to ask what to do. Check the state, then run one of these commands [answer.needed]' \
-  "$(sed -E 's#^opshost: [^ ]*p\.lua#opshost: p.lua#; s#OPSHOST_STATE=[^ ]* ##; /answer.needed/q' "$TMPDIR/stderr")"
+             opshost resume RUN --in-doubt skip-rest' \
+  "$(sed -E 's#^opshost: [^ ]*p\.lua#opshost: p.lua#; s#OPSHOST_STATE=[^ ]* ##; /--in-doubt skip-rest/q' "$TMPDIR/stderr")"
 
 for answer in "retry a b c" "skip a c" "restart a a b c" "skip-rest a"; do
   procedure_2 "$three"

@@ -43,14 +43,13 @@ exits 3 "a step that failed after a change is neither repeated unasked, nor left
 hide_ids
 says <<'SAYS'
 opshost: /PWD/p.lua:7: The step "try/half" did not succeed, and the run continued without it. A clean-up ran since; it or a repeated step may have undone what the step sent. If the step succeeds now, the run still takes the branch for its failure. It sent:
-  local.write_file("mode", {bytes = 4, sha256 = "a11ae06469c63740d7b0ecf802f282a0d46e94f31a654dfcd3c0dc6dc277f904"}): sent
-To answer retry: opshost resume RUN --in-doubt retry --reopened retry --in-try retry
-To answer skip: opshost resume RUN --in-doubt retry --reopened retry --in-try skip
-There is no terminal to ask what to do. Check the state, then resume with --in-doubt=retry and --reopened=retry and --in-try=retry (send it again), --in-try=skip (leave it, and the steps after it in the `try`, as they are) or --in-try=stop [answer.needed]
-  /PWD/p.lua:7
-  /PWD/p.lua:6
-What to do: run it on a terminal, or give the answer as the message says.
-The run RUN is not finished. To continue: opshost resume RUN
+  local.write_file("mode", <4 bytes>): sent
+The run RUN is waiting for an answer [answer.needed].
+There is no terminal to ask what to do. Check the state, then run one of these commands:
+  retry      send it again
+             opshost resume RUN --in-doubt retry --reopened retry --in-try retry
+  skip       leave it, and the steps after it in the `try`, as they are
+             opshost resume RUN --in-doubt retry --reopened retry --in-try skip
 SAYS
 run resume last --in-try=stop
 exits 5 "stop"
@@ -140,11 +139,11 @@ exits 3 "a reopened step behind a failure that the script ignored cannot be repe
 hide_ids
 says <<'SAYS'
 opshost: /PWD/p.lua:6: The step "try/on" may have been undone by a clean-up. The resume cannot repeat it, because the function of its `try` ends before the step. It sent:
-  local.write_file("mode", {bytes = 2, sha256 = "b8d31e852725afb1e26d53bab6095b2bff1749c9275be13ed1c05a56ed31ec09"}): sent
-To answer skip: opshost resume RUN --in-try skip
-There is no terminal to ask what to do. Check the state, then resume with --in-try=skip (its changes are still there, or you have made them again) or --in-try=stop [answer.needed]
-What to do: run it on a terminal, or give the answer as the message says.
-The run RUN is not finished. To continue: opshost resume RUN
+  local.write_file("mode", <2 bytes>): sent
+The run RUN is waiting for an answer [answer.needed].
+There is no terminal to ask what to do. Check the state, then run one of these commands:
+  skip       its changes are still there, or you have made them again
+             opshost resume RUN --in-try skip
 SAYS
 run resume last --in-try=stop
 exits 5 "stop"
@@ -234,11 +233,13 @@ exits 2 "a resume does not run a host again whose try has its outcome, and does 
 hide_ids
 says <<'SAYS'
 opshost: 1 host failed, which max_fail allows:
-  a: "missing" does not exist
+  a: "missing" does not exist [local.not_found]
 The others are done. The outcome of the `try` around ctx:rolling is recorded, so no resume runs these hosts again: a. Repair them, abandon this run, then start a new run [procedure.tolerated]
-What to do: repair them, then start a new run.
 Step: try/a/nothing  (p.lua:5)
   it sent no change
+Hosts:
+  done (1): b
+  failed at "nothing" (1): a
 The run RUN is not finished. End it with: opshost abandon RUN --reason TEXT
 SAYS
 run abandon last --reason "host a is repaired"

@@ -116,7 +116,6 @@ run resume last --inventory site.ini --limit db7
 exits 5 "a resume on other hosts"
 says <<END
 opshost: the run ${run_ids[-1]##*/} began with --inventory $PWD/site.ini --limit '!db[2-9],@db' and keeps those hosts; omit --inventory and --limit, or begin a new run [procedure.refused]
-What to do: remove the reason in the message, then run or resume it.
 The run ${run_ids[-1]##*/} is not finished. To continue: opshost resume ${run_ids[-1]##*/}
 END
 touch mended2

@@ -215,7 +215,9 @@ enters 'rmdir made; clear; opshost cleanup last'
 shows "a clean-up says what is left to do" <<'END'
 p.lua  cleaning up  RUN TIME
   clean-up: unlock  done TIME
-The run RUN is not finished. To continue: opshost resume RUN
+The run RUN is not finished.
+To retry the failed command and continue: opshost resume RUN --in-doubt retry
+Or, if you have done its work by hand: opshost resume RUN --in-doubt skip
 $
 END
 open_shell 60 16

@@ -326,10 +326,9 @@ exits 5 "refused"
 hide_ids
 says <<'SAYS'
 opshost: p.lua:6: broken; seen: 7 [procedure.failed]
-The rollback was refused: p.lua:5: clients are served [procedure.refused]
-What to do: remove the reason in the message, then run or resume it.
-Step: break  (p.lua:6)
+Step: break
   it sent no change
+The rollback was refused: p.lua:5: clients are served [procedure.refused]
 Step: undo: make
   it sent no change
 Nothing was undone.

@@ -2,6 +2,7 @@
 local native = ...
 
 local Html = native.internal("history/report/html")
+local next_commands = native.internal("history/next_commands")
 local Run = native.internal("history/run")
 local text = native.internal("front/text")
 
@@ -99,7 +100,7 @@ local function add_pending(page, open)
     page:add("</ul>\n")
   end
   for _, line in ipairs(run:check_later_runs()) do page:add("<p>In the way: %s</p>\n", line) end
-  for _, next_step in ipairs(not run.is_running and run.commands or {}) do
+  for _, next_step in ipairs(not run.is_running and next_commands.for_people(run) or {}) do
     page:add('<p>%s:</p>\n<code class="command">%s</code>\n', next_step.purpose:gsub("^%l", string.upper),
       next_step.command)
   end
@@ -162,6 +163,7 @@ local function add_trouble(page)
   end
   page:add("<p>The rollback has undone %s.</p>\n",
     run.rolled_back and text.counted(#text.map(run.steps, function(step) return step.undone end), "step"))
+  add_list(page, "Not restored", run:not_restored_lines())
   add_list(page, "Not rolled back", run:remains())
   add_list(page, "Not as the run has left it", differences)
   add_list(page, "Handlers that are still due", due)

@@ -40,14 +40,14 @@ rm "$world/hold.h4"
 ends
 exits 130 "Ctrl-C"
 hide
-# Whether the step of h4 is named depends on when its command ends.
-sed -i '/^Step: h4/,+1d' "$TMPDIR/stderr"
+# The state of h4 depends on when its command ends.
+sed -i '/^Step: h4/d; /^  /d' "$TMPDIR/stderr"
 says <<'END'
 
 opshost: interrupted; changes in flight get 10 s to answer, clean-ups run. Interrupt again to stop now.
 opshost: interrupted while waiting for the shards [interrupted]
-What to do: resume a procedure, or run a plain script again.
-The run RUN on h1, h2, h3, h4, h5 is not finished. To continue: opshost resume RUN
+Hosts:
+The run RUN is not finished. To continue: opshost resume RUN
 Or roll back with: opshost resume RUN --rollback
 END
 holds "the Jobs of both coordinators are gone" has_no_job

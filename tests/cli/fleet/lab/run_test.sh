@@ -29,13 +29,15 @@ hide
 says <<'END'
 opshost: 1 host failed; 1 of 2 shards stopped early:
   h2: it is out of order [group.failed]
-What to do: repair the problem in the message, then resume.
 Step: h2/mark  (mark.lua:31)
   it sent no change
-The run RUN on h1, h2, h3, h4, h5, h6 is not finished. To continue: opshost resume RUN
+Hosts:
+  done (2): h1, h4
+  failed at "mark" (1): h2
+  not begun (3): h3, h5, h6
+The run RUN is not finished. To continue: opshost resume RUN
 Or roll back with: opshost resume RUN --rollback
 Or continue without h2: opshost resume RUN --skip-host h2
-Or roll back without h2: opshost resume RUN --rollback --skip-host h2
 END
 are_marked "h1 h4"
 holds "the Jobs are gone" has_no_job

@@ -8,7 +8,7 @@ export OPSHOST_STATE=$PWD/state
 # refused WHAT CODE MESSAGE: the run ends with this exit code and message; the place in the library is left out.
 refused() {
   exits "$2" "$1"
-  sed -E '/^  [^ ]*\.lua:[0-9]+/d; /^What to do: /,$d; s/^opshost: ([^ ]*\.lua:[0-9]+: )?//' "$TMPDIR/stderr" >said.txt
+  sed -E '/^  [^ ]*\.lua:[0-9]+/d; /^(What to do: |The run )/,$d; s/^opshost: ([^ ]*\.lua:[0-9]+: )?//' "$TMPDIR/stderr" >said.txt
   same "$1: what it says" "$3" "$(cat said.txt)"
 }
 

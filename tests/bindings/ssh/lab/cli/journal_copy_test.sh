@@ -94,7 +94,6 @@ opshost: This is a copy of the journal of the run RUN, last written at TIME by o
 The procedure uses `local`, which is this machine from now on.
 Changes could be made twice, unless that opshost has ended and the run has not continued there without this copy.
 There is no terminal to confirm this; if you are sure, add --take-over [answer.needed]
-What to do: run it on a terminal, or give the answer as the message says.
 To answer yes: opshost resume --yes RUN --take-over
 END
 holds "the question leaves the copy as it is" diff -r "$TMPDIR/before" "$standby/state"
@@ -132,9 +131,9 @@ go_on
 exits 5 "that one sends nothing more"
 tells <<'END'
 opshost: steps.lua:2: local.run: the run RUN has a journal of its own on COPY: it was begun, resumed or abandoned there [journal.copy_taken]
-What to do: continue the run on that machine, and abandon it on this one.
 Step: two  (steps.lua:8)
   it sent no change
+What to do: continue the run on that machine, and abandon it on this one.
 The run RUN continues from its journal on COPY.
 END
 made "one two"
@@ -143,12 +142,9 @@ lose_standby
 exits 2 "without the standby no change is sent"
 tells <<'END'
 opshost: steps.lua:2: local.run: the copy of the journal on COPY cannot be reached; stderr: out of order [journal.copy_lost]
-  steps.lua:2 in add
-  steps.lua:10
-  steps.lua:8
-What to do: resume the run when that machine answers, or without the copy: --journal-copy none.
 Step: two  (steps.lua:8)
   it sent no change
+What to do: resume the run when that machine answers, or without the copy: --journal-copy none.
 The run RUN is not finished. To continue: opshost resume RUN
 END
 run resume "$id"
@@ -167,7 +163,6 @@ tells <<'END'
 opshost: the copy of the journal on COPY cannot be reached; stderr: out of order
 Changes could be made twice. Make sure that nobody has resumed the run RUN there, and nobody will.
 There is no terminal to confirm this; if you are sure, add --take-over [answer.needed]
-What to do: run it on a terminal, or give the answer as the message says.
 To answer yes: opshost resume --yes --journal-copy none RUN --take-over
 END
 run resume --take-over --journal-copy none "$id"

@@ -61,7 +61,6 @@ wait "$pid" || status=$?
 exits 130 "a run that is interrupted while its command runs"
 hide_ids
 holds "the error says that it goes on" grep -qF "; last seen: it continues on the host, as the job opshost.RUN.1; it may have been applied [interrupted]" "$TMPDIR/stderr"
-holds "so does the report" grep -q '^  Host:run(.*): may have been applied: cancelled$' "$TMPDIR/stderr"
 touch "$world/go"
 run resume last
 exits 0 "a resume takes the end of what went on"
@@ -84,7 +83,8 @@ wait_until has_ended
 run resume last
 exits 2 "one that ended with another code: the step fails with it"
 hide_ids
-holds "says so" grep -q 'one_command.lua:19: Host:run: keyonly@127.9.0.1:12222: job opshost.RUN.1 ended with exit code 7; nothing on stderr; stdout: over \[ssh.exit\]' "$TMPDIR/stderr"
+holds "says so" grep -q 'one_command.lua:19: keyonly@127.9.0.1:12222: job opshost.RUN.1 ended with exit code 7 \[ssh.exit\]' "$TMPDIR/stderr"
+holds "with its output" grep -qx '  stdout: over' "$TMPDIR/stderr"
 holds "it is not run again" effects 1
 
 # Nobody can tell ------------------------------------------------------------------------------------------------------

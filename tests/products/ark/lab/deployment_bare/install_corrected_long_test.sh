@@ -45,7 +45,6 @@ refused "another address and port" <<END
 containers differ from their run scripts:
   $txc on ark1: address, variable RequestedIP, variable SERVICE_PORTS
 Save their files that are in no volume, then stop and remove these containers; or restore their scripts. Then start a new run; \`opshost abandon\` an unfinished one first [procedure.refused]
-What to do: remove the reason in the message, then run or resume it.
 END
 on_machine ark1 docker rm -f "$txc" >/dev/null
 

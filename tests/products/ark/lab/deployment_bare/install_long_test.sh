@@ -39,7 +39,6 @@ install run
 refused "a container of another task has an address of this one" <<END
 other containers conflict with the installation:
   $(container txc-server_txc_1): other on ark3 has its address 10.96.14.61; delete that container, or choose another address in Panama [procedure.refused]
-What to do: remove the reason in the message, then run or resume it.
 END
 on_machine ark3 docker rm other >/dev/null
 
@@ -53,7 +52,6 @@ same "Docker there" inactive "$(on_machine ark2 systemctl is-active docker || tr
 install run
 refused "an installation meanwhile" <<'END'
 Ark is installed on ark2, and Docker is stopped there; nothing was changed. Bring the host back with ark.maintenance.start or ark.recover [procedure.refused]
-What to do: remove the reason in the message, then run or resume it.
 END
 long run --inventory site.yml --answers answers.json ark.maintenance.start --target ark2
 exits 0 "it is brought back"
@@ -73,7 +71,6 @@ on_machine ark3 sh -c "docker rm -f $reading && rm -r /var/docker/volumes/$readi
 install run --steps middleware
 refused "a database has lost a side" <<END
 ark-metadb is in use, and its server $reading is gone; a new container would lack its data. Run ark.recover [procedure.refused]
-What to do: remove the reason in the message, then run or resume it.
 END
 
 on_machine ark2 docker rm -f "$writing" >/dev/null
@@ -81,9 +78,7 @@ install run --steps middleware
 exits 5 "both are gone, and one has left its data"
 unequal="the precondition \"middleware/metadata databases/ark-metadb/both sides have the same databases\" does not hold; seen: \"$writing has information_schema, mysql, orders, performance_schema, sys; $reading has information_schema, mysql, performance_schema, sys\"; nothing that depends on it was started. Make it true, then resume or run again"
 tells <<END
-1 item of 5 failed:
-  ark-metadb: $unequal [group.failed]
-What to do: make it true, then resume or run again.
+$unequal [procedure.require]
 The run RUN on ark1 is not finished. To continue: opshost resume RUN
 END
 same "the containers, which are where they were" "$(of_task)" "$(installed)"

@@ -14,7 +14,6 @@ refused "two hosts with the same name" <<'END'
 the hosts are not ready; nothing was changed. Repair this, or accept it with --accept and its numbers:
   7 host names, all different on ark2: ark3 is called ark2, too
   7 host names, all different on ark3: ark2 is called ark2, too [procedure.refused]
-What to do: remove the reason in the message, then run or resume it.
 END
 on_machine ark3 hostname ark3
 same "the machines" "$(cat before.txt)" "$(picture_of_files)"
@@ -22,19 +21,16 @@ same "the machines" "$(cat before.txt)" "$(picture_of_files)"
 install run --steps docker
 refused "a step that there is not" <<'END'
 there is no step docker; seen: "trust, hosts, base, network, middleware" [procedure.refused]
-What to do: remove the reason in the message, then run or resume it.
 END
 install run --accept all
 refused "a requirement that there is not" <<'END'
 --accept takes numbers of requirements, from 1 to 28; seen: "all" [procedure.refused]
-What to do: remove the reason in the message, then run or resume it.
 END
 
 sed -i '/ark3:/d' site.yml
 install run
 refused "a host that the inventory lacks" <<'END'
 inventory and ark.properties have different hosts; seen: "10.95.0.13 is not in the inventory" [procedure.refused]
-What to do: remove the reason in the message, then run or resume it.
 END
 cp "$LAB_BARE_INVENTORY" site.yml
 
@@ -42,7 +38,6 @@ customer_sql 'SET GLOBAL read_only = 1'
 install run
 refused "the customer's database takes no changes" <<'END'
 the customer's database (ark at 10.95.0.1:3306) is not ready: it is read-only. Correct the server or ark.properties, or accept it with --accept 13 [procedure.refused]
-What to do: remove the reason in the message, then run or resume it.
 END
 customer_sql 'SET GLOBAL read_only = 0'
 set_property metadb_password mistyped
@@ -58,7 +53,6 @@ too_early() {
   install run --steps "$1"
   refused "$1 before $2" <<END
 the precondition "the step $2 was run before" does not hold; seen: "ark1: $3; ark2: $3; ark3: $3"; nothing that depends on it was started. Make it true, then resume or run again [procedure.require]
-What to do: make it true, then resume or run again.
 END
 }
 
@@ -86,11 +80,10 @@ install run --steps base
 exits 3 "a restart of Docker would end a container"
 tells <<'END'
 the question "base/settings/restart Docker" needs an answer: Docker has to be restarted for its new settings, which ends running containers: 1 on ark2. It keeps its data in /data/docker then, and no longer knows these containers: 2 in /var/lib/docker on ark2. Restart it?
+The run RUN on ark1 is waiting for an answer [answer.needed].
 There is no terminal. Valid answers: "yes", "no". Answer with:
   opshost resume RUN --answer 'base/settings/restart Docker=yes'
-`opshost run` takes --answer, too, or a JSON file with --answers; --yes answers every confirmation [answer.needed]
-What to do: run it on a terminal, or give the answer as the message says.
-The run RUN on ark1 has changed nothing; fix the cause, then run it again.
+`opshost run` takes --answer, too, or a JSON file with --answers; --yes answers every confirmation
 END
 same "changes" "" "$(changes_of last)"
 long run --yes --as-planned plan.json "${INSTALL[@]}" --steps base
@@ -119,7 +112,6 @@ the network of the containers does not work on 3 of 3 hosts:
   ark1: a container at 10.96.14.200 $advice
   ark2: a container at 10.96.14.199 $advice
   ark3: a container at 10.96.14.198 $advice [procedure.failed]
-What to do: repair the problem in the message, then resume.
 The run RUN on ark1 is not finished. To continue: opshost resume RUN
 END
 long resume last

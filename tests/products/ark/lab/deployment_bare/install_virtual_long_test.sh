@@ -19,7 +19,6 @@ on_machine ark1 sh -ec 'cd "$0"
 install run
 refused "tables that nobody could check" <<'END'
 Aliware 3.0 needs its tables in the customer's database, and the guide does not name them; give the databases that the SQL files of your package create with --schemas [procedure.refused]
-What to do: remove the reason in the message, then run or resume it.
 END
 
 install plan --schemas ark_meta

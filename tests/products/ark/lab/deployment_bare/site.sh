@@ -10,10 +10,10 @@ INSTALL=(--inventory site.yml ark.deployment.install --target ark1 --folder "$LA
 # install VERB WORDS...
 install() { long "$1" "${INSTALL[@]}" "${@:2}"; }
 
-# tells: the whole stderr, as `says` compares it, without places in scripts and ids of runs.
+# tells: the whole stderr, as `says` compares it, without places in scripts, states of items and ids of runs.
 tells() {
   same stderr "$(cat)" "$(seen_stderr | sed -E '/^  [^ ]+[.]lua:[0-9]+( in .*)?$/d; s/^opshost: [^ ]+[.]lua:[0-9]+: //
-    s/  [(][^ ]+[.]lua:[0-9]+[)]$//; s/[0-9]{8}-[0-9]{6}-[0-9]{3}/RUN/g')"
+    /^Items:$/d; /^  [a-z].* [(][0-9]+[)]: /d; s/  [(][^ ]+[.]lua:[0-9]+[)]$//; s/[0-9]{8}-[0-9]{6}-[0-9]{3}/RUN/g')"
 }
 # refused WHAT: the last run was refused with the text of stdin, before any change.
 refused() {

@@ -1,0 +1,360 @@
+-- The last lines of a run. A failure has one form: what has failed and where, its last output, the state of the hosts,
+-- and the next commands; tests/cli/failures/messages.txt has examples. It runs outside of a fiber, so it must not wait.
+local native = ...
+
+local failures = native.internal("ending/failure")
+local hosts = native.internal("ending/hosts")
+local next_commands = native.internal("history/next_commands")
+local Run = native.internal("history/run")
+local text = native.internal("front/text")
+
+---@class ending.Facts  from host/cli/run/failure_report.cpp and ending_text in host/cli/session.cpp
+---@field kind "end"|"failure"|"refusal"|"locked"  refusal: nothing was recorded; locked: by another run
+---@field folder { id: string, path: string }
+---@field state string
+---@field ended_as string?  of an end; "settled" after `opshost cleanup`
+---@field unfinished boolean
+---@field rolled_back boolean
+---@field rolling_back boolean
+---@field has_ended_rollback boolean  also with pending undos
+---@field tried_rollback boolean
+---@field undone string[]
+---@field not_undone string[]  steps that have sent a change, and have no undo
+---@field by_hand string[]
+---@field commands history.NextCommand[]
+---@field error ending.Error?
+---@field at string?
+---@field traceback string?
+---@field exit_code integer
+---@field step string?  the path of the step at fault
+---@field first_step string?  that of the run, if its rollback has failed, too
+---@field continues_on string?  the machine that has taken the run over
+---@field own_command string
+---@field is_verbose boolean
+---@field is_terminal boolean
+
+local MOST_NAMED = 10
+
+--- Advice by error code where the declared one is for plain scripts. false: the next commands say it all.
+local ADVICE = {
+  ["answer.needed"] = false, ["group.failed"] = false, ["interrupted"] = false, ["procedure.failed"] = false,
+  ["procedure.goal"] = false, ["procedure.paused"] = false, ["procedure.refused"] = false,
+  ["procedure.tolerated"] = false, ["ssh.host_key_unknown"] = false,
+  ["ssh.lost"] = "resume when the host answers again; the resume finds out what has happened there, or asks you",
+}
+
+--- The errors of a host on which no step can work.
+local NO_ACCESS = { ["ssh.lost"] = true, ["ssh.auth"] = true, ["ssh.key"] = true, ["ssh.protocol"] = true,
+  ["ssh.host_key_changed"] = true, ["ssh.host_key_unknown"] = true }
+
+---@param list string[]
+---@param most integer?
+---@return string
+local function quoted(list, most)
+  most = math.min(most or #list, #list)
+  local more = #list > most and (" and %d more"):format(#list - most) or ""
+  return '"' .. table.concat(list, '", "', 1, most) .. '"' .. more
+end
+
+---@param lines string[]
+---@param title string
+---@param list string[]
+---@param most integer?
+local function add_list(lines, title, list, most) lines[#lines + 1] = list[1] and title .. quoted(list, most) or nil end
+
+---@param commands history.NextCommand[]
+---@return string[]
+local function command_lines(commands)
+  return text.map(commands, function(one) return one.purpose:gsub("^%l", string.upper) .. ": " .. one.command end)
+end
+
+--- Adds a sentence about the run, with the first command on its line.
+---@param lines string[]
+---@param sentence string
+---@param commands history.NextCommand[]
+local function add_commands(lines, sentence, commands)
+  local rest = command_lines(commands)
+  local is_short = commands[1] and #commands[1].purpose <= 25 and not commands[1].purpose:find("^or ")
+  lines[#lines + 1] = text.join(" ", sentence, is_short and table.remove(rest, 1))
+  text.append(lines, rest)
+end
+
+---@param run history.Run
+---@param verb string
+---@return string
+local function command(run, verb) return ("%s %s %s"):format(native.program_for_runs(), verb, run.id) end
+
+--- The error of each pending clean-up that was tried.
+---@param run history.Run
+---@param step string?  the path of the step at fault; if it verifies a block, its error is the reason already
+---@return string[]
+local function owed_errors(run, step)
+  local lines = {}
+  for _, cleanup in ipairs(run.owed) do
+    local name = cleanup.path:gsub(" %(leave%)$", "")
+    local failure = cleanup.error and step ~= name .. " (verify)"
+      and { code = cleanup.error.code, message = cleanup.error.message or "", detail = cleanup.error.detail }
+    for i, line in ipairs(failure and failures.error_lines(failure) or {}) do
+      lines[#lines + 1] = "  " .. (i == 1 and name .. ": " or "") .. line
+    end
+  end
+  return lines
+end
+
+--- What a person has changed at the prompt of a failed step.
+---@param run history.Run
+---@param facts ending.Facts
+---@return string[]
+local function typed_lines(run, facts)
+  local lines = text.map(facts.has_ended_rollback and run:records_of("shell", "intent") or {}, function(record)
+    if record.k == "shell" then return "  !" .. native.printable(record.line) end
+    return run.change[record.id].sent and "  " .. run.change[record.id].call
+  end)
+  if not lines[1] then return lines end
+  return text.append({ "What was typed at the repair prompt is not rolled back; undo it by hand:" }, lines)
+end
+
+---@param run history.Run
+---@return string[]
+local function not_restored_lines(run)
+  local lines = text.map(run:not_restored_lines(), function(line) return "  " .. line end)
+  return lines[1] and text.append({ "Not restored:" }, lines) or lines
+end
+
+--- ", except for ...": refers to the lists above it that have changes which are still in place.
+---@param run history.Run
+---@param facts ending.Facts
+---@return string
+local function exceptions(run, facts)
+  local all = text.join(" and ", run:not_restored()[1] and "what is listed as not restored",
+    facts.not_undone[1] and "the steps without an `undo`", facts.by_hand[1] and "the manual steps",
+    typed_lines(run, facts)[1] and "what was typed at the repair prompt", run.pending[1] and "the pending undos")
+  return all == "" and "" or ", except for " .. all
+end
+
+--- What is still to be done or undone, apart from the steps of the hosts.
+---@param run history.Run
+---@param facts ending.Facts
+---@param has_hosts boolean
+---@return string[]
+local function state_lines(run, facts, has_hosts)
+  local lines, cleanups = {}, {}
+  local lists_doubts = facts.is_terminal and facts.error and not (has_hosts or facts.rolling_back or run.rolled_back)
+  add_list(lines, "Also in doubt: ", text.map(lists_doubts and run.steps or {}, function(step)
+    local is_own = step.is_undo or text.starts(step.path, "clean-up: ")
+    return step.is_in_doubt and not is_own and step.path ~= facts.step
+      and (step.given_up or step.reopened or not step.acted) and step.path
+  end), MOST_NAMED)
+  add_list(lines, "Undone: ", has_hosts and {} or facts.undone, not facts.is_verbose and MOST_NAMED or nil)
+  add_list(lines, "No `undo` ran for: ", facts.not_undone)
+  add_list(lines, "Still in effect: ", text.map(run.owed, function(cleanup)
+    local block = cleanup.path:match("^(.*) %(leave%)$")
+    cleanups[#cleanups + 1] = not block and cleanup.path or nil
+    return block
+  end))
+  add_list(lines, "Pending: the clean-up ", cleanups)
+  text.append(lines, owed_errors(run, facts.step))
+  add_list(lines, "Done by hand: ", facts.by_hand)
+  text.append(lines, typed_lines(run, facts))
+  for _, work in ipairs(run.pending) do
+    lines[#lines + 1] = ('Pending: "%s", skipped by %s'):format(work.path, work.by)
+  end
+  return text.append(lines, not_restored_lines(run))
+end
+
+---@param run history.Run
+---@param failure ending.Failure
+---@return string?
+local function advice_line(run, failure)
+  local one = failure.error.code == "group.failed" and failure.error.cause or failure.error
+  local advice = ADVICE[one.code]
+  if advice == nil then advice = one.advice end
+  if not advice or one.code:find("%.exit$") and advice:find("`accept`", 1, true) then return nil end
+  if one.code == "script.error" and advice:find("^correct the line") then return nil end
+  if one.message:lower():find(advice:lower(), 1, true) or run.rolled_back and advice:find("resume") then return nil end
+  return "What to do: " .. advice .. "."
+end
+
+--- Leaves out the commands that cannot help against this failure. `show` has them all.
+---@param run history.Run
+---@param facts ending.Facts
+---@param failure ending.Failure?
+---@return history.NextCommand[]
+local function useful_commands(run, facts, failure)
+  local commands = next_commands.for_people(run, facts.error)
+  if not failure then return commands end
+  local codes = next_commands.codes_of(facts.error or {})
+  local is_down = text.map(codes, function(code) return NO_ACCESS[code] or code:find("%.unreachable$") end)[1]
+  local is_of_input = failure.is_bug or failure.error.code == "ssh.local_file" or failure.error.code:find("^template%.")
+    or failure.error.code:find("^secret%.")
+  local first, targets = commands[1], run.start.targets or {}
+  if failure.is_bug and first and first.action == "resume" then
+    commands[1] = { action = first.action, purpose = "after you have corrected the script",
+      command = first.command .. " --edited" }
+  end
+  return text.map(commands, function(one)
+    if one.action ~= "skip" then return one end
+    if one.purpose:find("this step$") then return not is_down and one end
+    local is_only_host = #targets == 1 and one.purpose:sub(-#targets[1] - 1) == " " .. targets[1]
+    -- A host that answers can be rolled back like the others.
+    local is_needless = one.purpose:find("^or roll back") and not is_down and not facts.tried_rollback
+    return not (is_of_input or is_only_host or is_needless) and one
+  end)
+end
+
+--- The host in a parameter whose name cannot be resolved.
+---@param run history.Run
+---@param message string
+---@return string?
+local function unknown_target(run, message)
+  return text.map(run.start.targets or {}, function(target)
+    local name = native.describe(target)
+    return (message:find("the name " .. name, 1, true) or message:find("the question for " .. name, 1, true)) and name
+  end)[1]
+end
+
+--- The commands that answer a question, and those that go round it. The same command without an answer would ask again.
+---@param lines string[]
+---@param named string
+---@param facts ending.Facts
+---@param answers string[]
+---@param commands history.NextCommand[]
+local function add_answers(lines, named, facts, answers, commands)
+  lines[#lines + 1] = named .. " is waiting for an answer [answer.needed]."
+  text.append(lines, text.map(answers, function(line) return not line:find("^  stop ") and line end))
+  text.append(lines, command_lines(text.map(commands, function(one)
+    return one.purpose:find("^or ") and not one.command:find(" --in-doubt ", 1, true)
+      and not (facts.tried_rollback and one.action == "rollback") and one
+  end)))
+end
+
+--- The state of the run in one sentence, and the next commands.
+---@param lines string[]
+---@param run history.Run
+---@param facts ending.Facts
+---@param failure ending.Failure?
+---@param has_hosts boolean
+local function add_ending(lines, run, facts, failure, has_hosts)
+  local targets, message = run.start.targets or {}, facts.error and facts.error.message or ""
+  local named = "The run " .. run.id .. ((has_hosts or not targets[1]) and ""
+    or #targets > 20 and (" on %d hosts"):format(#targets) or " on " .. table.concat(targets, ", "))
+  local commands, abandon = useful_commands(run, facts, failure), command(run, "abandon") .. " --reason TEXT"
+  local function add(line) lines[#lines + 1] = line end
+  if facts.continues_on then return add(("%s continues from its journal on %s."):format(named, facts.continues_on)) end
+  if facts.rolled_back then
+    return add(("%s was rolled back%s.%s"):format(named, exceptions(run, facts),
+      run.owed[1] and " Run its pending clean-ups: " .. command(run, "cleanup") or ""))
+  end
+  local is_untouched = facts.tried_rollback and not facts.rolling_back
+  if is_untouched and not message:find("Nothing was [cu]") then add("Nothing was undone.") end
+  if failure and failure.answers then return add_answers(lines, named, facts, failure.answers, commands) end
+  local option = failure and failure.error.code == "answer.needed" and (failure.error.detail or {}).option
+  if option then return add(("To answer yes: %s %s"):format(facts.own_command, option)) end
+  if facts.state == "done" then return add_commands(lines, named .. " is still done.", commands) end
+  if not facts.unfinished then
+    return add_commands(lines, named .. " has changed nothing; fix the cause, then run it again.", commands)
+  end
+  -- host/cli/run/advice.hpp has both texts.
+  if not run.owed[1] and facts.error and facts.error.code == "procedure.tolerated"
+    and message:find(", then start a new run$") then
+    return add(named .. " is not finished. End it with: " .. abandon)
+  end
+  if not run.owed[1] and message:find("End this run with `opshost abandon", 1, true) then
+    return add(named .. " is not finished.")
+  end
+  add_commands(lines, named .. " is not finished.", commands)
+  local plans = text.map(run:records_of("start", "session"), function(record) return record.plan end)
+  if plans[1] and not facts.rolling_back then
+    add(("A resume must still match the plan %s; --as-planned gives it a new one."):format(plans[#plans].name))
+  end
+  local unknown = unknown_target(run, message)
+  if unknown then add(("A resume keeps the hosts. If %s is misspelt, abandon the run: %s"):format(unknown, abandon)) end
+end
+
+---@type table<string, fun(run: history.Run, facts: ending.Facts): string[]>
+local LINES = {}
+
+function LINES.failure(run, facts)
+  local of_hosts = facts.state ~= "done" and hosts.lines(run, facts.error) or {}
+  local failure = facts.error and facts.error.code ~= "exit" and failures.describe(run, facts, of_hosts) or nil
+  local lines = text.append(failure and failure.lines or {}, of_hosts)
+  text.append(lines, state_lines(run, facts, of_hosts[1] ~= nil))
+  local has_answers = failure and (failure.answers or (facts.error.detail or {}).obstacles)
+  lines[#lines + 1] = failure and not has_answers and advice_line(run, failure) or nil
+  add_ending(lines, run, facts, failure, of_hosts[1] == "Hosts:")
+  return lines
+end
+
+LINES["end"] = function(run, facts)
+  if facts.ended_as == "partial" then return LINES.failure(run, facts) end
+  local lines, named = {}, "opshost: the run " .. run.id
+  -- Undone steps have no other output.
+  if facts.ended_as == "rolled_back" and facts.undone[1] then
+    native.log("info", ("the run %s is rolled back: %s"):format(run.id, quoted(facts.undone,
+      facts.is_terminal and MOST_NAMED or nil)))
+  end
+  add_list(lines, named .. " is rolled back, but no `undo` ran for these steps. Their changes remain, unless a clean-up"
+    .. " reverted them: ", facts.not_undone)
+  if facts.rolled_back and facts.by_hand[1] then
+    lines[#lines + 1] = ("%s is rolled back, except for manual steps: %s. Undo them by hand"):format(named,
+      quoted(facts.by_hand))
+  end
+  local left = text.append(typed_lines(run, facts), not_restored_lines(run))
+  if left[1] then text.append(text.append(lines, left), { named .. " is rolled back" .. exceptions(run, facts) }) end
+  if run.owed[1] then
+    lines[#lines + 1] = ("%s is %s, but has the pending clean-up %s. Run it with: %s"):format(named, facts.ended_as,
+      quoted(text.map(run.owed, function(cleanup) return cleanup.path end)), command(run, "cleanup"))
+    text.append(lines, owed_errors(run))
+  elseif facts.unfinished and facts.is_terminal then
+    -- After a clean-up the run itself may wait for a resume.
+    add_commands(lines, ("The run %s is not finished."):format(run.id), next_commands.for_people(run))
+  end
+  return lines
+end
+
+function LINES.refusal(run, facts)
+  local detail = facts.error.detail or {}
+  for _, one in ipairs(detail.later_runs and run.commands or {}) do
+    local is_checked = one.command:find(" --rollback", 1, true) or facts.rolling_back
+      or detail.blocks_resume and one.command:find(" resume ", 1, true)
+    if is_checked then one.command = one.command .. " --ignore-later-runs" end
+  end
+  local failure = failures.describe(run, facts, {})
+  local lines = failure.lines
+  if failure.answers then
+    add_answers(lines, "The run " .. run.id, facts, failure.answers, {})
+  elseif facts.error.code == "answer.needed" then
+    lines[#lines + 1] = detail.option and ("To answer yes: %s %s"):format(facts.own_command, detail.option)
+  else
+    lines[#lines + 1] = advice_line(run, failure)
+    if facts.unfinished then
+      add_commands(lines, ("The run %s is not finished."):format(run.id), next_commands.for_people(run, facts.error))
+    elseif detail.later_runs then
+      lines[#lines + 1] = "To roll back anyway: " .. facts.own_command .. " --ignore-later-runs"
+    end
+  end
+  return lines
+end
+
+--- `run`: the one that locks the host.
+function LINES.locked(run, facts)
+  local what = facts.error.message:match("^(.*)%. Resume it: ") or facts.error.message:match("^(.*)%. Run its pending")
+  local commands = text.map(next_commands.for_people(run), function(one) return one.action ~= "skip" and one end)
+  if run.owed[1] and not text.find(commands, "cleanup", "action") then
+    commands[#commands + 1] = { purpose = "or only run its pending clean-ups", command = command(run, "cleanup") }
+  end
+  commands[#commands + 1] = { purpose = "or keep its changes, and free its hosts",
+    command = command(run, "abandon") .. " --reason TEXT" }
+  return text.append({ ("opshost: %s [%s]"):format(text.join(": ", facts.at, what), facts.error.code),
+    "End that run first; `" .. command(run, "show") .. "` shows where it stopped." }, command_lines(commands))
+end
+
+---@param facts ending.Facts
+---@return { text: string, commands: history.NextCommand[] }
+return function(facts)
+  local run = Run.read(facts.folder or native.find_run(facts.error.message:match("^the run (%S+)")))
+  run.commands = facts.commands or run.commands
+  local lines = LINES[facts.kind](run, facts)
+  lines[#lines + 1] = ""
+  return { text = table.concat(lines, "\n"), commands = next_commands.of(run, facts.error) }
+end
