@@ -6,8 +6,10 @@
 #include "host/runtime/base/secrets/account_passwords.hpp"
 #include "host/runtime/base/text/json_text.hpp"
 #include "host/runtime/base/virtual_clock.hpp"
+#include "host/runtime/declare/convert.hpp"
 #include "host/runtime/gate/gate.hpp"
 #include "host/runtime/journal/records.hpp"
+#include "host/runtime/journal/run_journal.hpp"
 #include "host/runtime/journal/subject_host.hpp"
 #include "host/runtime/natives/declared.hpp"
 #include "host/runtime/plan/checkouts.hpp"
@@ -202,9 +204,46 @@ Any changes_of_local_file(const std::string& file, const lua::Context* context) 
   return {std::move(found)};
 }
 
+/// Returns the number of the record.
+std::size_t add_to_history(const std::string& kind, ValueMap fields, const lua::Context* context) {
+  auto& history = context->run->history();
+  history.apply(
+      {.number = history.last_number() + 1, .time = journal::utc_now(), .kind = kind, .fields = std::move(fields)});
+  return history.last_number();
+}
+
+std::size_t pretend_record(const std::string& kind, const lua::RawValue& given, const lua::Context* context) {
+  const auto form = journal::to_journal_form(lua::value_from_lua(given.state, given.index));
+  const auto* fields = form.get_if<ValueMap>();
+  return add_to_history(kind, fields == nullptr ? ValueMap() : *fields, context);
+}
+
+void pretend_sent(std::size_t after, const lua::Context* context) {
+  const auto& recorded = context->run->history().changes();
+  const auto& changes = context->gate->plan.changes();
+  for (auto i = after; i < changes.size(); ++i) {
+    const auto& change = changes[i];
+    const journal::ChangeId id = recorded.empty() ? 1 : recorded.rbegin()->first + 1;
+    const journal::Intent intent{.function = change.function,
+                                 .subject = change.subject,
+                                 .path = change.path,
+                                 .at = change.at,
+                                 .step = change.step,
+                                 .arguments = change.arguments,
+                                 .repeatable = true,
+                                 .sensitive = change.sensitive};
+    add_to_history("intent", journal::intent_fields(id, intent), context);
+    add_to_history("outcome", {{"id", id}}, context);
+  }
+}
+
 }  // namespace
 
 void declare_plan_table(lua::Module& natives) {
+  natives.observe("pretend_record", pretend_record, {{"kind"}, {"fields"}},
+                  "In the plan of a resume: add a record to the history in memory only; returns its number");
+  natives.observe("pretend_sent", pretend_sent, {{"after"}},
+                  "The same for the planned changes after this number, as if they had succeeded");
   natives.observe("saved_plan_version", saved_plan_version, {}, "The format of the run's saved plan; nil: it has none");
   natives.observe("change_without_file", change_without_file, {},
                   "The number of the last planned change, if it surely sends a file that is missing now");

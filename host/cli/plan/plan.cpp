@@ -2,6 +2,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <filesystem>
 
 #include "host/cli/check/script_check.hpp"
 #include "host/cli/commands.hpp"
@@ -32,6 +33,7 @@ struct PlanOptions {
   std::optional<std::string> file;  ///< --save FILE
   bool markdown = false;            ///< --markdown
   bool rollback = false;            ///< --rollback
+  bool resume = false;              ///< --resume
 };
 
 /// `options` must outlive them.
@@ -51,7 +53,7 @@ std::vector<Option> plan_options(PlanOptions& options) {
                     .set = [&options](const std::string&) { options.page = options.markdown = true; }},
                    {.name = "--save",
                     .value_name = "FILE",
-                    .doc = "save the plan for `run --as-planned FILE`",
+                    .doc = "save the plan for `--as-planned FILE` of run or resume",
                     .set = [&options](const std::string& file) { options.file = file; }}});
 }
 
@@ -116,8 +118,10 @@ class PlanView {
 
   void say_refusal() const {
     say(std::string("The plan has failed: no earlier change can cure this error, so the ") +
-        (options_.rollback ? "rollback" : "run") + " would fail there too." +
-        (options_.file ? " The plan is not saved in " + *options_.file + "." : "") + "\n");
+        (options_.rollback ? "rollback"
+         : options_.resume ? "resume"
+                           : "run") +
+        " would fail there too." + (options_.file ? " The plan is not saved in " + *options_.file + "." : "") + "\n");
   }
 
   [[nodiscard]] std::string text(bool failed) const {
@@ -198,6 +202,38 @@ int plan_rollback(const SessionOptions& session, const RunOptions& options, cons
       });
 }
 
+int plan_resume(const SessionOptions& session, const RunOptions& options, PlanOptions shown, const Modules& modules,
+                const std::vector<std::string>& arguments) {
+  if (arguments.size() != 1)
+    throw Error("usage.arguments",
+                "plan --resume takes one run and the options of `resume`: plan --resume RUN [OPTION...]");
+  // The process changes to the directory in which the run began.
+  if (shown.file) shown.file = std::filesystem::absolute(*shown.file).lexically_normal().string();
+  return with_reopened_run(
+      arguments.front(), "plan resume", session, options, modules,
+      [&](Runtime& runtime, const ProcedureSlot& procedure, ValueMap request) {
+        shown.rollback = text_field(request, "mode") == "plan rollback";
+        const auto rolls_back = "the run " + text_field(request, "run") + " is rolling back";
+        if (shown.rollback && shown.file)
+          throw Error("usage.option", rolls_back + ", and the plan of a rollback cannot be saved; omit --save");
+        if (shown.rollback) say("opshost: " + rolls_back + ", so a resume continues the rollback\n");
+        if (shown.file) runtime.gate().plan.keep();
+        request.emplace_back("options", options_value(options));
+        return PlanView(session, shown, runtime).show(start_procedure(runtime, procedure, request).outcome);
+      });
+}
+
+/// The options that only the plan of a resume has.
+std::vector<Option> resume_plan_options(const std::shared_ptr<RunOptions>& options) {
+  auto all = reopened_options(options);
+  for (auto& option : all) option.doc.clear();
+  all.push_back({.name = "--edited",
+                 .value_name = "",
+                 .doc = "with --resume: accept edited inputs, as `resume --edited` does",
+                 .set = [options](const std::string&) { options->edited = true; }});
+  return all;
+}
+
 }  // namespace
 
 Command plan_command(const Modules& modules) {
@@ -217,6 +253,11 @@ Command plan_command(const Modules& modules) {
                              .value_name = "",
                              .doc = "SCRIPT is a run: show what `resume RUN --rollback` would change",
                              .set = [shown](const std::string&) { shown->rollback = true; }});
+  command.options.push_back({.name = "--resume",
+                             .value_name = "",
+                             .doc = "SCRIPT is a run: show what `resume RUN` would change; takes its options",
+                             .set = [shown](const std::string&) { shown->resume = true; }});
+  for (auto& option : resume_plan_options(options)) command.options.push_back(std::move(option));
   for (auto& option : skip_options(*options)) command.options.push_back(std::move(option));
   command.options.push_back(checkout_option(*options));
   // A plan takes the command line of the run.
@@ -227,15 +268,19 @@ Command plan_command(const Modules& modules) {
   command.options.push_back(unchecked_option(session));
   command.options.push_back(json_option(session, "the plan as JSON"));
   command.run = [session, options, shown, modules, ours = command.options](const std::vector<std::string>& arguments) {
+    auto words = arguments;
+    if (shown->resume) take_options(words, ours, {});
+    if (shown->resume && !shown->rollback) return plan_resume(*session, *options, *shown, modules, words);
     if (shown->rollback) {
-      auto words = arguments;
       take_options(words, {checkout_option(*options)}, {});
       take_options(words, skip_options(*options), {});  // as in the command that a failure prints
       return plan_rollback(*session, *options, *shown, modules, words);
     }
     if (!options->skip_hosts.empty() || !options->skip_steps.empty() || options->ignore_later_runs)
-      throw Error("usage.option", "--skip-host, --skip-step and --ignore-later-runs need --rollback here");
-    if (options->checkout) throw Error("usage.option", "--checkout needs --rollback here");
+      throw Error("usage.option", "--skip-host, --skip-step and --ignore-later-runs need --resume or --rollback here");
+    if (options->checkout) throw Error("usage.option", "--checkout needs --resume or --rollback here");
+    if (options->edited || options->reopened || options->in_try)
+      throw Error("usage.option", "--edited, --reopened and --in-try need --resume here");
     return plan_script(*session, *options, *shown, modules, ours, arguments);
   };
   return command;

@@ -4,6 +4,7 @@
 #include <filesystem>
 
 #include "host/cli/natives/front_end.hpp"
+#include "host/cli/plan/resume_plan.hpp"
 #include "host/runtime/journal/records.hpp"
 #include "host/runtime/journal/run_start.hpp"
 #include "host/runtime/plan/checkouts.hpp"
@@ -42,7 +43,8 @@ std::vector<std::string> words_here(const Value& command) {
   return words;
 }
 
-/// One line for each Lua file of the plan that is missing here, or differs.
+}  // namespace
+
 std::string other_files(const Value& document) {
   std::string lines;
   const auto* files = document.field("files") == nullptr ? nullptr : document.field("files")->get_if<ValueList>();
@@ -54,8 +56,6 @@ std::string other_files(const Value& document) {
   }
   return lines;
 }
-
-}  // namespace
 
 std::shared_ptr<gate::SignedPlan> read_plan_of(const RunOptions& options) {
   if (options.whole_plan) return options.whole_plan;
@@ -75,6 +75,7 @@ bool move_plan_to(const gate::SignedPlan& plan, const std::string& folder) {
 
 std::vector<std::string> take_planned_command(SessionOptions& session, RunOptions& options) {
   const auto saved = read_plan_of(options);
+  refuse_plan_of_resume(*saved, options);
   const auto command = command_of(saved->document());
   const auto withheld = text_list_field(command, "withheld");
   if (text_list_field(command, "words").empty() || !withheld.empty()) {

@@ -17,6 +17,9 @@ std::vector<std::string> take_planned_command(SessionOptions& session, RunOption
 /// directory. False: it cannot correspond.
 bool move_plan_to(const gate::SignedPlan& plan, const std::string& folder);
 
+/// One line for each Lua file of the plan that is missing here, or differs.
+std::string other_files(const Value& document);
+
 /// Reads the file of --as-planned. Throws Error("usage.option").
 std::shared_ptr<gate::SignedPlan> read_plan_of(const RunOptions& options);
 

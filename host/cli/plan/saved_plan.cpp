@@ -5,6 +5,7 @@
 
 #include "host/cli/natives/front_end.hpp"
 #include "host/cli/plan/planned_command.hpp"
+#include "host/cli/plan/resume_plan.hpp"
 #include "host/runtime/base/command.hpp"
 #include "host/runtime/base/os/replace_file.hpp"
 #include "host/runtime/base/timestamp.hpp"
@@ -12,6 +13,7 @@
 #include "host/runtime/declare/procedure.hpp"
 #include "host/runtime/journal/run_start.hpp"
 #include "host/runtime/lua/unknown.hpp"
+#include "host/runtime/plan/checkouts.hpp"
 #include "host/runtime/plan/planned_times.hpp"
 #include "host/runtime/plan/saved_plan.hpp"
 
@@ -69,18 +71,24 @@ void hold_to(std::shared_ptr<gate::SignedPlan> plan, Runtime& runtime) {
 }  // namespace
 
 void hold_to_plan(const RunOptions& options, Runtime& runtime) {
-  if (options.as_planned && !runtime.gate().signed_plan) hold_to(read_plan_of(options), runtime);
+  if (!options.as_planned || runtime.gate().signed_plan) return;
+  const auto plan = read_plan_of(options);
+  refuse_plan_of_resume(*plan, options);
+  hold_to(plan, runtime);
+  const auto procedure = gate::checkouts::here(journal::bytes_field(plan->document(), "procedure"));
+  call_front_end(runtime, "history/plan_use", {plan->name(), plan->sha256(), lasting_script_name(procedure)});
 }
 
-void hold_to_plan(const RunOptions& options, Runtime& runtime, journal::RunJournal& run, bool rolls_back) {
+void hold_to_plan(const std::shared_ptr<gate::SignedPlan>& given, Runtime& runtime, journal::RunJournal& run,
+                  bool rolls_back) {
   if (rolls_back || run.history().rolling_back() || run.history().rolled_back()) return;
-  hold_to_plan(options, runtime);
-  const auto& given = runtime.gate().signed_plan;
   const auto* known = run.history().plan();
   if (known != nullptr && (!given || given->sha256() == text_field(*known, "sha256"))) {
     auto plan = std::make_shared<gate::SignedPlan>(run.value_of(*known->field("document")), text_field(*known, "name"));
     plan->resume(run.history());
     hold_to(std::move(plan), runtime);
+  } else if (given) {
+    hold_to(given, runtime);
   }
   // The move to the checkout in which the run began. stdlib/internal/inputs/checkout.lua adds the later ones.
   const auto& start = *run.history().start();
@@ -118,8 +126,10 @@ void save_plan_to(const std::string& path, const std::vector<std::string>& words
     throw Error("usage.option", "--save: cannot write " + path + ": " + errno_text(failed));
   const auto withheld = text_list_field(command, "withheld");
   const bool is_whole = withheld.empty() && command.field("words") != nullptr;
-  std::string text = "The plan is saved. `opshost run --as-planned " + shell_word(path) + (is_whole ? "" : " ...") +
-                     "` stops before the first change that is not in it.\n";
+  std::string text = command.field("resume") != nullptr
+                         ? front_end_text(runtime, "plan/saved_resume", {path, command})
+                         : "The plan is saved. `opshost run --as-planned " + shell_word(path) +
+                               (is_whole ? "" : " ...") + "` stops before the first change that is not in it.\n";
   for (const auto& name : withheld) text += "The file lacks " + name + ", which may be a secret.\n";
   if (!saved.open.empty()) {
     text += "These values are unknown until run time, so they match any value:\n";

@@ -17,17 +17,19 @@ Option as_planned_option(RunOptions& options);
 /// would get the words as its arguments.
 void take_saved_plan(std::vector<std::string>& words, RunOptions& options, const std::string& script_text);
 
-/// Under --as-planned, lets the gate refuse every change that is not in the plan. Throws Error("usage.option").
+/// Under --as-planned, lets the gate refuse every change that is not in the plan, and warns if the plan has run before.
+/// Throws Error("usage.option").
 void hold_to_plan(const RunOptions& options, Runtime& runtime);
-/// The same for a run that is continued: without a new plan, it is held to the one that it had. A rollback is
+/// The same for a run that is continued: without a `given` plan, it is held to the one that it had. A rollback is
 /// held to none, because no plan of it can be saved.
-void hold_to_plan(const RunOptions& options, Runtime& runtime, journal::RunJournal& run, bool rolls_back);
+void hold_to_plan(const std::shared_ptr<gate::SignedPlan>& given, Runtime& runtime, journal::RunJournal& run,
+                  bool rolls_back);
 
 /// What a plain script is about: its name and arguments.
 gate::About about_script(const std::string& name, const std::vector<std::string>& arguments);
 
 /// Writes the plan to the file, readable only by its owner, and says what fits everything in it. `words`: the name of
-/// the script and its own arguments. Throws Error("usage.option").
+/// the script and its own arguments; empty for the plan of a resume. Throws Error("usage.option").
 void save_plan_to(const std::string& path, const std::vector<std::string>& words, const SessionOptions& session,
                   Runtime& runtime);
 

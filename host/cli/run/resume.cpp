@@ -9,6 +9,8 @@
 #include "host/cli/fleet/fleet_options.hpp"
 #include "host/cli/history/run_words.hpp"
 #include "host/cli/natives/front_end.hpp"
+#include "host/cli/plan/planned_command.hpp"
+#include "host/cli/plan/resume_plan.hpp"
 #include "host/cli/plan/saved_plan.hpp"
 #include "host/cli/project.hpp"
 #include "host/cli/run/checkout.hpp"
@@ -143,7 +145,7 @@ void go_to_folder_of(journal::RunJournal& run, const Checkout& checkout) {
 /// `last` passes over a run that could only read, but a resume takes it if the run before it needs none.
 journal::RunFolder run_named(const std::string& name, const std::string& mode) {
   auto folder = journal::find_run_to_continue(name);
-  if (name != "last" || mode != "resume") return folder;
+  if (name != "last" || !mode.ends_with("resume")) return folder;
   auto latest = journal::find_run(name);
   const auto start = latest.id == folder.id ? std::nullopt : journal::read_first(latest);
   if (!start || start->flag("script")) return folder;
@@ -158,19 +160,29 @@ Outcome refused(const Error& error) {
   return outcome;
 }
 
-int take_on(const journal::RunFolder& folder, const std::string& mode, const SessionOptions& session,
+/// The plan of a resume passes the same checks as the resume. That of a run that is rolling back is the rollback's.
+std::string mode_for(const std::string& asked, const journal::History& history) {
+  if (asked != "plan resume") return asked;
+  return history.rolling_back() ? "plan rollback" : "resume";
+}
+
+int take_on(const journal::RunFolder& folder, const std::string& asked, const SessionOptions& session,
             const RunOptions& options, const Checkout& checkout, Runtime& runtime, const ContinueRun& then) {
-  const bool plans = mode == "plan rollback";
+  const bool plans = asked.starts_with("plan ");
   if (journal::is_given_up(folder)) throw nothing_to_resume(folder, "abandoned");
   auto run = reopen_run(runtime.scheduler().io(), folder);
-  check_state_allows(*run, mode, options);
+  const auto mode = mode_for(asked, run->history());
+  check_state_allows(*run, asked == "plan resume" ? "resume" : mode, options);
+  const auto plan = plans || mode == "rollback" ? nullptr : read_plan_for(*run, options);
   const auto ignored_runs = check_later_runs(*run, mode, options, runtime);
   const bool is_idle = mode.ends_with("rollback") && report_idle_rollback(*run, runtime);
   if (mode == "rollback" && !is_idle && run->history().state() == "done") confirm_rollback_of_success(*run, options);
   const auto hosts = take_on_hosts(*run, session.inventory, options.edited, checkout);
-  const auto edited = check_files(*run, runtime, plans, options, checkout);
+  // The reviewer of the resume's plan has accepted the edits that it was made with.
+  const bool is_reviewed = plan && !resumed_run_of(*plan).empty() && other_files(plan->document()).empty();
+  const auto edited = check_files(*run, runtime, plans || is_reviewed, options, checkout);
   go_to_folder_of(*run, checkout);
-  plans ? runtime.begin_plan() : hold_to_plan(options, runtime, *run, mode == "rollback");
+  plans ? runtime.begin_plan() : hold_to_plan(plan, runtime, *run, mode == "rollback");
   const auto script_name = checkout.here(run->history().start()->text("script"));
   const auto script = find_named_script(script_name, runtime);
   ProcedureSlot procedure;

@@ -1,5 +1,5 @@
 #pragma once
-// Opens a run from its journal, for the commands that continue it or plan its rollback.
+// Opens a run from its journal, for the commands that continue it or plan its resume or rollback.
 #include <functional>
 #include <string>
 
@@ -11,7 +11,8 @@ namespace opshost::cli {
 using ContinueRun = std::function<int(Runtime& runtime, const ProcedureSlot& procedure, ValueMap request)>;
 
 /// Loads the procedure of the run `name` with the run's own files, hosts and options, and calls `then`. Reports why
-/// that is refused. `mode`: "resume", "rollback", "cleanup" or "plan rollback". Returns the exit code.
+/// that is refused. `mode`: "resume", "rollback", "cleanup", "plan resume" or "plan rollback". The request of "plan
+/// resume" has the mode "resume", or "plan rollback" if the run is rolling back. Returns the exit code.
 int with_reopened_run(const std::string& name, const std::string& mode, const SessionOptions& session,
                       const RunOptions& options, const Modules& modules, const ContinueRun& then);
 

@@ -113,6 +113,8 @@ int run_script(SessionOptions& session, RunOptions& options, const Modules& modu
   }
   runtime->gate().journal = journal;
   hold_to_plan(options, *runtime);
+  if (const auto& plan = runtime->gate().signed_plan)
+    journal->note_plan(ValueMap{{"name", plan->name()}, {"sha256", plan->sha256()}});
   runtime->gate().begin(about_script(name, arguments));
   ProcedureSlot procedure;
   // To its user `opshost hosts` is a command, so errors name no lines of its script.

@@ -8,8 +8,9 @@ void ScriptJournal::begin() {
   auto run = RunJournal::create(io_);
   ValueList arguments;
   for (const auto& argument : arguments_) arguments.push_back(to_journal_form(argument));
-  write_start(*run, {{"script", true}, {"procedure", bytes_form(script_)}, {"arguments", std::move(arguments)}},
-              files_());
+  ValueMap fields{{"script", true}, {"procedure", bytes_form(script_)}, {"arguments", std::move(arguments)}};
+  if (!plan_.is_null()) fields.emplace_back("plan", plan_);
+  write_start(*run, std::move(fields), files_());
   run_ = std::move(run);
 }
 

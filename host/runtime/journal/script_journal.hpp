@@ -29,6 +29,9 @@ class ScriptJournal final : public Journal {
   /// Every change fails with this error, and is not sent.
   void refuse_changes(Error why) { refusal_ = std::move(why); }
 
+  /// Records the saved plan that the script is held to: {name, sha256}.
+  void note_plan(Value plan) { plan_ = std::move(plan); }
+
   /// nullptr: no change yet.
   [[nodiscard]] RunJournal* run() { return run_.get(); }
   /// True if a change was sent, or may have been.
@@ -42,6 +45,7 @@ class ScriptJournal final : public Journal {
   std::vector<std::string> arguments_;
   std::function<std::vector<FileHash>()> files_;
   std::optional<Error> refusal_;
+  Value plan_;
   std::shared_ptr<RunJournal> run_;
   ChangeId last_change_ = 0;
   std::set<ChangeId> sensitive_;  ///< changes whose result is not recorded

@@ -69,8 +69,7 @@ void declare_ops(Module& module) {
                "set repeatable = true if sending it twice ends in the same state, or use another change");
   module.error(
       "gate.not_planned", "under --as-planned, a change that is not in the saved plan was not sent",
-      "compare the change with the plan; to continue, save a new plan and resume the run with --as-planned FILE"
-      "");
+      "to continue, review what is left with `opshost plan --resume RUN --save FILE`, and resume with that plan");
   module.error("gate.not_confirmed", "the answer to the confirmation was no, so nothing was sent",
                "run it again and answer yes");
   module.error("answer.needed", "a question needs an answer, and there is no terminal",

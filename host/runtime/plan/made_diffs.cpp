@@ -35,17 +35,17 @@ void note(const std::string& step, const std::string& file, const std::optional<
 
 void note_sent(std::size_t number) { made().sent.insert(number); }
 
-std::optional<std::string> difference(const Value& change, std::size_t number, const std::string& step) {
+std::optional<std::string> file_with_other_diff(const Value& change, std::size_t number, const std::string& step) {
   const auto* diff = change.field("diff");
   const auto* compared = diff == nullptr ? nullptr : diff->field("compared");
   if (compared == nullptr || *compared != Value(true) || made().sent.contains(number)) return std::nullopt;
-  const auto file = text_field(*diff, "file");
+  auto file = text_field(*diff, "file");
   const auto found = made().digests.find({step, file});
   const bool is_made =
       found != made().digests.end() &&
       (found->second.contains(kNoDifference) || found->second.contains(sha256_hex(text_field(*diff, "lines"))));
   if (is_made) return std::nullopt;
-  return "with another diff of " + file + ": either that file has changed since the plan, or the plan was edited";
+  return file;
 }
 
 }  // namespace opshost::gate::made_diffs

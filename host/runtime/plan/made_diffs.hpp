@@ -16,7 +16,7 @@ void note(const std::string& step, const std::string& file, const std::optional<
 /// The change with this number was sent. A repetition may find the file in any state, so it is not compared.
 void note_sent(std::size_t number);
 
-/// Why the `diff` of this element of the plan's `changes` is not the one that the step makes; nullopt: it is.
-std::optional<std::string> difference(const Value& change, std::size_t number, const std::string& step);
+/// The file, if the `diff` of this element of the plan's `changes` is not the one that the step makes.
+std::optional<std::string> file_with_other_diff(const Value& change, std::size_t number, const std::string& step);
 
 }  // namespace opshost::gate::made_diffs

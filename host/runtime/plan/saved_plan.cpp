@@ -199,8 +199,9 @@ SavedPlan save_plan(const Plan& plan, const Value& page, const std::vector<std::
     parameters.emplace_back(flag, journal::bytes_form(is_withheld ? "SHA-256 " + sha256_hex(value) : value));
   }
   std::error_code ignored;
+  const auto version = command.field("resume") == nullptr ? kPlanFormatOfNewRun : kPlanFormat;
   ValueMap fields{
-      {"format", kPlanFormatName}, {"version", kPlanFormat}, {"procedure", journal::bytes_form(about.procedure)}};
+      {"format", kPlanFormatName}, {"version", version}, {"procedure", journal::bytes_form(about.procedure)}};
   if (!about.is_script) fields.emplace_back("summary", about.summary);
   fields.emplace_back("parameters", std::move(parameters));
   fields.emplace_back("folder", journal::bytes_form(std::filesystem::current_path(ignored).string()));

@@ -9,7 +9,9 @@
 namespace opshost::gate {
 
 /// Version of the format. Increase it with every change that an older opshost would misread.
-inline constexpr std::int64_t kPlanFormat = 3;
+inline constexpr std::int64_t kPlanFormat = 4;
+/// Version 4 adds only the plan of a resume, with which an older opshost would start a new run.
+inline constexpr std::int64_t kPlanFormatOfNewRun = 3;
 inline constexpr const char* kPlanFormatName = "opshost plan";
 /// The field with the SHA-256 of all others.
 inline constexpr const char* kPlanDigest = "sha256";

@@ -5,13 +5,12 @@
 
 #include "host/runtime/base/digest.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
-#include "host/runtime/base/text/call_text.hpp"
 #include "host/runtime/base/text/json_text.hpp"
 #include "host/runtime/gate/place.hpp"
-#include "host/runtime/gate/shown_call.hpp"
 #include "host/runtime/journal/history.hpp"
 #include "host/runtime/journal/records.hpp"
 #include "host/runtime/plan/checkouts.hpp"
+#include "host/runtime/plan/departure.hpp"
 #include "host/runtime/plan/made_diffs.hpp"
 #include "host/runtime/plan/signed_form.hpp"
 
@@ -43,7 +42,9 @@ bool puts_back(const std::string& step) {
 }
 
 /// The `leave` of a ctx:during block also runs after a failure, but only with its planned changes.
-bool leaves_block(const std::string& step) { return step.ends_with(" (leave)"); }
+bool leaves_block(const std::string& step) {
+  return step.ends_with(" (leave)") || step.substr(0, step.rfind(" (")).ends_with(" (leave)");
+}
 
 /// A place that only the run knows has none.
 std::string key_of_call(const std::string& step, const std::string& function, const std::string& subject) {
@@ -227,7 +228,7 @@ void SignedPlan::check_turn(std::size_t change, const Sent& sent) {
   const auto before = made_.find_open_before(
       change, [&](std::size_t index) { return !open_part(changes_[index].step, sent.step).empty(); });
   if (!before) return;
-  const auto call = shown_call(sent.intent, sent.arguments);
+  const auto call = departure::change_text(sent.intent, sent.arguments);
   first_refused_ = call;
   throw Error("gate.not_planned", "the plan " + name_ + " has " + call + " as change " +
                                       std::to_string(changes_[change].number) + ", after the end of \"" +
@@ -249,7 +250,7 @@ std::optional<std::size_t> SignedPlan::admit(const journal::Intent& intent, cons
       .path = signed_path(intent.subject, intent.path),
       .arguments = sent_arguments(intent.arguments, scope == nullptr ? std::vector<std::string>() : scope->filled)};
   begin_attempt(sent.step, scope);
-  const auto call = [&] { return shown_call(intent, sent.arguments); };
+  const auto call = [&] { return departure::change_text(intent, sent.arguments); };
   if (!first_refused_.empty() && !puts_back(intent.step) && !leaves_block(step)) {
     throw Error("gate.not_planned", "the run has left the plan " + name_ + " at " + first_refused_ + ", so " + call() +
                                         " was not sent either");
@@ -268,10 +269,13 @@ std::optional<std::size_t> SignedPlan::admit(const journal::Intent& intent, cons
   if (change) {
     check_turn(*change, sent);
     const auto number = changes_[*change].number;
-    if (const auto other = made_diffs::difference(list_in(document_, "changes")[*change], number, intent.step)) {
+    if (const auto file =
+            made_diffs::file_with_other_diff(list_in(document_, "changes")[*change], number, intent.step)) {
       first_refused_ = call();
-      throw Error("gate.not_planned", "the plan " + name_ + " has " + first_refused_ + " as change " +
-                                          std::to_string(number) + ", but " + *other + "; it was not sent");
+      throw Error("gate.not_planned",
+                  "the diff of " + departure::file_on_host(*file, intent) + " differs from change " +
+                      std::to_string(number) + " of the plan " + name_ +
+                      ": that file has changed since the plan, or the plan was edited; it was not sent");
     }
     made_diffs::note_sent(number);
     made_.make(*change);
@@ -294,7 +298,7 @@ std::optional<std::size_t> SignedPlan::admit(const journal::Intent& intent, cons
 /// Says what the plan has instead.
 std::string SignedPlan::refusal(const Sent& sent) {
   const auto& intent = sent.intent;
-  const auto call = shown_call(intent, sent.arguments);
+  const auto call = departure::change_text(intent, sent.arguments);
   const auto own = by_step_.find(sent.step);
   if (own == by_step_.end()) {
     return "the plan " + name_ + " has no change " +
@@ -312,14 +316,9 @@ std::string SignedPlan::refusal(const Sent& sent) {
     if (made_.is_late(index)) return which + ", before one that was made already; it was not sent";
     return which + difference_of_place(planned, sent) + "; it was not sent";
   }
-  const auto& planned = changes_[nearest];
-  const auto* subject = planned.subject.get_if<std::string>();
-  const auto arguments = intent.sensitive ? hidden_arguments(sent.arguments, intent.path) : sent.arguments;
-  return "the plan " + name_ + " has " +
-         call_text(planned.function, shown_arguments(planned.arguments),
-                   subject == nullptr ? std::string() : *subject) +
-         " as change " + std::to_string(planned.number) + ", and this is " +
-         call_text(intent.function, arguments, sent.subject) + "; it was not sent";
+  const auto which = "change " + std::to_string(nearest + 1) + " of the plan " + name_;
+  return departure::difference(list_in(document_, "changes")[nearest], intent, sent.arguments, which) +
+         "; it was not sent";
 }
 
 /// What differs although the call reads the same.

@@ -2,6 +2,7 @@
 local native = ...
 
 local facts = native.internal("procedure/step_facts")
+local run = native.internal("procedure/run")
 
 ---@class ensure.Step
 ---@field path string
@@ -11,7 +12,7 @@ Step.__index = Step
 ---@param name string
 ---@return any  nil: not recorded
 function Step:recall(name)
-  if native.is_plan() and not native.internal("procedure/run").undos[self.path] then return nil end
+  if native.is_plan() and not run.resume_plan and not run.undos[self.path] then return nil end
   return facts.read(self.path, name)
 end
 
@@ -20,7 +21,7 @@ end
 ---@param value any
 ---@return any
 function Step:remember(name, value)
-  if native.is_plan() then return value end
+  if native.is_plan() then return run.resume_plan and self:recall(name) or value end
   return self:recall(name) or native.record_value("fact", { path = facts.path(self.path, name) }, value)
 end
 

@@ -256,6 +256,8 @@ local function conclusion(model, rollback, options)
     return line.count > 0 and (line.machine or line.target)
   end))
   local downloads = #text.map(lines, function(line) return line.is_download end)
+  add(model.notes.finished_steps > 0
+    and ("Finished earlier, and not listed: %s."):format(text.counted(model.notes.finished_steps, "step")))
   add(model.unchanged_files > 0 and ("Unchanged now, and not listed: %s on files."):format(
     text.counted(model.unchanged_files, "ready step")))
   add(text.find(lines, "[", "mark") and "The run checks a guard before each change between [ and ], and stops if it"
@@ -291,7 +293,8 @@ end
 ---@return plan.Section[]
 return function(model, options)
   local lines, rollback, remaining = model.lines, nil, model.remaining
-  if not (model.plan.is_script or options.is_rollback) then
+  -- In a resume, a rollback also has to undo earlier changes, which the page does not list.
+  if not (model.plan.is_script or options.is_rollback or model.notes.resume) then
     rollback, remaining = rollback_of(lines, text.find(model.plan.entries, "unknown", "kind") ~= nil)
   end
   local function label(line) return line.label end

@@ -52,25 +52,25 @@ end
 
 --- One text without secrets and control characters; nil: it is empty.
 ---@param value string?
----@param is_kept boolean?  also without what may be a secret
+---@param mask (fun(value: string): string)?  for what may be a secret
 ---@return string?
-function render.safe(value, is_kept)
+function render.safe(value, mask)
   if not value or value == "" then return nil end
   value = native.redact(value)
-  if is_kept then value = native.without_credentials(value) end
+  if mask then value = mask(value) end
   return (value:gsub("[^\t]+", native.printable))
 end
 
 --- Escapes all texts. Secrets are redacted before any line is broken, which would split them.
 ---@param sections plan.Section[]
----@param is_kept boolean?
-function render.make_safe(sections, is_kept)
+---@param mask (fun(value: string): string)?
+function render.make_safe(sections, mask)
   for i, section in ipairs(sections) do
     -- The head has masked its parameters itself.
-    local is_doubtful = is_kept and i > 1
-    section.title = render.safe(section.title, is_doubtful)
+    local own_mask = i > 1 and mask or nil
+    section.title = render.safe(section.title, own_mask)
     for _, row in ipairs(section) do
-      row.text, row.detail = render.safe(row.text, is_doubtful) or "", render.safe(row.detail, is_kept)
+      row.text, row.detail = render.safe(row.text, own_mask) or "", render.safe(row.detail, mask)
     end
   end
 end

@@ -25,9 +25,11 @@ local function command(plan)
     if given[name] then add("--" .. name, given[name]) end
   end
   for _, folder in ipairs(list_of(given.scripts)) do add("--scripts", folder) end
-  for _, word in ipairs(given.words and list_of(given.words) or { plan.procedure }) do add(word) end
+  local resume = given.resume and text.append({ "resume", list_of(given.resume).run },
+    list_of(list_of(given.resume).options))
+  for _, word in ipairs(resume or given.words and list_of(given.words) or { plan.procedure }) do add(word) end
   local section = { title = "What the run is held to",
-    { prefix = "  ", text = (given.words and "command: " or "procedure: ") .. table.concat(words, " ") },
+    { prefix = "  ", text = ((resume or given.words) and "command: " or "procedure: ") .. table.concat(words, " ") },
     { prefix = "  ", text = "checksum: " .. plan.sha256 } }
   for _, question in ipairs(list_of(plan.questions)) do
     local answer = given.words and native.internal("plan/saved_answers").of(question)

@@ -13,6 +13,12 @@ local text = native.internal("front/text")
 ---@field limit string?
 ---@field project string?
 ---@field scripts string[]?
+---@field resume plan.Resume?  only for the plan of a resume, which has no `words`
+
+---@class plan.Resume
+---@field run string
+---@field record integer  the last one that the run's journal had
+---@field options string[]?  the words of those that the resume needs
 
 ---@param given string[]
 ---@param is_script boolean
@@ -45,6 +51,8 @@ end
 ---@param given { words: string[], is_script: boolean, scripts: string[], project: string? }
 ---@return plan.Command
 return function(given)
+  local resume = native.internal("plan/notes").resume
+  if resume then return { root = root_of_checkout(), resume = resume } end
   local words, withheld = without_secrets(given.words, given.is_script)
   local scripts = text.append(given.scripts, text.words(os.getenv("OPSHOST_SCRIPTS") or "", "[^:]+"))
   local kinds = native.internal("plan/notes").takes_value

@@ -5,7 +5,8 @@ local native = ...
 local saved_diffs = {
   --- True if the run is held to a plan with diffs.
   is_wanted = false,
-  --- True if that plan has format 2. Its diffs have no context, certificates as base64, and fewer masks.
+  --- True if that plan has format 2. Its diffs have no context, certificates as base64, and other masks:
+  --- fewer for accounts, and the rest of a line after a word such as "password".
   has_format_2 = false,
 }
 
@@ -28,9 +29,9 @@ end
 ---@param lines string[]  of diff_lines.lua
 ---@return string
 function saved_diffs.text_of(lines)
-  local safe = {}
+  local safe, mask = {}, saved_diffs.has_format_2 and native.without_credentials or nil
   for i, line in ipairs(lines) do
-    safe[i] = line:sub(1, 1) .. (native.internal("plan/render").safe(line:sub(2), true) or "")
+    safe[i] = line:sub(1, 1) .. (native.internal("plan/render").safe(line:sub(2), mask) or "")
   end
   return table.concat(safe, "\n")
 end

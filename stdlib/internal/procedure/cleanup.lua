@@ -124,6 +124,12 @@ end
 --- Lists the changes of all clean-ups at the end of their group.
 function cleanup.plan_all(frame)
   for i = #frame.cleanups, 1, -1 do plan_one(frame, frame.cleanups[i]) end
+  if not run.resume_plan then return end
+  -- A block around them is left only if they are not pending.
+  native.record("group", { path = frame.path })
+  for _, entry in ipairs(frame.cleanups) do
+    native.record("cleanup", { path = entry.path, group = frame.path, state = "ran" })
+  end
 end
 
 --- True if the clean-ups of the frame stay pending, because a command of its group may be running.

@@ -16,7 +16,15 @@ local raw_pcall, raw_error = native.pcall, error
 ---@param body function
 ---@return boolean ok
 ---@return any value  or the failure
-local function call_body(block, body) return raw_pcall(frames.within, block.name, body, { block = block }) end
+local function call_body(block, body)
+  local ok, value = raw_pcall(frames.within, block.name, body, { block = block })
+  -- In a plan, an unknown ends only the body, as in a group.
+  local stop = not ok and planned.lists_changes() and planned.passing(value, native.change_behind())
+  if not stop then return ok, value end
+  native.plan_unknown(block.path, stop)
+  if run.resume_plan then native.visit_within(block.path) end
+  return true, native.unknown(('value of the block "%s"'):format(block.path))
+end
 
 ---@param block procedure.Block
 ---@param body function
@@ -25,11 +33,7 @@ local function plan(block, body)
   local block_plan = native.internal("procedure/block_plan")
   local result = block_plan.enter(block, "", 1)
   local ok, value = call_body(block, body)
-  if not ok then
-    -- An unknown ends only the body, as in a group.
-    native.plan_unknown(block.path, planned.passing(value, native.change_behind()) or raw_error(value, 0))
-    value = native.unknown(('value of the block "%s"'):format(block.path))
-  end
+  if not ok then raw_error(value, 0) end
   block_plan.verify(block, "")
   if result then block_plan.leave(block, "", 1, result.value) end
   return value
@@ -161,6 +165,11 @@ return function(name, options, body)
   frames.claim("cleanup", block.leave_path)
   for _, kind in ipairs { "enter", "verify", "leave" } do frames.claim("step", block:step_path(kind, 1)) end
   if run.mode == "plan" then return plan(block, body) end
+  if run.resume_plan and not block:phase() and not frames.replaying_for_cleanup() then
+    if block.outer then block.outer:begin_work() end
+    block.has_worked = true
+    return plan(block, body)
+  end
   replay.reach("cleanup", block.leave_path)
   block:rounds()
   if block.frame.is_left_out then return frames.within(name, body) end

@@ -139,8 +139,8 @@ local function recall(path, fact)
     if not native.is_plan() and not native.real_path(file) then native.put_private_file(file, value .. "\n") end
     return value
   end
-  -- A plan sends nothing, and `opshost cleanup` takes no answers.
-  if native.is_plan() or run.mode == "settle" and not run.rolls_back then return nil end
+  -- The plan of a rollback sends nothing, and `opshost cleanup` takes no answers.
+  if native.is_plan() and not run.resume_plan or run.mode == "settle" and not run.rolls_back then return nil end
   local is_used = native.sent_changes(fact.record)[1] ~= nil
   if reference == "lost" and (run.mode == "settle" or not is_used) then return nil end
   refuse(path, ("its file %s %s"):format(file, stored and "has another content"

@@ -34,9 +34,10 @@ function group.group(name, fn, options)
   local ok, value = raw_pcall(frames.within, name, run_group, nil, fn, options)
   if ok then return value end
   -- In a plan, an unknown ends only the group, and the plan continues after it.
-  local stop = run.mode == "plan" and planned.passing(value, native.change_behind())
+  local stop = planned.lists_changes() and planned.passing(value, native.change_behind())
   if not stop then raw_error(value, 0) end
   native.plan_unknown(path, stop)
+  if run.resume_plan then native.visit_within(path) end
   return native.unknown('value of the group "' .. path .. '"')
 end
 
@@ -77,9 +78,12 @@ local function in_frame(fn, is_of_hosts, in_batch)
     local name = fan_out.item_name(item)
     local scope = { is_item = true, host = is_of_hosts and name or nil, in_batch = in_batch, item = name,
       item_host = (run.targets[name] or is_host(item) or in_batch and not frames.current().item_host) and name or nil }
-    if run.mode ~= "plan" then return run_item(name, scope, fn, item, index) end
+    if not planned.lists_changes() then return run_item(name, scope, fn, item, index) end
     local path = frames.path(name)
-    local ok, value = raw_pcall(frames.within, name, fn, scope, item, index)
+    local ok, value = raw_pcall(function()
+      if run.resume_plan then return run_item(name, scope, fn, item, index) end
+      return frames.within(name, fn, scope, item, index)
+    end)
     if ok then return value end
     local stop = planned.passing(value, native.change_behind())
     if stop then stop.path = path end
@@ -149,7 +153,7 @@ end
 function group.each(list, options, fn)
   skips.check_items(list)
   keep_hosts(list)
-  if run.mode == "plan" then fn = planned.as_one_pass(fn, false) end
+  if planned.lists_changes() then fn = planned.as_one_pass(fn, false) end
   local frame = frames.current()
   if frame.settled and options.on_error ~= "collect" then fn = ending_alone(frame.settled, fn) end
   announce(frame, list)
@@ -237,8 +241,8 @@ function group.rolling(hosts, options, fn)
   skips.check_items(hosts)
   keep_hosts(hosts)
   announce(frame, hosts, true)
-  if run.mode == "plan" then fn = planned.as_one_pass(fn, true) end
-  if run.mode == "plan" and options.max_fail > 0 and hosts[1] then
+  if planned.lists_changes() then fn = planned.as_one_pass(fn, true) end
+  if planned.lists_changes() and options.max_fail > 0 and hosts[1] then
     planned.describe_check("max_fail", frame.path, ("max_fail: the run continues if up to %d of these %d hosts fail,"
       .. " and does not repair them"):format(math.min(options.max_fail, #hosts), #hosts), frame)
   end

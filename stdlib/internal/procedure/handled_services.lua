@@ -98,7 +98,7 @@ local starters = {}
 ---@param has_started fun(name: string): boolean  gets a name without ".service"; called only in a rollback
 function services.add_starter(place, result, has_started)
   -- A plan reports each use of an uncertain result.
-  if run.mode == "plan" then return end
+  if run.mode == "plan" or run.resume_plan then return end
   starters[name_of(place)] = starters[name_of(place)] or {}
   table.insert(starters[name_of(place)], { path = result.path, has_started = has_started })
 end
@@ -196,7 +196,7 @@ local requests = {}
 ---@return boolean
 function services.has_restarted(place, command)
   local path = native.step_path()
-  local record = watched[path] and not native.is_plan() and native.step_state(path)
+  local record = watched[path] and (run.resume_plan or not native.is_plan()) and native.step_state(path)
   if not record then return false end
   local line, completed = table.concat(command, " "), 0
   for _, change in ipairs(native.completed_changes(path)) do

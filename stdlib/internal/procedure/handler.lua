@@ -144,6 +144,16 @@ local function follow_changes(handler, name)
   end
 end
 
+--- The history in memory lacks the changes that are uncertain or could not be planned, so these may add a round.
+---@param handler procedure.Handler
+---@param name string
+---@return table?  StepResult
+local function plan_resume(handler, name)
+  local result, rounds = follow_changes(handler, name), #handler.rounds
+  if rounds > 0 and planned.changing[handler.rounds[rounds]] then return result end
+  return plan(handler, rounds == 0 and name or ("%s (%d)"):format(name, rounds + 1)) or result
+end
+
 ---@param name string
 ---@param options table  HandlerOptions
 ---@return boolean?
@@ -175,7 +185,7 @@ function handlers.run(name, options, body)
     depth = frame.handler and frame.handler.depth + 1 or 1, enclosure = frame.enclosure, frame = frame,
     was_running = read_running(name, options) }
   if not frame.is_left_out then table.insert(run.handlers, handler) end
-  if run.mode == "plan" then
+  if planned.lists_changes() then
     -- A saved plan allows the undos of the steps that it lists.
     planned.describe_step(path, name, frame, has_undo(handler))
     planned.describe_step(path .. " (stop)", name, frame, true)
@@ -185,7 +195,7 @@ function handlers.run(name, options, body)
   end
   frames.with_view({ handler = handler }, body)
   if run.dropped then run.dropped.add_to(handler) end
-  local result = (run.mode == "plan" and plan or follow_changes)(handler, name)
+  local result = (run.mode == "plan" and plan or run.resume_plan and plan_resume or follow_changes)(handler, name)
   handler.has_ended = true
   if run.mode == "run" and not native.step_state(path) and not native.recorded("fact", ended_fact(path)) then
     native.append("fact", { path = ended_fact(path), value = true })

@@ -396,6 +396,10 @@ function main.run(procedure, request)
   if request.mode == "plan rollback" then
     about.summary = ("Roll back the run %s: %s"):format(request.run, about.summary)
   end
+  if request.mode == "resume" and native.is_plan() then
+    return native.internal("procedure/resume_plan").make(request, about,
+      function() frames.root(definition.uses, body, definition, p) end)
+  end
   native.about_run(about)
   if request.mode == "plan rollback" then return plan_rollback(definition, p) end
   if request.mode == "plan" then return plan(definition, p) end

@@ -30,7 +30,7 @@ end
 local function task(path, text, answer)
   local asked = question.with_choices(path, text, { answer })
   asked.kind, asked.prompt = "manual", "> "
-  if run.mode ~= "plan" then asked.text = text .. "\nWhen it is done, type: " .. answer end
+  if not planned.lists_changes() then asked.text = text .. "\nWhen it is done, type: " .. answer end
   return asked
 end
 
@@ -67,7 +67,7 @@ local function by_hook(path, name, options, hook)
       if result ~= false then return result end
       local seen = ("the site's function %s returned false"):format(options.hook)
       -- Nobody knows whether it waits for what the plan changes.
-      if run.mode == "plan" and native.planned_changes() > 0 then
+      if planned.lists_changes() and native.planned_changes() > 0 then
         error(native.new_stop("plan.unknown", "before these changes " .. seen), 0)
       end
       fail("procedure.goal", ('"%s" is not done: %s'):format(name, seen))
@@ -99,7 +99,7 @@ end
 ---@return boolean
 local function is_done(path, options)
   if not options.done then return false end
-  if run.mode ~= "plan" then return (frames.reading(options.done)) == true end
+  if not planned.lists_changes() then return (frames.reading(options.done)) == true end
   local behind, _, reached, seen = planned.ask(path, { yes = "already done", no = "not done now" }, options.done)
   if behind or not reached then return false end
   planned.tell(path, "already done", seen)
@@ -180,6 +180,7 @@ local function manual(name, options)
   if options.undo then frames.claim("step", path) end
   if run.mode == "plan" then return plan(path, options) end
   local is_confirmed = native.answer(path) ~= nil
+  if run.resume_plan and not is_confirmed and not frames.replaying_for_cleanup() then return plan(path, options) end
   register_undo(path, name, options)
   if run.mode == "settle" and is_confirmed then
     if native.is_plan() and not options.undo then
@@ -195,7 +196,7 @@ local function manual(name, options)
   if is_reached then return register_undo(path, name, options) end
   local is_new, answer = ask(path, name, options)
   register_undo(path, name, options)
-  if answer and options.done then await_done(path, options, is_new) end
+  if not run.resume_plan and answer and options.done then await_done(path, options, is_new) end
 end
 
 ---@param name string

@@ -6,10 +6,13 @@ local raw_pcall, raw_error = native.pcall, error
 local planned = {
   edits = 0,  -- planned edits that a run does not repeat
   changing = {},  -- path of a step with changes -> "surely", or "maybe" if it is done now
-  replayed = {},  -- in the plan of a rollback: path of a step or handler -> { name, frame, options }
+  replayed = {},  -- in the plan of a resume or rollback: path of a step or handler -> { name, frame, options }
 }
 
 local function notes() return native.internal("plan/notes") end
+
+--- True in the plan of a run or a resume, and in that of a rollback after its replay.
+function planned.lists_changes() return native.is_plan() and native.internal("procedure/run").mode ~= "settle" end
 
 function planned.is_unknown(failure)
   return native.is_stop(failure) and failure.code == "plan.unknown"
@@ -19,7 +22,7 @@ end
 --- the run. `behind`: an earlier planned change may be the reason.
 function planned.passing(failure, behind)
   if planned.is_unknown(failure) then return failure end
-  if native.is_stop(failure) then return nil end
+  if native.is_stop(failure) or native.internal("fan_out").is_left_out(failure) then return nil end
   local certain, object = native.internal("plan/certain"), native.to_error(failure)
   -- `behind` is true for a step that is done now, so the run may never reach its error.
   local is_certain = certain.is_mistake(object.code) or certain.is(object) and behind ~= true

@@ -19,6 +19,7 @@ local fail = frames.fail
 ---@field read fun(line: string): string?  the value of an answer; nil: it is not valid
 ---@field choices string[]?  nil: any text
 ---@field default string?
+---@field assumed string?  the answer in the plan of a resume
 ---@field is_perishable boolean?  a resume asks again if nothing was done since the answer
 ---@field is_undo boolean?  the rollback has already decided about a pause
 ---@field before fun(outdated: table?)?  called unless the journal answers; `outdated` is the earlier answer
@@ -39,6 +40,7 @@ end
 local MOST_TRIES = 3
 
 local function ask_until(asked)
+  if run.resume_plan then return run.resume_plan.ask(asked) end
   return at_terminal(function()
     native.show((asked.shown or asked.text) .. "\n")
     for _ = 1, MOST_TRIES do
@@ -122,6 +124,7 @@ function question.answer_of(asked)
   if (kind == "confirm" or kind == "manual") and replay.skips(path) then return nil end
   if frames.replaying_for_cleanup() then frames.unwind(path) end
   if not asked.is_undo then native.internal("procedure/pause")(path) end
+  if run.resume_plan then return question.plan(asked, outdated and outdated.value or asked.assumed) end
   if asked.before then asked.before(outdated) end
   local answer, by = given_answer(asked)
   if answer == nil and asked.default and (run.options.yes or not native.has_terminal()) then
@@ -164,6 +167,7 @@ end
 local function ask(asked, assumed)
   if run.mode == "plan" then return question.plan(asked, assumed) end
   frames.claim("question", asked.path)
+  asked.assumed = assumed
   return question.answer_of(asked)
 end
 

@@ -58,6 +58,7 @@ function recorded.fact(name, fn, options)
   if record then return record.value end
   if options.if_unrecorded ~= nil and replay.skips(path) then return options.if_unrecorded end
   if frames.replaying_for_cleanup() then frames.unwind(path) end
+  if run.resume_plan then return planned_fact(path, fn, options.assume) end
   return native.record_value("fact", { path = path }, (frames.reading(fn)))
 end
 
@@ -74,7 +75,7 @@ local WORDS = { yes = "holds now", no = "does not hold now" }
 --- What to do after a refusal. A plan leaves no run to resume; host/cli/run/advice.cpp knows a plan by these
 --- last words.
 local function way_on(of_run)
-  return ", then " .. (run.mode == "plan" and "plan again" or of_run)
+  return ", then " .. (planned.lists_changes() and "plan again" or of_run)
 end
 
 local function fail_precondition(path, seen)
@@ -85,7 +86,8 @@ end
 function recorded.require(name, fn)
   local path = frames.path(name)
   frames.claim("require", path)
-  if run.mode == "plan" then
+  if run.mode ~= "plan" and (native.recorded("require", path) or replay.skips(path)) then return end
+  if planned.lists_changes() then
     planned.describe_check("precondition", path, name, frames.current())
     local behind, _, holds, seen = planned.ask(path, WORDS, function()
       return boolean_answer("the precondition", name, fn())
@@ -93,7 +95,6 @@ function recorded.require(name, fn)
     if holds == false and not behind then fail_precondition(path, seen) end
     return
   end
-  if native.recorded("require", path) or replay.skips(path) then return end
   local holds, seen = boolean_answer("the precondition", name, frames.reading(fn))
   if not holds then fail_precondition(path, seen) end
   native.record("require", { path = path, seen = seen })

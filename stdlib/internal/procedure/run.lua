@@ -3,6 +3,7 @@
 --   resuming  the journal has records of an earlier process
 --   options   from the command line: yes, in_doubt, reopened, in_try, answers, until, on_failure, skip_hosts,
 --             skip_steps, ignore_later_runs, obstacles ("postpone" in the shard of an automatic rollback)
+--   resume_plan  resume_plan.lua, if this process plans a resume; the mode is "run" then
 --   rolls_back  this process was started to roll back, or to plan that
 --   on_failure  the option, or else that field of the procedure
 --   forbid_skips  that field of the procedure; targets  name -> true for the hosts in its parameters

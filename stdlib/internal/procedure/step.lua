@@ -233,6 +233,7 @@ end
 
 function attempt_until_done(step, attempts, position)
   if step.frame.block and run.mode == "run" and not step.is_of_block then step.frame.block:begin_work() end
+  if run.resume_plan then return run.resume_plan.attempt(step, position) end
   local ok, has_returned, value = raw_pcall(continuation.run, step, position, function(from) return act(step, from) end)
   if not ok then
     if native.is_stop(has_returned) then raw_error(has_returned, 0) end
@@ -252,6 +253,9 @@ local function is_cut_short(step, record)
 end
 
 local function run_from_start(step)
+  if run.resume_plan and not is_cut_short(step, native.step_state(step.path)) then
+    return run.resume_plan.from_start(step)
+  end
   if step.options.done and not is_cut_short(step, native.step_state(step.path)) then
     local reached, seen, value = ask(step, "done")
     if reached then
@@ -358,7 +362,9 @@ local function try_to_run(step, record)
     undo = step.options.undo and true, handlers = not step.is_of_block and frames.handler_paths() or nil,
     subjects = step.options.subjects, no_return = step.no_return, guarded = is_guarded(step) or nil })
   local ok, result
-  if record then
+  if run.resume_plan then
+    ok, result = raw_pcall(run.resume_plan.take_on, step, record, record and take_on or run_from_start)
+  elseif record then
     ok, result = raw_pcall(take_on, step, record)
   else
     ok, result = raw_pcall(run_from_start, step)

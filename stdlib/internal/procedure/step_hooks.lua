@@ -112,6 +112,7 @@ local function has_work(step)
   end
   local is_replay = frames.replaying_for_cleanup()
   if is_replay and not (record and record.reopened and not record.given_up) then return false end
+  if run.resume_plan and not is_replay then return has_planned_work(step) end
   local reached, seen, value = ask_goal(step)
   if reached then
     keep_reached(step, seen, value)
@@ -240,7 +241,7 @@ local function replaced(step, index, original)
   -- Collects the paths of the steps inside, as a handler does.
   local inside = { steps = {}, outer = outer.handler, depth = outer.handler and outer.handler.depth or 0 }
   local value = frames.with_view({ handler = inside }, call, step, "replace", index, call_original)
-  if run.mode == "plan" and not is_called then native.plan_remark(step.path, "replaced by the site") end
+  if planned.lists_changes() and not is_called then native.plan_remark(step.path, "replaced by the site") end
   local changed = any_changed(inside.steps)
   -- The hook may return the result of its own step. Use type(), because comparing an unknown raises.
   if steps.is_result(value) then result = value end

@@ -88,8 +88,8 @@ local function uncertain(result, behind, only_value)
 end
 
 -- Returns the result, and the planned changes that may alter the goal and the value.
-local function plan_step(path, options)
-  local step = { path = path, options = options, s = { attempt = 0, in_doubt = false } }
+local function plan_step(path, options, s)
+  local step = { path = path, options = options, s = s or { attempt = 0, in_doubt = false } }
   local behind, look, reached, seen, value
   if options.done then
     behind, look, reached, seen, value = planned.ask(path, WORDS, function() return steps.ask(step, "done") end)
@@ -112,7 +112,8 @@ local function plan_step(path, options)
   return steps.new_result(path, changes, nil, value_of(step, returned)), behind, options.assume == nil and stale or nil
 end
 
-return function(path, options, name)
+-- `s`: the argument of the step's functions in a resume.
+return function(path, options, name, s)
   planned.describe_step(path, name, frames.current(), options.undo ~= nil)
   notes.steps[path] = { title = options.title, impact = options.impact,
     is_skippable = options.skip_if_unplanned,
@@ -120,7 +121,7 @@ return function(path, options, name)
     ready_kind = options.kind, handlers = frames.handler_paths(),
     verifies = options.is_handler and options.verify ~= nil }
   if options.is_wait then planned.describe_check("wait", path, options.title or name, frames.current()) end
-  local result, behind, stale = plan_step(path, options)
+  local result, behind, stale = plan_step(path, options, s)
   if behind then return uncertain(result, behind) end
   return stale and uncertain(result, stale, true) or result
 end

@@ -25,7 +25,9 @@ end
 --- did, because it needs the undos and clean-ups of the steps that follow.
 function tolerated.add(name, failure)
   hosts[#hosts + 1] = { path = frames.path(name), name = name, message = failure.message, around = frames_around() }
-  if run.mode == "plan" then native.internal("plan/certain").note_tolerated(frames.path(name), failure) end
+  if native.internal("procedure/planned").lists_changes() then
+    native.internal("plan/certain").note_tolerated(frames.path(name), failure)
+  end
   if run.mode == "plan" or frames.replaying_for_cleanup() then return end
   native.record_failure("fact", { path = fact_path(name) }, failure, true)
 end

@@ -55,6 +55,7 @@ end
 
 -- Deletes the stored data. Ignores errors, because the outcome is recorded.
 local function forget(change)
+  if native.is_plan() then return end
   local ok, failure = raw_pcall(tracked.command_stores[change.note.module].forget, change.note)
   if not ok and native.is_stop(failure) then raw_error(failure, 0) end
 end
@@ -156,6 +157,10 @@ local function ask(change, step, timeout)
   if state ~= "may be running" then return false, nil end
   local is_running = native.is_stop(failure) or native.to_error(failure).code == "wait.timeout"
   tracked.unended[step.path] = { step = step, failure = failure, is_running = is_running }
+  if is_running and native.is_plan() and not native.is_stop(failure) then
+    failure = native.new_stop("plan.unknown", "its command is still running; the resume waits for it, and the plan"
+      .. " assumes that this finishes the step")
+  end
   if is_running then raw_error(failure, 0) end
   return false, nil
 end
@@ -169,6 +174,7 @@ function tracked.note_step(step) known_steps[step.path] = step end
 --- verified. `cut_off`: nothing is known after the step's last change.
 function tracked.settle(step, cut_off, timeout)
   local acted, failed, api = false, nil, (native.step_state(step.path) or {}).api
+  if native.is_plan() then timeout = SHORT_WAIT end
   timeout = timeout or api == 2 and not step.options.command_timeout and LONG_COMMAND or step.options.timeout
   tracked.note_step(step)
   tracked.unended[step.path] = nil

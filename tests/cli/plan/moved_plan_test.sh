@@ -58,7 +58,7 @@ echo other >"$top/site/up"
 touch "$top/site/extra"
 run resume last --as-planned "$top/plan.json"
 exits 5 "the plan still holds the run in a fourth one"
-said 'local.run({"true", "other\n"}); it was not sent'
+said "now \`true 'other\\n'\`; it was not sent"
 same "the planned changes before that" "artifact done" "$(cat ops/unpacked ops/report | xargs)"
 holds "no difference is reported" test -z "$(grep 'it was made' "$TMPDIR/stderr")"
 

@@ -58,14 +58,14 @@ holds "it made both changes" test "$(cat one two)" = 12
 rm one two
 procedure "${two/\"2\"/\"3\"}"
 run run --as-planned plan.json p.lua
-refused "other content" 'p.lua:5: local.write_file: the plan plan.json has local.write_file("two", <1 bytes>) as change 2, and this is local.write_file("two", "3"); it was not sent'
+refused "other content" 'p.lua:5: local.write_file: the new content of the file two differs from change 2 of the plan plan.json; it was not sent'
 holds "the change before it was made" test "$(cat one)" = 1
 holds "the other one was not" test ! -e two
 run abandon last --reason test
 
 procedure "${two/write_file(\"two\", \"2\")/mkdir(\"two\")}"
 run run --as-planned plan.json p.lua
-refused "another change" 'p.lua:5: local.mkdir: the plan plan.json has local.write_file("two", <1 bytes>) as change 2, and this is local.mkdir("two"); it was not sent'
+refused "another change" 'p.lua:5: local.mkdir: the change differs from change 2 of the plan plan.json: planned local.write_file("two", <1 bytes>), now local.mkdir("two"); it was not sent'
 run abandon last --reason test
 
 procedure "$two
@@ -202,7 +202,7 @@ exits 137 "a run that is killed"
 sed -i 's/"2"/"3"/' p.lua
 rm plan.json
 run resume last --edited
-refused "a resume with other content, without the file of the plan" '/PWD/p.lua:5: local.write_file: the plan plan.json has local.write_file("two", <1 bytes>) as change 2, and this is local.write_file("two", "3"); it was not sent'
+refused "a resume with other content, without the file of the plan" '/PWD/p.lua:5: local.write_file: the new content of the file two differs from change 2 of the plan plan.json; it was not sent'
 run plan --save new.json p.lua
 run resume last --edited --as-planned new.json
 exits 0 "a resume with a new plan"
@@ -275,10 +275,10 @@ says <<END
 opshost: --as-planned: $PWD/other.json is not a saved plan, or is truncated; make one with \`opshost plan --save FILE PROCEDURE\`
 \`opshost run --help\` shows the usage.
 END
-echo '{"format": "opshost plan", "version": 4}' >other.json
+echo '{"format": "opshost plan", "version": 5}' >other.json
 run run --as-planned other.json p.lua
 says <<END
-opshost: --as-planned: $PWD/other.json has the format 4, and this opshost knows the formats up to 3; make the plan and the run with the same opshost
+opshost: --as-planned: $PWD/other.json has the format 5, and this opshost knows the formats up to 4; make the plan and the run with the same opshost
 \`opshost run --help\` shows the usage.
 END
 procedure "$two"

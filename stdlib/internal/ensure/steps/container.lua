@@ -148,8 +148,8 @@ end
 ---@param step ensure.Step
 ---@return boolean
 local function is_unverified(step)
-  return not native.is_plan() and (step:recall("container") and not step:recall("verified")
-    or step:recall("repeated " .. last_made(step)) and not step:recall("verified " .. last_made(step)))
+  return step:recall("container") and not step:recall("verified")
+    or step:recall("repeated " .. last_made(step)) and not step:recall("verified " .. last_made(step))
 end
 
 ---@param step ensure.Step
@@ -245,7 +245,11 @@ function Container:tidy(step, before)
     local present, old = self:find(self.name), before.id and self:find(before.id) or nil
     local code, reason = restoring.problem(before, present, old, present ~= nil and is_own(step, present))
     if code and reason then self:fail(code, "replace", reason) end
+    local planned_before = native.planned_changes()
     self:put_back(before, present, old)
+    if native.planned_changes() > planned_before then
+      error(native.new_stop("plan.unknown", "the new container depends on what these changes put back"), 0)
+    end
     self:compare()
     self:refuse_unsafe(step)
   end
@@ -310,13 +314,13 @@ function Container:apply(step)
       and not self.probation,
     engine = native.internal("docker/endpoints").route_of(self.engine),
     restart = settings.restart_policy(now.inspected.HostConfig) } or { was_running = false })
-  if not native.is_plan() then self:tidy(step, before) end
+  self:tidy(step, before)
   now = self.now
   local handle, effect = now and now.handle, now and (not is_running(now) or self.is_cut_off) and "started"
   if not now or self.changes[1] then
     handle, effect = self:make(step, before), "replaced"
   else
-    if not native.is_plan() and is_own(step, now) then
+    if is_own(step, now) then
       step:remember("id " .. last_made(step), handle:inspect().Id)
       self:connect(now.inspected.State.Status == "created" and before.id and self:find(before.id) or nil, now.inspected)
     end

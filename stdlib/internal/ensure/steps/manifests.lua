@@ -81,7 +81,7 @@ function Manifests:check(step)
     self.objects[i] = object
   end
   -- An interrupted attempt has yet to see the old pods end.
-  local is_unverified = not native.is_plan() and step:recall("objects 1") and not step:recall("verified")
+  local is_unverified = step:recall("objects 1") and not step:recall("verified")
   return not open[1] and not is_unverified, open[1]
 end
 

@@ -26,7 +26,7 @@ exits 0 "what was signed runs"
 
 run run --inventory south.ini --as-planned plan.json p.lua
 exits 5 "another machine with this name and this address"
-first_line "opshost: p.lua:5: Host:put: the plan plan.json has Host:put(\"release.tar\", \"release-of-saved-plan\") on host 127.9.0.1 (web1) by $there:$LAB_SSH_PORT as change 1, and this is Host:put(\"release.tar\", \"release-of-saved-plan\") on host 127.9.0.1 (web1) by $there:$((LAB_SSH_PORT + 1)); it was not sent [gate.not_planned]"
+first_line "opshost: p.lua:5: Host:put: the target differs from change 1 of the plan plan.json: planned host 127.9.0.1 (web1) by $there:$LAB_SSH_PORT, now host 127.9.0.1 (web1) by $there:$((LAB_SSH_PORT + 1)); it was not sent [gate.not_planned]"
 
 echo two >release.tar
 run run --inventory north.ini --as-planned plan.json p.lua
