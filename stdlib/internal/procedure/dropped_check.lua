@@ -34,10 +34,21 @@ local function confirmed_fact(step) return "confirmed without the step " .. step
 ---@return boolean
 local function is_explained(step) return skips.steps_of_items[step.path] or late_work.follows_skip(step.path) end
 
+--- True if the script has also lost a handler that has yet to follow the step's change.
+---@param step procedure.RecordedStep
+---@return boolean
+local function has_lost_handler(step)
+  return text.map(step.handlers, function(path)
+    local round = native.internal("procedure/handler").last_round(path)
+    return not run.claimed["handler:" .. path] and not (round and round.finished)
+  end)[1] ~= nil
+end
+
 ---@param step procedure.RecordedStep
 ---@return boolean
 local function needs_confirmation(step)
-  return step.finished and not recorded_step.read(step) and not native.recorded("fact", confirmed_fact(step))
+  return (step.finished and not recorded_step.read(step) or has_lost_handler(step))
+    and not native.recorded("fact", confirmed_fact(step))
 end
 
 ---@param lines string[]
@@ -155,6 +166,15 @@ function check.before_work(is_new_command)
     end), frame)
     frame = frame.parent
   end
+end
+
+--- Call it before a change that repeats the work of these missing steps.
+---@param steps procedure.RecordedStep[]
+---@param frame table
+function check.before_repetition(steps, frame)
+  confirm(text.map(steps, function(step)
+    return not is_explained(step) and not native.recorded("fact", confirmed_fact(step)) and step
+  end), frame)
 end
 
 --- The operator has accepted that a further host is in a block.

@@ -419,6 +419,9 @@ function steps.check_may_begin(path, is_new, options)
   if run.dropped then
     native.internal("procedure/dropped_check").before_work(is_new and options and not options.is_ready_step
       and not options.is_wait)
+    if options and not (native.step_state(path) or {}).changed then
+      native.internal("procedure/repeated_work")(path, options)
+    end
   end
   run.has_begun = true
   check_time(path)
