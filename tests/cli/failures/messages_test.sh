@@ -149,7 +149,8 @@ run run deploy.lua --hosts "$(seq -s, -f 'h%03g' 200)"
 kept run deploy.lua --hosts web001,...,web200
 
 situation "A handler fails"
-deploy 'ctx:handler("restart", { run = function() host:run({ "systemctl", "restart", "shop" }, { repeatable = true }) end },
+deploy 'local function restart() host:run({ "systemctl", "restart", "shop" }, { repeatable = true }) end
+ctx:handler("restart", { run = restart },
   function() '"$CONF"' end)'
 program systemctl '[ "$HOST" != web2 ] || { echo "Job for shop.service failed." >&2; exit 1; }'
 fails run deploy.lua --hosts web1,web2,web3
