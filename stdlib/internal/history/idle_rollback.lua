@@ -36,7 +36,7 @@ return function(folder, program)
   local own = assert(footprint.read(folder, ""))
   if text.find(own.calls, true, "has_undo") or own.by_hand then return false end
   local steps, advice, unfinished = native.internal("history/run").read(folder).step, nil, nil
-  for _, candidate in ipairs(text.append({}, index.changing_runs_since(""), MOST_SEARCHED)) do
+  for _, candidate in ipairs(index.changing_runs_since("", MOST_SEARCHED)) do
     local other = candidate.id ~= folder.id and footprint.try_read(candidate, "")
     if other and other.summary.unfinished and not other.is_script then unfinished = unfinished or other.id end
     if other and other.id < own.id and has_done_its_work(own, steps, other) then

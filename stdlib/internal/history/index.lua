@@ -53,9 +53,10 @@ end
 --- The runs that may have changed something and have a record after `time`, latest first. Unreadable runs are included,
 --- and so are changing runs without a result.
 ---@param time string  as in a record; "": any time
+---@param most integer?
 ---@return history.Folder[]
-function index.changing_runs_since(time)
-  return native.find_runs { with = { "changing" }, active_after = time, is_for_later_changes = true }
+function index.changing_runs_since(time, most)
+  return native.find_runs({ with = { "changing" }, active_after = time, is_for_later_changes = true }, most)
 end
 
 --- Iterates over the runs of a procedure, latest first. Unreadable runs are left out.
