@@ -113,6 +113,7 @@ guide <<'END'
 0 opshost cleanup last
 0 opshost abandon last --reason TEXT
 0 opshost runs --prune 90d
+0 opshost runs --prune 90d --containers
 END
 
 rm one two
