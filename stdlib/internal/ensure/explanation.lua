@@ -70,8 +70,12 @@ end
 local function may_revert(one, command)
   if command.kind then return one.goal.parts ~= nil and text.find(command.names, one.subject.names[1]) ~= nil end
   local names = text.append(text.append({ one.goal.subject }, one.subject.names), one.subject.parts or {})
+  local is_handler = text.find(run.handlers, (command.step:gsub(" %(%d+%)$", "")), "path") ~= nil
+  -- Scripts clear their staging directories, and consume the files in them, without naming each one.
+  local before = one.goal.is_path and not is_handler and one.ready.step:recall("before")
+  if before and before.state == "absent" then return true end
   if not effects.mentions({ call = command.call or command.step }, names) then return false end
-  return not text.find(run.handlers, (command.step:gsub(" %(%d+%)$", "")), "path") or effects.removes(command)
+  return not is_handler or effects.removes(command)
 end
 
 --- True if the target is back in its state from before the step, and no command of the run explains that.

@@ -39,7 +39,8 @@ return function(folder, program)
   for _, candidate in ipairs(index.changing_runs_since("", MOST_SEARCHED)) do
     local other = candidate.id ~= folder.id and footprint.try_read(candidate, "")
     if other and other.summary.unfinished and not other.is_script then unfinished = unfinished or other.id end
-    if other and other.id < own.id and has_done_its_work(own, steps, other) then
+    -- A run that has failed early has not found its work done, and the operator wants no older one undone.
+    if other and other.id < own.id and own.summary.state == "done" and has_done_its_work(own, steps, other) then
       advice = (".\nThe changes were made by the run %s (%s)"):format(other.id, other.summary.state)
         .. (other.summary.state == "abandoned" and ", which cannot be rolled back"
           or (". To undo them: %s resume %s --rollback"):format(program, other.id))

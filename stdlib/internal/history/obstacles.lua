@@ -67,6 +67,8 @@ local function conflicts(own, overlap)
     return (subject.call or not own.rolls_back) and subject
   end), own.rolls_back)
   if found[1] or own.rolls_back and not own.is_done and is_older_than(own.run, 3) then return found end
+  -- A shard cannot check a further step against the later runs, so its hosts count as a whole.
+  if own.run.start.fleet and not own.rolls_back then return overlap:on_servers() end
   found = overlap:in_procedure(not own.rolls_back)
   return own.rolls_back and not found[1] and overlap:with_commands() or found
 end

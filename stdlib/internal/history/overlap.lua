@@ -64,6 +64,11 @@ function Overlap:on_subjects(own_subjects, rolls_back)
     if not subjects.overlaps(own.name, later.name) or not places.may_share_port(own.place, later.place) then
       return false
     end
+    -- Runs for different hosts share the directories and scratch files of the operator's machine.
+    if shares_machine and (own.place.servers[1] or {}).name == places.THIS_MACHINE then
+      local function is_written(one) return not one.only_exists and not (one.call and one.call.is_command) end
+      return own.name == later.name and is_written(own) and is_written(later)
+    end
     -- A step that has only made sure that a directory exists says nothing about the files in it.
     local function is_mere(one) return one.only_exists and (not one.call or one.call.called:find("mkdir$")) end
     local is_removed = rolls_back and own.call and own.call.has_undo

@@ -111,6 +111,10 @@ fails_after "on:file('a/flag', '') ctx:handler('import', { run = function() mach
 run resume last
 exits 0 "unless the command names the path, and a handler also removes it"
 
+fails_after "on:file('shared/job', '')" "ctx:step('clear', { run = function() machine.run { 'sh', '-c', 'rm shared/*' } end })"
+run resume last
+exits 0 "or a step may have cleared the directory of a new file"
+
 fails_after "on:file('a/conf', 'new') on:file('b/conf', 'new')"
 id=$(last_id)
 echo 'require("local").write_file("a/conf", "by a script")' >script.lua

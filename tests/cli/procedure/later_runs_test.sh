@@ -187,4 +187,23 @@ exits 0 "the next run on that host"
 said 'the handler "a/reload" is still due'
 run run p.lua --hosts a
 says_nothing
+
+# Runs for different hosts share a directory and a scratch file on this machine.
+cat >export.lua <<'END'
+local machine, procedure = require "local", require "ops.procedure"
+return procedure.define { summary = "x", api = 2, uses = { ["local"] = "destroy" },
+  params = { hosts = procedure.param.hosts {} }, run = function(ctx, p)
+    local on = require("ops.ensure").on(ctx, machine)
+    on:directory "exported"
+    on:file("exported/" .. p.hosts[1], "")
+    ctx:step("clear", function() machine.run { "rm", "-f", "scratch" } end)
+    ctx:step("check", { repeatable = true, run = function() machine.run { "test", "-e", "exported/y" } end })
+  end }
+END
+run run export.lua --hosts x
+exits 2 "the export of x"
+first=$("$OPSHOST" show --json last | jq -r .run)
+run run export.lua --hosts y
+run resume "$first"
+exits 0 "the run for another host does not block it"
 finish
