@@ -9,6 +9,7 @@
 --   overwritten   reads the fields Replaces of packages, and prints the installed packages that they match
 --   drop          removes only the given packages, and refuses if another one needs them
 --   needed        prints the names of those given packages that others need
+--   is_offered    true if a repository has this SPEC, which is not installed
 --   marks         prints "auto ID" for a package that came as a dependency, and "hold ID"
 local APT = [[
 export DEBIAN_FRONTEND=noninteractive
@@ -118,6 +119,7 @@ offers() {
 }
 is_real() { [ -n "$(offers "$1")" ]; }
 can_reinstall() { offers "${1%%=*}" | grep -qxF "${1#*=}"; }
+is_offered() { can_reinstall "$1"; }
 has_provider() {
   dpkg-query -W -f '${db:Status-Status} ${Provides}\n' | sed -n 's/^installed //p' | tr ', ' '\n\n' | grep -qxF "$1"
 }
@@ -178,6 +180,7 @@ needed() {
 }
 is_real() { "$tool" -q list "$(dotted "$1")" >/dev/null 2>&1; }
 can_reinstall() { decline reinstall "$1" | grep -q '^Transaction Summary'; }
+is_offered() { "$tool" -q --showduplicates list "$1" >/dev/null 2>&1; }
 has_provider() { rpm -q --whatprovides "$1" >/dev/null; }
 marks() {
   has dnf || return 0

@@ -117,7 +117,7 @@ found=$({
   END { for (id in old) if (!(id in now)) print "+" old[id] }' | sort)
 echo "$found" | sed '/^-/d'
 for spec in $([ -z "${asks_repositories-}" ] || echo "$found" | sed -n 's/^+//p'); do
-  case $all in *" $spec "*) ;; *) can_reinstall "$spec" 9>&- || echo "lost $spec";; esac
+  case $all in *" $spec "*) ;; *) is_offered "$spec" 9>&- || echo "lost $spec";; esac
 done
 [ ! -r config/edited ] || sed 's/ /?/g; s/^/edited /' config/edited
 found=$(removable $(echo "$found" | sed -n 's/^-//p')); echo "$found"

@@ -79,7 +79,6 @@ run plan --rollback --obstacles keep last
 names_the_rest
 long resume --rollback --obstacles keep last
 exits 7 "passwords, a grown claim and a foreign change"
-run show --json last
 names_the_rest
 same "the Deployment" "web:1 second-word 7" "$(get deployment '{..image} {..env[*].value}')"
 same "the Secret" "1 $(base64 <<<second-word)" "$(get secret '{.metadata.labels.v} {.data.password}')"
