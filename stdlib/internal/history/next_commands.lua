@@ -48,13 +48,27 @@ local function as_alternative(one)
   return { action = one.action, purpose = (one.purpose:gsub("^to ", "or ")), command = one.command }
 end
 
+--- A rollback that has failed for another reason needs its answer to --obstacles again.
+---@param run history.Run
+---@return history.NextCommand[]
+local function with_last_answer(run)
+  local answer = run.sessions[1] and run.sessions[#run.sessions].first.obstacles
+  if answer ~= "keep" and answer ~= "restore" then return run.commands end
+  return text.map(run.commands, function(one)
+    local rolls_back = one.command:find(" --rollback", 1, true) or one.action == "resume" and run.is_bound_to_rollback
+    if not rolls_back then return one end
+    return { action = one.action, purpose = one.purpose, command = one.command .. " --obstacles " .. answer }
+  end)
+end
+
 --- The commands for programs, too. After a rollback that has listed its obstacles, the answers come first.
 ---@param run history.Run
 ---@param failure table?  default: that of the last process
 ---@return history.NextCommand[]
 function next_commands.of(run, failure)
   local detail = (failure or last_failure(run)).detail
-  if type(detail) ~= "table" or not detail.obstacles or run.rolled_back or run.abandoned then return run.commands end
+  if run.rolled_back or run.abandoned then return run.commands end
+  if type(detail) ~= "table" or not detail.obstacles then return with_last_answer(run) end
   local rollback = ("%s resume %s --rollback%s --obstacles "):format(native.program_for_runs(), run.id,
     options_again(run))
   local commands = {}

@@ -303,7 +303,7 @@ local function begin(definition, p, request, fleet_options)
   if run.options.on_failure == "repl" then native.internal("procedure/repair").prepare() end
   if native.is_plan() then return end
   local fields, hosts = { mode = request.mode, edited = request.edited, ignored_runs = request.ignored_runs,
-    skip_hosts = run.options.skip_hosts, skip_steps = run.options.skip_steps }, nil
+    skip_hosts = run.options.skip_hosts, skip_steps = run.options.skip_steps, obstacles = run.options.obstacles }, nil
   if request.mode == "run" then
     fields = { procedure = definition.name, summary = definition.summary, uses = definition.uses,
       source = definition.source, fleet = fleet_options, knows_inputs = true,
