@@ -59,6 +59,15 @@ local function listing(lines)
   return "\n  " .. table.concat(shown, "\n  ")
 end
 
+--- The command of this resume, with the answers that it has not used yet.
+---@return string
+local function resume_command()
+  local options = run.options
+  return text.join(" ", (native.internal("procedure/answers").resume_command()),
+    options.in_doubt and "--in-doubt " .. options.in_doubt, options.reopened and "--reopened " .. options.reopened,
+    options.in_try and "--in-try " .. options.in_try)
+end
+
 --- Returns the error that ends the resume; nil: the operator has confirmed.
 ---@param steps procedure.RecordedStep[]
 ---@param frame table
@@ -74,9 +83,8 @@ local function ask(steps, frame)
   end
   if run.options.yes or is_confirmed then return nil end
   if not native.has_terminal() then
-    return native.new_error("answer.needed", ("%s\nThere is no terminal to confirm this. To continue without them, on"
-      .. " all hosts:\n  %s --yes\nTheir changes stay"):format(message,
-      (native.internal("procedure/answers").resume_command())), { detail = { option = "--yes" } })
+    return native.new_error("answer.needed", ("%s\nThere is no terminal to confirm this. With --yes the run continues"
+      .. " without them on all hosts, and their changes stay"):format(message), { detail = { option = "--yes" } })
   end
   is_confirmed = native.internal("procedure/question").choose_at_terminal(message:gsub("^t", "T")
     .. "\nContinue without them, on all hosts? Their changes stay.", { "continue", "stop" }) == "continue"
@@ -190,7 +198,7 @@ local function ask_about_second_host(block, item, other)
   if run.options.yes and not accepts_second_host then native.warn(message .. "; it now holds for both") end
   accepts_second_host = accepts_second_host or run.options.yes
   if accepts_second_host then return nil end
-  local command, prefix = native.internal("procedure/answers").resume_command(), item.path:match("^(.-)[^/]*$")
+  local command, prefix = resume_command(), item.path:match("^(.-)[^/]*$")
   local options = table.concat(text.map(dropped.finished_items, function(path)
     local host = text.starts(path, prefix) and path:sub(#prefix + 1):match("^[^/]+$")
     return host and " --skip-host " .. native.shell_word(host)

@@ -161,10 +161,9 @@ sed -i s/migarte/migrate/ p.lua
 run resume last --edited
 exits 3 "a resume asks before a renamed step runs again"
 logged ""
-hide_ids
 mentions 'these steps have made changes, but the edited script has not reached them:'
 mentions '  a/drained/migarte'
-mentions '  opshost resume RUN --yes'
+mentions 'opshost resume last --edited --yes'
 
 deployment "$MIGRATE"
 fails_on b
