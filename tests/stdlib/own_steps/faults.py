@@ -29,13 +29,15 @@ FAULTS = {
     "cut-slow": Fault(("cut_connections",), polls=2),
     "down": Fault(("take_link_down", "end_command"), link_stays_down=True, hits="all"),
     "silent-slow": Fault(("silence_link",), polls=2, times_out=True),
+    "none": Fault((), hits="nothing"),
 }
 
 
 class Action(NamedTuple):
     line: str  # HOST is the host of the fault
-    answer: str = "retry"  # to --in-doubt
+    answer: str = "retry"  # to --in-doubt, or "restore" to --obstacles
     like: str = ""  # it differs from that action only if opshost offers the answer
+    is_detour: bool = False  # it is not meant to end the run
 
 
 ACTIONS = {
@@ -47,8 +49,9 @@ ACTIONS = {
     "rollback-skip": Action("resume last --rollback", "skip", like="rollback"),
     "rollback-restart": Action("resume last --rollback", "restart", like="rollback"),
     "rollback-skip-rest": Action("resume last --rollback", "skip-rest", like="rollback"),
-    "cleanup": Action("cleanup last"),
-    "skip-host": Action("resume last --skip-host HOST"),
-    "rollback-skip-host": Action("resume last --rollback --skip-host HOST"),
+    "rollback-restore": Action("resume last --rollback", "restore", like="rollback"),
+    "cleanup": Action("cleanup last", is_detour=True),
+    "skip-host": Action("resume last --skip-host HOST", is_detour=True),
+    "rollback-skip-host": Action("resume last --rollback --skip-host HOST", is_detour=True),
     "abandon": Action("abandon last --reason incident"),
 }

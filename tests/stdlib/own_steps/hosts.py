@@ -9,6 +9,7 @@ import signal
 from asyncio.subprocess import DEVNULL, PIPE
 from typing import NamedTuple
 
+import files
 from network import Machine
 from procedures import BROKEN, CHANGES, HOSTS, MACHINES, NEEDS_REPAIR, READS
 
@@ -19,13 +20,14 @@ PATIENCE = 30
 
 
 class Event(NamedTuple):
-    """A line of the log. kind: "begin", "ok", "failed", "killed", "by hand", "fault", or "opshost"."""
+    """A line of the log. kind: "begin", "ok", "failed", "killed", "by hand", "fault", "opshost", or "meanwhile"."""
 
     kind: str
     host: str = ""
     command: str = ""
     value: str = ""  # the input at "begin", the output at "ok"
     state: frozenset = frozenset()  # of the host, before the event
+    files: dict = {}  # host -> files.picture, after the event
 
 
 class Result(NamedTuple):
@@ -36,6 +38,8 @@ class Result(NamedTuple):
     text: str
     states: dict
     unreachable: bool
+    files: dict = {}  # host -> files.picture
+    keeps_foreign: set = set()  # the hosts that have the text of the other tool
     kind: str = "exit"
 
 
@@ -62,10 +66,10 @@ def copy_folder(source, target):
 
 
 class Site:
-    def __init__(self, folder, point, fault):
+    def __init__(self, folder, point, fault, has_files):
         self.folder, self.work, self.point, self.fault = folder, f"{folder}/data/work", point, fault
         self.states = {host: frozenset() for host in HOSTS}
-        self.log, self.is_armed = [], False
+        self.log, self.is_armed, self.has_files = [], False, has_files
         self.process = self.interrupted = None
         self.held = self.session = self.machine = None  # the faulty command's exit code, its session and its machine
         self.polls = 0
@@ -78,6 +82,11 @@ class Site:
             os.mkdir(f"{self.work}/{name}")
             environment = {"HOME": f"{self.work}/{name}", "PATH": f"{folder}/programs:/usr/bin:/bin"}
             self.machines.append(Machine(name, folder, environment, self.on_line, self.on_program))
+        if has_files:
+            files.create(self.work, f"{HERE}/procedures")
+
+    def pictures(self, hosts=HOSTS):
+        return {host: files.picture(self.work, host) for host in hosts if self.has_files}
 
     def write(self, name, text):
         with open(f"{self.work}/{name}", "w") as file:
@@ -98,7 +107,8 @@ class Site:
                 machine.take_link_down()
 
     def record(self, kind, host="", command="", value=""):
-        self.log.append(Event(kind, host, command, value, self.states.get(host, frozenset())))
+        seen = [host] if command == "shop reload" else []
+        self.log.append(Event(kind, host, command, value, self.states.get(host, frozenset()), self.pictures(seen)))
 
     def apply(self, kind, host, command, output=""):
         self.record(kind, host, command, output)
@@ -243,6 +253,8 @@ class Site:
         environment = {"HOME": self.work, "TMPDIR": f"{self.folder}/tmp", "OPSHOST_STATE": f"{self.work}/state",
                        "SITE": self.folder, "PATH": f"{self.folder}/bin:/usr/bin:/bin", "LC_ALL": "C.UTF-8",
                        "OPSHOST_SSH_TRANSPORT": "openssh", **(extra or {})}
+        if self.has_files:
+            environment["WITH_FILES"] = "yes"
         json_flag = [] if words[0] == "abandon" else ["--json"]
         self.interrupted = asyncio.Event()
         self.process = await asyncio.create_subprocess_exec(
@@ -258,7 +270,9 @@ class Site:
         report = json.loads(document[0]) if document else {}
         text = errors + ("" if document else output.decode())
         unreachable = any(not machine.server for machine in self.machines)
-        return Result(None if hanging else code, report, text, dict(self.states), unreachable)
+        pictures = self.pictures()
+        return Result(None if hanging else code, report, text, dict(self.states), unreachable, pictures,
+                      {host for host in pictures if files.has_foreign_text(self.work, host)})
 
     def may_stay_broken(self, words):
         state = frozenset().union(*self.states.values())

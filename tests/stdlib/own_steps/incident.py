@@ -5,12 +5,16 @@ import shlex
 from typing import NamedTuple
 
 from faults import ACTIONS, FAULTS
+from files import MEANWHILE, Edit
 from hosts import HERE, Site
-from oracle import Violation, check, judge
+from oracle import Violation, check, is_obstructed, judge
 from procedures import CHANGES, HOSTS, PROCEDURES
 
-# After the repair: a resume or a rollback, the work of a skipped host, and a clean-up.
-MOST_COMMANDS = 3
+# Printed commands after the operator's action, including the answers to its questions. The manual tasks of a procedure
+# do not count, and after a detour the count begins again.
+MOST_COMMANDS = 2
+# It needs one more: the failed host is finished first, its command is in doubt, and the other host gets the new path.
+LONGER = "patch/run/web2/apt-get_dist-upgrade/fails+corrected-path/resume"
 MOST_ANSWERS = 5
 # Seconds. On a machine that is too slow to reach the fault within a short timeout, the next one is used.
 TIMEOUTS = (0.5, 2, 8)
@@ -19,7 +23,7 @@ snapshots = {}  # name -> (key, snapshot)
 
 
 class Point(NamedTuple):
-    phase: str  # "run", or "rollback" of a run that has succeeded
+    phase: str  # "run", "rollback" of a run that has succeeded, or "done": that run itself
     host: str
     command: str
 
@@ -29,9 +33,11 @@ class Incident(NamedTuple):
     point: Point
     fault: str
     action: str
+    meanwhile: str = ""
 
     def __str__(self):
-        return "/".join((self.procedure, *self.point, self.fault, self.action)).replace(" ", "_")
+        fault = f"{self.fault}+{self.meanwhile}".rstrip("+")
+        return "/".join((self.procedure, *self.point, fault, self.action)).replace(" ", "_")
 
 
 def question_of(result):
@@ -42,6 +48,9 @@ class Operator:
     def __init__(self, site, incident, timeout):
         self.site, self.incident, self.timeout = site, incident, timeout
         self.procedure, self.action = PROCEDURES[incident.procedure], ACTIONS[incident.action]
+        if incident.meanwhile:
+            self.procedure = self.procedure.with_files()
+        self.printed = 0
         self.wants_rollback = incident.point.phase == "rollback"
         self.offered = set()  # the answers to --in-doubt that would have been true
 
@@ -79,6 +88,8 @@ class Operator:
 
     def answer(self, result):
         """The printed command with a true answer to the question; None: the operator cannot check the host now."""
+        if is_obstructed(result):
+            return self.answer_obstacles(result)
         lines = re.findall(r"^(?: +|To answer \w+: +)opshost (.* --.*)$", result.text.replace(" --json", ""), re.M)
         printed = {words[-1]: words for words in map(shlex.split, lines)}
         check(printed, "stuck", "the question has no command that answers it")
@@ -87,19 +98,36 @@ class Operator:
             return None if result.unreachable else printed[self.answer_doubt(set(printed))]
         if words[-2] == "--reopened":
             return printed["skip"]  # No clean-up of these procedures takes an unrepeatable change back.
-        check(self.do_task(result) or "--skip-host" in words, "question", question_of(result))
+        if self.do_task(result):
+            self.printed -= 1
+        else:
+            is_expected = "--skip-host" in words or self.incident.meanwhile == "deleted-command"
+            check(is_expected, "question", question_of(result))
         return words
+
+    def answer_obstacles(self, result):
+        commands = [shlex.split(entry["command"])[1:] for entry in result.report["commands"]]
+        printed = {words[words.index("--obstacles") + 1]: words for words in commands if "--obstacles" in words}
+        self.offered |= printed.keys()
+        return printed.get(self.action.answer, printed["keep"])
+
+    def count_printed(self):
+        self.printed += 1
+        most = MOST_COMMANDS + (str(self.incident) == LONGER)
+        check(self.printed <= most, "long", f"{most} have not ended the run")
 
     async def command(self, words, until_fault=False):
         """Runs a command, and then answers each of its questions."""
         for _ in range(MOST_ANSWERS + 1):
             result = await self.opshost(words)
-            if result.code != 3 or until_fault and self.site.was_hit or not (words := self.answer(result)):
+            asks = result.code == 3 or is_obstructed(result)
+            if not asks or until_fault and self.site.was_hit or not (words := self.answer(result)):
                 return result
+            self.count_printed()
         raise Violation("stuck", "the answers do not end the questions")
 
     async def run(self):
-        path = f"{HERE}/procedures/{self.incident.procedure}.lua"
+        path = f"{self.site.work if self.site.has_files else HERE}/procedures/{self.incident.procedure}.lua"
         return await self.command(["run", path, "--hosts", ",".join(HOSTS)], until_fault=True)
 
     async def succeed(self):
@@ -108,6 +136,8 @@ class Operator:
 
     async def meet_fault(self):
         site = self.site
+        if self.incident.point.phase == "done":
+            return await self.succeed()
         if self.incident.point.phase == "rollback":
             await self.once("succeeded", self.incident.procedure, self.succeed)
         site.is_armed = True
@@ -135,17 +165,24 @@ class Operator:
     async def act(self):
         words = self.action.line.replace("HOST", self.incident.point.host).split()
         self.wants_rollback |= "--rollback" in words
+        self.printed = 0
+        if event := MEANWHILE.get(self.incident.meanwhile):
+            event(self.site.work)
+            self.site.record("meanwhile", command=self.incident.meanwhile)
+            words += ["--edited"] if isinstance(event, Edit) else []
         result = await self.command(words)
         if words[0] == "abandon" and result.code == 0:
             return
+        if self.action.is_detour:
+            self.printed = 0
         await self.site.repair()
-        for count in range(MOST_COMMANDS + 1):
+        while True:
             if "commands" not in result.report:
                 result = await self.site.look(["show", "last"])
             words = self.printed_command(result)
             if not words:
                 break
-            check(count < MOST_COMMANDS, "stuck", f"{count} commands after the repair have not ended the run")
+            self.count_printed()
             result = await self.command(words)
         self.check_end(result.report["state"])
 
@@ -173,14 +210,15 @@ def transcript(log):
 async def play(folder, incident):
     """Returns the Violation or None, the log, and the answers to --in-doubt that were possible."""
     for timeout in TIMEOUTS:
-        site = Site(folder, incident.point, FAULTS[incident.fault])
+        site = Site(folder, incident.point, FAULTS[incident.fault], bool(incident.meanwhile))
         operator = Operator(site, incident, timeout)
         try:
             await site.bring_links_up()
-            await operator.once("faulty", incident._replace(action=""), operator.meet_fault)
-            if not site.was_hit and timeout != TIMEOUTS[-1]:
+            await operator.once("faulty", incident._replace(action="", meanwhile=site.has_files), operator.meet_fault)
+            has_begun = site.was_hit or incident.point.phase == "done"
+            if not has_begun and timeout != TIMEOUTS[-1]:
                 continue
-            check(site.was_hit, "exit", f"`{incident.point.command}` was never sent")
+            check(has_begun, "exit", f"`{incident.point.command}` was never sent")
             await operator.act()
             return None, site.log, operator.offered
         except Violation as violation:

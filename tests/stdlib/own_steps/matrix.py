@@ -3,6 +3,7 @@
     matrix.py OPSHOST [--part N/M] [--list] [--verbose] [PATTERN...]
 
 An incident is named PROCEDURE/PHASE/HOST/COMMAND/FAULT/ACTION, and a PATTERN is a name with shell wildcards.
+FAULT+EVENT has an event of files.py while the run is stopped, and the procedure then has steps on paths too.
 --verbose prints the log of each incident, which otherwise only a failure does.
 """
 
@@ -17,12 +18,15 @@ import time
 
 import hosts
 from faults import ACTIONS, FAULTS
+from files import MEANWHILE
 from incident import Incident, Point, play, transcript
 from procedures import CHANGES, HOSTS, PROCEDURES
 
 
 def hits(fault, procedure, point):
     change = CHANGES.get(point.command)
+    if fault.hits == "nothing":
+        return False
     if not change:
         return fault.hits == "all"
     if fault.hits == "slowest":
@@ -39,6 +43,12 @@ def all_faults():
             for fault in FAULTS:
                 if hits(FAULTS[fault], procedure, point):
                     yield [Incident(name, point, fault, action) for action in ACTIONS]
+        last = Point("run", HOSTS[-1], [command for _, commands in procedure.run for command in commands
+                                        if command in CHANGES and not CHANGES[command].leaves][-1])
+        for point, fault in [*((Point("run", host, "shop reload"), "fails") for host in HOSTS), (last, "fails"),
+                             (last, "kill"), (Point("done", "all", "none"), "none")]:
+            actions = ("rollback", "rollback-restore") + (("resume",) if point.phase == "run" else ())
+            yield [Incident(name, point, fault, action, event) for event in MEANWHILE for action in actions]
 
 
 def select(options):

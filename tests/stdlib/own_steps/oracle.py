@@ -2,6 +2,7 @@
 
 import re
 
+from files import AFTER, BEFORE, FOREIGN, MEANWHILE, loaded
 from procedures import BROKEN, CHANGES, HEALTH_CHECK, HOSTS, NEEDS_REPAIR, OUT
 
 RULES = {
@@ -15,7 +16,14 @@ RULES = {
     "exit": "an exit code is true, and no change is left out",
     "abandon": "abandon sends nothing, and names a host that stays out of the pool",
     "stuck": "the printed commands finish the run or roll it back",
+    "long": "an incident ends after at most two printed commands",
+    "release": "the link of a host leads to a release",
+    "lost": "what another tool has written is never lost",
+    "reload": "the service has loaded the files that the run leaves",
+    "named": "what is not as the script or the rollback should leave it is named",
 }
+# The other kinds of events end a command.
+OWN_METHOD = ("opshost", "fault", "meanwhile", "begin", "exit")
 
 
 class Violation(Exception):
@@ -41,6 +49,15 @@ class Oracle:
         self.left = set()  # those of them with a `leave` or a clean-up since
         self.values, self.unhealthy, self.out = {}, set(), set()
         self.has_skipped = False
+        self.event = ""  # of files.MEANWHILE
+        self.loaded = {host: loaded(BEFORE) for host in HOSTS}
+        self.not_begun = set()  # the hosts whose files the run had not changed before that event
+        self.said = ""  # all output since that event
+        self.code, self.last_files = None, {}  # at the latest exit
+
+    def meanwhile(self, event):
+        self.event, self.said = event.command, ""
+        self.not_begun = {host for host in HOSTS if self.last_files[host]["etc/shop.conf"] == BEFORE["etc/shop.conf"]}
 
     def opshost(self, event):
         self.line = event.command
@@ -95,20 +112,49 @@ class Oracle:
         self.running.pop(host, None)
         if not has_worked:
             return None if change.repeatable else self.failed.add((host, command))
+        if event.files:
+            self.loaded[host] = loaded(event.files[host])
         self.made.add((host, command))
         self.ever_made.add((host, command))
         self.values[host, command] = event.value
         if (change.sets | change.clears) & OUT:
             self.out = self.out | {host} if change.sets else self.out - {host}
 
+    def check_files(self, result):
+        """For a run that has ended."""
+        is_rolled_back = result.report["state"] == "rolled_back"
+        edit = MEANWHILE[self.event]
+        for host, files in result.files.items():
+            # The other tool reloads the service by itself.
+            stale = {name for name in {*self.loaded[host], *loaded(files)}
+                     if self.loaded[host].get(name) != files.get(name) != FOREIGN}
+            check(not stale, "reload", f"{host} has not loaded {sorted(stale)}")
+            wanted = dict(BEFORE if is_rolled_back else {**BEFORE, **getattr(edit, "wanted", AFTER)})
+            if self.event == "deleted-release":
+                del wanted["releases/1/version"]
+                files = {name: content for name, content in files.items() if name != "releases/1/version"}
+            if self.event == "rewritten-file" and is_rolled_back and host in self.not_begun:
+                wanted["etc/shop.conf"] = FOREIGN
+            for name in {*wanted, *files}:
+                if wanted.get(name) != files.get(name):
+                    what = f"{name} on {host} is {files.get(name)!r}"
+                    is_left = files.get(name) == FOREIGN or name in getattr(edit, "unwanted", ())
+                    check(result.code != 0 if is_rolled_back else is_left, "exit", what)
+                    path = f"{host}/{name.removesuffix('/version')}"
+                    check(path in (result.text if is_rolled_back else self.said), "named", what)
+
     def check_end(self, state, states, hosts=HOSTS):
         check(not self.running.keys() & hosts, "exit", f"{self.running} still runs")
         for host in hosts:
             if state == "rolled_back":
                 left = states[host] - self.procedure.remains - NEEDS_REPAIR
+                if self.event == "deleted-command" and self.code != 0 and f"cache of {host}" in self.said:
+                    left -= {"cached"}
                 check(not left, "exit", f"after the rollback, {host} is {sorted(left)}")
                 continue
             commands = [name for at, names in self.procedure.run if at == host for name in names if name in CHANGES]
+            if self.event == "deleted-command" and (host, "cache warm") not in self.ever_made:
+                commands.remove("cache warm")
             goal = set()
             for command in commands:
                 check((host, command) in self.ever_made, "exit", f"`{command}` has not run on {host}")
@@ -120,6 +166,12 @@ class Oracle:
         check(result.code is not None, "stuck", "opshost does not end")
         check(result.code in (0, 2, 3, 4, 5, 6, 7, 124, 143, -9) or result.code == 1 and is_refusal(result), "stuck",
               f"exit code {result.code}")
+        self.code, self.last_files, self.said = result.code, result.files, self.said + result.text
+        for host, files in result.files.items():
+            check(files["current"] + "/version" in files, "release", f"{host} has {files}")
+            check(self.event != "rewritten-file" or host in result.keeps_foreign, "lost", host)
+        if self.event and result.report.get("state") in ("done", "rolled_back") and not is_obstructed(result):
+            self.check_files(result)
         if "password" in self.values:
             check(self.values["password"] not in result.text + str(result.report), "value", "the password is printed")
         if result.code == 3 and re.search("--in-doubt|--reopened", result.text):
@@ -139,6 +191,11 @@ class Oracle:
             self.check_end(state, result.states)
 
 
+def is_obstructed(result):
+    """True for a rollback that has changed nothing, and asks what to do about its obstacles."""
+    return "obstacles" in ((result.report.get("error") or {}).get("detail") or {})
+
+
 def is_refusal(result):
     """True for a command that the state of the run does not allow, unlike an error in the script."""
     return re.search("there is nothing to|procedure.nothing_to_do", result.text)
@@ -148,5 +205,5 @@ def judge(procedure, log):
     """Raises the first Violation. Otherwise returns the Oracle, whose `failed` an operator could see on the hosts."""
     oracle = Oracle(procedure)
     for event in log:
-        getattr(oracle, event.kind if event.kind in ("opshost", "fault", "begin", "exit") else "end")(event)
+        getattr(oracle, event.kind if event.kind in OWN_METHOD else "end")(event)
     return oracle

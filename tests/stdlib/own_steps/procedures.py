@@ -62,6 +62,10 @@ CHANGES = {
     "agent expand": Change(clears={"compacted"}),
     "systemctl restart agent": Change(clears={"stopped"}),
 
+    "shop reload": Change(repeatable=True),
+    "cache warm": Change(sets={"cached"}, repeatable=True),
+    "cache drop": Change(clears={"cached"}, repeatable=True),
+
     "db freeze": Change(sets={"frozen"}),
     "db thaw": Change(clears={"frozen"}),
     "Press Failover": Change(sets={"primary"}, is_task=True),
@@ -91,6 +95,10 @@ class Procedure(NamedTuple):
     remains: set = set()  # no rollback takes these back
     cleaned_up: set = set()  # `opshost cleanup` ends these states
     slowest: str = ""  # the command for the faults that take real time
+
+    def with_files(self):
+        """With the commands of procedures/files.lua."""
+        return self._replace(run=on_each("cache warm", "shop reload") + self.run)
 
     def function_of(self, command):
         return next(commands for _, commands in self.run + self.rollback if command in commands)

@@ -20,4 +20,7 @@ exec python3 -B "$OPSHOST_SOURCE/tests/stdlib/own_steps/matrix.py" "$OPSHOST" \
   compact/run/web2/systemctl_stop_agent/cut-before/resume \
   compact/rollback/web1/agent_expand/fails/rollback-skip \
   failover/run/web2/db_open/silent-slow/resume \
-  failover/run/web2/db_announce/fails/rollback
+  failover/run/web2/db_announce/fails/rollback \
+  release/run/web2/shop_reload/fails+corrected-path/rollback \
+  release/run/web2/shop_reload/fails+deleted-release/rollback \
+  release/run/web2/shop_reload/fails+rewritten-file/rollback-restore

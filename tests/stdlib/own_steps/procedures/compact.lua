@@ -1,4 +1,5 @@
 -- Stop and start in one step, on both hosts at the same time.
+local files = require "files"
 local machines = require "machines"
 local procedure = require "ops.procedure"
 
@@ -7,6 +8,7 @@ return procedure.define { summary = "Compact the agents' files", api = 2, uses =
   run = function(ctx, p)
     ctx:each(p.hosts, { parallel = 2 }, function(name)
       local host = machines.connect(name)
+      files.install(ctx, host, name)
       ctx:step("compact", {
         run = function()
           host:run { "systemctl", "stop", "agent" }

@@ -1,4 +1,5 @@
 -- Two manual tasks between commands. One task has an undo.
+local files = require "files"
 local machines = require "machines"
 local procedure = require "ops.procedure"
 
@@ -6,6 +7,8 @@ return procedure.define { summary = "Fail over to the second host", api = 2, use
   params = { hosts = procedure.param.hosts { doc = "the servers" } },
   run = function(ctx, p)
     local old, new = machines.connect(p.hosts[1]), machines.connect(p.hosts[2])
+    files.install(ctx, old, p.hosts[1])
+    files.install(ctx, new, p.hosts[2])
     ctx:step("freeze", {
       run = function() old:run { "db", "freeze" } end,
       undo = function() old:run { "db", "thaw" } end })

@@ -11,11 +11,16 @@ local function timeout_of(machine, argv)
 end
 
 function machines.connect(name)
-  local host, machine = ssh.connect { host = name }, {}
+  local host = ssh.connect { host = name }
+  local machine = { connection = host }
   function machine:run(argv, options)
     options = options or {}
     options.timeout = timeout_of(name, argv)
     return host:run(argv, options)
+  end
+  function machine:commands(run, undo)
+    local function sending(line) return function() self:run { line:match("(%S+) (%S+)") } end end
+    return { repeatable = true, run = sending(run), undo = sending(undo) }
   end
   function machine:succeeds(argv) return host:read(argv, { accept = { 0, 1 } }).exit_code == 0 end
   function machine:is_healthy() return self:succeeds { "healthcheck" } end

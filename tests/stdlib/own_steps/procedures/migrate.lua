@@ -1,4 +1,5 @@
 -- A clean-up that starts a service, around a migration of two commands.
+local files = require "files"
 local machines = require "machines"
 local procedure = require "ops.procedure"
 
@@ -7,6 +8,7 @@ return procedure.define { summary = "Migrate the shop offline", api = 2, uses = 
   run = function(ctx, p)
     ctx:rolling(p.hosts, { serial = 1 }, function(name)
       local host = machines.connect(name)
+      files.install(ctx, host, name)
       ctx:group("offline", function()
         ctx:cleanup("start", function() host:run({ "systemctl", "start", "shop" }, { repeatable = true }) end)
         ctx:step("stop", { repeatable = true,

@@ -1,4 +1,5 @@
 -- Nested blocks, a value from `enter`, and two commands in a step without an undo.
+local files = require "files"
 local machines = require "machines"
 local procedure = require "ops.procedure"
 
@@ -20,6 +21,7 @@ return procedure.define { summary = "Patch the web servers", api = 2, uses = { s
           leave = function() lb:run { "pool", "add", name } end,
           timeout = machines.HEALTH_TIMEOUT,
         }, function()
+          files.install(ctx, host, name)
           ctx:step("upgrade", function()
             host:run { "apt-get", "update" }
             host:run { "apt-get", "dist-upgrade" }

@@ -1,4 +1,5 @@
 -- A handler inside a block without `active`, and an undo that drops and restores a database.
+local files = require "files"
 local machines = require "machines"
 local procedure = require "ops.procedure"
 
@@ -16,6 +17,7 @@ return procedure.define { summary = "Release the shop", api = 2, uses = { ssh = 
       }, function()
         ctx:step("dump", function() host:run { "db", "dump" } end)
         ctx:handler("restart", { run = function() host:run { "systemctl", "restart", "shop" } end }, function()
+          files.install(ctx, host, name)
           ctx:step("link", {
             run = function() host:run { "release", "link", "new" } end,
             undo = function() host:run { "release", "link", "old" } end })

@@ -1,4 +1,5 @@
 -- A generated password that three commands get. The first host has the database.
+local files = require "files"
 local machines = require "machines"
 local procedure = require "ops.procedure"
 
@@ -14,6 +15,7 @@ return procedure.define { summary = "Rotate the shop's login", api = 2, uses = {
       undo = function() database:run { "account", "drop" } end })
     ctx:rolling(p.hosts, { serial = 1 }, function(name)
       local host = machines.connect(name)
+      files.install(ctx, host, name)
       ctx:step("new login", {
         run = function()
           host:run({ "login", "store" }, { stdin = password })
