@@ -138,6 +138,11 @@ function next_commands.for_people(run, failure)
   local commands = text.append({}, next_commands.of(run, failure))
   local first = commands[1]
   if not first or first.action ~= "resume" and first.action ~= "rollback" then return commands end
+  -- The resume has stopped before a subject of a later run (ensure/later_work.lua).
+  if type(failure.detail) == "table" and failure.detail.blocks_resume and first.action == "resume"
+    and not first.command:find(" --ignore-later-runs", 1, true) then
+    first.command = first.command .. " --ignore-later-runs"
+  end
   local leading = with_answers(run, table.remove(commands, 1))
   local inventory = run.start.inventory and run.start.inventory.file
   if inventory and text.map(next_commands.codes_of(failure), function(code) return OF_LOGIN[code] end)[1] then

@@ -107,7 +107,7 @@ run resume "$id"
 exits 0 "the same procedure in another directory of this machine is only a warning"
 said "could overwrite later changes"
 
-scenario "need('repaired') deploy('a')"
+scenario "on:file('shared/notes', '') need('repaired') deploy('a')"
 sed -i '/params =/d' p.lua
 run run p.lua
 id=$(last_id)
@@ -117,6 +117,7 @@ later=$(last_id)
 run resume "$id"
 exits 5 "a resume stops before a file of a later run that it had not reached"
 said "the step \"conf\" would overwrite a change of the later run $later: write a/conf"
+said "opshost resume $id --ignore-later-runs"
 serves "newer old old"
 
 scenario "ctx:each(p.hosts, {}, deploy) ctx:step('check', { run = function() machine.run { 'true' } end })"

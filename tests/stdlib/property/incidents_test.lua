@@ -7,6 +7,8 @@ local t = require "testing"
 t.test("50 random incidents", function() search.sample(1, 50) end)
 
 for _, case in ipairs {
+  { 98, "one answer keeps a file that somebody else has changed" },
+  { 160, "one answer saves such a file, and restores it" },
   { 986647, "a directory is removed after the skipped undo of an own step in it" },
   { 7000370, "a skipped undo keeps the file that an earlier undo has brought back" },
   { 7001280, "a skipped undo keeps the content that an earlier undo has restored" },

@@ -40,7 +40,9 @@ function operator:answer(result, pick, fault)
     return (record.sent or step.is_parallel) and not record.applied
   end)
   for _, option in ipairs { "--in-doubt=", "--reopened=", "--edited", "--ignore-later-runs", "--yes" } do
-    if result.text:find(option, 1, true) and not result.line:find(option, 1, true) then
+    -- A refusal also prints the answers that the next command will need.
+    local is_named = result.text:find((option:gsub("=", "")), 1, true) and (oracle.asks(result) or not option:find "=")
+    if is_named and not result.line:find(option, 1, true) then
       self:reach("answer " .. option)
       if option == "--in-doubt=" then return option .. (is_missing and "retry" or choose({ "skip", "retry" }, pick)) end
       return option == "--reopened=" and option .. choose({ "skip", "skip", "retry" }, pick) or option

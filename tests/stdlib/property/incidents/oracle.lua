@@ -21,7 +21,8 @@ function oracle.has_ended(run) return run.state == "done" or run.state == "rolle
 
 --- Does the command wait for an option? max_fail also tolerates the question of a host.
 function oracle.asks(result)
-  return result.exit_code == QUESTION or result.code == "procedure.tolerated" and names(result, "=retry")
+  return result.exit_code == QUESTION
+    or result.code == "procedure.tolerated" and (names(result, "answer.needed") or names(result, "=retry"))
 end
 
 --- The obstacles that a rollback has listed.

@@ -105,7 +105,7 @@ function operator:command(line)
     self:check_end(result)
   end
   for _, answer in ipairs((result.exit_code == QUESTION or result.exit_code == REFUSED) and ANSWERS or {}) do
-    if names(result, answer[1]) and not line:find(answer[1], 1, true) then
+    if names(result, (answer[1]:gsub("=", ""))) and not line:find(answer[1], 1, true) then
       self:reach("answer " .. answer[1])
       return self:command(line .. " " .. table.concat(answer))
     end
