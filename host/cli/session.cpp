@@ -252,6 +252,11 @@ std::optional<int> read_inventory(const SessionOptions& options, Runtime& runtim
 
 std::optional<EndingText> ending_text(ValueMap facts, const Outcome* failure, const SessionOptions& options,
                                       Runtime& runtime) {
+  // The script may still hold its memory, and then each allocation would collect all garbage.
+  for (const auto* error = failure == nullptr ? nullptr : &failure->error; error != nullptr;
+       error = error->cause().get()) {
+    if (error->code() == "script.memory") return std::nullopt;
+  }
   facts.emplace_back("is_verbose", options.verbose);
   facts.emplace_back("is_terminal", is_terminal(STDERR_FILENO));
   facts.emplace_back("own_command", own_command());

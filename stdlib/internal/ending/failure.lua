@@ -41,6 +41,21 @@ local function is_of_command(code)
   return kind == "exit" or kind == "signal" or kind == "timeout"
 end
 
+--- Splits "a | b" into its lines.
+---@param quoted string
+---@param whole any  the output that it is from, whose own lines may have such bars
+---@return string[]
+local function output_lines(quoted, whole)
+  if quoted == "" or type(whole) ~= "string" or not has(whole, " | ") then
+    return text.words((quoted:gsub(" | ", "\n")), "[^\n]+")
+  end
+  local lines = text.words(whole:sub(-2 * #quoted), "[^\r\n]+")
+  for first = #lines, 1, -1 do
+    if table.concat(lines, " | ", first) == quoted then return { unpack(lines, first) } end
+  end
+  return { quoted }
+end
+
 --- Takes the output from the first line of a message, which has it as "a | b". The message decides what is shown,
 --- because it lacks secrets and the output of sensitive steps.
 ---@param one ending.Error
@@ -56,8 +71,7 @@ local function split_output(one)
   local lines, detail = {}, type(one.detail) == "table" and one.detail or {}
   for _, stream in ipairs { { "stdout", stdout }, { "stderr", stderr } } do
     local name, output = stream[1], stream[2] or ""
-    local has_bars = type(detail[name]) == "string" and has(detail[name], " | ")
-    for i, line in ipairs(text.words(has_bars and output or output:gsub(" | ", "\n"), "[^\n]+")) do
+    for i, line in ipairs(output_lines(output, detail[name])) do
       lines[#lines + 1] = (i == 1 and "  " .. name .. ": " or (" "):rep(10)) .. line
     end
   end
@@ -241,7 +255,7 @@ end
 ---@param exit_code integer
 ---@return boolean
 local function is_bug(one, exit_code)
-  if one.code ~= "script.error" then return exit_code == 1 end
+  if one.code ~= "script.error" then return exit_code == 1 and one.code ~= "usage.option" end
   return has(one.message, "attempt to ") or has(one.message, "bad argument") or has(one.message, "assertion failed")
 end
 

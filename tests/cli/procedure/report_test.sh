@@ -40,6 +40,21 @@ assert report["step"]["path"] == "stop it", report
 assert len(report["step"]["changes"]) == 4, report
 PY
 
+run abandon last --reason test
+
+procedure 'ctx:step("query", { run = function() machine.run { "sh", "-c", "echo id \\| name; echo 7; exit 1" } end })'
+run run p.lua
+same "output with bars keeps its lines" "  stdout: id | name
+          7" "$(sed -n 2,3p "$TMPDIR/stderr")"
+
+procedure 'ctx:step("make", { run = function() machine.mkdir("large") end })
+for i = 1, 1e9 do package.loaded[i] = ("x"):rep(1e5) .. i end'
+run run --memory 8MiB p.lua
+exits 1 "the script holds all memory"
+hide_ids
+same "the report needs no Lua" 'The run RUN is not finished. `opshost show RUN` shows its steps.
+  to continue: opshost resume RUN' "$(tail -n 2 "$TMPDIR/stderr")"
+
 mkdir lib
 cat >lib/parts.lua <<'LUA'
 local parts = {}

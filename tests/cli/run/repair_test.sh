@@ -121,7 +121,7 @@ keys C-c
 sees $'repair>\nrepair>'
 enters 'abort()'
 ends
-holds "the failure is reported" has 'To continue: opshost resume '
+holds "the failure is reported" has 'is not finished'
 holds "nothing follows" test ! -e value
 
 rm -r state made sent
