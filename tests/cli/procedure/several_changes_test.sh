@@ -324,7 +324,7 @@ while ((code == 137)); do
   if ((status == 3)); then
     asked=$((asked + 1))
     case $(grep -m 1 unfinished: "$TMPDIR/stderr") in
-      *'"a"'*) grep -q a log ;; *'"c"'*) grep -q c log ;; *) test -s conf ;;
+      *' a`'*) grep -q a log ;; *' c`'*) grep -q c log ;; *) test -s conf ;;
     esac && answer=skip || answer=retry
     run resume last --in-doubt "$answer"
   fi
