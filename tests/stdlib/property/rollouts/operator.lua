@@ -189,7 +189,8 @@ local CHANGED, NO_BACKUP = "review that change, then resume", "resume as the use
 -- nil: a step or its undo has stopped at a state that the run has not left, so the operator has to decide.
 function operator:printed_command(result)
   local printed = self:printed()
-  local is_foreign = result and (names(result, CHANGED) and (self.has_later_run or self.has_reverted)
+  local is_foreign = result and ((names(result, CHANGED) or names(result, "--obstacles keep"))
+    and (self.has_later_run or self.has_reverted)
     or names(result, NO_BACKUP) and (self.lacks_backups or self.has_reverted))
   if is_foreign then return nil end
   return printed[self.case.ending] or printed.resume or printed.rollback
