@@ -145,8 +145,10 @@ return function(folder, options)
       text = ("the run %s: %s"):format(other.id, problem) }
   end)
   if pruned > folder.id and not ignored_at[pruned] then
-    found[#found + 1] = { id = pruned, blocks = options.is_done,
-      text = ("runs up to %s were deleted (`opshost runs --prune`), so their changes are unknown"):format(pruned) }
+    -- Pruning keeps the later runs for an unfinished run, but not for one that has stopped before its first change.
+    local is_unprotected = not run.changes[1] and not run.summary.unfinished and not is_older_than(run, 4)
+    found[#found + 1] = { id = pruned, blocks = options.is_done or is_unprotected,
+      text = ("runs up to %s were deleted (by --prune or a retention), so their changes are unknown"):format(pruned) }
   end
   return found
 end
