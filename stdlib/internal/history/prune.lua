@@ -12,10 +12,15 @@ local FAILED, ANSWER_NEEDED, REFUSED, PLAN_HAS_CHANGES = 1, 3, 5, 10
 --- Each of these runs takes a file descriptor.
 local BATCH = 200
 
+--- Before its first change, such a run does not count as unfinished.
+local WAITING = { ["waiting for an answer"] = true, paused = true }
+
 --- Why a run stays, for one run and for several.
 local REASONS = {
   { "unfinished", "is not finished", "are not finished" },
   { "cleanup", "has a pending clean-up", "have a pending clean-up" },
+  { "waiting", "is waiting for an answer or paused", "are waiting for an answer or paused" },
+  { "later", "may be in the way of an unfinished run", "may be in the way of an unfinished run" },
   { "busy", "is in progress", "are in progress" },
   { "latest", "is the latest of its procedure on a host, which ctx:last may need",
     "are the latest of their procedure on a host, which ctx:last may need" },
@@ -25,6 +30,7 @@ local REASONS = {
 ---@class history.OldRun: history.Folder
 ---@field last_time string
 ---@field leftovers ensure.Leftover[]?
+---@field is_compared boolean?  the resume of an unfinished run compares its changes
 ---@field shown any  what the caller needs to list it
 
 ---@class history.PruneOptions
@@ -33,13 +39,27 @@ local REASONS = {
 
 local prune = {}
 
+--- A resume compares the runs that have made changes since its run began, so their journals must stay.
+---@return string?  when the oldest unfinished procedure run began, of any project
+local function oldest_open_time()
+  local query = { with = { "unfinished" }, without = { "script" }, oldest_first = true, is_for_later_changes = true }
+  for folder in index.each(query) do
+    local run = index.summary(folder)
+    if run and run.unfinished then return run.start.t end
+  end
+end
+
 ---@param run history.Summary
 ---@return string?  why it stays
 ---@return ensure.Leftover[]?  otherwise what its ready steps have kept
 local function inspect(run)
   if run.unfinished then return #run.owed > 0 and "cleanup" or "unfinished" end
   if run.process then return "busy" end
-  if not run.folder.is_changing then return nil end
+  if not run.folder.is_changing then
+    -- The index misses a resume by an older opshost for up to a day. Until then, the run may be the latest.
+    local footprint = native.run_footprint(run.folder, "")
+    return (footprint.changes[1] or footprint.by_hand) and "latest" or nil
+  end
   if native.is_run_busy(run.folder) then return "busy" end
   -- The summary has read only the ends of the journal.
   local whole = native.read_run(run.folder, 0)
@@ -50,23 +70,27 @@ end
 ---@param next_folder fun(): history.Folder?
 ---@param is_old fun(run: history.Summary): boolean
 ---@param show (fun(run: history.Summary): any)?
+---@param with_waiting boolean?  the operator has named their state
 ---@return history.OldRun[]  those that can be deleted
 ---@return table<string, integer>  the number of the other old runs, by their reason
-function prune.choose(next_folder, is_old, show)
-  local runs, staying = {}, {}
+function prune.choose(next_folder, is_old, show, with_waiting)
+  local runs, staying, open_since = {}, {}, oldest_open_time()
   local function keep(reason) staying[reason] = (staying[reason] or 0) + 1 end
   staying.damaged = list.each(next_folder, function(run)
     if not is_old(run) then return end
+    if WAITING[run.state] and not run.unfinished and not with_waiting then return keep("waiting") end
     local reason, kept = inspect(run)
     if reason then return keep(reason) end
     runs[#runs + 1] = { id = run.folder.id, path = run.folder.path, is_changing = run.folder.is_changing,
-      last_time = run.last_time, leftovers = kept, shown = show and show(run) }
+      last_time = run.last_time, leftovers = kept, shown = show and show(run),
+      is_compared = open_since and run.last_time > open_since and run.start.script ~= true }
   end)
   local changing, is_needed = text.map(runs, function(run) return run.is_changing and run end), {}
   local folders = text.map(changing, function(run) return { id = run.id, path = run.path } end)
   for i, answer in ipairs(folders[1] and native.latest_runs(folders) or {}) do
-    is_needed[changing[i]] = answer
-    if answer then keep(answer == true and "latest" or "damaged") end
+    local reason = answer == true and "latest" or answer and "damaged" or changing[i].is_compared and "later"
+    is_needed[changing[i]] = reason
+    if reason then keep(reason) end
   end
   return text.map(runs, function(run) return not is_needed[run] and run end), staying
 end
@@ -139,8 +163,9 @@ end
 ---@return integer  the exit code
 function prune.command(options, matches)
   local before = filter.time("--prune", options.prune)
-  local runs, staying = prune.choose(index.each {}, function(run) return run.last_time < before and matches(run) end,
-    options.json and list.json or list.row)
+  local runs, staying = prune.choose(index.each { is_for_later_changes = true },
+    function(run) return run.last_time < before and matches(run) end, options.json and list.json or list.row,
+    options.state ~= nil)
   local function write_json(listed) native.write("[" .. table.concat(shown(listed), ",") .. "]\n") end
   local deletes_now = options.yes and not options.plan and #runs > 0
   if not options.json then native.write(overview(runs, staying, options)) end

@@ -24,7 +24,7 @@ local PASSES = {
 ---@param directory string
 ---@return boolean
 local function is_of_project(start, file, directory)
-  if start.script then return start.cwd == directory end
+  if start.script == true then return start.cwd == directory end
   return (start.setup or {}).project == file
 end
 

@@ -46,7 +46,7 @@ Value document_of(const RunFolder& folder, const History& history) {
 }
 
 RunQuery changing_runs_of(const std::string& procedure, const std::string& target) {
-  return {.with = trait::kChanging, .procedures = {procedure}, .target = target};
+  return {.with = trait::kChanging, .procedures = {procedure}, .target = target, .is_for_later_changes = true};
 }
 
 /// nullopt: the run is of another procedure or host, or has changed nothing.

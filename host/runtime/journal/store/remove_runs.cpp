@@ -33,7 +33,7 @@ std::string note_path() { return state_folder() + "/latest-removed"; }
 struct HeldRun {
   RunFolder folder;
   Descriptor lock;
-  bool can_block_rollback = false;
+  std::string changed_until;  ///< see latest_removed_run; "": it cannot block a rollback
 };
 
 std::map<std::string, HeldRun>& held_runs() {
@@ -45,14 +45,23 @@ std::map<std::string, HeldRun>& held_runs() {
 void note_latest_removed(const std::vector<HeldRun>& runs) {
   auto latest = latest_removed_run();
   const auto known = latest;
-  for (const auto& run : runs) {
-    if (run.can_block_rollback) latest = std::max(latest, run.folder.id);
-  }
+  for (const auto& run : runs) latest = std::max(latest, run.changed_until);
   if (latest == known) return;
   if (const int failure = replace_state_file(note_path(), latest + "\n"); failure != 0) {
     throw Error("journal.not_writable", "cannot write " + note_path() + " (" + errno_text(failure) +
                                             "), so no run was deleted; check its folder");
   }
+}
+
+/// The id that a run would have if it had begun with the last change of this one. A resume can make that much later.
+std::string id_at_last_change(const History& history) {
+  // The shards of a fleet have journals of their own.
+  auto time = is_fleet(history) || !history.done_by_hand().empty() ? history.last_time() : std::string();
+  for (const auto& [id, change] : history.changes()) {
+    if (change.sent()) time = std::max(time, change.time);
+  }
+  const auto digits = std::to_string(time_number(time));
+  return digits.size() < 17 ? "" : digits.substr(0, 8) + "-" + digits.substr(8, 6) + "-" + digits.substr(14);
 }
 
 /// nullopt: the run is busy, or is not as it was chosen.
@@ -63,7 +72,7 @@ std::optional<HeldRun> hold(const OldRun& run) {
   if (history.start() == nullptr || history.last_time() != run.last_time || history.unfinished()) return std::nullopt;
   // A prompt never blocks a rollback, so its deletion must not do that either.
   const bool can_block = !history.start()->flag("prompt") && (history.has_acted() || is_fleet(history));
-  return HeldRun{run.folder, std::move(*lock), can_block};
+  return HeldRun{run.folder, std::move(*lock), can_block ? std::max(run.folder.id, id_at_last_change(history)) : ""};
 }
 
 /// Processes take turns with the note and with the folder of removed runs.

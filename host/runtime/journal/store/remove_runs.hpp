@@ -20,8 +20,8 @@ std::vector<std::string> hold_runs(const std::vector<OldRun>& runs);
 /// Error("journal.not_writable").
 void remove_runs(const std::vector<std::string>& ids);
 
-/// The id of the latest run that has changed something and was deleted; "": none was. A rollback of an earlier run
-/// cannot see what that one has changed.
+/// The time of the latest change of a deleted run, in the form of an id; "": there is none. A run with a smaller id
+/// cannot see all that was changed after it began.
 std::string latest_removed_run();
 
 }  // namespace opshost::journal
