@@ -274,6 +274,9 @@ end
 ---@type table<string, fun(run: history.Run, facts: ending.Facts): string[]>
 local LINES = {}
 
+---@param run history.Run
+---@param facts ending.Facts
+---@return string[]
 function LINES.failure(run, facts)
   local of_hosts = facts.state ~= "done" and hosts.lines(run, facts.error) or {}
   local failure = facts.error and facts.error.code ~= "exit" and failures.describe(run, facts, of_hosts) or nil
@@ -312,6 +315,9 @@ LINES["end"] = function(run, facts)
   return lines
 end
 
+---@param run history.Run
+---@param facts ending.Facts
+---@return string[]
 function LINES.refusal(run, facts)
   local detail = facts.error.detail or {}
   for _, one in ipairs(detail.later_runs and run.commands or {}) do
@@ -336,7 +342,9 @@ function LINES.refusal(run, facts)
   return lines
 end
 
---- `run`: the one that locks the host.
+---@param run history.Run  the one that locks the host
+---@param facts ending.Facts
+---@return string[]
 function LINES.locked(run, facts)
   local what = facts.error.message:match("^(.*)%. Resume it: ") or facts.error.message:match("^(.*)%. Run its pending")
   local commands = text.map(next_commands.for_people(run), function(one) return one.action ~= "skip" and one end)

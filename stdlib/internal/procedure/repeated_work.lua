@@ -73,6 +73,7 @@ local function before_change(change, ...)
 end
 
 local earlier_hook = native.before_change
+---@param ... any
 function native.before_change(...)
   before_change(...)
   if earlier_hook then earlier_hook(...) end

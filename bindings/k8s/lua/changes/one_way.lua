@@ -18,7 +18,9 @@ end
 
 ---@alias k8s.OneWayTest fun(old: any, new: any): any
 
----@type k8s.OneWayTest
+---@param old any
+---@param new any
+---@return any
 local function is_first(old, new) return (old == nil or old == "") and new ~= "" end
 
 ---@param versions table[]?
@@ -29,7 +31,9 @@ local function stored_version(versions)
   end
 end
 
----@type k8s.OneWayTest
+---@param old any
+---@param new any
+---@return any
 local function stores_new_version(old, new)
   for _, version in ipairs(old or {}) do
     if version.name == stored_version(new) then return false end
