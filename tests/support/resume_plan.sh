@@ -46,6 +46,6 @@ killed_at() {
   OPSHOST_KILL_AT=$1 run run p.lua 2>/dev/null
   # shellcheck disable=SC2154  # set by `run`
   ((status != 0)) || return 1
-  "$OPSHOST" show --json last 2>/dev/null | jq -en 'input.records | all(.k != "result")' >/dev/null 2>&1 || return 0
+  "$OPSHOST" show --json last 2>/dev/null | jq -en 'input.records | any(.k == "start") and all(.k != "result")' >/dev/null 2>&1 || return 0
   resumes_as_planned "killed at point $1" 0 --in-doubt retry --reopened retry
 }
