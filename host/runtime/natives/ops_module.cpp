@@ -67,9 +67,8 @@ void declare_ops(Module& module) {
                "--edited");
   module.error("gate.not_repeatable", "a clean-up made a change that is not repeatable",
                "set repeatable = true if sending it twice ends in the same state, or use another change");
-  module.error(
-      "gate.not_planned", "under --as-planned, a change that is not in the saved plan was not sent",
-      "to continue, review what is left with `opshost plan --resume RUN --save FILE`, and resume with that plan");
+  module.error("gate.not_planned", "under --as-planned, a change that is not in the saved plan was not sent",
+               "review the change in a new plan; for an unfinished run, use `opshost plan --resume RUN --save FILE`");
   module.error("gate.not_confirmed", "the answer to the confirmation was no, so nothing was sent",
                "run it again and answer yes");
   module.error("answer.needed", "a question needs an answer, and there is no terminal",

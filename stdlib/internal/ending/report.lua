@@ -170,6 +170,7 @@ local function advice_line(run, failure)
   local advice = ADVICE[one.code]
   if advice == nil then advice = one.advice end
   if not advice or one.code:find("%.exit$") and advice:find("`accept`", 1, true) then return nil end
+  if one.code == "gate.not_planned" and run.unfinished then return nil end
   if one.code == "script.error" and advice:find("^correct the line") then return nil end
   if one.message:lower():find(advice:lower(), 1, true) or run.rolled_back and advice:find("resume") then return nil end
   return "What to do: " .. advice .. "."
@@ -264,8 +265,8 @@ local function add_ending(lines, run, facts, failure, has_hosts)
   end
   add_commands(lines, named .. " is not finished.", commands)
   local plans = text.map(run:records_of("start", "session"), function(record) return record.plan end)
-  if plans[1] and not facts.rolling_back then
-    add(("A resume must still match the plan %s; --as-planned gives it a new one."):format(plans[#plans].name))
+  if plans[1] and not facts.rolling_back and (facts.error or {}).code ~= "gate.not_planned" then
+    add(("A resume must still match the plan %s; `plan --resume` can save a new one."):format(plans[#plans].name))
   end
   local unknown = unknown_target(run, message)
   if unknown then add(("A resume keeps the hosts. If %s is misspelt, abandon the run: %s"):format(unknown, abandon)) end

@@ -143,6 +143,13 @@ function next_commands.for_people(run, failure)
     and not first.command:find(" --ignore-later-runs", 1, true) then
     first.command = first.command .. " --ignore-later-runs"
   end
+  -- A resume would stop at the same change. The plan prints the resume that follows it.
+  if failure.code == "gate.not_planned" and first.action == "resume" and not run.start.fleet then
+    commands[1] = { action = first.action, purpose = "to continue, first save a plan of what is left",
+      command = ("%s plan --resume %s%s --save %s.json"):format(native.program_for_runs(), run.id, options_again(run),
+        run.id) }
+    return commands
+  end
   local leading = with_answers(run, table.remove(commands, 1))
   local inventory = run.start.inventory and run.start.inventory.file
   if inventory and text.map(next_commands.codes_of(failure), function(code) return OF_LOGIN[code] end)[1] then

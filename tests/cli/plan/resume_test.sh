@@ -93,7 +93,7 @@ sed -i s/tuoch/touch/ p.lua
 run resume last --edited
 exits 5 "the correction is not in the plan"
 mentions 'the command differs from change 2 of the plan plan.json: planned `tuoch restarted`, now `touch restarted`'
-run plan --resume last --save new.json
+follow "plan --resume"
 exits 10 "the printed command plans the rest"
 follow resume
 exits 0 "the next printed command finishes the run"

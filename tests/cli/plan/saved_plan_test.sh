@@ -84,7 +84,7 @@ procedure 'ctx:step("two", { run = function() machine.write_file("two", "2") end
 ctx:step("one", { run = function() machine.write_file("one", "1") end })'
 run run --as-planned plan.json p.lua
 refused "another order" 'p.lua:5: local.write_file: the plan plan.json has local.write_file("one", "1") as change 1, before one that was made already; it was not sent'
-holds "the operator is told that the plan stays" grep -qx 'A resume must still match the plan plan.json; --as-planned gives it a new one.' "$TMPDIR/stderr"
+mentions "opshost plan --resume RUN --save RUN.json"
 run resume last
 refused "and a resume does not make up for it" '/PWD/p.lua:5: local.write_file: the plan plan.json has local.write_file("one", "1") as change 1, before one that was made already; it was not sent'
 run abandon last --reason test
@@ -317,7 +317,7 @@ holds "it changed nothing" test ! -e other
 rmdir folder more
 run run script.lua folder --as-planned plan.json
 exits 0 "the option behind the name of a plain script"
-says_nothing
+mentions "the plan plan.json has already run"
 run run script.lua other --as-planned=plan.json
 exits 5 "it counts there, too"
 run plan --json script.lua other
