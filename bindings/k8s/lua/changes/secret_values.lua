@@ -16,10 +16,9 @@ local OF_SERVER = { ["/status"] = true, ["/metadata/managedFields"] = true }
 --- Stands for a secret that neither the journal nor the object has.
 secret_values.MISSING = "\0missing secret"
 
-local DIGEST_WORDS = { "checksum", "hash", "digest", "sha1", "sha256", "md5" }
-
 --- True for an annotation or label that is only named like a password: the digest that makes a chart's pods restart
---- ("checksum/secret"), or the name of a Secret for an ingress controller or cert-manager.
+--- ("checksum/secret"), or the name of a Secret for an ingress controller or cert-manager. Any other digest under such
+--- a name ("md5-password") may be that of the password itself.
 ---@param key string
 ---@param value string
 ---@return boolean
@@ -28,8 +27,16 @@ local function is_about_secret(key, value)
     return value:find("^[%l%d./-]+$") ~= nil
   end
   if not value:gsub("^sha%d+[:-]", ""):find("^%x%x%x%x%x%x%x%x+$") then return false end
-  for _, word in ipairs(DIGEST_WORDS) do
-    if key:lower():find(word .. "s?%f[%A]") then return true end
+  return ("/" .. key:lower()):find("/checksums?[/._-]") ~= nil
+end
+
+--- True for a name such as "admin-password-md5", which the journal does not mask by itself.
+---@param key string
+---@return boolean
+local function is_password_hash(key)
+  for _, word in ipairs { "hash", "digest", "md5", "sha%d*", "bcrypt" } do
+    local rest = key:lower():match("^(.-)[._-]?" .. word .. "$")
+    if rest and rest:find("pass") and native.is_secret_name(rest) then return true end
   end
   return false
 end
@@ -78,6 +85,7 @@ local function test_for(manifest)
     if manifest.kind == "Secret" and is_data then return true end
     local is_metadata = path:find("/metadata/annotations/") or path:find("/metadata/labels/")
     if is_metadata and is_about_secret(tostring(leaf.key), value) then return false end
+    if is_metadata and is_password_hash(tostring(leaf.key)) then return true end
     local name = leaf.key == "value" and leaf.holder.name
     if type(name) == "string" and native.is_secret_name(name) then return true end
     return native.blanked_place { [type(leaf.key) == "string" and leaf.key or 1] = value } ~= nil

@@ -263,8 +263,9 @@ end
 ---@param document table  with its kind, name and namespace
 ---@param manager string
 ---@param step string  its path
+---@param undone_later string[]  the paths of steps. What they have changed is as it was before them instead
 ---@return boolean
-function undo_apply.is_restored(cluster, document, manager, step)
+function undo_apply.is_restored(cluster, document, manager, step, undone_later)
   -- A cluster of a test's stub has no state, and its `apply` makes no notes.
   local state = handles.state_of(cluster)
   local item = state and waiting.try(function() return manifests.prepare(state, document, {}, {}) end,
@@ -274,7 +275,16 @@ function undo_apply.is_restored(cluster, document, manager, step)
   if not notes[1] or is_new and undo_note.KEPT[item.kind.kind] then return true end
   local now = preview.current(item.handle)
   if is_new then return not now or uid ~= nil and now.metadata.uid ~= uid or now.metadata.deletionTimestamp ~= nil end
-  return not problem_of(notes, now) and not undo_fields.compare(item, manager, notes, now).fields[1]
+  local work, changed = not problem_of(notes, now) and undo_fields.compare(item, manager, notes, now), {}
+  if work and not work.fields[1] then return true end
+  for _, other in ipairs(undone_later) do
+    local other_notes, has_created = notes_of(item, other)
+    if has_created and not undo_note.KEPT[item.kind.kind] then return true end
+    if other_notes[1] and not has_created and not problem_of(other_notes, now) then
+      text.append(changed, undo_fields.compare(item, manager, other_notes, now).changed)
+    end
+  end
+  return work and not undo_fields.open_except(work, changed)[1]
 end
 
 module.record("UndoOptions", "The options that were passed to `apply`", {

@@ -32,6 +32,7 @@ local undo_fields = {}
 ---@field known table  the set of the fields of all managers, which has the keys of lists
 ---@field sources table[]  the documents whose fields are compared
 ---@field fields k8s.UndoField[]
+---@field changed string[]  the names of all fields that the step has changed, also of those with their old value
 ---@field untouched table<string, true?>  the names of the fields that only others have changed
 ---@field hidden table<string, true?>  secrets that the step has set
 ---@field is_back boolean?  the manager has applied the old state already, or the step has never sent its change
@@ -198,6 +199,14 @@ local function overlaps(names, name)
   return false
 end
 
+--- The fields that lack their old value, except for those in `names`.
+---@param work k8s.UndoWork
+---@param names string[]
+---@return k8s.UndoField[]
+function undo_fields.open_except(work, names)
+  return text.map(work.fields, function(field) return not overlaps(names, field.name) and field end)
+end
+
 --- The fields that lack their old value in the result of a dry run, although they are not kept.
 ---@param work k8s.UndoWork
 ---@param after table
@@ -227,7 +236,7 @@ function undo_fields.compare(item, manager, stored, now, planned)
   local document = documents.copy(notes[2] and notes[1].order and old or notes[1].back)
   local applied = part(item, now, own)
   local work = { now = now, old = old, document = document, applied = applied, own = own, known = {}, fields = {},
-    untouched = {}, hidden = {}, sources = { old },
+    changed = {}, untouched = {}, hidden = {}, sources = { old },
     is_back = not notes[2] and is_equal(notes[1].start, applied) or is_equal(document, applied) }
   for _, note in ipairs(notes) do
     note.seen = part(item, now, note.fields)
@@ -246,17 +255,13 @@ function undo_fields.compare(item, manager, stored, now, planned)
       work.untouched[field.name] = true
       return keep(work, document, path)
     end
+    table.insert(work.changed, field.name)
     local is_planned = overlaps(planned or {}, field.name)
     if is_old and not is_planned then return end
     field.state = state_of(work, field, notes, sets)
     if is_planned and field.state ~= "lost" then field.state = "own" end
     field.has_secret = type(field.old) == "table" and secret_values.has_any(field.old, secrets)
     if field.state == "lost" then work.hidden = secrets end
-    -- Another client has overwritten all that the step has added to the manager's fields.
-    if field.state == "foreign" and work.is_back and next(own) then
-      work.untouched[field.name] = true
-      return keep(work, document, path)
-    end
     table.insert(work.fields, field)
   end)
   document.apiVersion, document.kind = item.document.apiVersion, item.document.kind

@@ -4,6 +4,7 @@ local native = ...
 
 local make_step = native.internal("ensure/step")
 local obstacles = native.internal("procedure/obstacles")
+local run = native.internal("procedure/run")
 local target_of = native.internal("ensure/handle_target")
 local text = native.internal("front/text")
 local waiting = native.internal("waiting")
@@ -197,6 +198,18 @@ function Manifests:undo(step)
   end
 end
 
+--- The steps of this kind whose undos have sent changes after the undo of that step. They may share its objects.
+---@param path string
+---@return string[]
+local function undone_after(path)
+  local own = native.step_state("undo: " .. path)
+  return text.map(own and run.ready_steps or {}, function(ready)
+    local state = ready.kind == "manifests" and native.step_state("undo: " .. ready.step.path)
+    return state and state.changed and state.last_change > (own.changed and own.last_change or own.first_begun)
+      and ready.step.path
+  end)
+end
+
 --- Reads whether each object is as it was before the step.
 ---@param step ensure.Step
 ---@return boolean
@@ -204,10 +217,11 @@ end
 ---@return boolean?  true: it is unknown
 function Manifests:is_restored(step)
   local undo_apply, unknown = native.internal("k8s/changes/undo_apply"), nil
+  local later = undone_after(step.path)
   for _, object in ipairs((recorded(step))) do
     if object.is_lost then
       unknown = "a rollback cannot restore all of " .. name_of(object)
-    elseif not undo_apply.is_restored(self.cluster, document_of(object), self.options.manager, step.path) then
+    elseif not undo_apply.is_restored(self.cluster, document_of(object), self.options.manager, step.path, later) then
       return false, name_of(object) .. " is not as it was before the step"
     end
   end
