@@ -45,6 +45,25 @@ local function read_boot(target, name, attributes)
   attributes.boot, attributes.links = boot, links[1] and table.concat(links, "\n")
 end
 
+--- True for the unit file of the service or its template, an alias, its init script, or a directory of such files. The
+--- unit file can be anywhere, because `systemctl link` accepts any path.
+---@param path string
+---@param state ensure.State
+---@param name string
+---@return boolean
+local function may_define(path, state, name)
+  local directory, file = path:match("^(.*)/([^/]*)$")
+  if not directory or state.type == "absent" then return false end
+  local function holds_units(one) return one:find("/systemd/system$") or one:find("/systemd/user$") end
+  if holds_units(path) or file == "systemd" or file == "init.d" then return true end
+  if directory:find("/init%.d$") then return file == name:gsub("%.service$", "") end
+  if holds_units(directory) and state.type == "link" then return true end
+  for _, unit in ipairs { name .. ".service", name:find(".", 1, true) and name or nil } do
+    if file == unit or file == unit:gsub("@.*%.", "@.") then return true end
+  end
+  return false
+end
+
 --- True if an earlier change of the plan may install the service. For an undo that is one which restores packages or
 --- units, so that the plan finds a service that somebody has removed.
 ---@param target ensure.Target
@@ -54,8 +73,8 @@ local function may_be_installed(target, name)
   if not native.is_plan() or native.planned_changes() == 0 then return false end
   local planned = model.of(target)
   if not (native.step_path() or ""):find("^undo: ") or planned.resources["restored packages"] then return true end
-  for path in pairs(planned.paths) do
-    if path:find("/systemd", 1, true) or path:find(name:match("^[^.@]*"), 1, true) then return true end
+  for path, state in pairs(planned.paths) do
+    if may_define(path, state, name) then return true end
   end
   return false
 end
