@@ -93,7 +93,12 @@ local function error_lines(one)
   message = text.join(": ", not is_named and op, message)
   if one.target and not has(message, one.target) then message = ("%s (on %s)"):format(message, one.target) end
   if one.maybe_applied and not has(message, "may have run") then message = message .. "; it may have been applied" end
-  if one.code ~= "script.error" then message = ("%s [%s]"):format(message, one.code) end
+  -- At the end of a diff or of a command, the code would look like a part of it.
+  local head, rest = message:match("^([^\n]-)(:?\n.*)$")
+  if not head or not (rest:find("^:\n%-%-%- ") or type(one.detail) == "table" and one.detail.obstacles) then
+    head, rest = message, ""
+  end
+  if one.code ~= "script.error" then message = ("%s [%s]%s"):format(head, one.code, rest) end
   return text.append(text.lines(message), output)
 end
 
@@ -191,7 +196,7 @@ end
 local function step_lines(run, step, said, facts)
   local at = step.at and not has(said, step.at .. ": ") and "  (" .. step.at .. ")" or ""
   local lines, last = { "Step: " .. step.path .. at }, run.change[step.changes[#step.changes]]
-  if not last then return text.append(lines, { "  it sent no change" }) end
+  if not last then return text.append(lines, { "  this step has changed nothing" }) end
   local first = facts.is_verbose and 1 or math.max(step.earlier_changes, #step.changes - MOST_CHANGES) + 1
   lines[2] = first - 1 > step.earlier_changes and "  ..." or nil
   for i = first, #step.changes do

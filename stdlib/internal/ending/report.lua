@@ -195,6 +195,8 @@ local function useful_commands(run, facts, failure)
   end
   return text.map(commands, function(one)
     if one.action ~= "skip" then return one end
+    -- The host to skip is that of an earlier failure, and not that of the obstacle.
+    if (facts.error.detail or {}).obstacles then return nil end
     if one.purpose:find("this step$") then return not is_down and one end
     local is_only_host = #targets == 1 and one.purpose:sub(-#targets[1] - 1) == " " .. targets[1]
     -- A host that answers can be rolled back like the others.
@@ -235,6 +237,7 @@ end
 ---@param facts ending.Facts
 ---@param failure ending.Failure?
 ---@param has_hosts boolean
+---@return nil
 local function add_ending(lines, run, facts, failure, has_hosts)
   local targets, message = run.start.targets or {}, facts.error and facts.error.message or ""
   local named = "The run " .. run.id .. ((has_hosts or not targets[1]) and ""
@@ -337,6 +340,9 @@ function LINES.refusal(run, facts)
     if facts.unfinished then
       add_commands(lines, ("The run %s is not finished."):format(run.id), next_commands.for_people(run, facts.error))
     elseif detail.later_runs then
+      local later = facts.error.message:match("Roll back (%S+) first")
+      lines[#lines + 1] = later and ("To roll back the later run first: %s resume %s --rollback"):format(
+        native.program_for_runs(), later)
       lines[#lines + 1] = "To roll back anyway: " .. facts.own_command .. " --ignore-later-runs"
     end
   end

@@ -156,7 +156,10 @@ end
 
 ---@param one ensure.Leftover
 function Cleaner:delete_one(one)
-  if one.kind == "container" then return self:delete_container(one) end
+  if one.kind == "container" then
+    self:delete_container(one)
+    return
+  end
   local place = one.login and self:host(one.login) or native.globals.require("local")
   native.internal("ensure/target").new(place, { as_user = one.as_user }):change { script = DELETE,
     args = { "prune", one.name }, what = "delete it", timeout = 600 }

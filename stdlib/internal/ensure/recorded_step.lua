@@ -8,7 +8,7 @@ local run = native.internal("procedure/run")
 local text = native.internal("front/text")
 
 ---@class ensure.RecordedPath
----@field step procedure.RecordedStep
+---@field step procedure.SubjectStep
 ---@field kind string  journals before 0.4.0 give only "archive", "tree", or the type that the step has made
 ---@field fact table  "before", or "tree"
 ---@field backup table  see backups.lua
@@ -43,7 +43,7 @@ local function scripts_of(path)
 end
 
 --- For a journal without the kinds of steps. A `sysctl` step writes a file, too, but has further scripts.
----@param step procedure.RecordedStep
+---@param step procedure.SubjectStep
 ---@param fact table
 ---@return string?
 local function kind_by_scripts(step, fact)
@@ -56,7 +56,7 @@ local function kind_by_scripts(step, fact)
   return kind
 end
 
----@param step procedure.RecordedStep
+---@param step procedure.SubjectStep
 ---@return ensure.RecordedPath?
 local function read(step)
   local backup = not step.subjects[2] and backups.fact(step.path)
@@ -72,7 +72,7 @@ local function read(step)
     is_sensitive = text.map(scripts_of(step.path), function(argv) return not argv[1] end)[1] ~= nil }
 end
 
----@param step procedure.RecordedStep
+---@param step procedure.SubjectStep
 ---@return ensure.RecordedPath?  nil: it is no step on a path
 function recorded_step.read(step)
   if known[step.path] == nil then known[step.path] = read(step) or false end
@@ -93,7 +93,7 @@ end
 
 ---@param target ensure.Target
 ---@param recorded ensure.RecordedPath
----@return ensure.Goal
+---@return table  the part of an ensure.Goal that a rollback uses
 local function tree_goal(target, recorded)
   local tree_undo = native.internal("ensure/tree_undo")
   return { subject = recorded.subject, is_path = true,
@@ -110,7 +110,7 @@ end
 
 ---@param target ensure.Target
 ---@param recorded ensure.RecordedPath
----@return ensure.Goal
+---@return table  the part of an ensure.Goal that a rollback uses
 local function path_goal(target, recorded)
   local undo, is_archive = native.internal("ensure/path_undo"), recorded.kind == "archive"
   local spec = { limit = not is_archive and native.internal("ensure/states").SMALL or nil,

@@ -12,6 +12,7 @@ local text = native.internal("front/text")
 ---@field subject string?
 ---@field call string  for people
 ---@field called string
+---@field arguments any[]
 ---@field has_undo boolean
 ---@field is_of_handler boolean?
 ---@field effect procedure.Effect
@@ -106,7 +107,8 @@ end
 local function objects_of(place, manifest)
   return text.map(type(manifest) == "table" and manifest[1] and manifest or { manifest }, function(document)
     local metadata = type(document) == "table" and document.metadata
-    return { place = place, name = not metadata and "manifests" or text.join("/",
+    if not metadata then return { place = place, name = "manifests" } end
+    return { place = place, name = text.join("/",
       metadata.namespace and "namespace " .. metadata.namespace,
       ("%s %s"):format(document.kind, metadata.name):lower()) }
   end)
@@ -142,7 +144,7 @@ function footprint.read(folder, since)
   run.is_script = run.start.script == true
   for _, step in ipairs(run.ready_steps) do
     -- The journal may have only the size of a large record.
-    step.left = step.left and step.left.outcomes and step.left or nil
+    if step.left and not rawget(step.left, "outcomes") then step.left = nil end
     ready[step.path] = { subjects = footprint.of_ready_step(step, run.cwd), left = step.left }
     for _, subject in ipairs(ready[step.path].subjects) do subject.step = step.path end
     text.append(run.subjects, ready[step.path].subjects)

@@ -2,7 +2,8 @@
 local native = ...
 
 ---@alias history.Trait "changing"|"unfinished"|"abandoned"|"handlers_due"|"script"|"prompt"|"status"|"done"
----| "no_result"|"unreadable"
+---| "unreadable"
+---| "no_result"
 
 --- The result can have runs that do not match, so read the journal before you decide. Unreadable runs match every
 --- field but `without` and `after_run`.

@@ -78,7 +78,7 @@ function next_commands.of(run, failure)
   end
   if detail.can_restore == true then
     commands[#commands + 1] = { action = "restore", command = rollback .. "restore",
-      purpose = (commands[1] and "or" or "to") .. " save what is there, and restore it anyway" }
+      purpose = (commands[1] and "or" or "to") .. " save what is there now, and restore the previous state" }
   end
   if not commands[1] then return run.commands end
   return text.append(commands, text.map(run.commands, function(one)

@@ -60,6 +60,7 @@ function Overlap:on_subjects(own_subjects, rolls_back)
   end
   ---@param own history.Subject
   ---@param later history.Subject
+  ---@return any
   local function meets(own, later)
     if not subjects.overlaps(own.name, later.name) or not places.may_share_port(own.place, later.place) then
       return false

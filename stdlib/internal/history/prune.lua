@@ -109,7 +109,8 @@ local function delete_batch(batch, cleaner, options, result)
     for _, run in ipairs(batch[2] and batch or {}) do delete_batch({ run }, cleaner, options, result) end
     if batch[2] then return end
     result.failed = result.failed + 1
-    return native.warn(others.message)
+    native.warn(others.message)
+    return
   end
   local held = text.map(batch, function(run)
     if not text.find(others, run.id) then return run end

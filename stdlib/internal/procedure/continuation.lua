@@ -15,7 +15,7 @@ local MEANINGS = {
   retry = "send the unfinished change again, and continue",
   skip = "the unfinished change is done: continue after it",
   continue = "the finished changes still hold: send the rest, including an unfinished change",
-  restart = "run the whole function of this step again, including its finished changes",
+  restart = "run the whole step again, including its finished changes",
   ["skip-rest"] = "you have done the rest by hand: treat the whole step as done",
   stop = "change nothing",
 }

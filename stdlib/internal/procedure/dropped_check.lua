@@ -225,7 +225,8 @@ function check.before_reentry(block)
   for _, path in ipairs(native.owed_cleanups()) do
     local other = text.starts(path, prefix) and path:sub(-#inner) == inner and path:sub(#prefix + 1, -#inner - 1)
     if other and not run.claimed["group:" .. prefix .. other] and not skips.hosts[other] then
-      return abort_unless_confirmed(ask_about_second_host, block, item, other)
+      abort_unless_confirmed(ask_about_second_host, block, item, other)
+      return
     end
   end
 end

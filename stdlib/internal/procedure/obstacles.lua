@@ -161,7 +161,10 @@ end
 ---@param what string
 ---@param reason string
 function obstacles.cannot_restore(what, reason)
-  if not current then return native.warn(("%s is not restored: %s"):format(what, reason)) end
+  if not current then
+    native.warn(("%s is not restored: %s"):format(what, reason))
+    return
+  end
   local entry = { what = what, reason = reason, step = current.step }
   table.insert(current.unrestorable, entry)
   if not native.is_plan() then record(current.step, entry) end

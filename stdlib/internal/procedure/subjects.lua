@@ -66,7 +66,7 @@ local function around(subject, kind)
 end
 
 --- An element of native.recorded_steps, as it was when this process first asked.
----@class procedure.RecordedStep
+---@class procedure.SubjectStep
 ---@field path string
 ---@field first_begun integer
 ---@field changed boolean
@@ -74,7 +74,7 @@ end
 ---@field is_undone boolean?
 ---@field outcomes ensure.RecordedOutcome[]
 
----@type table<string, procedure.RecordedStep?>?
+---@type table<string, procedure.SubjectStep?>?
 local steps
 ---@type table<string, procedure.Effect[]?>, procedure.Effect[]
 local changes_by_step, all = {}, {}
@@ -141,7 +141,7 @@ end
 
 --- One reading is enough, because only a later process returns to a reopened step or a skipped undo.
 ---@param path string
----@return procedure.RecordedStep?
+---@return procedure.SubjectStep?
 function subjects.step(path)
   if steps then return steps[path] end
   steps = {}

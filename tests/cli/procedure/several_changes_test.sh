@@ -41,7 +41,7 @@ There is no terminal to ask what to do. Check the state, then run one of these c
              opshost resume RUN --in-doubt retry
   skip       the unfinished change is done: continue after it
              opshost resume RUN --in-doubt skip
-  restart    run the whole function of this step again, including its finished changes
+  restart    run the whole step again, including its finished changes
              opshost resume RUN --in-doubt restart
   skip-rest  you have done the rest by hand: treat the whole step as done
              opshost resume RUN --in-doubt skip-rest' \

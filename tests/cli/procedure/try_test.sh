@@ -236,7 +236,7 @@ opshost: 1 host failed, which max_fail allows:
   a: "missing" does not exist [local.not_found]
 The others are done. The outcome of the `try` around ctx:rolling is recorded, so no resume runs these hosts again: a. Repair them, abandon this run, then start a new run [procedure.tolerated]
 Step: try/a/nothing  (p.lua:5)
-  it sent no change
+  this step has changed nothing
 Hosts:
   done (1): b
   failed at "nothing" (1): a

@@ -327,10 +327,10 @@ hide_ids
 says <<'SAYS'
 opshost: p.lua:6: broken; seen: 7 [procedure.failed]
 Step: break
-  it sent no change
+  this step has changed nothing
 The rollback was refused: p.lua:5: clients are served [procedure.refused]
 Step: undo: make
-  it sent no change
+  this step has changed nothing
 Nothing was undone.
 The run RUN is not finished. To try the rollback again: opshost resume RUN --rollback
 Or go forward instead: opshost resume RUN

@@ -130,8 +130,8 @@ local function each_field(work, object, path, fn)
   -- A variable whose old value is lost also needs the `valueFrom` that has replaced that value.
   local is_whole = is_element and (type(old) ~= "table" or get(object, path) == nil or MISSING[old.value])
   local names = not is_whole and members(work, path)
-  if not names then return fn { path = path, name = field_paths.text_of(path), old = old } end
-  for _, name in ipairs(names) do each_field(work, object, field_paths.below(path, name), fn) end
+  if not names then fn { path = path, name = field_paths.text_of(path), old = old } end
+  for _, name in ipairs(names or {}) do each_field(work, object, field_paths.below(path, name), fn) end
 end
 
 ---@param work k8s.UndoWork

@@ -30,7 +30,7 @@ says <<'END'
 opshost: 1 host failed; 1 of 2 shards stopped early:
   h2: it is out of order [group.failed]
 Step: h2/mark  (mark.lua:31)
-  it sent no change
+  this step has changed nothing
 Hosts:
   done (2): h1, h4
   failed at "mark" (1): h2

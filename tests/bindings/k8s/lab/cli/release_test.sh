@@ -123,7 +123,7 @@ says <<'END'
 opshost: release.lua:27: admin (https://127.0.0.1:16443) is the cluster OTHER, and this run began with the cluster UID [k8s.other_cluster]
   because: changes are sent only to the intended cluster [procedure.refused]
 Step: size
-  it sent no change
+  this step has changed nothing
 What to do: select the right context; if the cluster was recreated, give its new `uid`, or follow the message.
 The run RUN is not finished. To continue: opshost resume RUN
 END
