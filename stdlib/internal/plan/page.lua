@@ -256,7 +256,7 @@ local function conclusion(model, rollback, options)
     return line.count > 0 and (line.machine or line.target)
   end))
   local downloads = #text.map(lines, function(line) return line.is_download end)
-  add(model.notes.finished_steps > 0
+  add((model.notes.finished_steps or 0) > 0
     and ("Finished earlier, and not listed: %s."):format(text.counted(model.notes.finished_steps, "step")))
   add(model.unchanged_files > 0 and ("Unchanged now, and not listed: %s on files."):format(
     text.counted(model.unchanged_files, "ready step")))

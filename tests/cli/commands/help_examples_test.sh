@@ -164,12 +164,12 @@ return procedure.define {
   end,
 }
 LUA
-EXIT=10 run_line plan --save
+EXIT=10 run_line plan 'plan --save'
 holds "  changes nothing" test ! -e systemctl.log
 take plan 'already done'
 same "the plan that the topic shows" "$example" "$(grep -A 3 '^stop:' "$TMPDIR/stdout")"
 run_line plan 'show plan.json'
-run_line plan --as-planned
+run_line plan 'run --as-planned'
 same "the changes" $'stop web\nstart web' "$(cat systemctl.log)"
 
 # --- after a failure
@@ -190,6 +190,10 @@ for fragment in 'fixed the cause' 'corrected a script' 'an address or login'; do
   run_line failures "$fragment"
   holds "  finishes it" test -e second
 done
+failed_run
+EXIT=10 run_line plan 'plan --resume'
+run_line plan 'last --as-planned'
+holds "  finishes it" test -e second
 failed_run
 run_line_on_terminal failures --on-failure
 failed_run

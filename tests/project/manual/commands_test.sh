@@ -98,9 +98,11 @@ guide <<'END'
 0 opshost resume last --edited
 END
 failed_run
-run plan --save new.json steps.lua
-guide RUN last <<'END'
-0 opshost resume RUN --as-planned new.json
+guide RUN last FILE first.json <<'END'
+10 opshost plan --resume RUN --save FILE
+10 opshost plan --resume RUN --save left.json
+0 opshost show left.json
+0 opshost resume RUN --as-planned left.json
 END
 holds "the run is complete" test -e three
 failed_run
