@@ -192,8 +192,10 @@ end
 function look_ahead.run(undos, scope_of, after_failure)
   local answer, blocked_items = run.options.obstacles, {}
   obstacles.begin_pass()
-  -- A test or a recording would see each read twice. With a repair prompt, the operator wants it at the failed undo.
-  if not answer and (native.seam or run.on_failure == "repl") then return {} end
+  local asks_at_each_undo = run.on_failure == "repl"
+    or run.on_failure == "ask" and native.has_terminal() and (run.options.on_failure or run.options.yes)
+  -- A test or a recording would see each read twice.
+  if not answer and (native.seam or asks_at_each_undo) then return {} end
   is_automatic = answer == "postpone" or not answer and after_failure and run.on_failure == "rollback"
   obstacles.decide = decide
   if text.map(undos, function(undo) return (undo.options or {}).is_ready_step end)[1] then

@@ -131,6 +131,14 @@ same "the second step" repaired "$(cat second)"
 
 run_line one-liners 'opshost runs'
 shows 'two_steps.* done' 'two_steps.* rolled.back' 'mode.* done'
+run_line runs '90d --plan'
+run_line runs '90d --containers'
+shows 'no runs to delete'
+take projects '[retention]'
+mkdir retained
+echo "$example" >retained/opshost.toml
+run eval --project retained/opshost.toml 1
+exits 0 "a project with that retention"
 run_line one-liners 'opshost report'
 holds "  the report is of the last run" grep -q two_steps ./*.html
 

@@ -41,12 +41,12 @@ same "what remains" '["rolled_back",[],["a/conf","a/restart","a/stop","b/conf","
 serves "new new old"
 
 scenario "ctx:rolling(p.hosts, { serial = 1 }, function(host)
-  on:file(host .. '/one', '') on:file(host .. '/two', '') need(host .. '/ready') $POINT deploy(host) end)"
+  ctx:step('one', { run = function() machine.mkdir(host .. '/one') end, undo = function() machine.stat 'repaired' end })
+  on:file(host .. '/two', '') need(host .. '/ready') $POINT deploy(host) end)"
 touch a/ready
 run run p.lua
-echo edited >b/one
 run resume last --rollback --skip-host a
-rm b/one
+touch repaired
 run resume last
 exits 5 "a rollback that has begun without a host does not continue with it"
 serves "new old old"

@@ -36,7 +36,7 @@ holds "runs the undo again that had found nothing to do" test ! -e shared/mark
 scenario "deploy('a')"
 run run p.lua
 id=$(last_id)
-sed -i 's/name = "conf"/name = "renamed"/' p.lua
+sed -i 's/handler(.restart./handler("renamed"/' p.lua
 run resume last --rollback --edited
 exits 5 "the rollback of a finished run does not find a step"
 shown '[.state, .unfinished]' '["done",false]'

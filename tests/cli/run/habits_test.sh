@@ -115,7 +115,7 @@ end)'
 run run p.lua
 same "once" 1 "$(grep -c reason-2 "$TMPDIR/stderr")"
 run run --verbose p.lua
-said "  because: local.run: "
+said "  failed: local.run("
 
 # A plan continues after a printed result, as in the scripts of :save ---------------------------------------------------
 cat >saved.lua <<'LUA'
