@@ -72,7 +72,7 @@ wait_until has_ended
 run resume last
 exits 2 "one that ended with another code: the step fails with it"
 hide_ids
-holds "says so" grep -q 'Container:run: the program that was run in container CONTAINER (exec ID) ended with exit code 7 after opshost had exited; its output is unknown' "$TMPDIR/stderr"
+holds "says so" grep -q 'the program that was run in container CONTAINER (exec ID) ended with exit code 7 after opshost had exited; its output is unknown' "$TMPDIR/stderr"
 holds "it is not run again" effects 1
 
 # Nobody can tell ------------------------------------------------------------------------------------------------------
