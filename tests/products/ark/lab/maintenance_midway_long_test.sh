@@ -79,11 +79,11 @@ wait_until zk_serves
 engine ark1 exec "$metadb" sh -c 'cp -p /usr/local/bin/myadm /tmp/myadm && printf "#!/bin/sh\necho no such luck >&2\nexit 7\n" >/usr/local/bin/myadm'
 resume
 stops_with "a stop of a server fails" 2 \
-  "Container:run: myadm stop ended with exit code 7 in container $metadb; stderr: no such luck (on tcp://$LAB_ARK1:2376) [docker.exit]"
+  "myadm stop ended with exit code 7 in container $metadb (on tcp://$LAB_ARK1:2376) [docker.exit]"
 engine ark1 exec "$metadb" sh -c 'printf "#!/bin/sh\nsleep 25\n" >/usr/local/bin/myadm'
 resume
 stops_with "a stop of a server takes too long" 2 \
-  "Container:run: myadm stop in container $metadb had not ended after 15s and was killed; it wrote nothing (on tcp://$LAB_ARK1:2376); it may have been applied [docker.timeout]"
+  "myadm stop in container $metadb had not ended after 15s and was killed; it wrote nothing (on tcp://$LAB_ARK1:2376); it may have been applied [docker.timeout]"
 same "the container that holds it" true "$(engine ark1 inspect -f '{{.State.Running}}' "$metadb")"
 same "what ended of it and what follows" "" "$(ended 'metadb|swarm|vlan|ovs')"
 engine ark1 exec "$metadb" cp -p /tmp/myadm /usr/local/bin/myadm

@@ -53,10 +53,8 @@ fresh 07 12
 run run "$procedure" --prefix "$prefix"
 exits 2 "two fail of two that may"
 holds "they are named" grep -qF "2 hosts failed, which max_fail allows:" "$TMPDIR/stderr"
-for i in 07 12; do
-  holds "$i" grep -qF "  $prefix$i: the step \"$prefix$i/is well\"" "$TMPDIR/stderr"
-  well "$prefix$i"
-done
+holds "it names both" grep -qF "  ${prefix}07, ${prefix}12: the step \"<name>/is well\"" "$TMPDIR/stderr"
+for i in 07 12; do well "$prefix$i"; done
 holds "all were restarted" restarts 20
 run resume last
 exits 0 "resumed, once they are well"

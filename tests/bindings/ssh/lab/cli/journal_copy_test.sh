@@ -132,7 +132,7 @@ exits 5 "that one sends nothing more"
 tells <<'END'
 opshost: steps.lua:2: local.run: the run RUN has a journal of its own on COPY: it was begun, resumed or abandoned there [journal.copy_taken]
 Step: two  (steps.lua:8)
-  this step has changed nothing
+  not applied: `sh -c 'echo $0 >>WORLD/log' two`
 What to do: continue the run on that machine, and abandon it on this one.
 The run RUN continues from its journal on COPY.
 END
@@ -143,7 +143,7 @@ exits 2 "without the standby no change is sent"
 tells <<'END'
 opshost: steps.lua:2: local.run: the copy of the journal on COPY cannot be reached; stderr: out of order [journal.copy_lost]
 Step: two  (steps.lua:8)
-  this step has changed nothing
+  not applied: `sh -c 'echo $0 >>WORLD/log' two`
 What to do: resume the run when that machine answers, or without the copy: --journal-copy none.
 The run RUN is not finished. To continue: opshost resume RUN
 END
