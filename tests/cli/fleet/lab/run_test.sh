@@ -116,7 +116,7 @@ exits 2 "a host fails behind a try, and its clean-up runs"
 rm "$world/fail.h1"
 run resume last
 exits 3 "a pod cannot ask"
-holds "the message names the option" grep -qF -- "--in-try=retry" "$TMPDIR/stderr"
+holds "the message names the option" grep -qF -- "--in-try retry" "$TMPDIR/stderr"
 are_marked h1 half
 run resume last --in-try=retry
 exits 0 "the resume with the answer"
