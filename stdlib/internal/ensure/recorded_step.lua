@@ -8,7 +8,7 @@ local run = native.internal("procedure/run")
 local text = native.internal("front/text")
 
 ---@class ensure.RecordedPath
----@field step procedure.SubjectStep
+---@field step procedure.RecordedStep
 ---@field kind string  journals before 0.4.0 give only "archive", "tree", or the type that the step has made
 ---@field fact table  "before", or "tree"
 ---@field backup table  see backups.lua
@@ -43,7 +43,7 @@ local function scripts_of(path)
 end
 
 --- For a journal without the kinds of steps. A `sysctl` step writes a file, too, but has further scripts.
----@param step procedure.SubjectStep
+---@param step procedure.RecordedStep
 ---@param fact table
 ---@return string?
 local function kind_by_scripts(step, fact)
@@ -56,7 +56,7 @@ local function kind_by_scripts(step, fact)
   return kind
 end
 
----@param step procedure.SubjectStep
+---@param step procedure.RecordedStep
 ---@return ensure.RecordedPath?
 local function read(step)
   local backup = not step.subjects[2] and backups.fact(step.path)
@@ -72,7 +72,7 @@ local function read(step)
     is_sensitive = text.map(scripts_of(step.path), function(argv) return not argv[1] end)[1] ~= nil }
 end
 
----@param step procedure.SubjectStep
+---@param step procedure.RecordedStep
 ---@return ensure.RecordedPath?  nil: it is no step on a path
 function recorded_step.read(step)
   if known[step.path] == nil then known[step.path] = read(step) or false end
@@ -105,7 +105,7 @@ local function tree_goal(target, recorded)
         return not (change.from.type == "directory" and change.to.type == "absent") and change.path
       end)
       return not rest[1] and not now.is_staged and not now.problem, rest[1] or now.problem, now.problem ~= nil
-    end } --[[@as ensure.Goal]]
+    end }
 end
 
 ---@param target ensure.Target
@@ -117,7 +117,7 @@ local function path_goal(target, recorded)
     undo_script = is_archive and native.internal("ensure/archive_scripts").REMOVE or nil }
   return { subject = recorded.subject, is_path = true,
     undo = function(step) undo.run(target, step, recorded.subject, spec, TIMEOUT) end,
-    is_undone = function(step) return undo.is_done(target, step, spec, TIMEOUT) end } --[[@as ensure.Goal]]
+    is_undone = function(step) return undo.is_done(target, step, spec, TIMEOUT) end }
 end
 
 --- The options of the step for its undo. It also registers the step for the last comparison.

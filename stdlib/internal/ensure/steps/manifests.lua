@@ -184,7 +184,8 @@ function Manifests:undo(step)
     -- The cluster of a test reports a lost secret as an error.
     local secrets = failure and object.is_lost and failure.message:match("journals do not store its secrets.*")
     if secrets then obstacles.cannot_restore(name_of(object) .. " on " .. self.target.name, secrets) end
-    refusal, is_partial = refusal or not secrets and failure, is_partial or kept ~= nil or secrets
+    refusal = refusal or not secrets and failure
+    if kept ~= nil or secrets then is_partial = true end
   end
   if refusal then error(refusal, 0) end
   for _, object in ipairs(native.is_plan() and {} or objects) do
