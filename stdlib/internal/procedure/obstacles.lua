@@ -129,7 +129,7 @@ function obstacles.withheld(step)
   return withheld[step] or text.find(obstacles.not_restored(step), ('the step "%s"'):format(step), "what")
 end
 
---- Returns "keep": the undo leaves this one thing, and goes on with the rest. Or "restore": it saves what is there,
+--- Returns "keep": the undo leaves this one thing, and restores the rest. Or "restore": it saves what is there,
 --- and restores it. Raises if the operator has not decided. A plan assumes "keep" then, to find the other obstacles.
 ---@param obstacle procedure.Obstacle
 ---@return "keep"|"restore"
@@ -157,7 +157,7 @@ function obstacles.meet(obstacle)
   return "keep"
 end
 
---- Names something that no rollback can restore. The undo goes on with the rest.
+--- Names something that no rollback can restore. The undo restores the rest.
 ---@param what string
 ---@param reason string
 function obstacles.cannot_restore(what, reason)

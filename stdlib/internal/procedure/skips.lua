@@ -65,7 +65,7 @@ function skips.has_skipped_undos()
   return (next(skips.hosts) or next(skips.steps) or native.recorded("fact", UNDOS_SKIPPED)) ~= nil
 end
 
---- Call it when a rollback goes on without an undo, which may then run later.
+--- Call it when a rollback continues without an undo, which may then run later.
 function skips.note_changed_order()
   if native.recorded("fact", UNDOS_SKIPPED) then return end
   native.append("fact", { path = UNDOS_SKIPPED, value = true }, true)
