@@ -271,7 +271,8 @@ end
 local function unwrapped(one)
   local names, items = {}, failed_items(one)
   while items and one.cause and (#items == 1 or one.cause.code == "answer.needed") do
-    names[#names + 1], one = items[1].item, one.cause
+    names[#names + 1] = items[1].item
+    one = one.cause --[[@as ending.Error]]
     items = failed_items(one)
   end
   return one, names

@@ -293,8 +293,6 @@ module.record("UndoOptions", "The options that were passed to `apply`", {
 })
 module.method("Cluster", { "undo_apply",
   params = { { "manifest", "any", "the same as for `apply`" }, { "options", "UndoOptions?", "namespace, owner" } },
-  returns = "string[]?",
-  returns_doc = "the fields and objects that are not restored; nil if there are none",
   effect = "destroy",
   repeatable = true,
   waits = true,
@@ -311,6 +309,7 @@ module.method("Cluster", { "undo_apply",
         { "k8s.no_kind" })
     end
     for i = #items, 1, -1 do undo(items[i], options.manager, kept) end
+    -- Only for ensure.manifests: the rollback itself names what is not restored.
     return kept[1] and kept or nil
   end,
 })
