@@ -149,7 +149,9 @@ done
 procedure_2 'ctx:during("drained", { enter = function() sh "out" end, leave = function() sh "in" end },
   function() require("ops.ensure").on(ctx, machine):file("conf", "new") end)'
 run run p.lua
-printf edited >conf
+# An edit in the same moment as the run's last command could be that command's work, and is found only inside the block.
+is_predicted() { printf edited >conf && run plan --rollback --page last && grep -q '! obstacle: ' "$TMPDIR/stdout"; }
+wait_until is_predicted
 run resume last --rollback
 holds "an undo refuses to overwrite an edit" grep -qF '[ensure.changed]' "$TMPDIR/stderr"
 logged "out in"
