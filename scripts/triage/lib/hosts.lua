@@ -3,7 +3,7 @@ local inventory, list, ops = require "ops.inventory", require "ops.list", requir
 local machine, ssh = require "local", require "ssh"
 local settings = require("triage.library").settings
 
---- A host. `processes`, `ports`, `is_root` and `survey` are set before its checks run.
+--- A host. The fields from `reachable` on are set before its checks run.
 ---@class triage.Host
 ---@field name string  its name in the inventory; "local" for this machine without an inventory
 ---@field address string
@@ -16,6 +16,8 @@ local settings = require("triage.library").settings
 ---@field processes table<string, integer>  names of its processes (15 characters at most) -> how many. Processes in its
 ---  containers are not counted
 ---@field ports table<integer, boolean>  the TCP ports on which something listens
+---@field listeners triage.Listener[]  its listening TCP ports and Unix sockets
+---@field clock_offset integer  seconds that its clock is ahead of ours: a time of the host, minus this, is our time
 ---@field is_root boolean  the survey ran as root
 ---@field survey triage.Survey  only if it is reachable
 ---@field private shared table<any, table>
@@ -84,7 +86,8 @@ local function new(name, entry)
   local is_local = not entry and name == "local" or connection == "local" or connection == "ansible.builtin.local"
   return setmetatable({ name = name, entry = entry, vars = vars, groups = entry and entry.groups or {},
     address = entry and entry.address or is_local and "127.0.0.1" or name:match("^.*@([^:]*)") or name:match("^[^:]*"),
-    is_local = is_local, reachable = false, processes = {}, ports = {}, is_root = false, shared = {} }, Host)
+    is_local = is_local, reachable = false, processes = {}, ports = {}, is_root = false, shared = {}, listeners = {},
+    clock_offset = 0 }, Host)
 end
 
 --- Creates the ssh handle. That raises for a host with an invalid variable, so it is part of the host's survey.

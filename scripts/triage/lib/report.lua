@@ -25,6 +25,11 @@
 ---@field host? string  default is the host of the check. A site check names a host, or a subject such as "kubernetes"
 ---@field evidence? string[]  what was seen, a line each; at most 8 are kept
 ---@field next? triage.Next
+---@field subjects? string[]  what is broken on the finding's host; the first is the main subject: "unit:nginx.service",
+---  "port:80", "socket:/run/app.sock", "mount:/var", "container:NAME", "pod:NAMESPACE/NAME" or "file:PATH"
+---@field needs? string[]  what it has failed to reach or use: "address:10.0.0.5:3306", or a subject of the same host
+---@field since? number  its start, in seconds since 1970 on this machine's clock; nil: unknown
+---@field harms? boolean  true: requests fail now, so it is a problem however old it is
 ---@field cause? string  a name for the `because` of other problems, such as "disk", "memory" or "descriptors"
 ---@field because? string[]  causes that would explain it. It is printed after the first that its host has
 
@@ -33,6 +38,8 @@
 ---@field check string
 ---@field host string
 ---@field evidence string[]
+---@field subjects string[]
+---@field needs string[]
 ---@field follows? string  the check whose finding probably explains this one
 ---@field command? string  `next` as the user types it
 
@@ -56,7 +63,7 @@ local report = {}
 
 local STAGES = { resource = 1, process = 2, state = 3, symptom = 4 }
 -- These limits keep a server with a thousand broken pods, or a log line of a megabyte, from hiding the other findings.
-local MAX_FINDINGS, MAX_EVIDENCE, MAX_LINE = 20, 8, 400
+local MAX_FINDINGS, MAX_EVIDENCE, MAX_LINE, MAX_NAMES = 20, 8, 400, 50
 
 ---@param bytes string
 ---@return string
@@ -84,6 +91,14 @@ function report.line(text)
     :gsub("[\128-\255][\128-\191]*", valid_utf8))
 end
 
+---@param names string[]?
+---@return string[]
+local function names_of(names)
+  local kept = {}
+  for index, name in ipairs(names or {}) do kept[index] = index <= MAX_NAMES and report.line(name) or nil end
+  return kept
+end
+
 ---@param self triage.Report
 ---@param kind "problem"|"unknown"
 ---@param problem triage.Problem
@@ -101,7 +116,8 @@ local function add(self, kind, problem)
   end
   self.findings[#self.findings + 1] = { kind = kind, check = self.check, host = report.line(problem.host or self.host),
     text = report.line(problem.text), stage = problem.stage or "state", evidence = evidence, next = problem.next,
-    cause = problem.cause, because = problem.because }
+    cause = problem.cause, because = problem.because, subjects = names_of(problem.subjects),
+    needs = names_of(problem.needs), since = problem.since and math.floor(problem.since), harms = problem.harms }
 end
 
 --- Reports something that is wrong.

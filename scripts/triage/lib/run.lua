@@ -60,7 +60,7 @@ local function attempt(report, fn, subject, site)
   local is_late = is_error and failure.code == "deadline.exceeded"
   if is_late then message = "no answer within " .. ops.duration_text(timeout) end
   table.insert(report.findings, { kind = "unknown", check = report.check, host = report.host, stage = "state",
-    text = reports.line(("%s: %s"):format(report.check, message)), evidence = {} })
+    text = reports.line(("%s: %s"):format(report.check, message)), evidence = {}, subjects = {}, needs = {} })
 end
 
 --- The built-in areas, and the checks of site.lua as the area "site".
@@ -103,6 +103,7 @@ local function summary(site, all, at_prompt)
       -- A command that had to be escaped or cut would do something else than it shows.
       finding.command = command and reports.line(command) == command and command or nil
       finding.next, finding.because, finding.evidence = nil, nil, data.list(finding.evidence)
+      finding.subjects, finding.needs = data.list(finding.subjects), data.list(finding.needs)
       local counter = finding.kind == "problem" and "problems" or "unknown"
       result[counter] = result[counter] + 1
       table.insert(result.findings, finding)

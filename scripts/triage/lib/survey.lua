@@ -1,5 +1,6 @@
 -- Reads the state of a host, and what it runs, with one command. Checks send more only for what looks wrong here.
 local hosts, script = require "triage.lib.hosts", require "triage.lib.survey_script"
+local listeners = require "triage.internal.listeners"
 local settings = require("triage.library").settings
 
 ---@class triage.Survey
@@ -76,6 +77,7 @@ function survey.read(host, report)
     host.processes[name] = tonumber(count)
   end
   for _, line in ipairs(state.lines.port) do host.ports[tonumber(line:match("^%x+"), 16)] = true end
+  host.listeners, host.clock_offset = listeners.parse(state.lines), state.clock_offset
   for _, kind in ipairs(state.lines.cut) do report:not_seen(("more than 500 entries of the kind %q"):format(kind)) end
   if not state.uptime then report:not_seen("the processes of other users, because /proc hides them") end
 end

@@ -1,4 +1,4 @@
--- The command that surveys a host: sh, grep, awk, date and stat. lib/survey.lua parses its lines.
+-- The command that surveys a host: sh, grep, awk, ls, date and stat. lib/survey.lua parses its lines.
 --
 -- - grep reads the files, because a read error ends mawk: a process may exit while its file is read.
 -- - It touches no network or FUSE mount and sends no request to a daemon, because either can hang.
@@ -12,12 +12,7 @@ local AWK = [=[
   return 0
 }
 # The kernel assigns the lowest free descriptor. So one open() shows whether counting them is worthwhile.
- function nears_limit(pid, limit,   file, line, is_open) {
-  file = sprintf("/proc/%d/fdinfo/%.0f", pid, int(limit * percent / 100) - 1)
-  is_open = (getline line < file) > 0
-  close(file)
-  return is_open
-}
+ function nears_limit(pid, limit) { return is_open(pid, sprintf("%.0f", int(limit * percent / 100) - 1)) }
 # Most processes are not even near the smallest limit, so their own one is not read.
  function check_descriptors(pid,   file, line, field) {
   if (!nears_limit(pid, 16)) return
@@ -27,12 +22,60 @@ local AWK = [=[
   if (field[4] + 0 >= 16 && nears_limit(pid, field[4])) suspect("descriptors", pid " " field[4] " " name[pid])
 }
 # Listening sockets come first. The rest of the table can take seconds on a busy server.
- function listeners(file,   line, field) {
+ function listeners(file,   line, field, known) {
   getline line < file
   while ((getline line < file) > 0 && split(line, field, " ") && field[4] == "0A") {
+    if (!known[field[2]]++ && ++bound <= 500) { print "listener", field[10], field[2]; listening[field[10]] = 1 }
     sub(/.*:/, "", field[2])
     if (field[5] !~ /:0+$/) queued[field[2]] = 1
     ports[field[2]] = 1
+  }
+  close(file)
+}
+# The table has each connection too, so only its beginning is read. The sockets of systemd and of logins are left out.
+ function unix_listeners(file,   line, field, count) {
+  while (++count <= 20000 && (getline line < file) > 0)
+    if (split(line, field, " ") == 8 && field[4] == "00010000" && field[8] ~ /^\// &&
+        field[8] !~ /^\/(run\/(systemd|user|udev|dbus|containerd)\/|(var\/)?run\/docker\/|tmp\/(ssh|tmux)-)/ &&
+        ++sockets <= 200) { print "listener", field[7], field[8]; listening[field[7]] = 1 }
+  close(file)
+}
+ function is_open(pid, number,   file, line, found) {
+  file = "/proc/" pid "/fdinfo/" number
+  found = (getline line < file) > 0
+  close(file)
+  return found
+}
+# Finds the processes of the listening sockets. The cost is bounded: 300 processes, four workers of each server, and
+# only the lowest descriptors of a process that has many.
+ function owners(   pid, count, workers, large, paths, i, command, line, file, group) {
+  for (pid in name) {
+    if (state[pid] == "Z" || pid + 0 == 1 || name[pid] ~ /^(sshd|sh$|bash$|sudo$|grep$|m?awk$|sleep$)/) continue
+    if (name[pid] == name[parent[pid]] && ++workers[parent[pid]] > 4 || !is_open(pid, 2) || ++count > 300) continue
+    if (!is_open(pid, 1000) && !is_open(pid, 2000)) paths = paths " " pid "/fd/"
+    else if (++large <= 20) for (i = 0; i < 300; i++) paths = paths " " pid "/fd/" i
+  }
+  if (paths == "") return
+  command = "cd /proc && exec ls -ln self/fd/0" paths " 2>/dev/null"
+  while ((command | getline line) > 0) {
+    if (match(line, /(^| )[0-9]+\/fd\//)) pid = substr(line, RSTART, RLENGTH) + 0
+    if (!match(line, / -> socket:\[[0-9]+\]$/)) continue
+    i = substr(line, RSTART + 12, RLENGTH - 13)
+    if (i in listening && (!(i in owner) || started[pid] + 0 < started[owner[i]] + 0)) owner[i] = pid
+  }
+  close(command)
+  for (i in owner) {
+    file = "/proc/" owner[i] "/cgroup"; group = "-"
+    while ((getline line < file) > 0) if (line ~ /^0::\/.|:name=systemd:\/./) { group = line; gsub(/ /, "", group) }
+    close(file)
+    print "owner", i, owner[i], group, name[owner[i]]
+  }
+}
+# A router has a million routes, so only the beginning is read.
+ function addresses(file,   line, field, last, count, known) {
+  while (++count <= 5000 && (getline line < file) > 0) {
+    if (line ~ /\/32 host LOCAL/ && split(last, field, " ") && !known[field[2]]++) print "address", field[2]
+    last = line
   }
   close(file)
 }
@@ -90,6 +133,9 @@ END {
   listeners("/proc/net/tcp")
   # To find that a table is empty, the kernel walks all its hash buckets.
   if (!lacks_tcp6) listeners("/proc/net/tcp6")
+  unix_listeners("/proc/net/unix")
+  owners()
+  addresses("/proc/net/fib_trie")
   for (port in ports) suspect("port", port " " (port in queued))
   for (path in fstab) if (!(path in type)) suspect("unmounted", path " " fstab[path])
   for (path in type)
@@ -138,6 +184,7 @@ if [ -e $c/cgroup.controllers ]; then add $c pids.max pids.current pids.events m
 else add $c/pids pids.max pids.current pids.events; add $c/memory memory.oom_control; add $c/cpu cpu.stat; fi
 grep -sH '' /proc/self/stat /proc/self/status /proc/self/mountinfo /etc/fstab /proc/meminfo /proc/vmstat /proc/loadavg \
   /proc/sys/fs/file-nr /proc/sys/kernel/pid_max /proc/sys/kernel/threads-max /sys/devices/system/cpu/online \
+  /proc/sys/kernel/hostname \
   /proc/sys/net/netfilter/nf_conntrack_count /proc/sys/net/netfilter/nf_conntrack_max /proc/net/sockstat6 \
   ${pressure}cpu$suffix ${pressure}io$suffix ${pressure}memory$suffix \
   $c/memory.max $c/memory.current $c/memory.stat \
