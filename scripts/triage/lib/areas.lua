@@ -4,8 +4,10 @@
 --- An error or a timeout becomes the finding "unknown", and the findings that it has reported until then stay.
 ---@class triage.Check
 ---@field name string  "AREA.SUBJECT", such as "mysql.locks"; `skip` takes this name
+---@field applies? fun(host: triage.Host): boolean  as for the area, if the check is only for some of its hosts
 ---@field host? fun(host: triage.Host, report: triage.Report)  called for each host of the area
 ---@field site? fun(hosts: triage.Host[], report: triage.Report, site: triage.Site)  called once, with all of them
+---@field without_hosts? fun(site: triage.Site): boolean  instead of that of the area
 
 ---@class triage.Area
 ---@field name string

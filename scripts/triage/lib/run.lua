@@ -147,10 +147,12 @@ local function jobs_of(site, areas, only)
     local members = checks[1] and list.filter(site.hosts, area.applies) or {}
     for _, check in ipairs(checks) do
       local chosen = list.filter(members, function(host) return not is_named(skipped[host], check.name) end)
+      if check.applies then chosen = list.filter(chosen, check.applies) end
       for _, host in ipairs(check.host and chosen or {}) do
         table.insert(of_host[host], { report = reports.new(check.name, host.name), run = check.host, subject = host })
       end
-      if check.site and (chosen[1] or area.without_hosts and area.without_hosts(site)) then
+      local without_hosts = check.without_hosts or area.without_hosts
+      if check.site and (chosen[1] or without_hosts and without_hosts(site)) then
         table.insert(of_site, { report = reports.new(check.name, area.name), run = check.site, subject = chosen })
       end
     end
