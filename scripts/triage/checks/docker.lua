@@ -4,6 +4,7 @@ local format, settings = require "triage.lib.format", require("triage.library").
 local last_lines = require "triage.lib.last_lines"
 
 local SOCKET = "unix:///var/run/docker.sock"
+local ENGINE = { "unit:docker.service", "socket:/run/docker.sock" }
 -- These bound the requests to an engine that is in trouble.
 local MAX_INSPECTED, PARALLEL = 100, 4
 -- What `docker stop` leaves: a clean exit, SIGKILL after its timeout, or SIGTERM.
@@ -99,9 +100,42 @@ local function output_of(container, state, is_unhealthy)
   return lines
 end
 
+--- The names by which other findings know a container: its name, its id, its service of Compose, and its ports.
+---@param summary docker.ContainerSummary
+---@param details table
+---@return string[]
+local function subjects_of(summary, details)
+  local service, bindings = summary.labels["com.docker.compose.service"], details.HostConfig.PortBindings
+  local names = { "container:" .. summary.name, "container:" .. summary.id:sub(1, 12),
+    service and "container:" .. service }
+  for _, published in pairs(bindings ~= ops.null and bindings or {}) do
+    for _, one in ipairs(published ~= ops.null and published or {}) do names[#names + 1] = "port:" .. one.HostPort end
+  end
+  return names
+end
+
+--- The engine resets the exit code at a restart, so only its events tell a crash from a worker's planned exit.
 ---@param engine docker.Engine
 ---@param summary docker.ContainerSummary
----@param now number
+---@param state table
+---@return boolean
+local function exits_cleanly(engine, summary, state)
+  if state.Restarting or state.OOMKilled then return state.ExitCode == 0 and not state.OOMKilled end
+  local codes = {}
+  -- The stream does not end, so its timeout marks the end of the past events.
+  ops.try(function()
+    ops.deadline(settings.timeout / 10, function()
+      for event in engine:events { since = settings.recent, container = summary.id, event = "die", timeout = 0.3 } do
+        codes[#codes + 1] = event.attributes.exitCode
+      end
+    end)
+  end, { "deadline.exceeded", "docker.*" })
+  return codes[1] ~= nil and not list.filter(codes, function(code) return code ~= "0" end)[1]
+end
+
+---@param engine docker.Engine
+---@param summary docker.ContainerSummary
+---@param now number  on the host's clock
 ---@param report triage.Report
 ---@return nil
 local function check_container(engine, summary, now, report)
@@ -115,19 +149,28 @@ local function check_container(engine, summary, now, report)
   end, { "deadline.exceeded", "docker.not_found" })
   if failure and failure.code == "deadline.exceeded" then
     report:problem { stage = "process", text = ("the engine hangs on container %s"):format(summary.name),
-      next = { logs = "docker.service" } }
+      subjects = { "container:" .. summary.name }, next = { logs = "docker.service" } }
   end
   if failure then return end
   local text, is_note = trouble(details, summary.labels, now)
   if not text then return end
   text = ("container %s %s"):format(summary.name, text)
-  if is_note then return report:note(text) end
   local state, limit = details.State, details.HostConfig.Memory
   local problem = { stage = "process", cause = "container", text = text,
-    because = { state.OOMKilled and "memory" or nil },
+    subjects = subjects_of(summary, details), needs = { state.OOMKilled and "resource:memory" or nil },
     evidence = { state.OOMKilled and limit > 0 and "its memory limit is " .. format.size(limit) or nil },
     next = state.Paused and { change = { "docker", "unpause", summary.name } } or { container_logs = summary.name } }
-  if not state.Paused then last_lines.add(problem, output_of(container, state, text:find(" is unhealthy: ") ~= nil)) end
+  if text:find(" has restarted ") and exits_cleanly(engine, summary, state) then
+    is_note, problem.text = true, ("container %s exits with 0, and has restarted %s"):format(summary.name,
+      format.count(details.RestartCount, "time"))
+  end
+  -- A container without a restart policy is reported only while it is recent, so each one here should run.
+  problem.harmless, problem.harms = is_note, not is_note or nil
+  local ended = seconds_of(state.FinishedAt)
+  if ended > 0 and (not state.Running or text:find(" has restarted ")) then problem.since = ended - now + os.time() end
+  if not state.Paused and not is_note then
+    last_lines.add(problem, output_of(container, state, text:find(" is unhealthy: ") ~= nil))
+  end
   report:problem(problem)
 end
 
@@ -147,10 +190,10 @@ local function containers(host, report)
   local is_own_socket = not host.vars.docker_endpoint
   -- A request to the socket of a stopped engine would make systemd start it, and with it its containers.
   if host.reachable and host.survey.uptime and not host.processes.dockerd and is_own_socket then
-    return report:problem { stage = "process", because = { "engine" }, text = "the Docker engine does not run",
+    return report:problem { stage = "process", subjects = ENGINE, text = "the Docker engine does not run",
       next = { logs = "docker.service" } }
   elseif is_own_socket and not (host.processes.dockerd and host.survey.has.docker_socket) then
-    return report:not_seen("Docker: no running engine was found at /var/run/docker.sock; set docker_endpoint")
+    return report:not_seen("Docker: no running engine was found at /var/run/docker.sock", nil, "set docker_endpoint")
   end
   local engine, timeout = connect(host), settings.timeout / 2
   local all, failure = ops.try(function() return ops.deadline(timeout, function() return engine:containers() end) end,
@@ -160,10 +203,11 @@ local function containers(host, report)
     if not is_late and is_own_socket and not host.survey.has.docker_access then
       return report:not_seen("Docker (needs root, or the group docker)")
     end
-    return report:problem { stage = "process", because = { "stopped dockerd", "engine" },
+    return report:problem { stage = "process", subjects = ENGINE,
       text = "the Docker engine does not answer", next = { logs = "docker.service" },
       evidence = { is_late and "no list of containers within " .. ops.duration_text(timeout) or failure.message } }
   end
+  report.has_checked = true
   local suspects = list.filter(all, urgency)
   -- The most urgent come first, so that old exited jobs do not push a crashing container beyond MAX_INSPECTED.
   table.sort(suspects, function(a, b)

@@ -8,7 +8,8 @@ local format, settings = require "triage.lib.format", require("triage.library").
 local function clock(host, report)
   local offset = host.survey.clock_offset
   if math.abs(offset) <= settings.host.clock_offset then return end
-  report:problem { stage = "resource", cause = "clock", next = { sh = { "timedatectl", "status" } },
+  report:problem { stage = "resource", cause = "clock", subjects = { "resource:clock" },
+    next = { sh = { "timedatectl", "status" } },
     text = ("its clock is %s %s the clock of this machine"):format(format.age(math.abs(offset)),
       offset > 0 and "ahead of" or "behind") }
 end

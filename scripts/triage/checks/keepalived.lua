@@ -4,7 +4,7 @@ local settings = require("triage.library").settings
 
 -- The share of the check's time that one command may take, so that a host that hangs does not hide the other hosts.
 local PATIENCE = 0.6
-local LOG = { logs = "keepalived" }
+local LOG, UNIT = { logs = "keepalived" }, { "unit:keepalived.service" }
 -- These problems explain a split brain, and become its evidence.
 local OF_SPLIT = { "adverts_missing", "auth_differs", "addresses_differ", "vrid_differs", "version_differs",
   "timing_differs" }
@@ -47,7 +47,7 @@ local function report_address(status, entry, report, is_partial)
     report:problem { host = holders[1], stage = "symptom", evidence = texts_of(status, OF_SPLIT, holders[1]),
       next = LOG,
       text = ("split brain: %s is on %s"):format(entry.address, table.concat(holders, " and ")),
-      because = { "keepalived" } }
+      subjects = { "ip:" .. entry.address }, needs = UNIT, harms = true }
   end
   local candidates = candidates_of(status, entry.address)
   if holders[1] or not candidates[1] then return end
@@ -62,7 +62,7 @@ local function report_address(status, entry, report, is_partial)
   end
   report[is_partial and "unknown" or "problem"](report, { host = candidates[1].name, stage = "symptom", next = LOG,
     text = (is_partial and "none of the checked hosts has %s" or "no host has %s"):format(entry.address),
-    because = { "keepalived", "service" },
+    subjects = { "ip:" .. entry.address }, needs = UNIT, harms = true,
     evidence = { table.concat(list.map(candidates, function(one) return one.name .. ": " .. one.state end), ", ") } })
 end
 
@@ -77,7 +77,7 @@ local function report_scripts(status, member, report)
     for _, script in ipairs(instance.scripts) do
       if script.passing == false and not is_reported[script.name] then
         is_reported[script.name] = true
-        report:problem { host = member.name, cause = "keepalived", because = { "service", "container", "disk" },
+        report:problem { host = member.name, cause = "keepalived", subjects = UNIT,
           text = ("the keepalived script %s fails, and %s is %s"):format(script.name, instance.name,
             instance.state == "primary" and "still primary" or instance.state == "fault" and "in FAULT"
               or instance.state),
@@ -106,7 +106,7 @@ local function report_problem(status, problem, report, context)
     and not (status.split and list.contains(OF_SPLIT, code)) then
     local first, rest = text:match("^(.-)[:.] (.+)$")
     report:problem { host = name, stage = code == "not_running" and "process" or "state", cause = "keepalived",
-      because = { "service", "keepalived" }, text = first or text, evidence = { rest }, next = LOG }
+      subjects = UNIT, text = first or text, evidence = { rest }, next = LOG }
   end
 end
 
@@ -127,11 +127,12 @@ local function addresses(hosts, report, site)
   local is_partial = site.selection ~= nil or not site.has_inventory
   for _, host in ipairs(hosts) do
     places[host.name], context.is_root[host.name] = host.reachable and (host.ssh or machine) or nil, host.is_root
-    if not host.reachable then report:not_seen("keepalived, because its host does not answer", host.name) end
+    if not host.reachable then report:not_seen("keepalived, because its host does not answer", host.name, false) end
   end
   -- Any unreachable host may run keepalived and have the address, even if it is not in the group @keepalived.
   for _, host in ipairs(site.hosts) do is_partial = is_partial or not host.reachable end
   if not next(places) then return end
+  report.has_checked = true
   local status = keepalived.cluster(places, { as_user = settings.sudo and "root" or nil,
     timeout = settings.timeout * PATIENCE }):status()
   for _, member in ipairs(status.members) do

@@ -16,9 +16,17 @@ local function api(_, report, site)
     local is_down = list.contains(DOWN, cluster.failure.code)
     report[is_down and "problem" or "unknown"](report, { host = cluster.name, stage = "process",
       text = is_down and "the API server does not answer" or "the cluster cannot be queried",
-        because = { "certificate" },
+      subjects = { "cluster:" .. cluster.name }, needs = { "certificate:" .. cluster.name },
       evidence = { cluster.failure.message }, next = { lua = cluster.lua .. ":version()" } })
   end)
+end
+
+--- The units that a node needs, or the resources of which it reports a shortage.
+---@param node k8s.NodeStatus
+---@return string[]
+local function needs_of(node)
+  if not node.ready then return { "unit:kubelet.service", "unit:containerd.service", "unit:docker.service" } end
+  return list.map(node.pressure, function(name) return "resource:" .. name:lower():gsub("pid", "tasks") end)
 end
 
 --- A finding has the node's name as its host, so that it appears with those of the same host of the inventory. A
@@ -32,7 +40,7 @@ local function nodes(cluster, report)
     if node.cordoned then report:note("is a cordoned Kubernetes node", node.name) end
     if text and not format.matches(limits.ignore, "node/" .. node.name) then
       report:problem { host = node.name, stage = "process", text = "the Kubernetes node " .. text,
-        evidence = { node.problem }, because = { "disk", "memory", "tasks", "service", "engine" },
+        evidence = { node.problem }, subjects = { "node:" .. node.name }, needs = needs_of(node),
         next = { lua = ("%s:node(%q):inspect().status.conditions"):format(cluster.lua, node.name) } }
     end
   end
@@ -67,7 +75,7 @@ local function rollouts(cluster, report)
     local about = workload.kind .. "/" .. workload.name
     if workload.problem and not clusters.is_ignored(workload.namespace, about) and is_stuck(cluster, workload) then
       problems[#problems + 1] = { namespace = workload.namespace, about = about, evidence = { workload.problem },
-        because = { workload.namespace .. "/" .. about }, cause = workload.namespace .. "/" .. about,
+        cause = workload.namespace .. "/" .. about,
         text = ("the rollout of %s %s/%s is stuck: %d of %d pods are updated, %d available"):format(workload.kind,
           workload.namespace, workload.name, workload.updated, workload.replicas, workload.available) }
     end
@@ -118,7 +126,7 @@ local function service_problem(cluster, service, lacks_port)
     ",")
   return { stage = "symptom", namespace = namespace, about = "service/" .. service.metadata.name,
     text = ("service %s/%s has no endpoints"):format(namespace, service.metadata.name),
-    because = { pods[1] and namespace .. "/" .. (pods[1].owner or ("pod/" .. pods[1].name)) },
+    needs = { pods[1] and clusters.subject(namespace, pods[1].owner or ("pod/" .. pods[1].name)) }, harms = true,
     evidence = { lacks_port and "no pod has a port with the name of its targetPort"
       or pods[1] and ("it selects %s, and none is ready"):format(format.count(#pods, "pod"))
       or ("its selector %s matches no pod"):format(labels) } }

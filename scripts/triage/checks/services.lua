@@ -1,12 +1,14 @@
 -- The area "services": systemd units that have failed, restart, hang or were stopped.
 local ops = require "ops"
 local format, settings = require "triage.lib.format", require("triage.library").settings
-local last_lines = require "triage.lib.last_lines"
+local last_lines, unit_facts = require "triage.lib.last_lines", require "triage.internal.units"
 
 -- Only so many logs are read, so that a host with a hundred failed units does not get a hundred journalctl.
 local MAX_LOGS = 6
 -- A unit that has run for this many seconds may have been repaired.
 local STEADY = 10
+-- A daemon that has ended within so many seconds of the boot has never worked, and is no news after a day.
+local BOOT, DAY = 600, 86400
 
 -- `systemctl show` costs PID 1 some milliseconds for each unit. So it gets only failed units, services with a process,
 -- and enabled services that are inactive.
@@ -20,7 +22,8 @@ $1 ~ /\.service$/ && $2 == "loaded" && ($3 == "inactive" ? ($1 in enabled) : $4 
 set -f
 [ -z "$names" ] || exec systemctl show --no-pager -p "$1" -- $names]]
 local PROPERTIES = "Id,ActiveState,SubState,Result,Type,Restart,RestartUSec,NRestarts,ExecMainCode,ExecMainStatus,"
-  .. "TriggeredBy,ConditionResult,StateChangeTimestampMonotonic,ExecMainStartTimestampMonotonic"
+  .. "TriggeredBy,ConditionResult,StateChangeTimestampMonotonic,ExecMainStartTimestampMonotonic,"
+  .. "UnitFileState,ExecStart,Environment,RuntimeDirectory"
 
 -- A login's scope fails with its processes, and a getty restarts after each logout.
 local NEVER = { "session-*.scope", "getty@*", "serial-getty@*", "console-getty.service" }
@@ -48,50 +51,91 @@ local function is_stopped_daemon(unit)
   if unit.Type == "oneshot" or unit.ConditionResult ~= "yes" then return false end
   -- Docker has a socket, but its containers do not run without it.
   if (unit.TriggeredBy or "") ~= "" and unit.Id ~= "docker.service" then return false end
-  return unit.Type == "notify" or unit.Type == "forking" or unit.Restart == "always" or unit.ExecMainCode == "2"
+  -- A daemon that handles SIGTERM ends like a job. Only a daemon is restarted, or has run for longer than the boot.
+  local ran = ((unit.StateChangeTimestampMonotonic or 0) - (unit.ExecMainStartTimestampMonotonic or 0)) / 1e6
+  return unit.Type == "notify" or unit.Type == "forking" or (unit.Restart or "no") ~= "no" or unit.ExecMainCode == "2"
+    or unit.ExecMainCode == "1" and ran > BOOT
 end
 
+--- Whether a unit that is down should run now. A job that has failed harms only while it is new.
 ---@param unit triage.Unit
----@param now number
----@return string? text  what is wrong with the unit
-local function trouble(unit, now)
+---@param age number
+---@param uptime number
+---@return boolean
+local function is_missed(unit, age, uptime)
+  if unit.Type == "oneshot" or (unit.TriggeredBy or ""):find("%.timer") or unit.Id:find("%.scope$") then
+    return false
+  end
+  return age < DAY or unit.UnitFileState == "enabled" and uptime - age > BOOT
+end
+
+--- The text and the age of what is wrong with a unit, from its properties alone. `judge_restarts` completes a restart.
+---@param unit triage.Unit
+---@param survey triage.Survey
+---@return { text: string?, age: number, harms: boolean?, restarts: integer?, is_waiting: boolean? }?
+local function trouble(unit, survey)
+  local now, state, restarts = survey.now, unit.ActiveState, tonumber(unit.NRestarts or "") or 0
   local age = now - (unit.StateChangeTimestampMonotonic or unit.ExecMainStartTimestampMonotonic or 0) / 1e6
-  local state, restarts = unit.ActiveState, tonumber(unit.NRestarts or "") or 0
-  if state == "failed" then return ("failed %s ago%s"):format(format.age(age), ending(unit)) end
-  if state == "inactive" then
-    return is_stopped_daemon(unit) and ("is enabled, but stopped %s ago"):format(format.age(age)) or nil
+  if state == "failed" or state == "inactive" then
+    if state == "inactive" and not is_stopped_daemon(unit) then return nil end
+    return { age = age, harms = is_missed(unit, age, survey.uptime or now), text = state == "failed"
+      and ("failed %s ago%s"):format(format.age(age), ending(unit))
+      or ("is enabled, but stopped %s ago"):format(format.age(age)) }
   end
-  local is_waiting = (unit.SubState or ""):find("^auto%-restart") ~= nil
-  -- Restart=always with a pause of minutes, hours or days runs a periodic job.
-  local is_periodic = unit.Result == "success" and (unit.RestartUSec or ""):find("[nhd]") ~= nil
-  local running = now - (unit.ExecMainStartTimestampMonotonic or 0) / 1e6
-  if restarts >= settings.restarts and not is_periodic and (is_waiting or running < settings.recent) then
-    return ("has restarted %d times, last %s ago%s%s"):format(restarts, format.age(running), ending(unit),
-      state == "active" and running >= STEADY and ", and has been running since" or "")
-  end
-  if is_waiting then return unit.Result ~= "success" and "is down and waits for a restart" .. ending(unit) or nil end
   local is_changing = state == "deactivating" or state == "activating" and unit.Type ~= "oneshot"
-  if is_changing and age > settings.services.transition then
-    return ("has been %s for %s"):format(state == "activating" and "starting" or "stopping", format.age(age))
+  local is_waiting = (unit.SubState or ""):find("^auto%-restart") ~= nil
+  if is_changing and not is_waiting and age > settings.services.transition then
+    return { age = age, harms = true,
+      text = ("has been %s for %s"):format(state == "activating" and "starting" or "stopping", format.age(age)) }
+  end
+  -- Restart=always with a pause of minutes, hours or days runs a periodic job.
+  if unit.Result == "success" and is_waiting and (unit.RestartUSec or ""):find("[nhd]") then return nil end
+  local running = now - (unit.ExecMainStartTimestampMonotonic or 0) / 1e6
+  if is_waiting or restarts > 0 and running < settings.recent then
+    return { age = running, restarts = restarts, is_waiting = is_waiting }
   end
 end
 
---- Adds what the unit itself has logged last. The lines of PID 1 only repeat its state.
----@param host triage.Host
----@param report triage.Report
----@param problem triage.Problem
-local function add_log(host, report, problem)
-  local output, missing = host:evidence { "journalctl", "-q", "--no-pager", "-n", "40", "-o", "short-iso",
-    "--unit=" .. problem.next.logs }
-  local own, all = {}, {}
-  for line in output:gmatch("[^\n]+") do
-    local sender, text = line:match("^%d%S+ %S+ (%S+): (.*)")
-    all[#all + 1] = text
-    own[#own + 1] = sender ~= "systemd[1]" and text or nil
+--- systemd forgets the exit status at a restart, so only the journal tells a crash from a worker's planned exit.
+---@param unit triage.Unit
+---@param found table  of `trouble`
+---@param logged string?  how its last process has ended
+---@return string text
+---@return boolean? harmless
+local function judge_restarts(unit, found, logged)
+  local last = ("%s, last %s ago"):format(format.count(found.restarts, "time"), format.age(found.age))
+  if found.is_waiting and unit.Result == "success" or not found.is_waiting and logged == "clean" then
+    return "exits with 0, and has restarted " .. last, true
   end
-  problem.evidence = { missing }
-  last_lines.add(problem, own[1] and own or all)
-  if not all[1] and not host.is_root then report:not_seen("the logs of units (needs root, or the group adm)") end
+  if found.is_waiting and found.restarts < settings.restarts then
+    return "is down and waits for a restart" .. ending(unit)
+  end
+  -- Without cgroup v2, systemd sees an OOM kill only as SIGKILL.
+  local how = found.is_waiting and ending(unit) or logged == "oom" and " (killed for lack of memory)"
+    or logged and (logged:find("^SIG") and " (killed by %s)" or " (%s)"):format(logged) or ""
+  return ("has restarted %s%s%s"):format(last, how,
+    unit.ActiveState == "active" and found.age >= STEADY and ", and has been running since" or ""),
+    found.restarts < settings.restarts and logged ~= "oom" and logged ~= "SIGKILL"
+end
+
+---@param host triage.Host
+---@param unit triage.Unit
+---@param found table  of `trouble`
+---@param log triage.UnitLog
+---@return triage.Problem
+local function problem_of(host, unit, found, log)
+  local text, harmless = found.text, nil
+  if not text then text, harmless = judge_restarts(unit, found, log.ending) end
+  local problem = { stage = "process", cause = unit.Id == "docker.service" and "engine" or "service",
+    text = unit.Id .. " " .. text, next = { logs = unit.Id }, subjects = { "unit:" .. unit.Id },
+    since = host.survey.time - host.survey.clock_offset - found.age, harmless = harmless,
+    harms = found.harms or found.is_waiting and not harmless or nil, evidence = { log.missing },
+    needs = { (text:find("lack of memory") or text:find("SIGKILL")) and "resource:memory" or nil },
+    may_serve = unit_facts.may_serve(unit, log.lines) }
+  last_lines.add(problem, log.lines)
+  -- What a unit has logged before a stop by hand is not the reason for that stop.
+  if unit.ActiveState == "inactive" then problem.needs = {} end
+  return problem
 end
 
 ---@param host triage.Host
@@ -104,23 +148,27 @@ local function units(host, report)
   if result.exit_code ~= 0 or result.stdout_dropped > 0 then
     return report:unknown { text = "systemd does not list its units", evidence = { result.stderr:match("[^\n]+") } }
   end
-  local problems = {}
+  local suspects = {}
   for block in (result.stdout .. "\n"):gmatch("(.-\n)\n") do
     local unit = {}
     for name, value in block:gmatch("(%w+)=([^\n]*)") do unit[name] = value end
     local is_checked = unit.Id and not format.matches(NEVER, unit.Id)
       and not format.matches(settings.services.ignore, unit.Id)
-    local text = is_checked and trouble(unit, host.survey.now)
-    if text then
-      problems[#problems + 1] = { stage = "process", cause = unit.Id == "docker.service" and "engine" or "service",
-        text = unit.Id .. " " .. text, next = { logs = unit.Id },
-        because = { (unit.Result == "oom-kill" or unit.ExecMainStatus == "9") and "memory" or nil } }
-    end
+    local found = is_checked and trouble(unit, host.survey)
+    suspects[#suspects + 1] = found and { unit = unit, found = found } or nil
   end
-  ops.each(problems, {}, function(problem, index)
-    if index <= MAX_LOGS then add_log(host, report, problem) end
+  -- The newest come first, so that old failed units do not use up the logs and the findings.
+  table.sort(suspects, function(a, b)
+    return a.found.age < b.found.age or a.found.age == b.found.age and a.unit.Id < b.unit.Id
   end)
-  for _, problem in ipairs(problems) do report:problem(problem) end
+  ops.each(suspects, {}, function(one, index)
+    local log = index <= MAX_LOGS and unit_facts.log(host, one.unit.Id)
+    if log and not log.lines[1] and not host.is_root then
+      report:not_seen("the logs of units (needs root, or the group adm)")
+    end
+    one.problem = problem_of(host, one.unit, one.found, log or { lines = {} })
+  end)
+  for _, one in ipairs(suspects) do report:problem(one.problem) end
 end
 
 ---@type triage.Area

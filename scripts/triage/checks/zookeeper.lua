@@ -8,7 +8,7 @@ local limits = settings.zookeeper
 ---@param what string
 local function report_missing(report, failure, what)
   if failure.code ~= "zk.word_refused" then error(failure, 0) end
-  report:not_seen(what .. " in 4lw.commands.whitelist)")
+  report:not_seen(what .. " in 4lw.commands.whitelist)", nil, "extend 4lw.commands.whitelist")
 end
 
 --- The client addresses of a server with their sums, the largest first.
@@ -30,7 +30,8 @@ end
 
 ---@param seen triage.ZookeeperServer
 ---@param report triage.Report
-local function requests(seen, report)
+---@param host triage.Host
+local function requests(seen, report, host)
   ---@param text string
   ---@return number
   local function queued(text) return tonumber(text:match("Outstanding: (%d+)")) or 0 end
@@ -44,13 +45,14 @@ local function requests(seen, report)
   local is_stuck = later:match("Zxid: %w+") == seen.srvr:match("Zxid: %w+")
   local evidence = { is_stuck and "it has committed nothing for a second" or nil }
   evidence[#evidence + 1] = top and ("%d are from %s"):format(top.sum, top.address)
-  report:problem { stage = "symptom", because = { "disk", "io", "cpu", "memory" }, evidence = evidence,
+  report:problem { stage = "symptom", subjects = server.subjects(host), evidence = evidence,
     text = ("ZooKeeper has %d outstanding requests"):format(queued(later)), next = { lua = "HOST.zk:clients()" } }
 end
 
 ---@param seen triage.ZookeeperServer
 ---@param report triage.Report
-local function connections(seen, report)
+---@param host triage.Host
+local function connections(seen, report, host)
   local clients, failure = top_clients(seen, function() return 1 end)
   if not clients then
     report_missing(report, failure, 'the clients of ZooKeeper (needs "cons"')
@@ -64,6 +66,7 @@ local function connections(seen, report)
     local is_near = most > 0 and client.sum >= most * limits.connections_percent / 100
     if is_near or client.sum >= limits.connections then
       report:problem { stage = "resource", cause = "connections", next = { lua = "HOST.zk:clients()" },
+        subjects = server.subjects(host),
         text = ("%s has %d connections to ZooKeeper%s"):format(client.address, client.sum,
           most > 0 and (", and maxClientCnxns is %d"):format(most) or "") }
     end
@@ -84,7 +87,7 @@ local function watches(seen, report)
     return
   end
   if count < limits.watches then return end
-  report:problem { text = ("ZooKeeper has %d watches"):format(count),
+  report:problem { text = ("ZooKeeper has %d watches"):format(count), subjects = { "zookeeper:watches" },
     next = { lua = "HOST.zk:clients{watches = true}" },
     evidence = { "listing them can stall the server" } }
 end
@@ -95,7 +98,7 @@ end
 local function nodes(seen, report)
   local count = tonumber(seen.srvr:match("Node count: (%d+)")) or 0
   if count < limits.nodes or seen.mode ~= "leader" and seen.mode ~= "standalone" then return end
-  report:problem { text = ("ZooKeeper has %d nodes"):format(count),
+  report:problem { text = ("ZooKeeper has %d nodes"):format(count), subjects = { "zookeeper:nodes" },
     next = { lua = 'HOST.zk:subtrees("/", {depth = 2})' } }
 end
 

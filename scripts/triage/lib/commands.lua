@@ -9,6 +9,13 @@ local commands = {}
 ---@field as_root boolean?  with sudo
 ---@field address string?  only for a host that is in no inventory, and so is no variable
 
+---@param host triage.Host
+---@return triage.Way
+function commands.way_to(host)
+  return { is_local = host.is_local, as_root = require("triage.library").settings.sudo and not host.is_local,
+    address = not host.entry and host.address or nil }
+end
+
 --- One word for a POSIX shell.
 ---@param word string|number
 ---@return string

@@ -10,6 +10,8 @@ local settings = require("triage.library").settings
 ---@field entry ops.inventory.InventoryHost?  for `connect` of the bindings; nil: it is not in an inventory
 ---@field vars table<string, any>
 ---@field groups string[]
+---@field is_named boolean  the user has selected hosts, so this one was not chosen by default
+---@field sudo_remedy string?  what to do, if sudo was tried and has failed
 ---@field is_local boolean  this machine, without ssh
 ---@field ssh ssh.Host?  nil for this machine
 ---@field reachable boolean  its survey has succeeded. If not, "unknown" is already reported for the host
@@ -108,6 +110,7 @@ function hosts.select(selection)
     if name:find("^[@!&]") or name:find("[*?[]") then error(failure, 0) end
     result[#result + 1] = new(name)
   end
+  for _, host in ipairs(result) do host.is_named = selection ~= nil end
   if not result[1] then error(("%s selects no host"):format(selection or "the inventory"), 0) end
   return result
 end

@@ -1,7 +1,11 @@
 -- Turns the end of a log into evidence, and finds the causes that it names.
+local list = require "ops.list"
+
 local last_lines = {}
 
 local SHOWN = 3
+-- The patterns take quadratic time on a long word.
+local MAX_SEARCHED = 500
 
 -- Messages of the C library and of common runtimes, and the `cause` of the finding that would explain them.
 local CAUSES = { { "no space left", "disk" }, { "read-only file system", "disk" }, { "disk is full", "disk" },
@@ -10,15 +14,54 @@ local CAUSES = { { "no space left", "disk" }, { "read-only file system", "disk" 
   { "stale file handle", "mount" }, { "transport endpoint is not connected", "mount" },
   { "temporary failure in name resolution", "dns" }, { "unknownhostexception", "dns" }, { "could not resolve", "dns" } }
 
---- Adds the last different lines to a problem's evidence. A cause is linked only if the log names it, so that an
---- unrelated full disk is not blamed for a crash.
+-- Words of a line about a connection that has failed.
+local UNREACHED = { "connect", "refused", "timed out", "unreachable", "no route", "dial " }
+
+--- The address or socket that a line fails to reach, in the forms of Go, Python, Java, libpq and MySQL's clients.
+---@param line string
+---@return string?
+local function peer_in(line)
+  local path = line:match("(/[%w_./@-]+%.sock)%f[%W]")
+  if path then return "socket:" .. path end
+  for _, form in ipairs { "(%d+%.%d+%.%d+%.%d+):(%d+)", "%('([%w.-]+)', (%d+)%)", "host='([%w.-]+)', port=(%d+)",
+    '([%w.-]+)[")]*,? port (%d+)', "%f[%w./_-](%a[%w.-]*):(%d%d+)%f[^%w:]" } do
+    local address, port = line:match(form)
+    if address then return ("address:%s:%s"):format(address, port) end
+  end
+  local server = line:match("server on '([%w.-]+)'")
+  return server and ("address:%s:3306"):format(server)
+end
+
+--- What a line of a log has failed to reach or use. A full disk counts only for a path on it, if the line has one.
+---@param line string
+---@return string?
+local function need_in(line)
+  local text = line:lower()
+  for _, cause in ipairs(CAUSES) do
+    if text:find(cause[1], 1, true) then
+      local path = (cause[2] == "disk" or cause[2] == "mount") and line:match(".*[ '\"(](/[%w_./@+-]+)")
+      return path and "file:" .. path or "resource:" .. cause[2]
+    end
+  end
+  for _, word in ipairs(UNREACHED) do
+    if text:find(word, 1, true) and not text:find("connected") and not text:find("ready for") then
+      return peer_in(line)
+    end
+  end
+end
+
+--- Adds the last different lines to a problem's evidence, and what the log has failed to reach or use to its `needs`.
+--- So an unrelated full disk is not blamed for a crash.
 ---@param problem triage.Problem
 ---@param lines string[]  oldest first
 function last_lines.add(problem, lines)
   local kept, seen, text = {}, {}, table.concat(lines, "\n"):lower()
+  problem.needs = problem.needs or {}
   for index = #lines, 1, -1 do
     local line = lines[index]
     if #kept < SHOWN and line:find("%S") and not seen[line] then table.insert(kept, 1, line) end
+    local need = not seen[line] and need_in(line:sub(1, MAX_SEARCHED))
+    if need and not list.contains(problem.needs, need) then table.insert(problem.needs, need) end
     seen[line] = true
   end
   problem.evidence, problem.because = problem.evidence or {}, problem.because or {}

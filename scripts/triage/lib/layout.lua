@@ -1,12 +1,22 @@
 -- The result of triage as text.
+local list = require "ops.list"
 local count = require("triage.lib.format").count
 
 local layout = {}
+
+--- A finding as it is printed: once for all hosts that have it.
+---@class triage.Block
+---@field finding triage.Finding
+---@field hosts string[]
+---@field parts triage.Finding[]  further findings about the same thing
+---@field effects triage.Block[]
 
 local WIDTH = 100
 -- A longer name has a line of its own, so that it does not narrow the text of all hosts.
 local MAX_NAME = 16
 local MAX_NAMES_LISTED = 4
+-- The cause is what the reader needs, so its effects are kept short.
+local MAX_EFFECT_EVIDENCE, MAX_PARTS = 2, 3
 
 --- Appends a text, broken at blanks.
 ---@param lines string[]
@@ -24,6 +34,22 @@ local function append(lines, first, indent, text)
   lines[#lines + 1] = line
 end
 
+---@param items string[]
+---@param item string
+local function add_once(items, item)
+  if not list.contains(items, item) then items[#items + 1] = item end
+end
+
+--- A text without the numbers that differ between hosts with the same problem.
+---@param text string
+---@return string
+local function pattern_of(text)
+  for _, unit in ipairs { "s", "min", "h", "days?", "times?", "lines?", "restarts?" } do
+    text = text:gsub("%d+ " .. unit .. "%f[%A]", "#")
+  end
+  return (text:gsub("pid %d+", "#"))
+end
+
 --- One line for each text, with its hosts.
 ---@param lines string[]
 ---@param title string
@@ -31,39 +57,135 @@ end
 local function append_remarks(lines, title, remarks)
   local texts, names = {}, {}
   for _, remark in ipairs(remarks) do
-    if not names[remark.text] then texts[#texts + 1], names[remark.text] = remark.text, {} end
-    local known = names[remark.text]
-    if not known[remark.host] then known[#known + 1], known[remark.host] = remark.host, true end
+    local key = pattern_of(remark.text)
+    if not names[key] then texts[#texts + 1], names[key] = remark.text, {} end
+    add_once(names[key], remark.host)
   end
   for _, text in ipairs(texts) do
-    local where = #names[text] > MAX_NAMES_LISTED and count(#names[text], "host") or table.concat(names[text], ", ")
+    local hosts = names[pattern_of(text)]
+    local where = #hosts > MAX_NAMES_LISTED and count(#hosts, "host") or table.concat(hosts, ", ")
     append(lines, "", "  ", ("%s on %s: %s"):format(title, where, text))
   end
+end
+
+--- Merges equal findings of several hosts. Causes are equal only if their last evidence is, because one unit can fail
+--- for different reasons.
+---@param findings triage.Finding[]
+---@return triage.Block[] roots
+---@return triage.Block[] all
+local function blocks_of(findings)
+  local top, all, by_id, by_key = { effects = {} }, {}, {}, {}
+  for _, finding in ipairs(findings) do
+    local whole, above = by_id[finding.part_of], by_id[finding.effect_of] or top
+    local reason = not whole and above == top and (finding.evidence[#finding.evidence] or ""):gsub("%d+", "") or ""
+    local key = table.concat({ tostring(whole or above), finding.kind, pattern_of(finding.text), reason }, "\n")
+    local block = by_key[key]
+    if whole then
+      whole.parts[#whole.parts + 1] = not block and finding or nil
+      block = whole
+    elseif not block or list.contains(block.hosts, finding.host) then
+      block = { finding = finding, hosts = {}, parts = {}, effects = {} }
+      above.effects[#above.effects + 1], all[#all + 1] = block, block
+    end
+    add_once(block.hosts, finding.host)
+    by_key[key], by_id[finding.id or finding] = block, block
+  end
+  return top.effects, all
+end
+
+---@param block triage.Block
+---@return string
+local function name_of(block)
+  local hosts = block.hosts
+  if #hosts <= 2 * MAX_NAMES_LISTED then return table.concat(hosts, ",") end
+  return ("%s and %s"):format(table.concat(hosts, ",", 1, MAX_NAMES_LISTED), count(#hosts - MAX_NAMES_LISTED, "other"))
+end
+
+---@param lines string[]
+---@param block triage.Block
+---@param margin string
+local function append_details(lines, block, margin)
+  local finding, shown = block.finding, {}
+  ---@param evidence string[]
+  ---@param most integer
+  local function append_evidence(evidence, most)
+    for index, line in ipairs(evidence) do
+      if index <= most and not shown[line] then append(lines, margin .. "  | ", margin .. "  |   ", line) end
+      shown[line] = true
+    end
+  end
+  append_evidence(finding.evidence, finding.follows and MAX_EFFECT_EVIDENCE or #finding.evidence)
+  local commands = { (not finding.follows or finding.stage ~= "symptom") and finding.command or nil }
+  for index, part in ipairs(block.parts) do
+    if index > MAX_PARTS then
+      lines[#lines + 1] = ("%s  also: %s (see --json)"):format(margin, count(#block.parts - MAX_PARTS, "more finding"))
+      break
+    end
+    append(lines, margin .. "  also: ", margin .. "    ", part.text)
+    append_evidence(part.evidence, 1)
+    if part.command and (part.stage == "state" or not commands[1] and not finding.follows) then
+      add_once(commands, part.command)
+    end
+  end
+  for _, change in ipairs(finding.changes or {}) do append(lines, margin .. "  changed: ", margin .. "    ", change) end
+  for _, command in ipairs(commands) do lines[#lines + 1] = margin .. "  next: " .. command end
+end
+
+--- What was not checked, and how to allow it.
+---@param gaps triage.Gap[]
+---@return string
+local function gaps_line(gaps)
+  local remedies, areas = {}, { [""] = {} }
+  for _, gap in ipairs(gaps) do
+    local remedy = gap.remedy or ""
+    if remedy ~= "" then add_once(remedies, remedy) end
+    areas[remedy] = areas[remedy] or {}
+    add_once(areas[remedy], gap.hosts[1] and gap.check:match("^[^.]*") or gap.check)
+  end
+  remedies[#remedies + 1] = areas[""][1] and ""
+  return "not fully checked: " .. table.concat(list.map(remedies, function(remedy)
+    return table.concat(areas[remedy], ", ") .. (remedy ~= "" and " (" .. remedy .. ")" or "")
+  end), "; ")
+end
+
+---@param result triage.Result
+---@param roots triage.Block[]
+---@param all triage.Block[]
+---@return string
+local function summary_line(result, roots, all)
+  local problems = #list.filter(roots, function(block) return block.finding.kind == "problem" end)
+  local effects = #all - #roots
+  local found = count(problems, "problem") .. (result.unknown > 0 and (", %d unknown"):format(result.unknown) or "")
+    .. (effects > 0 and " with " .. count(effects, "effect") or "")
+  if result.healthy then found = result.complete == false and "incomplete, with 0 problems" or "no problem found" end
+  return ("%s; %s on %s passed (%.1f s)"):format(found, count(result.passed, "check"), count(result.hosts, "host"),
+    result.seconds)
 end
 
 ---@param result triage.Result
 ---@return string
 function layout.text(result)
   local lines, width, previous = {}, 0, nil
-  for _, finding in ipairs(result.findings) do
-    if #finding.host <= MAX_NAME then width = math.max(width, #finding.host) end
+  local roots, all = blocks_of(result.findings)
+  for _, block in ipairs(all) do
+    if #name_of(block) <= MAX_NAME then width = math.max(width, #name_of(block)) end
   end
   local margin = (" "):rep(width + 2)
-  for _, finding in ipairs(result.findings) do
-    local name = finding.host ~= previous and finding.host or ""
+  ---@param block triage.Block
+  local function append_block(block)
+    local finding, name = block.finding, name_of(block) ~= previous and name_of(block) or ""
     if #name > width then lines[#lines + 1], name = name, "" end
     append(lines, name .. margin:sub(#name + 1), margin .. "    ", (finding.follows and "so probably: " or "")
       .. (finding.kind == "unknown" and "unknown: " or "") .. finding.text)
-    for _, line in ipairs(finding.evidence) do append(lines, margin .. "  | ", margin .. "  |   ", line) end
-    if finding.command then lines[#lines + 1] = margin .. "  next: " .. finding.command end
-    previous = finding.host
+    append_details(lines, block, margin)
+    previous = name_of(block)
+    for _, effect in ipairs(block.effects) do append_block(effect) end
   end
+  for _, root in ipairs(roots) do append_block(root) end
   append_remarks(lines, "note", result.notes)
-  append_remarks(lines, "not seen", result.not_seen)
-  lines[#lines + 1] = ("%s%s; %s on %s passed (%.1f s)"):format(
-    result.healthy and "no problem found" or count(result.problems, "problem"),
-    result.unknown > 0 and (", %d unknown"):format(result.unknown) or "", count(result.passed, "check"),
-    count(result.hosts, "host"), result.seconds)
+  append_remarks(lines, "not seen", list.filter(result.not_seen, function(one) return one.remedy ~= false end))
+  lines[#lines + 1] = summary_line(result, roots, all)
+  if result.gaps and result.gaps[1] then lines[#lines + 1] = gaps_line(result.gaps) end
   return table.concat(lines, "\n")
 end
 

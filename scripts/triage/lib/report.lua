@@ -1,4 +1,4 @@
--- What a check reports to, and the order of the findings.
+-- What a check reports to, and the bounds of what it reports.
 
 --- The next command. Give one of sh, change, sql, logs, container_logs, lua and run. The values are plain text:
 --- lib/commands.lua adds the quotes for the prompt or for a shell.
@@ -12,7 +12,7 @@
 ---@field run? string[]  the arguments of `opshost run`: { "mysql_ha.repair", "--target", "db3" }
 ---@field host? string  the host for the command; default is that of the finding
 
---- Where a problem is in a chain of causes. The findings of one host are printed in this order.
+--- Where a problem is in a chain of causes. Findings of the same age are printed in this order.
 --- - resource: a disk, memory, descriptors, the clock, a certificate
 --- - process: a server or container is down, restarts or does not answer
 --- - state: a running server is in a bad state, such as a held lock or a stopped applier
@@ -30,8 +30,10 @@
 ---@field needs? string[]  what it has failed to reach or use: "address:10.0.0.5:3306", or a subject of the same host
 ---@field since? number  its start, in seconds since 1970 on this machine's clock; nil: unknown
 ---@field harms? boolean  true: requests fail now, so it is a problem however old it is
+---@field harmless? boolean  true: it is a note, unless it explains a problem
+---@field may_serve? string[]  of a unit that is down: the ports and sockets that it probably serves when it runs
 ---@field cause? string  a name for the `because` of other problems, such as "disk", "memory" or "descriptors"
----@field because? string[]  causes that would explain it. It is printed after the first that its host has
+---@field because? string[]  causes on its host that would explain it; for a site's check, or without `subjects`
 
 ---@class triage.Finding: triage.Problem
 ---@field kind "problem"|"unknown"
@@ -40,6 +42,10 @@
 ---@field evidence string[]
 ---@field subjects string[]
 ---@field needs string[]
+---@field id? integer  its position in the result
+---@field effect_of? integer  the id of its probable cause, which may be on another host
+---@field part_of? integer  the id of the finding that is about the same thing, and leads
+---@field changes? string[]  what has changed on its host just before its start
 ---@field follows? string  the check whose finding probably explains this one
 ---@field command? string  `next` as the user types it
 
@@ -48,6 +54,7 @@
 ---@field host string
 ---@field check string
 ---@field text string
+---@field remedy? string|false  how to see it, such as "add --sudo"; false: a finding explains why it was not seen
 
 ---@class triage.Report
 ---@field check string
@@ -55,6 +62,7 @@
 ---@field findings triage.Finding[]
 ---@field unseen triage.Remark[]
 ---@field notes triage.Remark[]
+---@field has_checked boolean?  a check sets it if it has done part of its work, although something was not seen
 ---@field omitted integer  the findings above MAX_FINDINGS
 local Report = {}
 Report.__index = Report
@@ -117,7 +125,8 @@ local function add(self, kind, problem)
   self.findings[#self.findings + 1] = { kind = kind, check = self.check, host = report.line(problem.host or self.host),
     text = report.line(problem.text), stage = problem.stage or "state", evidence = evidence, next = problem.next,
     cause = problem.cause, because = problem.because, subjects = names_of(problem.subjects),
-    needs = names_of(problem.needs), since = problem.since and math.floor(problem.since), harms = problem.harms }
+    needs = names_of(problem.needs), since = problem.since and math.floor(problem.since), harms = problem.harms,
+    harmless = problem.harmless, may_serve = problem.may_serve }
 end
 
 --- Reports something that is wrong.
@@ -131,8 +140,10 @@ function Report:unknown(problem) add(self, "unknown", problem) end
 --- Reports what the login may not read, or has no credentials for. The check then does not count as passed.
 ---@param text string  what is missing, and how to get it: "the kernel log (needs root)"
 ---@param host? string  default is the host of the check
-function Report:not_seen(text, host)
-  table.insert(self.unseen, { host = report.line(host or self.host), check = self.check, text = report.line(text) })
+---@param remedy? string|false  see triage.Remark. Without it, a text that names root gets the advice to use sudo
+function Report:not_seen(text, host, remedy)
+  table.insert(self.unseen, { host = report.line(host or self.host), check = self.check, text = report.line(text),
+    remedy = remedy })
 end
 
 --- Reports a fact that may explain an alarm, but is not a problem by itself, such as a reboot.
@@ -149,33 +160,19 @@ function report.new(check, host)
   return setmetatable({ check = check, host = host, findings = {}, unseen = {}, notes = {}, omitted = 0 }, Report)
 end
 
---- The findings of one host from cause to effect: by stage, and each effect directly after its cause.
+--- Findings from cause to effect, as far as that is known without their hosts.
 ---@param findings triage.Finding[]
 ---@return triage.Finding[]
 function report.ordered(findings)
-  local sorted, rank = {}, {}
-  for index, finding in ipairs(findings) do
-    sorted[index] = finding
-    rank[finding] = ((finding.kind == "unknown" and 4 or 0) + STAGES[finding.stage]) * #findings + index
-  end
-  table.sort(sorted, function(a, b) return rank[a] < rank[b] end)
-  local causes, effects, roots = {}, {}, {}
-  for _, finding in ipairs(sorted) do
-    local cause
-    for _, name in ipairs(finding.because or {}) do cause = cause or causes[name] end
-    finding.follows, effects[finding] = cause and cause.check, {}
-    table.insert(cause and effects[cause] or roots, finding)
-    if finding.cause then causes[finding.cause] = causes[finding.cause] or finding end
-  end
-  local result = {}
-  ---@param list triage.Finding[]
-  local function append(list)
-    for _, finding in ipairs(list) do
-      result[#result + 1] = finding
-      append(effects[finding])
+  local links, result = require "triage.internal.links", {}
+  ---@param entry triage.Entry
+  local function append(entry)
+    for _, finding in ipairs(entry.findings) do
+      result[#result + 1], finding.follows = finding, entry.cause and entry.cause.findings[1].check
     end
+    for _, effect in ipairs(entry.effects) do append(effect) end
   end
-  append(roots)
+  for _, root in ipairs(links.arrange({ hosts = {}, has_inventory = false }, findings, 0)) do append(root) end
   return result
 end
 

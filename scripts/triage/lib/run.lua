@@ -1,7 +1,7 @@
 -- Runs the checks of all areas, each under its own deadline.
-local data, list, ops = require "data", require "ops.list", require "ops"
+local list, ops = require "ops.list", require "ops"
 local library = require "triage.library"
-local commands, hosts = require "triage.lib.commands", require "triage.lib.hosts"
+local hosts, verdict = require "triage.lib.hosts", require "triage.internal.verdict"
 local reports, survey = require "triage.lib.report", require "triage.lib.survey"
 
 ---@class triage.Site
@@ -16,7 +16,9 @@ local reports, survey = require "triage.lib.report", require "triage.lib.survey"
 
 ---@class triage.Result
 ---@field healthy boolean  there is no problem, and nothing is unknown
----@field findings triage.Finding[]  by host, and from cause to effect
+---@field complete boolean  there is no gap, and nothing is unknown
+---@field gaps triage.Gap[]
+---@field findings triage.Finding[]  the most urgent first, and each cause before its effects
 ---@field notes triage.Remark[]
 ---@field not_seen triage.Remark[]
 ---@field problems integer
@@ -72,45 +74,6 @@ local function all_areas()
   local areas = list.map(require "triage.lib.areas", function(area) return area end)
   areas[#areas + 1] = { name = "site", checks = own, applies = function(host) return host.reachable end }
   return areas
-end
-
----@param site triage.Site
----@param all triage.Report[]
----@param at_prompt boolean?
----@return triage.Result
-local function summary(site, all, at_prompt)
-  local result = { findings = data.list {}, notes = data.list {}, not_seen = data.list {}, problems = 0, unknown = 0,
-    passed = 0, hosts = #site.hosts }
-  local order, by_host = list.map(site.hosts, function(host) return host.name end), {}
-  for _, name in ipairs(order) do by_host[name] = {} end
-  local ways = {}
-  for _, host in ipairs(site.hosts) do
-    ways[host.name] = { is_local = host.is_local, as_root = library.settings.sudo and not host.is_local,
-      address = not host.entry and host.address or nil }
-  end
-  for _, report in ipairs(all) do
-    if not report.findings[1] and not report.unseen[1] then result.passed = result.passed + 1 end
-    for _, unseen in ipairs(report.unseen) do table.insert(result.not_seen, unseen) end
-    for _, note in ipairs(report.notes) do table.insert(result.notes, note) end
-    for _, finding in ipairs(report.findings) do
-      if not by_host[finding.host] then order[#order + 1], by_host[finding.host] = finding.host, {} end
-      table.insert(by_host[finding.host], finding)
-    end
-  end
-  for _, name in ipairs(order) do
-    for _, finding in ipairs(reports.ordered(by_host[name])) do
-      local command = finding.next and commands.text(finding.next, name, at_prompt, ways)
-      -- A command that had to be escaped or cut would do something else than it shows.
-      finding.command = command and reports.line(command) == command and command or nil
-      finding.next, finding.because, finding.evidence = nil, nil, data.list(finding.evidence)
-      finding.subjects, finding.needs = data.list(finding.subjects), data.list(finding.needs)
-      local counter = finding.kind == "problem" and "problems" or "unknown"
-      result[counter] = result[counter] + 1
-      table.insert(result.findings, finding)
-    end
-  end
-  result.healthy = not result.findings[1]
-  return result
 end
 
 --- Refuses a misspelt name, because `--only` would then check nothing and report a healthy site.
@@ -180,10 +143,11 @@ function run.check(options)
   ops.each(groups, { parallel = parallel + 1 }, function(jobs)
     ops.each(jobs, { parallel = #jobs + 1 }, function(job) attempt(job.report, job.run, job.subject, site) end)
   end)
+  local checks = {}
   for _, jobs in ipairs(groups) do
-    for _, job in ipairs(jobs) do all[#all + 1] = job.report end
+    for _, job in ipairs(jobs) do checks[#checks + 1] = job.report end
   end
-  local result = summary(site, all, options.prompt)
+  local result = verdict.of(site, all, checks, options)
   result.seconds = math.floor((ops.now() - started) * 10 + 0.5) / 10
   return result
 end

@@ -6,6 +6,16 @@
 
 local AWK = [=[
  function suspect(kind, text) { if (++printed[kind] <= 500) print kind, text; else cut[kind] = 1 }
+ function cgroup(pid,   file, line, group) {
+  file = "/proc/" pid "/cgroup"; group = "-"
+  while ((getline line < file) > 0) if (line ~ /^0::\/.|:name=systemd:\/./) { group = line; gsub(/ /, "", group) }
+  close(file)
+  return group
+}
+ function suspect_process(kind, pid, text) {
+  suspect(kind, pid " " text)
+  if (!(kind in cut)) print "cgroup", pid, cgroup(pid)
+}
  function in_container(pid,   depth) {
   for (depth = 0; depth < 64 && (pid = parent[pid]) > 1; depth++)
     if (name[pid] ~ /^(containerd-shim|docker-containe|conmon)/) return 1
@@ -19,7 +29,7 @@ local AWK = [=[
   file = "/proc/" pid "/limits"
   while ((getline line < file) > 0) if (line ~ /^Max open files/) { split(line, field, " "); break }
   close(file)
-  if (field[4] + 0 >= 16 && nears_limit(pid, field[4])) suspect("descriptors", pid " " field[4] " " name[pid])
+  if (field[4] + 0 >= 16 && nears_limit(pid, field[4])) suspect_process("descriptors", pid, field[4] " " name[pid])
 }
 # Listening sockets come first. The rest of the table can take seconds on a busy server.
  function listeners(file,   line, field, known) {
@@ -48,7 +58,7 @@ local AWK = [=[
 }
 # Finds the processes of the listening sockets. The cost is bounded: 300 processes, four workers of each server, and
 # only the lowest descriptors of a process that has many.
- function owners(   pid, count, workers, large, paths, i, command, line, file, group) {
+ function owners(   pid, count, workers, large, paths, i, command, line) {
   for (pid in name) {
     if (state[pid] == "Z" || pid + 0 == 1 || name[pid] ~ /^(sshd|sh$|bash$|sudo$|grep$|m?awk$|sleep$)/) continue
     if (name[pid] == name[parent[pid]] && ++workers[parent[pid]] > 4 || !is_open(pid, 2) || ++count > 300) continue
@@ -64,12 +74,7 @@ local AWK = [=[
     if (i in listening && (!(i in owner) || started[pid] + 0 < started[owner[i]] + 0)) owner[i] = pid
   }
   close(command)
-  for (i in owner) {
-    file = "/proc/" owner[i] "/cgroup"; group = "-"
-    while ((getline line < file) > 0) if (line ~ /^0::\/.|:name=systemd:\/./) { group = line; gsub(/ /, "", group) }
-    close(file)
-    print "owner", i, owner[i], group, name[owner[i]]
-  }
+  for (i in owner) print "owner", i, owner[i], cgroup(owner[i]), name[owner[i]]
 }
 # A router has a million routes, so only the beginning is read.
  function addresses(file,   line, field, last, count, known) {
@@ -120,11 +125,11 @@ END {
     if (!in_container(pid)) running[name[pid]]++
     if (name[pid] == "stat") suspect("probe", pid " " now - started[pid])
     if (now - started[pid] < 100 || name[pid] ~ /^sshd/ && name[parent[pid]] ~ /^sshd/) continue
-    if (state[pid] == "T" && tty[pid] == 0) suspect("stopped", pid " " name[pid])
+    if (state[pid] == "T" && tty[pid] == 0) suspect_process("stopped", pid, name[pid])
     check_descriptors(pid)
   }
   for (one in running) suspect("process", running[one] " " one)
-  for (pid in zombies) if (zombies[pid] > 9) suspect("zombies", pid " " zombies[pid] " " name[pid])
+  for (pid in zombies) if (zombies[pid] > 9) suspect_process("zombies", pid, zombies[pid] " " name[pid])
   for (file in pids) if (file ~ /max$/ && pids[file] != "max") {
     group = substr(file, 1, length(file) - 9)
     if (pids[group "/pids.current"] * 100 >= pids[file] * percent)

@@ -23,10 +23,10 @@ t.test("the check of the guide runs, and gives its evidence and next command", f
   t.equal(output, [[
 local  1001 mails are waiting
          next: ls -lt /var/spool/shop | head
-1 problem; 1 check on 1 host passed]])
+1 problem; 0 checks on 1 host passed]])
   t.equal(code, 2)
   t.equal({ triage(site, { "--only=site.mail" }, replaced("find", ":")) },
-    { 0, "no problem found; 2 checks on 1 host passed", "" })
+    { 0, "no problem found; 1 check on 1 host passed", "" })
 end)
 
 t.test("a check that fails or hangs is unknown, keeps its findings, and does not stop the others", function()
@@ -38,7 +38,7 @@ t.test("a check that fails or hangs is unknown, keeps its findings, and does not
   } } }]], { "--only", "site", "--json" })
   t.truthy(ops.now() - began < 60)
   local result = data.from_json(output)
-  t.equal({ code, result.healthy, result.problems, result.unknown, result.passed }, { 2, false, 21, 2, 1 })
+  t.equal({ code, result.healthy, result.problems, result.unknown, result.passed }, { 2, false, 21, 2, 0 })
   t.equal(result.findings[20].evidence[1], "and 980 more findings")
   t.equal(result.findings[22].text, "site.broken: no such table")
   t.equal(result.findings[23].text, "site.slow: no answer within 5s")
@@ -49,7 +49,8 @@ t.test("a wrong clock is found, unless the site allows or skips it", function()
   local _, output = triage("return {}", { "--only", "host.clock" }, env)
   t.equal(output:match("[^\n]*"), "local  its clock is 3 h ahead of the clock of this machine")
   for _, settings in ipairs { 'host = { clock_offset = "4h" }', 'skip = { "host.clock" }' } do
-    t.equal(triage(("return { settings = { triage = { %s } } }"):format(settings), { "--only", "host.clock" }, env), 0)
+    local site = ("return { settings = { triage = { %s } } }"):format(settings)
+    t.equal(triage(site, { "--only", "host.clock,host.reboot" }, env), 0)
   end
 end)
 
@@ -59,6 +60,24 @@ t.test("a host without a working tool is unknown", function()
 local  unknown: the survey has failed; it needs Linux with /proc, sh, grep, awk, date and stat
          | grep: broken
 0 problems, 1 unknown; 0 checks on 1 host passed]] })
+end)
+
+t.test("a gap keeps the exit code 0, but is in the last line and in the JSON", function()
+  local site = [[return { checks = { triage = { fine = function() end,
+    mail = function(_, report) report:not_seen("the mail queue", nil, "set mail_user") end } } }]]
+  local code, output = triage(site, { "--only", "site,zookeeper" })
+  t.equal({ code, (output:gsub(" %([%d.]+ s%)", "")) }, { 0, [[
+not seen on local: the mail queue
+incomplete, with 0 problems; 1 check on 1 host passed
+not fully checked: site (set mail_user); zookeeper
+]] })
+  local result = data.from_json((select(2, triage(site, { "--only", "site", "--json" }))))
+  t.equal({ result.healthy, result.complete, result.gaps },
+    { true, false, { { check = "site.mail", hosts = { "local" }, remedy = "set mail_user" } } })
+  for _, only in ipairs { "site.mail", "zookeeper" } do
+    code, output = triage(site, { "--only", only })
+    t.equal({ code, output:match("[^\n]*") }, { 2, ("triage  unknown: --only %s has checked nothing"):format(only) })
+  end
 end)
 
 t.test("a next command repeats an inventory that it would not find by itself", function()

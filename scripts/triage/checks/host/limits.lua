@@ -1,5 +1,6 @@
 -- Limits of the kernel that are almost reached: descriptors, tasks and connections. Also processes that cannot work.
 local format, settings = require "triage.lib.format", require("triage.library").settings
+local subjects = require "triage.internal.subjects"
 
 local limits = {}
 
@@ -27,8 +28,10 @@ function limits.descriptors(host, report)
   local used, limit = (host.survey.files["/proc/sys/fs/file-nr"] or ""):match("^(%d+)%s+%d+%s+(%d+)")
   if is_near(used, limit) then
     report:problem { stage = "resource", cause = "descriptors", next = { sh = { "sysctl", "fs.file-nr" } },
+      subjects = { "resource:descriptors" },
       text = ("the kernel has %s of %s files open (fs.file-max)"):format(used, limit) }
   end
+  report.has_checked = true
   if not host.is_root then report:not_seen("the open files of other users' processes (needs root)") end
   local argv, suspects = { "sh", "-c", COUNT, "sh" }, {}
   for index, line in ipairs(host.survey.lines.descriptors) do
@@ -39,7 +42,7 @@ function limits.descriptors(host, report)
   for pid, open, sockets in host:read(argv).stdout:gmatch("(%d+) (%d+) (%d+)") do
     local process = suspects[pid]
     if is_near(open, process.limit) then
-      report:problem { stage = "resource", cause = "descriptors",
+      report:problem { stage = "resource", cause = "descriptors", subjects = subjects.of_process(host, pid),
         text = ("%s (pid %s) has %s of %s file descriptors open"):format(process.name, pid, open, process.limit),
         evidence = { sockets .. " of them are sockets" }, next = { sh = ("ls -l /proc/%s/fd | tail"):format(pid) } }
     end
@@ -55,6 +58,7 @@ function limits.tasks(host, report)
     local limit = files["/proc/sys/kernel/" .. name]
     if is_near(threads, limit) then
       report:problem { stage = "resource", cause = "tasks", next = { sh = "ps -eo nlwp,pid,args --sort=-nlwp | head" },
+        subjects = { "resource:tasks" },
         text = ("the kernel has %s of %s tasks (kernel.%s)"):format(threads, limit, name) }
     end
   end
@@ -62,6 +66,7 @@ function limits.tasks(host, report)
     local pid, count, name = line:match("^(%d+) (%d+) (.*)")
     if count + 0 >= MANY_ZOMBIES then
       report:problem { stage = "resource", cause = "zombies", next = { sh = { "ps", "-f", "-p", pid } },
+        subjects = subjects.of_process(host, pid),
         text = ("%s (pid %s) does not reap its children: %s zombies"):format(name, pid, count) }
     end
   end
@@ -69,7 +74,8 @@ function limits.tasks(host, report)
     local used, limit, refused, directory = line:match("^(%d+) (%d+) (%d+) (.*)")
     if used and (refused ~= "0" or limit + 0 >= SMALL_TASK_LIMIT) then
       local owner, next = format.cgroup(directory)
-      report:problem { stage = "resource", cause = "tasks", because = { "zombies" }, next = next,
+      local own = { subjects.of_cgroup(directory) or "resource:tasks" }
+      report:problem { stage = "resource", cause = "tasks", subjects = own, needs = own, next = next,
         text = ("%s has %s of %s tasks"):format(owner, used, limit),
         evidence = { refused ~= "0" and "the kernel has refused " .. format.count(refused + 0, "fork") or nil } }
     end
@@ -77,7 +83,7 @@ function limits.tasks(host, report)
   for _, line in ipairs(lines.stopped) do
     local pid, name = line:match("^(%d+) (.*)")
     report:problem { stage = "process", cause = "stopped " .. name, next = { change = { "kill", "-CONT", pid } },
-      text = ("%s (pid %s) is stopped by a signal"):format(name, pid) }
+      subjects = subjects.of_process(host, pid), text = ("%s (pid %s) is stopped by a signal"):format(name, pid) }
   end
 end
 
@@ -89,6 +95,7 @@ function limits.network(host, report)
   local used, limit = survey.files[prefix .. "count"], survey.files[prefix .. "max"]
   if is_near(used, limit) then
     report:problem { stage = "resource", cause = "network", next = { sh = { "ss", "-s" } },
+      subjects = { "resource:network" },
       text = ("the connection tracking table has %s of %s entries; when it is full, packets are dropped")
         :format(used, limit) }
   end
@@ -104,7 +111,7 @@ function limits.network(host, report)
   for waiting, backlog, address, rest in result.stdout:gmatch("\nLISTEN +(%d+) +(%d+) +(%S+)([^\n]*)") do
     if waiting + 0 > backlog + 0 then
       local name = rest:match('users:%(%("(.-)",pid') or "the server"
-      report:problem { stage = "symptom", because = { "stopped " .. name, "descriptors", "tasks", "cpu limit", "cpu" },
+      report:problem { stage = "symptom", subjects = { "port:" .. address:match("%d*$") }, harms = true,
         text = ("%s does not accept connections on %s: %s wait, and its queue is full"):format(name, address, waiting),
         next = { sh = { "ss", "-ltnp" } } }
     end

@@ -1,5 +1,6 @@
 -- Memory and swap that run out, and processes that the kernel has killed for memory.
 local format, settings = require "triage.lib.format", require("triage.library").settings
+local subjects = require "triage.internal.subjects"
 
 local memory = {}
 
@@ -62,7 +63,7 @@ function memory.available(host, report)
   if info.SwapTotal > 0 then
     evidence[#evidence + 1] = ("swap: %s of %s free"):format(format.size(info.SwapFree), format.size(info.SwapTotal))
   end
-  report:problem { stage = "resource", cause = "memory", evidence = evidence,
+  report:problem { stage = "resource", cause = "memory", subjects = { "resource:memory" }, evidence = evidence,
     text = ("memory is short: %s of %s available"):format(format.size(available), format.size(total)),
     next = { sh = "ps -eo pid,rss,args --sort=-rss | head" } }
 end
@@ -113,7 +114,8 @@ local function kills_by_cgroup(host, report)
     -- With cgroup v2, the counters of the root and of a slice include those below them.
     if #counters == 1 or owner ~= "this host" and not owner:find("%.slice$") then
       if is_recent(host, directory) then
-        report:problem { stage = "resource", cause = "memory", text = text, next = next }
+        report:problem { stage = "resource", cause = "memory", text = text, next = next,
+          subjects = { subjects.of_cgroup(directory) or "resource:memory" } }
       else
         report:note(text .. ", at an unknown time")
       end
@@ -149,6 +151,9 @@ function memory.kills(host, report)
     report:problem { stage = "resource", cause = "memory", next = { sh = "dmesg -T | grep -i -e oom -e killed | tail" },
       text = ("the kernel killed %s for lack of memory %s ago%s"):format(name, format.age(kill.age),
         counts[name] > 1 and (", %d times in all"):format(counts[name]) or ""),
+      subjects = { subjects.of_cgroup(kill.cgroup or "") or "resource:memory" },
+      needs = { not kill.line:find("^Memory cgroup") and "resource:memory" or nil },
+      since = survey.time - survey.clock_offset - kill.age,
       evidence = { kill.line, kill.cgroup and "in the cgroup " .. kill.cgroup } }
   end
 end

@@ -121,15 +121,19 @@ end
 local function fullness(mount, usage)
   if has(mount.options, "ro") then return nil end
   local share = 1 - settings.host.disk_percent / 100
-  local problem = { stage = "resource", cause = "disk", evidence = {} }
+  local problem = { stage = "resource", subjects = { "mount:" .. mount.path, "resource:disk" }, evidence = {} }
+  -- A disk that still has room explains no other finding.
+  local is_full = usage.size > 0 and usage.free <= usage.size / 200
+  local lacks_inodes = usage.inodes > 0 and usage.free_inodes <= usage.inodes / 200
+  problem.cause = (is_full or lacks_inodes) and "disk" or nil
   if usage.size > 0 and usage.free <= usage.size * share and usage.free < settings.host.disk_free then
     problem.text = ("disk %s is %s: %s of %s free"):format(mount.path,
-      usage.free <= usage.size / 200 and "full" or "almost full", format.size(usage.free), format.size(usage.size))
+      is_full and "full" or "almost full", format.size(usage.free), format.size(usage.size))
     problem.next = { sh = { "du", "-xh", "-d", "2", mount.path } }
     return problem, false
   elseif usage.inodes > 0 and usage.free_inodes <= usage.inodes * share then
     problem.text = ("disk %s is %sout of inodes: %d of %d free"):format(mount.path,
-      usage.free_inodes <= usage.inodes / 200 and "" or "almost ", usage.free_inodes, usage.inodes)
+      lacks_inodes and "" or "almost ", usage.free_inodes, usage.inodes)
     problem.next = { sh = { "du", "-x", "--inodes", "-d", "2", mount.path } }
     return problem, true
   end
@@ -152,6 +156,7 @@ end
 function mounts.read_only(host, report)
   for _, mount in ipairs(chosen(host, wrongly_read_only)) do
     report:problem { stage = "resource", cause = "disk", text = ("disk %s is read-only"):format(mount.path),
+      subjects = { "mount:" .. mount.path, "resource:disk" },
       evidence = { wrongly_read_only(mount) }, next = { sh = "dmesg | tail -n 30" } }
   end
 end
@@ -176,6 +181,7 @@ end
 ---@return triage.Problem
 local function dead(mount, text, evidence)
   return { stage = "resource", cause = "mount", text = ("mount %s (%s) %s"):format(mount.path, mount.type, text),
+    subjects = { "mount:" .. mount.path, "resource:mount" },
     evidence = { evidence }, next = { sh = { "grep", "-F", mount.path, "/proc/mounts" } } }
 end
 
@@ -238,7 +244,7 @@ end
 local function may_hang(host, mount)
   -- An ignored mount is not probed, so it may be dead.
   return format.matches(settings.host.ignore_mounts, mount.path)
-    or list.filter(probed(host).findings, function(finding) return finding.cause ~= "disk" end)[1] ~= nil
+    or list.filter(probed(host).findings, function(finding) return not finding.text:find("^disk ") end)[1] ~= nil
 end
 
 --- The kernel lists a mount point without its symbolic links, so a path of /etc/fstab may be mounted under another one.
@@ -280,6 +286,7 @@ local function missing(host, report)
     local is_fine = target and (target.is_mounted or format.matches(ignored, target.path))
     if target and target.is_sure and not is_fine then
       report:problem { stage = "resource", cause = "mount", text = path .. " is in /etc/fstab, but is not mounted",
+        subjects = { "mount:" .. path },
         evidence = { target.path ~= path and "it resolves to " .. target.path or nil }, next = verify }
     elseif not is_fine then
       -- findmnt --verify would enter the mount that hangs.
@@ -293,6 +300,7 @@ end
 ---@param report triage.Report
 function mounts.answer(host, report)
   local result = probed(host)
+  report.has_checked = true
   for _, finding in ipairs(result.findings) do report[finding.kind](report, finding) end
   for _, unseen in ipairs(result.unseen) do report:not_seen(unseen.text) end
   missing(host, report)

@@ -1,7 +1,7 @@
 -- Tasks that wait for a CPU, for I/O or for memory. A host is sampled for a second only if its averages are high.
 local list = require "ops.list"
 local format, settings = require "triage.lib.format", require("triage.library").settings
-local memory = require "triage.checks.host.memory"
+local memory, subjects = require "triage.checks.host.memory", require "triage.internal.subjects"
 
 local pressure = {}
 
@@ -81,7 +81,8 @@ function pressure.waiting(host, report)
     return report:not_seen("OOM kills and pressure: it shares its kernel, and has no cgroup of its own")
   end
   if waits and waits >= limits.memory_pressure then
-    report:problem { stage = "resource", cause = "memory", because = { "memory" }, evidence = memory.largest(host),
+    report:problem { stage = "resource", cause = "memory", subjects = { "resource:reclaim" },
+      needs = { "resource:memory" }, evidence = memory.largest(host),
       text = ("it is swapping or reclaiming memory: all tasks wait %d%% of the time"):format(waits),
       next = { sh = { "vmstat", "1", "5" } } }
   end
@@ -97,13 +98,14 @@ function pressure.waiting(host, report)
   local without_psi = not cpu and ("the load average is %.1f"):format(load)
   -- The process that reads the states is runnable itself.
   if (is_cpu or not cpu) and runnable - 1 > many then
-    report:problem { stage = "resource", cause = "cpu", because = { "cpu limit" }, evidence = consumers(sample, "cpu"),
+    report:problem { stage = "resource", cause = "cpu", subjects = { "resource:cpu" },
+      evidence = consumers(sample, "cpu"),
       text = ("CPU is overloaded: %d threads want %s, and %s"):format(runnable - 1,
         format.count(cpu_count(survey), "CPU"), without_psi or ("tasks wait %d%% of the time"):format(cpu)),
       next = { sh = "top -b -n 1 | head -n 20" } }
   end
   if is_io or not cpu and blocked + 0 > many then
-    report:problem { stage = "resource", cause = "io", because = { "memory", "mount" },
+    report:problem { stage = "resource", cause = "io", subjects = { "resource:io" }, needs = { "resource:reclaim" },
       evidence = consumers(sample, "io"), next = { sh = "ps -eo state,pid,wchan:20,args | grep '^D'" },
       text = "I/O is overloaded: " .. (without_psi and ("%d threads wait for it, and %s"):format(blocked, without_psi)
         or ("all tasks wait %d%% of the time"):format(io)) }
@@ -127,6 +129,7 @@ function pressure.throttling(host, report)
     if periods >= 5 and throttled >= periods * THROTTLED_SHARE then
       local owner, next = format.cgroup(file:match("^(.*)/"))
       report:problem { stage = "resource", cause = "cpu limit", next = next,
+        subjects = { subjects.of_cgroup(file) or "resource:cpu" },
         text = ("%s is at its CPU limit: throttled in %d of %d periods"):format(owner, throttled, periods) }
     end
   end

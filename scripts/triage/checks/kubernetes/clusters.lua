@@ -2,6 +2,7 @@
 -- cluster, and its credential plugin may start a login.
 local k8s, list, ops = require "k8s", require "ops.list", require "ops"
 local format, settings = require "triage.lib.format", require("triage.library").settings
+local last_lines = require "triage.lib.last_lines"
 
 ---@class triage.Cluster
 ---@field name string  its context, or "kubernetes"; the host of its findings
@@ -74,13 +75,15 @@ function clusters.check(what, fn)
     ops.each(clusters.of(site), {}, function(cluster)
       clusters.probe(cluster)
       if not cluster.has_answer then
-        return report:not_seen("the cluster, because it cannot be queried", cluster.name)
+        return report:not_seen("the cluster, because it cannot be queried", cluster.name, false)
       end
       local _, failure = ops.try(function() fn(cluster, report) end, { "k8s.*" })
       if failure and failure.code == "k8s.forbidden" then
         report:not_seen(what .. " (forbidden)", cluster.name)
       elseif failure then
         report:unknown { host = cluster.name, text = what .. " cannot be read", evidence = { failure.message } }
+      else
+        report.has_checked = true
       end
     end)
   end
@@ -117,20 +120,61 @@ function clusters.warning(cluster, namespace, about)
   return last and ("event %s: %s"):format(last.reason, last.text), last
 end
 
+--- An object as the subject of a finding: "deployment:shop/web".
+---@param namespace string
+---@param about string  "deployment/web"
+---@return string
+function clusters.subject(namespace, about)
+  local kind, name = about:match("^(.-)/(.*)")
+  return ("%s:%s/%s"):format(kind, namespace, name)
+end
+
+--- Adds the last lines of a crashed container. A failure to read them must not hide the problem itself.
+---@param cluster triage.Cluster
+---@param problem table
+---@param name string  of the pod
+---@return boolean previous  the log is that of the container before its restart
+local function add_log(cluster, problem, name)
+  local lines, failure = {}, nil
+  -- A container that has ended, and has not been replaced yet, may have no previous log.
+  for _, previous in ipairs { true, false } do
+    failure = select(2, ops.try(function()
+      ops.deadline(settings.timeout * 0.15, function()
+        local pod = cluster.handle:pod(name, { namespace = problem.namespace })
+        for line in pod:logs { container = problem.crashed, previous = previous, tail = 10 } do
+          lines[#lines + 1] = not line.text:find("^unable to retrieve container logs") and line.text or nil
+        end
+      end)
+    end, { "k8s.*", "deadline.exceeded" }))
+    if lines[1] then
+      last_lines.add(problem, lines)
+      return previous
+    end
+  end
+  problem.evidence[#problem.evidence + 1] = failure and "its log is not available: " .. failure.message
+  return true
+end
+
 --- Reports problems about objects, the first ones with their last warning. Each is one more request to the API server.
 ---@param cluster triage.Cluster
 ---@param report triage.Report
----@param problems (triage.Problem|{ namespace: string, about: string, crashed: string? })[]  `crashed`: a container
+---@param problems (triage.Problem|{ namespace: string, about: string, owner: string?, crashed: string? })[]
+---  `crashed` is a container
 function clusters.report(cluster, report, problems)
   ops.each(problems, {}, function(problem, index)
     local kind, name = problem.about:match("^(.-)/(.*)")
     local place = ("%q, {namespace = %q}"):format(name, problem.namespace)
     problem.host, problem.evidence = cluster.name, list.filter(problem.evidence or {}, function(line) return line end)
-    problem.next = { lua = cluster.lua .. (problem.crashed
-      and (":pod(%s):logs{container = %q, previous = true}"):format(place, problem.crashed)
-      or (":object(%q, %s):inspect()"):format(kind, place)) }
-    if index > MOST_EVENTS then return end
-    problem.evidence[#problem.evidence + 1] = clusters.warning(cluster, problem.namespace, problem.about)
+    problem.subjects = { clusters.subject(problem.namespace, problem.about),
+      problem.owner and clusters.subject(problem.namespace, problem.owner) }
+    local previous = true
+    if index <= MOST_EVENTS and problem.crashed then previous = add_log(cluster, problem, name) end
+    if index <= MOST_EVENTS then
+      problem.evidence[#problem.evidence + 1] = clusters.warning(cluster, problem.namespace, problem.about)
+    end
+    problem.next = { lua = not problem.crashed and ("%s:object(%q, %s):inspect()"):format(cluster.lua, kind, place)
+      or ("for line in %s:pod(%s):logs{container = %q, %stail = 50} do print(line.text) end"):format(cluster.lua, place,
+        problem.crashed, previous and "previous = true, " or "") }
   end)
   for _, problem in ipairs(problems) do report:problem(problem) end
 end

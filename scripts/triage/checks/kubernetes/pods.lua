@@ -34,16 +34,24 @@ local function container_trouble(document)
   end
 end
 
+--- When a pod has last become ready or unready.
+---@param document table
+---@return string
+local function start_of(document)
+  local since = document.metadata.creationTimestamp
+  for _, condition in ipairs((document.status or {}).conditions or {}) do
+    if condition.type == "Ready" then since = condition.lastTransitionTime or since end
+  end
+  return since
+end
+
 --- A pod that starts or ends is not ready for a while, which is no finding within the grace period.
 ---@param pod k8s.PodStatus
 ---@param document table
 ---@return string? trouble
 ---@return table? container
 local function trouble_of(pod, document)
-  local grace, since = settings.kubernetes.grace, document.metadata.creationTimestamp
-  for _, condition in ipairs((document.status or {}).conditions or {}) do
-    if condition.type == "Ready" then since = condition.lastTransitionTime or since end
-  end
+  local grace, since = settings.kubernetes.grace, start_of(document)
   if pod.ending then
     local late = dates.age(document.metadata.deletionTimestamp)
     return late >= grace and ("is terminating, and %s late"):format(format.age(late)) or nil
@@ -83,11 +91,11 @@ return function(cluster, report)
         local finalizers = pod.ending and document.metadata.finalizers
         by_owner[key] = { stage = "process", cause = key, others = 0, namespace = namespace, owner = pod.owner,
           about = "pod/" .. pod.name, text = ("pod %s/%s %s"):format(namespace, pod.name, trouble),
-          crashed = container and container.name,
+          crashed = container and container.name, since = dates.parse(start_of(document)), harms = true,
           evidence = { pod.problem or false, finalizers and "finalizers: " .. table.concat(finalizers, ", ") or false },
-          because = list.map(list.filter(document.spec.volumes or {},
+          needs = list.map(list.filter(document.spec.volumes or {},
             function(one) return one.persistentVolumeClaim end),
-            function(volume) return namespace .. "/pvc/" .. volume.persistentVolumeClaim.claimName end) }
+            function(volume) return clusters.subject(namespace, "pvc/" .. volume.persistentVolumeClaim.claimName) end) }
         problems[#problems + 1] = by_owner[key]
       end
     end

@@ -34,9 +34,12 @@ end
 local function read(db, report)
   -- Reading the counters opens each table, which can overload a server with many tables. Counting opens none.
   local count = db:query("SELECT COUNT(*) AS n " .. OWN_TABLES)[1].n
-  if count == 0 then return report:not_seen("AUTO_INCREMENT counters (needs SELECT on the tables)") end
+  if count == 0 then
+    return report:not_seen("AUTO_INCREMENT counters (needs SELECT on the tables)", nil, "grant SELECT")
+  end
   if count > limits.tables then
-    return report:not_seen(("AUTO_INCREMENT counters, because there are more than %d tables"):format(limits.tables))
+    return report:not_seen(("AUTO_INCREMENT counters, because there are more than %d tables"):format(limits.tables),
+      nil, "raise the setting mysql.tables")
   end
   local suspects = db:query(("SELECT TABLE_SCHEMA AS db, TABLE_NAME AS name, CAST(AUTO_INCREMENT AS CHAR) AS counter "
     .. "%s AND (%s) ORDER BY AUTO_INCREMENT DESC LIMIT %d"):format(OWN_TABLES, near_any_end(), MAX_SUSPECTS))
@@ -49,6 +52,7 @@ local function read(db, report)
       local quoted = ("`%s`.`%s`"):format((suspect.db:gsub("`", "``")), (suspect.name:gsub("`", "``")))
       -- MySQL keeps the counter at the largest value, and MariaDB moves it one further.
       report:problem { stage = "resource", next = { sql = "SHOW CREATE TABLE " .. quoted },
+        subjects = { ("table:%s.%s"):format(suspect.db, suspect.name) },
         text = ("%s.%s %s"):format(suspect.db, suspect.name, next >= largest
           and "has no AUTO_INCREMENT values left, so inserts fail"
           or ("has used %d%% of its AUTO_INCREMENT values"):format(next / largest * 100)),

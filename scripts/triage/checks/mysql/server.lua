@@ -19,7 +19,8 @@ local SPARE_CONNECTIONS = 10
 -- SHOW needs no temporary table on disk and no table lock, so it answers on a full disk and during a lock wait.
 local VALUES = {
   "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('max_connections', 'max_user_connections', 'have_ssl', 'gtid_mode', "
-    .. "'wsrep_on', 'group_replication_group_name', 'server_id', 'read_only', 'gtid_executed', 'gtid_current_pos')",
+    .. "'wsrep_on', 'group_replication_group_name', 'server_id', 'read_only', 'gtid_executed', 'gtid_current_pos', "
+    .. "'datadir')",
   "SHOW GLOBAL STATUS WHERE Variable_name IN ('Threads_connected', 'Ssl_server_not_after', 'Ssl_server_not_before')",
 }
 
@@ -41,6 +42,37 @@ function server.runs_on(host)
   return host:in_group "mysql" or (host.processes.mysqld or host.processes.mariadbd) ~= nil
     or server.has_login(host) and host.ports[server.port(host)] == true
 end
+
+--- The unit of the server. Debian's MariaDB has the alias mysql.service, under which the journal has nothing.
+---@param host triage.Host
+---@return string
+function server.unit(host)
+  for _, one in ipairs(host.listeners or {}) do
+    if one.unit and (one.process == "mysqld" or one.process == "mariadbd") then return one.unit end
+  end
+  local unit = tostring(host.vars.mysql_service or require("mysql_ha.library").settings.service or "mysql")
+  local real = host.reachable and host.survey.has.systemd and host:once(server.unit, function()
+    local shown = host:evidence { "systemctl", "show", "-p", "Id,LoadState", "--", unit, "mariadb", "mysqld" }
+    return shown:match("Id=(%S+)\nLoadState=loaded") or false
+  end)
+  return real or unit:gsub("%.service$", "") .. ".service"
+end
+
+--- The server as the subject of a finding that its clients notice.
+---@param host triage.Host
+---@return string[]
+function server.subjects(host)
+  local names = { "port:" .. server.port(host), "unit:" .. server.unit(host) }
+  for _, one in ipairs(host.listeners or {}) do
+    names[#names + 1] = one.socket and "unit:" .. (one.unit or "") == names[2] and "socket:" .. one.socket or nil
+  end
+  return names
+end
+
+--- The data directory as a need, so that a full disk explains a finding only if the server writes to it.
+---@param seen triage.MysqlServer
+---@return string
+function server.files(seen) return "file:" .. (seen.values.datadir or "/var/lib/mysql") end
 
 --- The timeout of one query. It is short, so that a frozen server does not use up the check's time and hide the others.
 ---@return number
@@ -89,10 +121,12 @@ function server.check(fn)
   return function(host, report)
     if not server.has_login(host) then return report:not_seen(server.NO_LOGIN) end
     local seen = server.of(host)
-    if seen.failure then return report:not_seen("the sessions of MySQL, because it cannot be queried") end
+    if seen.failure then
+      return report:not_seen("the sessions of MySQL, because it cannot be queried", nil, false)
+    end
     local _, refusal = ops.try(function() server.in_turn(seen, function() fn(seen, report, host) end) end,
       { "mysql.access" })
-    if refusal then report:not_seen("the sessions of MySQL (needs the privilege PROCESS)") end
+    if refusal then report:not_seen("the sessions of MySQL (needs the privilege PROCESS)", nil, "grant PROCESS") end
   end
 end
 

@@ -1,6 +1,7 @@
 -- What the sessions of a MySQL server do: lock waits, open transactions, slow statements, and their number.
 local list, tables = require "ops.list", require "ops.table"
 local format, limits = require "triage.lib.format", require("triage.library").settings.mysql
+local server = require "triage.checks.mysql.server"
 
 local sessions = {}
 
@@ -46,7 +47,7 @@ end
 ---@return triage.Problem
 local function lock_problem(blocker)
   local waiting = format.count(blocker.blocks, "session")
-  local problem = { cause = "lock", because = { "disk" }, next = { lua = "HOST.mysql:blockers()" }, evidence = {
+  local problem = { cause = "lock", next = { lua = "HOST.mysql:blockers()" }, evidence = {
     ("the longest wait for %s is %s%s"):format(LOCKS[blocker.lock], format.age(blocker.waited),
       blocker.waiting_statement and ": " .. blocker.waiting_statement or ""),
     blocker.statement and "it runs: " .. blocker.statement } }
@@ -73,7 +74,14 @@ end
 ---@param report triage.Report
 ---@param host triage.Host
 function sessions.locks(seen, report, host)
-  for _, blocker in ipairs(blockers_of(seen, host)) do report:problem(lock_problem(blocker)) end
+  for _, blocker in ipairs(blockers_of(seen, host)) do
+    local problem = lock_problem(blocker)
+    problem.subjects, problem.since, problem.harms = server.subjects(host), os.time() - blocker.waited, true
+    table.insert(problem.subjects, "mysql:locks")
+    -- An idle holder does not wait for the disk.
+    problem.needs = { not blocker.idle and server.files(seen) or nil }
+    report:problem(problem)
+  end
 end
 
 --- The sessions that mysql.locks reports.
@@ -129,7 +137,8 @@ function sessions.transactions(seen, report, host)
     local row = by_id[transaction.id]
     local text, next = transaction_trouble(transaction, row)
     if text and not is_reported[transaction.id] then
-      report:problem { text = text, next = next, because = { "disk" }, evidence = {
+      report:problem { text = text, next = next, subjects = { "mysql:transactions" }, harms = true,
+        since = os.time() - transaction.age, evidence = {
         ("it has changed %s and locked %s, and InnoDB cannot purge old rows"):format(
           format.count(tonumber(transaction.changed) or 0, "row"), transaction.locked),
         row and row.Info and "it runs: " .. row.Info } }
@@ -164,11 +173,13 @@ function sessions.queries(seen, report, host)
       and row.State ~= "User lock"
   end)
   if #slow < limits.slow_sessions then return end
+  local longest = 0
+  for _, row in ipairs(slow) do longest = math.max(longest, row.Time) end
   local kinds = grouped(slow, function(row)
     return ("(%s) %s"):format(row.State or "", row.Info:gsub("'[^']*'?", "?"):gsub("%f[%w_]%d+", "?"))
   end)
-  report:problem { stage = "symptom", cause = "queries", because = { "disk", "io", "cpu", "memory" },
-    next = PROCESSLIST,
+  report:problem { stage = "symptom", cause = "queries", subjects = server.subjects(host), harms = true,
+    needs = { server.files(seen) }, since = os.time() - longest, next = PROCESSLIST,
     text = ("%d statements have been running for more than %s"):format(#slow, format.age(limits.slow_statement)),
     evidence = list.map({ unpack(kinds, 1, math.min(#kinds, 3)) },
       function(kind) return ("%d times %s"):format(#kind.rows, kind.key) end) }
@@ -186,7 +197,8 @@ end
 
 ---@param seen triage.MysqlServer
 ---@param report triage.Report
-function sessions.connections(seen, report)
+---@param host triage.Host
+function sessions.connections(seen, report, host)
   local clients, values = list.filter(seen.sessions, is_client), seen.values
   ---@param text string
   ---@param used number
@@ -194,8 +206,8 @@ function sessions.connections(seen, report)
   ---@param rows table[]
   local function compare(text, used, most, rows)
     if most == 0 or used < most * limits.connections_percent / 100 then return end
-    report:problem { stage = "symptom", because = { "lock", "queries", "disk" }, next = PROCESSLIST,
-      text = text:format(used, most), evidence = top_clients(rows) }
+    report:problem { stage = "symptom", subjects = server.subjects(host), needs = { "port:" .. server.port(host) },
+      next = PROCESSLIST, text = text:format(used, most), evidence = top_clients(rows) }
   end
   compare("MySQL uses %d of %d connections (max_connections)", values.threads_connected + 0, values.max_connections + 0,
     clients)

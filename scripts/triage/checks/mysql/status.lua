@@ -4,7 +4,7 @@ local groups, lag_evidence = require "triage.checks.mysql.groups", require "tria
 local server, settings = require "triage.checks.mysql.server", require("triage.library").settings
 local advice = require "triage.lib.advice"
 
-local CAUSES = { "disk", "lock", "memory", "descriptors", "service", "container", "certificate", "io", "cpu" }
+local REPLICATION = { "mysql:replication" }
 local REFUSALS = { "Too many connections", "is blocked because of many connection errors" }
 
 ---@param failure any
@@ -24,12 +24,14 @@ end
 ---@param report triage.Report
 local function report_silence(member, failure, report)
   local host = member.host
-  local problem = { host = member.name, stage = "process", because = CAUSES, evidence = { failure.message },
+  local problem = { host = member.name, stage = "process", evidence = { failure.message }, harms = true,
+    subjects = server.subjects(host), needs = { server.files(member.seen) },
     next = { sh = { "ss", "-tan", "sport", "=", ":" .. server.port(host) } } }
   local runs = (host.processes.mysqld or host.processes.mariadbd or host.ports[server.port(host)]) ~= nil
   local refusal = refusal_in(failure.message)
   if refusal then
     problem.text = "MySQL refuses connections: " .. refusal:gsub("^is", "this host is")
+    problem.stage, problem.needs = "symptom", { problem.subjects[1] }
   elseif is_late(failure) then
     problem.text = ("MySQL does not answer within %s"):format(ops.duration_text(server.patience()))
     problem.evidence = { runs and "its process runs, so it hangs, is overloaded, or is behind a firewall" or nil }
@@ -41,9 +43,22 @@ local function report_silence(member, failure, report)
     problem.text = "MySQL runs, but accepts no connection from here"
   else
     problem.text = "MySQL is down"
-    problem.next = { logs = host.vars.mysql_service or require("mysql_ha.library").settings.service or "mysql" }
+    problem.next = { logs = server.unit(host) }
   end
   report:problem(problem)
+end
+
+--- What replication needs: its source if it is not connected, and else the locks and the disk of its own server.
+---@param member triage.MysqlMember
+---@return string[]
+local function replication_needs(member)
+  local channel, source = member.channels[1], member.source
+  if channel and channel.io == "connecting" then
+    return { source and ("address:%s:%d"):format(source.name, server.port(source.host))
+      or ("address:%s:%d"):format(channel.primary_host, channel.primary_port) }
+  end
+  local is_applying = channel and channel.applier == "running" and channel.io == "running"
+  return is_applying and { "mysql:locks", server.files(member.seen) } or {}
 end
 
 --- The threads and the lag of a replica in a topology that mysql_ha does not judge.
@@ -51,7 +66,8 @@ end
 ---@param report triage.Report
 local function report_channels(member, report)
   for _, channel in ipairs(member.channels) do
-    local problem = { host = member.name, because = CAUSES, next = { lua = "HOST.mysql:replica_channels()" } }
+    local problem = { host = member.name, subjects = REPLICATION, needs = replication_needs(member),
+      next = { lua = "HOST.mysql:replica_channels()" } }
     local thread = channel.applier ~= "running" and "applier" or channel.io ~= "running" and "io"
     if thread then
       problem.text = ("the %s for %s is %s"):format(thread == "io" and "I/O thread" or thread, channel.primary_host,
@@ -91,7 +107,13 @@ end
 ---@param report triage.Report
 local function report_finding(finding, member, facts, report)
   local problem = advice.problem(finding, "mysql_ha.status")
-  problem.because, problem.stage = CAUSES, facts and facts.state ~= "up" and "process" or "state"
+  problem.stage, problem.subjects = facts and facts.state ~= "up" and "process" or "state", REPLICATION
+  if member and problem.stage == "process" then
+    problem.subjects, problem.needs = server.subjects(member.host), { server.files(member.seen) }
+  elseif member then
+    problem.needs = finding.text:find("disk") and { server.files(member.seen) }
+      or (finding.text:find(" s behind") or finding.text:find("I/O")) and replication_needs(member) or nil
+  end
   if member and finding.text:find(" is %d+ s behind") then
     problem.stage = "symptom"
     for _, line in ipairs(lag_evidence(member)) do table.insert(problem.evidence, line) end
@@ -163,7 +185,7 @@ return function(hosts, report)
   end
   local members = {}
   ops.each(list.filter(hosts, server.has_login), { parallel = settings.parallel }, function(host, index)
-    members[index] = member_of(host, report)
+    members[index], report.has_checked = member_of(host, report), true
   end)
   ops.each(groups.of(members), { parallel = settings.parallel }, function(group) report_group(group, report, ends) end)
 end

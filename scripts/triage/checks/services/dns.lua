@@ -48,7 +48,7 @@ return function(host, report)
   if servers[1] and not silent[1] then
     return report:note("a service has logged a failed DNS lookup, but the name servers answer now")
   end
-  report:problem { stage = "resource", cause = "dns", evidence = { line },
+  report:problem { stage = "resource", cause = "dns", subjects = { "resource:dns" }, evidence = { line },
     next = { sh = { "cat", "/etc/resolv.conf" } },
     text = not servers[1] and "DNS fails: it has no name server"
       or (#silent == #servers and "DNS fails: no name server answers (%s)" or "a name server does not answer (%s)")

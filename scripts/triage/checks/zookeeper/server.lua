@@ -20,11 +20,19 @@ function server.port(host)
   return tonumber(host.vars.zk_port or host.vars.zookeeper_port or "") or require("zookeeper.library").settings.port
 end
 
---- Without an inventory, nothing shows that the user wants its servers contacted.
+--- The server as the subject of a finding.
+---@param host triage.Host
+---@return string[]
+function server.subjects(host)
+  local unit = tostring(host.vars.zookeeper_service or require("zookeeper.library").settings.service or "zookeeper")
+  return { "port:" .. server.port(host), ("unit:%s.service"):format((unit:gsub("%.service$", ""))) }
+end
+
+--- Nothing shows that the user wants the servers of this machine contacted, unless the user has named it.
 ---@param host triage.Host
 ---@return boolean
 function server.runs_on(host)
-  return host:in_group "zookeeper" or host.entry ~= nil and host.processes.java ~= nil
+  return host:in_group "zookeeper" or (host.entry ~= nil or host.is_named) and host.processes.java ~= nil
     and host.ports[tonumber(host.vars.zk_port or host.vars.zookeeper_port or 2181)] == true
 end
 
@@ -60,13 +68,15 @@ function server.of(host)
 end
 
 --- A check of a server that serves. zookeeper.status reports the others.
----@param fn fun(seen: triage.ZookeeperServer, report: triage.Report)
+---@param fn fun(seen: triage.ZookeeperServer, report: triage.Report, host: triage.Host)
 ---@return fun(host: triage.Host, report: triage.Report)
 function server.check(fn)
   return function(host, report)
     local seen = server.of(host)
-    if not seen.mode then return report:not_seen("the clients of ZooKeeper, because it does not serve") end
-    fn(seen, report)
+    if not seen.mode then
+      return report:not_seen("the clients of ZooKeeper, because it does not serve", nil, false)
+    end
+    fn(seen, report, host)
   end
 end
 

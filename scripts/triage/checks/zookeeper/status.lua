@@ -3,7 +3,6 @@ local list, ops = require "ops.list", require "ops"
 local advice, settings = require "triage.lib.advice", require("triage.library").settings
 local server = require "triage.checks.zookeeper.server"
 
-local CAUSES = { "disk", "memory", "descriptors", "service", "container", "certificate", "connections", "io", "cpu" }
 -- A finding of zookeeper.status that begins so has the server as its subject.
 local VERBS = { "is", "runs", "does", "has", "cannot", "closes" }
 
@@ -18,7 +17,8 @@ local function hangs(seen) return seen.failure ~= nil and seen.failure.code == "
 local function report_answer(host, report, has_peers)
   local seen, port = server.of(host), server.port(host)
   local code = seen.failure and seen.failure.code
-  local problem = { host = host.name, stage = "process", because = CAUSES, evidence = { code and seen.failure.message },
+  local problem = { host = host.name, stage = "process", subjects = server.subjects(host),
+    evidence = { code and seen.failure.message },
     next = { logs = host.vars.zookeeper_service or require("zookeeper.library").settings.service } }
   if hangs(seen) then
     problem.text = ("ZooKeeper does not answer within %s"):format(ops.duration_text(server.patience()))
@@ -72,7 +72,7 @@ local function report_library(members, report)
   local state = require("zookeeper.lib.findings").read(group)
   if state.has_conflict then
     report:problem { text = "the members disagree about the ensemble", evidence = { state.problem },
-      next = { run = { "zookeeper.status" } } }
+      subjects = { "zookeeper:ensemble" }, next = { run = { "zookeeper.status" } } }
   end
   if state.problem then return state.problem end
   local rows, hosts = {}, {}
@@ -80,7 +80,8 @@ local function report_library(members, report)
   for _, row in ipairs(state.servers) do rows[row.name] = row end
   for _, finding in ipairs(state.findings) do
     local row, problem = rows[finding.server], advice.problem(finding, "zookeeper.status")
-    problem.because, problem.stage = CAUSES, row and not row.in_sync and "process" or "state"
+    problem.stage = row and not row.in_sync and "process" or "state"
+    problem.subjects = problem.stage == "process" and server.subjects(hosts[row.name]) or { "zookeeper:ensemble" }
     if row and finding.text == group:get(row.name).layout.control_problem then
       -- A site that never restarts its servers with opshost has no reason to configure that.
       report:note(finding.text, row.name)
@@ -103,7 +104,7 @@ end
 local function report_leaders(members, report)
   local leaders = list.filter(members, function(host) return server.of(host).mode == "leader" end)
   if not leaders[2] then return end
-  report:problem { next = { run = { "zookeeper.status" } },
+  report:problem { subjects = { "zookeeper:ensemble" }, next = { run = { "zookeeper.status" } },
     text = ("@zookeeper is split into several ensembles: %s are leaders"):format(
       table.concat(list.map(leaders, function(host) return host.name end), ", ")),
     evidence = { "if that is intended, keep only one ensemble in the group @zookeeper" } }
@@ -115,6 +116,7 @@ return function(hosts, report)
   -- The library's status must end before the check times out, so that each server's own answer is still reported.
   local ends = ops.now() + settings.timeout * 0.9
   ops.each(hosts, { parallel = settings.parallel }, server.of)
+  report.has_checked = true
   local members = list.filter(hosts, function(host) return host:in_group "zookeeper" end)
   local reason, failure = obstacle(members), nil
   if members[1] and not reason then

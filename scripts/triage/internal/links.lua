@@ -1,0 +1,260 @@
+-- Arranges the findings of a site: what is about one thing together, effects below their cause, and new ones first.
+-- Two findings are linked only through the same unit, port, socket, mount or address.
+local list, subjects = require "ops.list", require "triage.internal.subjects"
+
+local links = {}
+
+--- The findings about one thing. The first one leads.
+---@class triage.Entry
+---@field findings triage.Finding[]
+---@field cause triage.Entry?
+---@field effects triage.Entry[]
+
+---@class triage.Links
+---@field site triage.Site
+---@field hosts table<string, triage.Host>
+---@field on table<string, triage.Finding[]>  by host, in the order of the stages
+---@field entry_of table<triage.Finding, triage.Entry>
+---@field entries triage.Entry[]
+
+local STAGES = { resource = 1, process = 2, state = 3, symptom = 4 }
+
+---@param finding triage.Finding
+---@return boolean
+local function is_log(finding) return finding.check:find("^logs") ~= nil end
+
+--- Causes come first. The state of a unit says more than the silence of its server, and that more than log lines.
+---@param finding triage.Finding
+---@return number
+local function rank(finding)
+  return (finding.kind == "unknown" and 8 or 0) + (is_log(finding) and 5 or STAGES[finding.stage])
+    + (finding.check:find("^services") and 0 or finding.check:find("^host") and 0.2 or 0.4)
+end
+
+---@generic T
+---@param items T[]
+---@param key_of fun(item: T): number[]  compared in turn; equal items keep their order
+---@return T[]
+local function sorted(items, key_of)
+  local result, keys = {}, {}
+  for index, item in ipairs(items) do
+    result[index], keys[item] = item, key_of(item)
+    table.insert(keys[item], index)
+  end
+  table.sort(result, function(a, b)
+    for index, value in ipairs(keys[a]) do
+      if value ~= keys[b][index] then return value < keys[b][index] end
+    end
+    return false
+  end)
+  return result
+end
+
+--- Whether a finding is about one of these subjects. A resource affects only its main subject: the certificate of one
+--- port does not explain the other ports of that unit.
+---@param finding triage.Finding
+---@param names string[]
+---@return boolean
+local function is_about(finding, names)
+  for index, subject in ipairs(finding.subjects or {}) do
+    local counts = index == 1 or finding.stage ~= "resource" or not subject:find("^unit:")
+    if counts and list.contains(names, subjects.canonical(subject)) then return true end
+  end
+  return false
+end
+
+--- The main subject of a finding, and what that belongs to.
+---@param self triage.Links
+---@param finding triage.Finding
+---@return string[]
+local function thing_of(self, finding)
+  local main = (finding.subjects or {})[1]
+  local names = main and subjects.with_owners(self.hosts[finding.host], main) or {}
+  for _, subject in ipairs(finding.subjects or {}) do names[#names + 1] = subject:match("^unit:.*") end
+  -- Two files have nothing in common but their mount.
+  return list.filter(names, function(name) return name == main or not name:find("^mount:") end)
+end
+
+--- Whether `finding` only adds details to `leader`. Two bad states of a running server are two problems.
+---@param self triage.Links
+---@param finding triage.Finding
+---@param leader triage.Finding
+---@return boolean
+local function belongs_to(self, finding, leader)
+  if finding.kind ~= leader.kind or finding.stage == "resource" or leader.stage == "resource" then return false end
+  if leader.harmless then return false end
+  local is_detail = leader.stage == "process" or is_log(finding) and (leader.stage == "symptom" or is_log(leader))
+    or finding.stage == "symptom" and finding.check == leader.check
+  return is_detail and (is_about(leader, thing_of(self, finding)) or is_about(finding, thing_of(self, leader)))
+end
+
+---@param self triage.Links
+---@param finding triage.Finding
+---@return triage.Entry
+local function add_entry(self, finding)
+  local entry = { findings = { finding }, effects = {} }
+  self.entries[#self.entries + 1], self.entry_of[finding] = entry, entry
+  return entry
+end
+
+--- The first finding of a host that matches, and can be the cause of `entry` without closing a circle.
+---@param self triage.Links
+---@param entry triage.Entry
+---@param host string
+---@param matches fun(finding: triage.Finding): any
+---@return triage.Entry?
+local function find(self, entry, host, matches)
+  for _, finding in ipairs(self.on[host] or {}) do
+    -- A resource without a `cause` is a warning, such as a certificate that expires next week.
+    local above = (finding.stage ~= "resource" or finding.cause) and matches(finding) and self.entry_of[finding] or nil
+    local candidate = above
+    while above and above ~= entry do above = above.cause end
+    if candidate and not above then return candidate end
+  end
+end
+
+--- A server that listens only on the loopback address is a problem as soon as another host needs it.
+---@param self triage.Links
+---@param host triage.Host
+---@param port string
+---@return triage.Entry?
+local function loopback_only(self, host, port)
+  local bound = list.filter(host.listeners, function(one) return one.port == tonumber(port) end)
+  if not bound[1] or list.filter(bound, function(one) return not subjects.is_loopback(one.address) end)[1] then
+    return nil
+  end
+  local text = ("%s listens on port %s only at %s, but another host connects to it"):format(
+    bound[1].unit or bound[1].process or "the server", port, bound[1].address)
+  local finding = list.filter(self.on[host.name] or {}, function(one) return one.text == text end)[1]
+  if finding then return self.entry_of[finding] end
+  finding = { kind = "problem", check = "host.network", host = host.name, stage = "state", text = text, evidence = {},
+    subjects = {}, needs = {}, next = { sh = { "ss", "-ltnp", "sport", "=", ":" .. port } } }
+  self.on[host.name] = self.on[host.name] or {}
+  table.insert(self.on[host.name], finding)
+  return add_entry(self, finding)
+end
+
+---@param self triage.Links
+---@param entry triage.Entry
+---@param finding triage.Finding
+---@param need string
+---@return triage.Entry?
+local function supplier(self, entry, finding, need)
+  local own = self.hosts[finding.host]
+  local host, address, port = own, subjects.split(need)
+  if address then
+    host = subjects.host_at(self.site, own, address)
+    -- Containers reach each other by name.
+    need = host and "port:" .. port or "container:" .. address
+  end
+  host, port = host or own, need:match("^port:(%d+)")
+  local name, names = host and host.name or finding.host, subjects.with_owners(host, need)
+  local cause = port and host and host ~= own and not finding.harmless and loopback_only(self, host, port)
+    or find(self, entry, name, function(other)
+      -- The log of a server is no cause of its own symptoms.
+      local is_own = host == own and is_about(finding, names)
+      return is_about(other, names) and not (is_own and is_log(other))
+    end)
+  if cause or not host then return cause or nil end
+  if not host.reachable then
+    return find(self, entry, name, function(other) return other.check == "ssh" end)
+  end
+  if port and host.ports[tonumber(port)] or names[2] then return nil end
+  cause = find(self, entry, name, function(other)
+    return list.filter(other.may_serve or {}, function(place)
+      return place == names[1] or place:find("/$") and names[1]:sub(1, #place) == place
+    end)[1]
+  end)
+  local line = port and not is_about(finding, names) and ("nothing listens on port %s of %s"):format(port, name)
+  if line and not cause and not list.contains(finding.evidence, line) then table.insert(finding.evidence, line) end
+  return cause
+end
+
+--- `because` has bare words. They count for the checks of a site, and for a finding that names no subject.
+---@param self triage.Links
+---@param entry triage.Entry
+---@param finding triage.Finding
+---@return triage.Entry?
+local function named_cause(self, entry, finding)
+  if (finding.subjects or {})[1] and not finding.check:find("^site%.") then return nil end
+  for _, word in ipairs(finding.because or {}) do
+    local cause = find(self, entry, finding.host, function(other)
+      return other.cause == word and rank(other) < rank(finding) + 1
+    end)
+    if cause then return cause end
+  end
+end
+
+---@param self triage.Links
+---@param entry triage.Entry
+---@return triage.Entry?
+local function cause_of(self, entry)
+  local leader = entry.findings[1]
+  local thing = leader.stage ~= "resource" and thing_of(self, leader) or {}
+  local cause = find(self, entry, leader.host, function(other)
+    return other.stage == "resource" and is_about(other, thing)
+  end)
+  for _, finding in ipairs(entry.findings) do
+    for _, need in ipairs(finding.needs or {}) do cause = cause or supplier(self, entry, finding, need) end
+    cause = cause or named_cause(self, entry, finding)
+  end
+  return cause
+end
+
+--- The findings of an entry and of all its effects, in the order in which they are printed.
+---@param entry triage.Entry
+---@param result triage.Finding[]?
+---@return triage.Finding[]
+function links.flat(entry, result)
+  result = result or {}
+  for _, finding in ipairs(entry.findings) do result[#result + 1] = finding end
+  for _, effect in ipairs(entry.effects) do links.flat(effect, result) end
+  return result
+end
+
+---@param root triage.Entry
+---@param new_since number
+---@return number[]
+local function urgency(root, new_since)
+  local is_problem, fails, newest = false, false, nil
+  for _, finding in ipairs(links.flat(root)) do
+    is_problem = is_problem or finding.kind == "problem"
+    fails = fails or finding.harms == true and finding.stage == "symptom"
+    newest = finding.since and math.max(newest or 0, finding.since) or newest
+  end
+  local is_old = not fails and newest ~= nil and newest < new_since
+  return { is_problem and 0 or 1, is_old and 2 or (fails or newest) and 0 or 1, is_old and -newest or 0,
+    fails and (root.effects[1] or root.findings[2]) and 0 or 1, STAGES[root.findings[1].stage] }
+end
+
+--- The entries that have no cause, the most urgent first. It may add a finding, or a line of evidence.
+---@param site triage.Site
+---@param findings triage.Finding[]  in the order of the hosts
+---@param new_since number  a finding that has started since then is new
+---@return triage.Entry[]
+function links.arrange(site, findings, new_since)
+  ---@type triage.Links
+  local self, position = { site = site, hosts = {}, on = {}, entry_of = {}, entries = {} }, {}
+  for index, host in ipairs(site.hosts) do self.hosts[host.name], position[host.name] = host, index end
+  for _, finding in ipairs(sorted(findings, function(one) return { position[one.host] or math.huge, rank(one) } end)) do
+    local earlier = self.on[finding.host] or {}
+    local leader = list.filter(earlier, function(other)
+      return self.entry_of[other].findings[1] == other and belongs_to(self, finding, other)
+    end)[1]
+    if leader then
+      self.entry_of[finding] = self.entry_of[leader]
+      table.insert(self.entry_of[leader].findings, finding)
+    else
+      add_entry(self, finding)
+    end
+    earlier[#earlier + 1], self.on[finding.host] = finding, earlier
+  end
+  for _, entry in ipairs(self.entries) do
+    entry.cause = cause_of(self, entry)
+    if entry.cause then table.insert(entry.cause.effects, entry) end
+  end
+  return sorted(list.filter(self.entries, function(entry) return not entry.cause end),
+    function(root) return urgency(root, new_since) end)
+end
+
+return links

@@ -1,0 +1,133 @@
+-- How the findings of a site are linked, merged, ordered and turned into notes.
+local list, t = require "ops.list", require "testing"
+local last_lines, layout = require "triage.lib.last_lines", require "triage.lib.layout"
+local reports, survey = require "triage.lib.report", require "triage.lib.survey"
+local verdict = require "triage.internal.verdict"
+
+local NOW = os.time()
+
+local function host(name, address, listeners)
+  local ports = {}
+  for _, one in ipairs(listeners) do ports[one.port or 0] = true end
+  return { name = name, address = name .. ".test", listeners = listeners, ports = ports, reachable = true, vars = {},
+    once = function(_, _, fn) return fn() end, read = function() return { stdout = "10.0.0.3  db.internal\n" } end,
+    survey = survey.parse(("address %s\naddress 172.17.0.1\nmount / ext4 8:1 / rw rw - 0\n"):format(address)
+      .. "mount /var ext4 8:2 / rw rw - 0\nnow 9 1 1\nend\ntime 1\n", 1, 1) }
+end
+
+local function server(port, unit, at) return { address = at or "::", port = port, unit = unit, pid = port } end
+
+local SITE = { hosts = { host("web1", "10.0.0.1", { server(80, "nginx.service"), server(443, "nginx.service") }),
+  host("web2", "10.0.0.2", { server(80, "nginx.service") }),
+  host("db1", "10.0.0.3", { server(6379, "redis.service", "127.0.0.1") }) } }
+
+--- The text for findings, each given as { HOST, CHECK, TEXT, FIELD = VALUE }.
+local function printed(findings)
+  local result = verdict.of(SITE, {}, list.map(findings, function(finding)
+    local report = reports.new(finding[2], finding[1])
+    finding.text = finding[3]
+    report:problem(finding)
+    return report
+  end), {})
+  result.seconds = 0
+  return (layout.text(result):gsub("; 0 checks.*", "")), result
+end
+
+local function unit(where, name, fields)
+  fields[1], fields[2], fields[3], fields.stage = where, "services.units", name .. " failed", "process"
+  fields.subjects, fields.cause = { ("unit:%s.service"):format(name) }, "service"
+  return fields
+end
+
+local function errors(where, needs)
+  return { where, "web.pages", "port 80 answers 502", stage = "symptom", harms = true, subjects = { "port:80" },
+    needs = needs }
+end
+
+t.test("an old cause on another host leads, and equal effects are printed once", function()
+  local text, result = printed { errors("web1", { "address:10.0.0.3:3306" }),
+    errors("web2", { "address:db.internal:3306" }), unit("web1", "backup", { since = NOW - 9e4 }),
+    { "web1", "logs.host", "nginx logs errors", stage = "symptom", subjects = { "unit:nginx.service" } },
+    unit("db1", "mariadb", { since = NOW - 9e4, may_serve = { "port:3306" } }) }
+  t.equal(text, [[
+db1        mariadb failed
+web1,web2  so probably: port 80 answers 502
+             also: nginx logs errors
+note on web1: backup failed
+1 problem with 1 effect]])
+  t.equal(list.map(result.findings, function(one) return { one.host, one.effect_of or 0, one.part_of or 0 } end),
+    { { "db1", 0, 0 }, { "web1", 1, 0 }, { "web1", 0, 2 }, { "web2", 1, 0 } })
+  t.equal({ result.problems, result.findings[2].follows }, { 4, "services.units" })
+end)
+
+t.test("a word, another port, another mount or an address of several hosts links nothing", function()
+  local _, result = printed {
+    { "web1", "tls.servers", "expired", stage = "resource", cause = "certificate",
+      subjects = { "port:443", "unit:nginx.service" } },
+    { "web1", "host.space", "full", stage = "resource", cause = "disk", subjects = { "mount:/var", "resource:disk" } },
+    unit("web1", "app", { because = { "certificate", "disk" }, needs = { "file:/variable/x" } }), errors("web1", {}),
+    unit("db1", "worker", { needs = { "address:172.17.0.1:80" } }) }
+  t.equal(list.filter(result.findings, function(one) return one.follows end), {})
+end)
+
+t.test("a file follows its mount, and a site's own check the word that it names", function()
+  t.equal(printed { unit("web1", "app", { needs = { "file:/var/lib/x" } }),
+    { "web1", "site.mail", "mails wait", stage = "symptom", because = { "service" } },
+    { "web1", "host.space", "full", stage = "resource", cause = "disk", subjects = { "mount:/var" } } }, [[
+web1  full
+      so probably: app failed
+      so probably: mails wait
+1 problem with 2 effects]])
+end)
+
+t.test("new problems come first, and an old one stays if it harms", function()
+  t.equal(printed { unit("web1", "old", { since = NOW - 9e4, harms = true }),
+    { "web2", "host.space", "full", stage = "resource" }, unit("db1", "new", { since = NOW - 5 }),
+    unit("db1", "worker", { since = NOW, harmless = true }) }, [[
+db1   new failed
+web2  full
+web1  old failed
+note on db1: worker failed
+3 problems]])
+end)
+
+t.test("one unit that has failed for different reasons is two problems", function()
+  t.equal(printed { unit("web1", "app", { evidence = { "pid 4: no key" } }),
+    unit("web2", "app", { evidence = { "pid 75: no key" } }), unit("db1", "app", { evidence = { "bad port" } }) }, [[
+web1,web2  app failed
+             | pid 4: no key
+db1        app failed
+             | bad port
+2 problems]])
+end)
+
+t.test("a needed port that is closed, or open only to its own host, is named", function()
+  t.equal(printed { errors("web1", { "address:db1:6379" }), errors("web2", { "address:127.0.0.1:8000" }) }, [[
+db1   redis.service listens on port 6379 only at 127.0.0.1, but another host connects to it
+        next: opshost hosts read db1 -- ss -ltnp sport = :6379
+web1  so probably: port 80 answers 502
+web2  port 80 answers 502
+        | nothing listens on port 8000 of web2
+2 problems with 1 effect]])
+end)
+
+t.test("findings that need each other are all printed", function()
+  local _, result = printed { errors("web1", { "address:web2:80" }), errors("web2", { "address:web1:80" }) }
+  t.equal(result.problems, 2)
+end)
+
+t.test("the last lines of a log name what it needs", function()
+  for line, need in pairs {
+    ["dial tcp 10.0.0.5:5432: connect: connection refused"] = "address:10.0.0.5:5432",
+    ["(2003, \"Can't connect to MySQL server on 'db1' ([Errno 111] Connection refused)\")"] = "address:db1:3306",
+    ['connection to server at "db" (10.0.0.5), port 5432 failed'] = "address:10.0.0.5:5432",
+    ["12:30:01 Error 111 connecting to cache:6379."] = "address:cache:6379",
+    ["Can't connect to local server through socket '/run/mysqld/mysqld.sock' (2)"] = "socket:/run/mysqld/mysqld.sock",
+    ["cp: error writing '/srv/spool/new': No space left on device"] = "file:/srv/spool/new",
+    ["write: no space left on device"] = "resource:disk", ["connected to 10.0.0.5:5432"] = false,
+  } do
+    local problem = {}
+    last_lines.add(problem, { line })
+    t.equal(problem.needs, { need or nil })
+  end
+end)
