@@ -30,6 +30,14 @@ return library.define {
     docker = {
       ignore = param.strings { default = {}, doc = "containers that are not checked; * is any text" },
     },
+    logs = {
+      repeats = param.integer { default = 5, doc = "how often a failure must be logged within `recent`; any other"
+        .. " error needs twice as many lines" },
+      files = param.strings { default = {},
+        doc = "further log files, such as /srv/*/log/app.log; per host: triage_log_files" },
+      ignore = param.strings { default = {},
+        doc = "units, files or lines that are not reported, such as *cache miss*; * is any text" },
+    },
     mysql = {
       lock_wait = param.duration { default = "5s", doc = "how long a session may wait for a lock" },
       idle_transaction = param.duration { default = "5m", doc = "how long a session may be idle in a transaction" },

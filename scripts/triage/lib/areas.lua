@@ -25,4 +25,5 @@ return {
   (require "triage.checks.keepalived"),
   (require "triage.checks.kubernetes"),
   (require "triage.checks.tls"),
+  (require "triage.checks.logs"),
 }

@@ -1,0 +1,165 @@
+-- The check logs.host on generated files, with each awk of this machine.
+local list, machine, t = require "ops.list", require "local", require "testing"
+local findings, host_logs = require "triage.internal.logs.findings", require "triage.internal.logs.host_logs"
+local lines, reports = require "triage.internal.logs.lines", require "triage.lib.report"
+local script = require "triage.internal.logs.script"
+
+local MINUTE, HOUR, DAY = 60, 3600, 86400
+local REFUSED, ODD = "ERROR connect to 10.0.0.5:3306 failed: Connection refused", "ERROR no price for item #"
+
+--- The lines of series { TEXT, OLDEST AGE, NEWEST AGE, PAUSE } in the order of time. # is a number.
+local function log_of(series, form, offset)
+  local all, now = {}, os.time()
+  for _, one in ipairs(series) do
+    for age = one[2], one[3] or one[2], -(one[4] or 1) do
+      all[#all + 1] = { age, os.date("!" .. (form or "%F %T"), now - math.floor(age) + (offset or 0)) .. " "
+        .. one[1]:gsub("#", #all) .. "\n" }
+    end
+  end
+  table.sort(all, function(a, b) return a[1] > b[1] end)
+  return table.concat(list.map(all, function(line) return line[2] end))
+end
+
+--- Writes the files into a new folder, and returns it.
+local function folder_of(files)
+  local folder = machine.temp()
+  for name, text in pairs(files) do machine.write_file(folder .. "/" .. name, text) end
+  return folder
+end
+
+--- The logs *.log of a folder by their names, as the script has read them.
+local function read(folder, env)
+  local argv, program = script { recent = 1800, budget = 120, remote = {}, files = { folder .. "/*.log" } }
+  local result = machine.read(argv, { stdin = program, env = env or { TZ = "UTC0" }, timeout = "3m", accept = "any" })
+  t.equal({ result.stderr, result.stdout:sub(-4) }, { "", "end\n" })
+  local logs = {}
+  for _, log in ipairs((host_logs.parse(result.stdout))) do
+    if log.file:sub(1, #folder) == folder then logs[log.file:match("([^/]*)%.log$")] = log end
+  end
+  return logs, result.stdout
+end
+
+--- "new", "more", "again", "keeps", "note" or "quiet", and the problem.
+local function verdict(log)
+  local report = reports.new("logs.host", "web1")
+  findings.report({ log }, report)
+  local problem = report.findings[1]
+  if not problem then return report.notes[1] and "note" or "quiet" end
+  local text = problem.text:gsub("^%S+", "")
+  return text:match("new") or text:match("more") or text:match("again") or text:match("keeps"), problem
+end
+
+t.test("only what is new or much more frequent, and has not ended, is a problem", function()
+  local function nightly(age) return { REFUSED, age + 40, age, 2 } end
+  local history = { "INFO started", 3 * DAY }
+  local cases = {
+    { "new", history, { REFUSED, 60, 0, 5 } },
+    { "new", history, { ODD, 60, 0, 5 } },
+    { "new", history, { REFUSED, 5 * HOUR, 0, MINUTE } },
+    { "new", history, nightly(0), nightly(HOUR), nightly(2 * HOUR), nightly(3 * HOUR) },
+    { "more", { REFUSED, 3 * DAY, 0, 10 * MINUTE }, { REFUSED, 100, 0, 4 } },
+    { "more", { REFUSED, 2 * DAY, 0, 2 * MINUTE }, { REFUSED, 3 * HOUR, 0, 8 } },
+    { "more", history, nightly(0), nightly(30 * HOUR) },
+    { "again", nightly(0), { REFUSED, 22 * MINUTE, 20 * MINUTE } },
+    { "keeps", { REFUSED, 30, 0, 1 } },
+    { "keeps", { REFUSED, 3 * HOUR, 0, 10 } },
+    { "note", history, { REFUSED, 11 * MINUTE, 10 * MINUTE, 1 } },
+    { "note", { REFUSED, 2 * DAY, 0, 2 * MINUTE }, { REFUSED, 11 * MINUTE, 10 * MINUTE, 0.5 } },
+    { "note", { ODD, 100, 0, 5 } },
+    { "quiet", history, { REFUSED, 40, 0, 20 } },
+    { "quiet", { REFUSED, 2 * DAY, 0, MINUTE } },
+    { "quiet", { REFUSED, 20 * MINUTE, 0, MINUTE } },
+    { "quiet", history, { "WARNING cannot use the option x", 100, 0, 1 } },
+    { "quiet", history, nightly(0), nightly(DAY) },
+    { "quiet", nightly(0), nightly(HOUR), nightly(2 * HOUR), nightly(3 * HOUR) },
+    { "quiet", history, { REFUSED, 2 * HOUR, HOUR, 10 } },
+  }
+  local files = {}
+  for index, case in ipairs(cases) do files[index .. ".log"] = log_of { unpack(case, 2) } end
+  local logs = read(folder_of(files))
+  local wrong = {}
+  for index, case in ipairs(cases) do
+    local kind = verdict(logs[tostring(index)])
+    wrong[#wrong + 1] = kind ~= case[1] and ("case %d is %s"):format(index, kind) or nil
+  end
+  t.equal(wrong, {})
+  local _, problem = verdict(logs["3"])
+  t.equal({ problem.evidence, problem.needs, problem.harms }, { { REFUSED }, { "address:10.0.0.5:3306" }, true })
+  t.truthy(problem.text:find("^/.*/3%.log logs a new error, 301 times in the last 5 h$"), problem.text)
+  t.truthy(math.abs(os.time() - 5 * HOUR - problem.since) < 10 * MINUTE)
+end)
+
+t.test("the rotated files are the earlier period", function()
+  local now = log_of { { REFUSED, 10 * MINUTE, 0, 10 } }
+  local folder = folder_of { ["usual.log"] = now, ["usual.log.1"] = log_of { { REFUSED, 26 * HOUR, 610, 10 } },
+    ["new.log"] = now, ["new.log-20260301"] = log_of { { "INFO fine", DAY, HOUR, HOUR } },
+    ["packed.log"] = now, ["packed.log.1"] = log_of { { "INFO fine", DAY, HOUR, HOUR } } }
+  machine.run { "gzip", folder .. "/packed.log.1" }
+  local logs = read(folder)
+  t.equal({ verdict(logs.usual), verdict(logs.new), (verdict(logs.packed)) }, { "quiet", "new", "new" })
+end)
+
+t.test("a flood in a file of 10 GB is new, and the output stays small", function()
+  local folder = folder_of { ["huge.log"] = log_of { { "INFO fine", 2 * DAY, DAY, MINUTE } },
+    flood = "\n" .. log_of { { ODD, 20, 0, 0.001 } } }
+  machine.run { "sh", "-ec", 'cd "$0"; truncate -s 10G huge.log; cat flood >>huge.log', folder }
+  local logs, output = read(folder)
+  t.equal((verdict(logs.huge)), "new")
+  t.truthy(#output:match("huge%.log\n.-\nentry [^\n]*") < 2000)
+end)
+
+local TRACES = {
+  ["ConnectionError: db is away"] = 'ERROR request # failed\nTraceback (most recent call last):\n  File "a.py"\n'
+    .. '    run()\nKeyError: 1\n\nDuring handling of the above exception, another exception occurred:\n\n'
+    .. 'Traceback (most recent call last):\n  File "a.py", line 2\n    raise error\nConnectionError: db is away',
+  ["Caused by: java.io.IOException: gone"] = "ERROR request # failed\njava.lang.IllegalStateException: no\n"
+    .. "\tat a.B.fail(B.java:1)\nCaused by: java.io.IOException: gone\n\tat a.Error.c(Error.java:2)\n\t... 3 more",
+}
+
+t.test("a stack trace is one entry, in a file and in a container", function()
+  for telling, trace in pairs(TRACES) do
+    local text, entries = log_of { { trace, 11, 0 } }, {}
+    local _, problem = verdict(read(folder_of { ["a.log"] = text }).a)
+    t.equal({ problem.evidence, problem.text:match("%d+ times") }, { { telling }, "12 times" })
+    local add = lines.reader(function(entry, _, priority) entries[#entries + 1] = priority .. entry end)
+    for line in text:gmatch("(.-)\n") do add(line, 0) end
+    add(nil)
+    t.equal(table.concat(entries), (2 .. telling):rep(12))
+  end
+end)
+
+t.test("each awk reads the usual forms of a time, in the host's zone", function()
+  local forms = { { "%Y/%m/%d %T" }, { "%b %e %T web1 app[7]:" }, { "[%a %b %d %T.123456 %Y]" }, { "[%d-%b-%Y %T]" },
+    { "7:M %d %b %Y %T.123" }, { "E%m%d %T.123456" }, { "%y%m%d %k:%M:%S" }, { "%FT%T.123Z", 0 }, { "%F %T", 0 },
+    { "%FT%T-07:00", -7 * HOUR }, { "[%d/%b/%Y:%T +0100]", HOUR }, { '{"a":"b","time":"%FT%TZ","msg":', 0 } }
+  for _, awk in ipairs { "mawk", "gawk", "busybox" } do
+    local program = machine.read({ "sh", "-c", 'command -v "$0"', awk }, { accept = "any" }).stdout:match("%S+")
+    local files = { mawk = ('#!/bin/sh\nexec %s %s "$@"\n'):format(program, awk == "busybox" and "awk" or "") }
+    for index, form in ipairs(program and forms or {}) do
+      files[index .. ".log"] = log_of({ { "INFO fine", DAY }, { REFUSED, HOUR, 0, MINUTE } }, form[1], form[2] or 19800)
+    end
+    local folder = folder_of(files)
+    machine.run { "chmod", "+x", folder .. "/mawk" }
+    local logs = program and read(folder, { TZ = "IST-5:30", PATH = folder .. ":" .. os.getenv("PATH") })
+    for index, form in ipairs(program and forms or {}) do
+      local kind, problem = verdict(logs[tostring(index)])
+      t.truthy(kind == "new" and math.abs(os.time() - HOUR - problem.since) < 10 * MINUTE, awk .. " " .. form[1])
+    end
+  end
+end)
+
+t.test("without times, the order of the lines decides", function()
+  local fine, bad = ("served\n"):rep(500), (REFUSED .. "\n"):rep(20)
+  local logs = read(folder_of { ["now.log"] = fine .. bad, ["past.log"] = bad .. fine,
+    ["usual.log"] = (("served\n"):rep(30) .. REFUSED .. "\n"):rep(50) })
+  local kind, problem = verdict(logs.now)
+  t.equal({ kind, problem.since, problem.text:match(", (.*)") }, { "new", nil, "20 times in its last lines" })
+  t.equal({ select(2, verdict(logs.past)), (verdict(logs.usual)) }, { nil, "quiet" })
+end)
+
+t.test("a server's text and a file's name stay text", function()
+  local name = "it's $(touch x) a"
+  local _, problem = verdict(read(folder_of { [name .. ".log"] = log_of {
+    { "\27[31mERROR\27[0m timed out \27[2J\0\255\rend " .. ("x"):rep(20000), 11, 0 } } })[name])
+  t.equal(problem.evidence, { "ERROR timed out \\x1b[2J\\xff end ..." })
+end)

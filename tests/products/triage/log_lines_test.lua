@@ -1,0 +1,75 @@
+-- What triage makes of single log lines. The lines have the forms that the real programs write.
+local t = require "testing"
+local lines = require "triage.internal.logs.lines"
+
+local function nginx(level, text, client, path)
+  return ('2026/03/01 10:00:00 [%s] 41#41: *7 %s, client: %s, server: shop, request: "GET %s HTTP/1.1", '
+    .. 'upstream: "http://10.0.0.5:8000%s", host: "shop:8080"'):format(level, text, client or "192.0.2.1", path or "/",
+    path or "/")
+end
+local REFUSED = "connect() failed (111: Connection refused) while connecting to upstream"
+local function haproxy(route, status)
+  return ('192.0.2.1:4711 [01/Mar/2026:10:00:00.120] %s 0/0/-1/-1/0 %d 209 - - SC-- 1/1/0/0/0 0/0 "GET / HTTP/1.1"')
+    :format(route, status)
+end
+
+t.test("failures, errors and harmless lines", function()
+  for weight, texts in pairs {
+    failure = { nginx("error", REFUSED), nginx("error", REFUSED, nil, "/bad request"), haproxy("www shop/<NOSRV>", 503),
+      nginx("error", 'open() "/srv/a" failed (13: Permission denied)'),
+      "2026-03-01 10:00:00 7 [Warning] Access denied for user 'app'@'10.0.0.2' (using password: YES)",
+      "[01-Mar-2026 10:00:00] WARNING: [pool www] server reached pm.max_children setting (5), consider raising it",
+      '10.0.0.1 - - [01/Mar/2026:10:00:00 +0000] "GET / HTTP/1.1" 504 1 "-" "curl"', '{"level":"info","status":500}',
+      "dial tcp 10.0.0.5:6379: i/o timeout", "PHP Fatal error:  Uncaught TypeError: x in /srv/a.php:3" },
+    error = { "ERROR no price for item 7", '{"level":"error","msg":"bad row"}', "level=error msg=bad", "KeyError: 'id'",
+      "E0301 10:00:00.000000 1 sync.go:9] bad row", "upload failed" },
+    harmless = { nginx("error", 'open() "/srv/.env" failed (2: No such file or directory)'),
+      nginx("error", 'directory index of "/srv/" is forbidden'), haproxy("www www/<NOSRV>", 503), haproxy("a b/c", 200),
+      "[crit] 4#4: *1 SSL_do_handshake() failed (SSL: bad key share) while SSL handshaking, client: 192.0.2.1",
+      "error: kex_exchange_identification: Connection closed by remote host", "WARNING: cannot use the option x",
+      "[Sun Mar 01 10:00:00.1 2026] [authz_core:error] [pid 3] AH01630: client denied by server configuration: /a",
+      '10.0.0.1 - - [01/Mar/2026:10:00:00 +0000] "GET /error HTTP/1.1" 404 1 "-" "fatal"', "INFO retry after an error",
+      "[Warning] Aborted connection 5 to db: 'a' (Got an error reading communication packets)", "synced, 0 errors",
+      "done failed=0 error=<nil> timeout=30", "reopened /var/log/error.log", "using fail2ban and on-failure" },
+  } do
+    for _, text in ipairs(texts) do t.equal({ text, lines.weight(text, 6) or "harmless" }, { text, weight }) end
+  end
+  t.equal(lines.weight("EXT4-fs (sda1): bad block bitmap", 3), "error")
+end)
+
+t.test("numbers, ids, clients, times and paths do not split a pattern, but words do", function()
+  for _, pair in ipairs {
+    { nginx("error", REFUSED), nginx("error", REFUSED, "2001:db8::a", "/cart/shoes?a=b") },
+    { "Feb 28 23:59:59 ERROR job 7f3a-11 of ann@a.org took 3.5s", "Mar  1 00:00:01 ERROR job beef of bo@b.de took 9s" },
+    { 'level=error user=ann id="x" msg="no price"', 'level=error user=bob id="y" msg="no price"' },
+    { '{"level":"error","user":"ann","msg":"no price"}', '{"level":"error","user":"bob","msg":"no price"}' },
+  } do
+    t.equal(lines.pattern(pair[1]), lines.pattern(pair[2]))
+  end
+  t.truthy(lines.pattern('{"level":"error","msg":"slow"}') ~= lines.pattern('{"level":"error","msg":"lost"}'))
+  t.truthy(lines.pattern("ERROR db: refused") ~= lines.pattern("ERROR db: denied"))
+end)
+
+t.test("a line needs the servers that it names, but not its client", function()
+  for text, needs in pairs {
+    [nginx("error", REFUSED, nil, "/a/b")] = { "address:10.0.0.5:8000" },
+    ["connect() to unix:/run/app.sock failed (13: Permission denied)"] = { "socket:/run/app.sock" },
+    ["Error: connect ECONNREFUSED 127.0.0.1:6379"] = { "port:6379" },
+    ["read tcp 10.0.0.2:40112->10.0.0.5:5432: i/o timeout"] = { "address:10.0.0.5:5432" },
+    ["Can't connect to MySQL server on 'db1' ([Errno 111] Connection refused)"] = { "address:db1:3306" },
+    ["Can't connect to local server through socket '/run/mysqld/mysqld.sock'"] = { "socket:/run/mysqld/mysqld.sock" },
+    ["OSError: [Errno 28] No space left on device: '/srv/spool/7'"] = { "file:/srv/spool/7" },
+    ["ERROR main.go:71 failed at 10:00:00"] = {},
+    [haproxy("www shop/web1", 502)] = {},
+  } do
+    t.equal(lines.needs(text), needs)
+  end
+end)
+
+t.test("secrets are masked", function()
+  for _, text in ipairs { "ERROR mysql://app:hunter2@db/shop", "ERROR password=hunter2", '{"token":"hunter2"}',
+    "ERROR Authorization: Bearer hunter2", "ERROR CREATE USER a IDENTIFIED BY 'hunter2'",
+    nginx("error", REFUSED, nil, "/a?sig=hunter2"), "ERROR " .. ("x"):rep(1377) .. " db://app:hunter2-and-more@db" } do
+    t.truthy(not lines.shown(text):find("hunter"), text)
+  end
+end)
