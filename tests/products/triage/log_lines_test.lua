@@ -59,6 +59,8 @@ t.test("a line needs the servers that it names, but not its client", function()
     ["Can't connect to MySQL server on 'db1' ([Errno 111] Connection refused)"] = { "address:db1:3306" },
     ["Can't connect to local server through socket '/run/mysqld/mysqld.sock'"] = { "socket:/run/mysqld/mysqld.sock" },
     ["OSError: [Errno 28] No space left on device: '/srv/spool/7'"] = { "file:/srv/spool/7" },
+    ["open /srv/spool/7: permission denied"] = {},
+    ["accept4() failed (24: Too many open files)"] = { "resource:descriptors" },
     ["ERROR main.go:71 failed at 10:00:00"] = {},
     [haproxy("www shop/web1", 502)] = {},
   } do

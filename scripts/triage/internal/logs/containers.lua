@@ -7,6 +7,7 @@ local format, settings = require "triage.lib.format", require("triage.library").
 local containers = {}
 
 local MOST_LOGS, PARALLEL, TAIL, MOST_BYTES = 100, 4, 1000, 4 * 2 ^ 20
+local LATE = "no time was left"
 
 --- Adds lines to a log. It stops after TAIL lines or MOST_BYTES.
 ---@param log triage.Log
@@ -61,15 +62,17 @@ local function each_log(all, report, host, check)
       failure = select(2, ops.try(function() ops.deadline(settings.timeout * 0.25, check, one) end,
         { "deadline.exceeded", "docker.*", "k8s.*" }))
     end
+    report.has_checked = report.has_checked or not failure
     if failure and not failure.code:find("not_found$") then
       local reason = index > MOST_LOGS and ("only %d logs are read"):format(MOST_LOGS)
-        or failure.code == "deadline.exceeded" and "no time was left; raise the setting `timeout`" or failure.message
+        or failure.code == "deadline.exceeded" and LATE or failure.message
       missed[#missed + 1] = { name = one.name, reason = reason }
     end
   end)
   if not missed[1] then return end
   report:not_seen(("the log of %s%s: %s"):format(missed[1].name,
-    missed[2] and (" and %d more"):format(#missed - 1) or "", missed[1].reason), host)
+    missed[2] and (" and %d more"):format(#missed - 1) or "", missed[1].reason), host,
+    missed[1].reason == LATE and "raise the setting `timeout`" or nil)
 end
 
 ---@param host triage.Host
@@ -98,8 +101,8 @@ function containers.of_docker(host, report)
   end, { "deadline.exceeded", "docker.*" })
   if not all then
     local is_closed = failure.code ~= "deadline.exceeded" and host.reachable and not host.survey.has.docker_access
-    return report:not_seen(is_closed and "Docker (needs root, or the group docker)"
-      or "the logs of containers, because the engine does not answer")
+    if is_closed then return report:not_seen("Docker (needs root, or the group docker)") end
+    return report:not_seen("the logs of containers, because the engine does not answer", nil, false)
   end
   all = list.filter(all, function(one)
     return (one.status == "running" or one.status == "restarting") and not one.labels["io.kubernetes.pod.name"]
@@ -146,8 +149,8 @@ local function pods(cluster, report)
     local name = status.namespace .. "/" .. status.name
     for _, container in ipairs((pod:inspect().status or {}).containerStatuses or {}) do
       local log = { name = "pod " .. name, host = cluster.name, subjects = { "pod:" .. name }, entries = {}, spans = {},
-        next = { lua = ("%s:pod(%q, {namespace = %q}):logs{container = %q, tail = 50}"):format(cluster.lua, status.name,
-          status.namespace, container.name) } }
+        next = { lua = ("for line in %s:pod(%q, {namespace = %q}):logs{container = %q, tail = 50} do"
+          .. " print(line.text) end"):format(cluster.lua, status.name, status.namespace, container.name) } }
       local state, ended = container.state or {}, (container.lastState or {}).terminated
       if state.running or state.terminated or ended then
         local has_more = read_end(log, function(options)

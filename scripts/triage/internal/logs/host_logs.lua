@@ -140,17 +140,19 @@ function host_logs.check(host, report)
   end
   local logs, remarks = host_logs.parse(result.stdout)
   findings.report(logs, report)
+  report.has_checked = not remarks.no_journal or logs[1] ~= nil
   if remarks.no_journal then
     report:not_seen(host.is_root and "the journal, because it is empty (see Storage= in journald.conf)"
       or "the logs of units (needs root, or the group adm)")
   end
   for _, case in ipairs {
     { "closed", "%s (needs root, or the group adm)" },
-    { "missing", "%s, which the site lists as a log: it does not exist, or needs root" },
+    { "missing", "%s, which the site lists as a log: it does not exist" .. (host.is_root and "" or ", or needs root"),
+      host.is_root and "correct logs.files" or nil },
     { "remote", "%s, because a read from a network mount can hang" },
-    { "late", "%s, for lack of time; raise the setting `timeout`" },
+    { "late", "%s, for lack of time", "raise the setting `timeout`" },
   } do
-    if remarks[case[1]] then report:not_seen(case[2]:format(some(remarks[case[1]]))) end
+    if remarks[case[1]] then report:not_seen(case[2]:format(some(remarks[case[1]])), nil, case[3]) end
   end
   if remarks.crowded then report:not_seen("some errors of a log that has more than 800 kinds of them") end
   if not host.is_root then report:not_seen("the log files that other users' services have open (needs root)") end

@@ -1,5 +1,5 @@
 -- What a log line says: whether it is an error, its pattern, and what its writer has failed to reach.
-local ops = require "ops"
+local last_lines, ops = require "triage.lib.last_lines", require "ops"
 
 local lines = {}
 
@@ -121,7 +121,7 @@ function lines.pattern(text)
   return pattern:sub(1, 160)
 end
 
---- The addresses, sockets and files that a failure names, as `needs` of a finding.
+--- The addresses, sockets, files and resources that a failure names, as `needs` of a finding.
 ---@param text string
 ---@return string[]
 function lines.needs(text)
@@ -153,8 +153,10 @@ function lines.needs(text)
   end
   local database = text:match("M[ya]%a+ server on '([%w.-]+)'") or text:match("to server on '([%w.-]+)'")
   if database and not needs[1] then add_address(database, "3306") end
-  for path in text:gmatch("[%s\"'(=](/[%w_.-]+/[%w_./-]*[%w_])") do
-    if not is_known["socket:" .. path] and #needs < 8 then add("file:" .. path) end
+  local resources = {}
+  last_lines.add(resources, { text })
+  for _, need in ipairs(resources.needs) do
+    if need:find("^file:") or need:find("^resource:") then add(need) end
   end
   return needs
 end
