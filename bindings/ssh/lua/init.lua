@@ -44,7 +44,7 @@ module.exports.connect = from_inventory.connect(native.internal("ssh/default_use
 module.exports.host_keys = from_inventory.host_keys(module.exports.host_keys)
 
 -- The methods with their default for `on_error`. Changes stop at the first error, so that it is not ignored.
-local VERBS = { read = "collect", get = "collect", read_file = "collect", alive = "collect",
+local VERBS = { read = "collect", read_file = "collect", alive = "collect",
   run = "stop", put = "stop", write_file = "stop", edit = "stop" }
 
 local Hosts = {}
@@ -67,6 +67,10 @@ for verb, on_error in pairs(VERBS) do
       return host[verb](host, unpack(arguments, 1, count))
     end)
   end
+end
+
+function Hosts:get(from, to, options)
+  return each(self, "collect", native.internal("ssh/host_downloads").getter(self.names, from, to, options))
 end
 
 function Hosts:close()
@@ -109,8 +113,9 @@ module.fn { "hosts",
   },
   returns = "any",
   returns_doc = "an object with the methods read, run, put, get, read_file, write_file, edit and alive of a host;"
-    .. " each returns one "
-    .. "result for each host, like ops.each. Also each(fn), which calls fn(host, name), and close()",
+    .. " each returns one result for each host, like ops.each. With several hosts, or with the option per_host = true,"
+    .. " get(path, directory) writes DIRECTORY/HOST/PATH; each value has the local `path`. Also each(fn), which calls"
+    .. " fn(host, name), and close()",
   doc = "Connect to many hosts and use them like one",
   run = function(list, options)
     local hosts = { names = {}, by_name = {}, refused = {}, options = options }
@@ -118,7 +123,7 @@ module.fn { "hosts",
       for i, entry in ipairs(native.internal("inventory/selection").expand(list)) do
         local settings = type(entry) == "table" and entry or { host = entry }
         local name = settings.name or settings.host
-        if hosts.by_name[name] or hosts.refused[name] then name = name .. "#" .. i end
+        while hosts.by_name[name] or hosts.refused[name] do name = name .. "#" .. i end
         hosts.names[i] = name
         connect_one(hosts, name, settings)
       end

@@ -17,6 +17,10 @@ local unknown = {}
 ---@type table<string, true?>
 local unknown_directories = {}
 
+--- The directories that only the run will create for its downloads, by absolute path.
+---@type table<string, true?>
+local new_directories = {}
+
 --- The destinations that the journal has, by absolute path.
 ---@type table<string, true?>
 local noted = {}
@@ -100,6 +104,7 @@ local function plan(download, source, from, to, ...)
   local target = call_local("download_target", to)
   -- The download reports these itself, as in the run.
   local fails = target == "unusable" or target == "no directory" and native.planned_changes() == 0
+    and not new_directories[native.absolute_path(to):match("^(.*)/")]
   local diverts = not fails and target ~= "temporary"
   if diverts then call_local("divert_download", to) end
   local ok, result = native.pcall(download, source, from, to, ...)
@@ -126,6 +131,19 @@ function downloads.plans_directory(source, from, to)
   list(source, "the directory " .. from, to, false)
   hide_unknown_files()
   unknown_directories[native.absolute_path(to):gsub("/*$", "") .. "/"] = true
+  return true
+end
+
+---@param path string
+---@return "file"|"absent"|"no directory"|"temporary"|"unusable"
+function downloads.target_of(path) return call_local("download_target", path) end
+
+--- A plan creates no directory for downloads. False: create it, because this is a run, or it is temporary.
+---@param path string
+---@return boolean
+function downloads.plans_new_directory(path)
+  if not native.is_plan() or downloads.target_of(path) == "temporary" then return false end
+  new_directories[native.absolute_path(path)] = true
   return true
 end
 

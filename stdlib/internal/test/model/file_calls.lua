@@ -148,7 +148,9 @@ end
 calls.get = function(host, path, to, options)
   local node = existing(host, path, "file")
   local here = host.site.hosts["local"] or error('Host:get needs a model of this machine; add site:host("local")', 0)
-  calls.write_file(here, to, node.content, { mode = (options or {}).mode or node.mode })
+  -- The `get` of a group writes DIRECTORY/HOST/PATH. The model does not see how it creates the directories.
+  local is_of_group = path:find("^/") ~= nil and #to > #path and to:sub(-#path) == path
+  calls.write_file(here, to, node.content, { mode = (options or {}).mode or node.mode, parents = is_of_group })
   return { size = #node.content, sha256 = native.sha256(node.content), duration = 0 }
 end
 

@@ -26,7 +26,7 @@ local UNRECORDED = set_of [[
 local.log_in local.read_credentials local.delete_leftover ssh.look_up ssh.setting_files ssh.ask_tracked
 ssh.forget_tracked ssh.expect_leftover ssh.missed_leftovers docker.ask_tracked Database:client_options zk.lock_owner
 zk.lock_news Container:id Container:name Image:id Image:name Network:id Network:name local.download_target
-local.divert_download local.withdraw_download
+local.divert_download local.withdraw_download ssh.make_local_directory
 ]]
 
 --- What a test file may call itself, and what a mocked run may read of its own files, such as a template.

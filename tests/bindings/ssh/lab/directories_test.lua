@@ -4,6 +4,7 @@ local lab = require "bindings.ssh.lab.support"
 local machine = require "local"
 local ops = require "ops"
 local own = require "bindings.ssh.lab.own_server"
+local ssh = require "ssh"
 local t = require "testing"
 local test = t.test
 
@@ -94,4 +95,23 @@ test("a name from the server cannot leave the target", function()
     end
     other:close()
   end)
+end)
+
+test("get on a group gives each host a directory of its own, whatever its name", function()
+  local there, here, list = lab.folder(host), machine.temp(), {}
+  host:write_file(there .. "/log", "line")
+  for i, name in ipairs { "web", "WEB", "web", "..", "../x", "..%2Fx" } do
+    list[i] = { name = name, host = "127.9.0.1", port = tonumber(lab.env "LAB_SSH_PORT"), user = "keyonly",
+      key = lab.env "LAB_SSH_KEY", known_hosts = lab.env "LAB_SSH_KNOWN_HOSTS" }
+  end
+  local results = ssh.hosts(list):get(there .. "/../" .. there:match "[^/]*$" .. "/./log", here .. "/new/")
+  for i, name in ipairs { "web", "WEB#2", "web#3", "%2E%2E", "..%2Fx", "..%252Fx" } do
+    t.equal(results[i].value.path, here .. "/new/" .. name .. there .. "/%2E%2E/" .. there:match "[^/]*$" .. "/log")
+    t.equal(machine.read_file(results[i].value.path), "line")
+  end
+  local one = ssh.hosts { list[1] }
+  t.equal(one:get(there .. "/log", "file")[1].value.path, "file")
+  t.equal(one:get(there .. "/log", here, { per_host = true })[1].value.path, here .. "/web" .. there .. "/log")
+  t.raises("usage.argument", 'hosts:get: "file" is a file, but each host needs a directory in it; name a directory',
+    function() ssh.hosts(list):get(there .. "/log", "file") end)
 end)

@@ -50,5 +50,25 @@ holds "and writes nothing" test ! -e back
 run run p.lua
 exits 0 "the run"
 holds "downloads everything" diff -r --no-dereference site back
+
+for n in 2 3; do sed -n "s/^web1 address=127.9.0.1/web$n address=127.9.0.$n/p" hosts.ini >>hosts.ini.more; done
+cat hosts.ini.more >>hosts.ini
+procedure "local hosts = require('ssh').hosts 'web1,web2,web3'
+ctx:step('fetch', { run = function()
+  for _, result in ipairs(hosts:get('$there/a', 'logs/today')) do
+    assert(machine.read_file(result.value.path) == 'one\\n')
+  end
+  assert(not hosts:get('$there/', 'trees/', { recursive = true }).failed[1])
+end })" 'uses = { ssh = "observe", ["local"] = "observe" },'
+run plan p.lua
+exits 10 "a plan of downloads from several hosts"
+holds "lists each" grep -qF "download $there/a from web3 to logs/today/web3$there/a" "$TMPDIR/stdout"
+holds "and creates no directory" test ! -e logs -a ! -e trees
+run run p.lua
+exits 0 "the run"
+for name in web1 web2 web3; do
+  holds "has the file of $name" cmp site/a "logs/today/$name$there/a"
+  holds "and its directory" diff -r --no-dereference site "trees/$name$there"
+done
 rm -r "$there" "$there.copy"
 finish
