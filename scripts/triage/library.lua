@@ -38,6 +38,11 @@ return library.define {
       ignore = param.strings { default = {},
         doc = "units, files or lines that are not reported, such as *cache miss*; * is any text" },
     },
+    changes = {
+      releases = param.strings { default = { "/srv", "/opt", "/var/www", "/home", "/app" },
+        doc = "the directories with releases and configuration files of applications, four levels deep" },
+      ignore = param.strings { default = {}, doc = "files whose changes are not listed; * is any text" },
+    },
     mysql = {
       lock_wait = param.duration { default = "5s", doc = "how long a session may wait for a lock" },
       idle_transaction = param.duration { default = "5m", doc = "how long a session may be idle in a transaction" },

@@ -251,6 +251,25 @@ local stop = require("ops.procedure").last("ark.maintenance.stop", { target = "w
 print(stop and stop.state or "never stopped")]],
   run = function(name, options) return native.last_run(name, options.target) end,
 }
+module.record("SentChange", "The first change that a run has sent to a server in a period", {
+  { "run", "string", "the id of the run", required = true },
+  { "procedure", "string", "the name of its procedure or script", required = true },
+  { "state", "string", "of the run, as `opshost runs` shows it", required = true },
+  { "by", "string", "who began the run", required = true },
+  { "time", "number", "of the change, in seconds since 1970", required = true },
+  { "is_local", "boolean", "true: the server is this machine", required = true },
+  { "address", "string", "of another server" },
+  { "host", "string", "its name in the inventory" },
+  { "cluster", "string", "the context of a Kubernetes cluster" },
+})
+module.fn { "sent_changes",
+  params = { { "since", "duration", "the period, up to now" } },
+  returns = "SentChange[]", returns_doc = "one for each run and server, of the latest 1,000 runs",
+  doc = "List the servers that recent runs have changed, for a script that reports on a site",
+  example = [[
+for _, sent in ipairs(require("ops.procedure").sent_changes "1d") do print(sent.run, sent.host) end]],
+  run = function(since) return native.internal("history/sent_changes")(since) end,
+}
 
 -- The context -------------------------------------------------------------------------------------------------------
 

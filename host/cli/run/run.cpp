@@ -18,6 +18,7 @@
 #include "host/runtime/declare/procedure.hpp"
 #include "host/runtime/journal/script_journal.hpp"
 #include "host/runtime/log/log.hpp"
+#include "host/runtime/lua/protect.hpp"
 #include "host/runtime/lua/source/source_lexer.hpp"
 
 namespace opshost::cli {
@@ -78,6 +79,15 @@ void apply_retention(const SessionOptions& session, const Modules& modules) {
   }
 }
 
+/// For ops.procedure.sent_changes, which reads the stored runs.
+void add_history_natives(Runtime& runtime) {
+  const auto add = [&runtime](lua_State* inner) {
+    add_front_natives(inner, runtime);
+    return 0;
+  };
+  if (int count = 0; !lua::protect(runtime.vm().state(), add, count)) throw std::bad_alloc();
+}
+
 /// Sets `has_run` if it may have stored a run.
 int run_script(SessionOptions& session, RunOptions& options, const Modules& modules, const std::vector<Option>& ours,
                std::vector<std::string> arguments, bool& has_run) {
@@ -99,6 +109,7 @@ int run_script(SessionOptions& session, RunOptions& options, const Modules& modu
   arguments.erase(arguments.begin());
   refuse_ignored_options(name, script.text, arguments);
   take_saved_plan(arguments, options, script.text);
+  add_history_natives(*runtime);
   auto& vm = runtime->vm();
   const auto journal = std::make_shared<journal::ScriptJournal>(runtime->scheduler().io(), lasting_script_name(name),
                                                                 arguments, [&vm] { return lua::files_of(vm); });

@@ -1,0 +1,71 @@
+-- The changes just before the start of a problem. `triage.changes` prints the whole timeline.
+local list = require "ops.list"
+local format, reports = require "triage.lib.format", require "triage.lib.report"
+local host_changes = require "triage.internal.changes.host"
+local merge = require "triage.internal.changes.merge"
+local runs = require "triage.internal.changes.runs"
+
+local changes = {}
+
+local MAX_LINES = 4
+-- In seconds: how long before a start a change counts, and how long after it, because both times are rounded.
+local BEFORE, AFTER = 3600, 3
+-- The periods that are read. Most problems are recent, and the short period costs a host much less.
+local DAY, MONTH = 86400 + BEFORE, 31 * 86400
+
+-- The runs by period. The hosts of one triage share them, and hold the only references.
+local shared_runs = setmetatable({}, { __mode = "v" })
+
+---@param host triage.Host
+---@param age number
+---@return { changes: triage.Change[], unseen: string[], runs: table }
+local function read(host, age)
+  local found, unseen, failure = host_changes.read(host, age)
+  local all = shared_runs[age]
+  if not all or os.time() - all.read_at > 5 then all = { read_at = os.time(), list = runs.read(age) } end
+  shared_runs[age] = all
+  for _, run in ipairs(runs.on_host(all.list, host)) do found[#found + 1] = run end
+  if failure then unseen[#unseen + 1] = "recent changes: " .. failure end
+  return { changes = found, unseen = unseen, runs = all }
+end
+
+--- The lines of `before` for these changes.
+---@param all triage.Change[]
+---@param since number?
+---@return string[]
+function changes.lines(all, since)
+  local start = since or os.time()
+  local near = merge.of_host(list.filter(all, function(change)
+    return not change.is_effect and change.time >= start - BEFORE and change.time <= start + AFTER
+  end))
+  for _, change in ipairs(near) do change.last = change.last or change.time end
+  table.sort(near, function(a, b) return a.last < b.last or a.last == b.last and a.text < b.text end)
+  local lines = {}
+  for index = math.max(#near - MAX_LINES + 1, 1), #near do
+    local change = near[index]
+    lines[#lines + 1] = reports.line(("%s UTC, %s %s: %s"):format(
+      os.date(os.time() - change.last > 43200 and "!%Y-%m-%d %H:%M:%S" or "!%H:%M:%S", math.floor(change.last)),
+      format.age(start - change.last), since and "before" or "ago", change.text))
+  end
+  return lines
+end
+
+--- The latest changes on a host in the hour before a problem began: packages, files, releases, restarts, reboots,
+--- containers and runs of opshost. Crashes and automatic restarts are left out, because they are effects.
+---
+--- The first call for a host sends one command, and queries its Docker engine if it has one. That takes at most
+--- `settings.timeout`, so call it outside of a check's deadline. Further calls share the result; only a start more than
+--- a day ago needs a second command. A host that fails or hangs raises no error. Nothing is changed.
+---@param host triage.Host  one without a survey has no lines
+---@param since number?  the start, in seconds since 1970 on this machine's clock. nil: unknown, so the last hour counts
+---@return string[] lines  at most 4, oldest first, safe to print: "06:41:07 UTC, 12 s before: /etc/app.conf changed"
+---@return string[] unseen  what could not be read, and how to allow it. With these, no lines do not mean "no change"
+function changes.before(host, since)
+  local needed = os.time() - (since or os.time()) + BEFORE
+  if not host.reachable or needed > MONTH then return {}, {} end
+  local age = needed <= DAY and DAY or MONTH
+  local result = host:once("changes " .. age, function() return read(host, age) end)
+  return changes.lines(result.changes, since), list.map(result.unseen, reports.line)
+end
+
+return changes
