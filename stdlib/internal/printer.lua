@@ -128,12 +128,44 @@ function printer.print(value, options)
     { width = terminal.width, color = terminal.color, columns = options.columns }))
 end
 
---- Prints the values of one evaluated line: at a terminal as a person reads them, else as ops.print does.
+local OF_LOG_LINE = { text = true, time = true, output = true, stream = true, pod = true }
+
+local function is_log_line(item)
+  if type(item) ~= "table" or type(rawget(item, "text")) ~= "string" then return false end
+  for name in next, item do
+    if not OF_LOG_LINE[name] then return false end
+  end
+  return true
+end
+
+-- One line for each item of a stream: the text of a log, after its pod if it has one, or else JSON.
+local function print_items(next_item)
+  local function print_item(item, ...)
+    if item == nil then return false end
+    local is_text = not native.is_json_output() and ... == nil
+    if is_text and is_log_line(item) then
+      native.write((rawget(item, "pod") and tostring(item.pod) .. ": " or "") .. item.text .. "\n")
+    elseif is_text and type(item) == "string" then
+      native.write(item .. "\n")
+    else
+      print_json(... == nil and item or { item, ... })
+    end
+    return true
+  end
+  while print_item(next_item()) do end
+end
+
+--- Prints the values of one evaluated line: at a terminal as a person reads them, else as ops.print does. A stream is
+--- read to its end.
 function printer.print_each(values, count)
   local terminal = not native.is_json_output() and native.screen()
   for i = 1, count do
-    if terminal then
+    if type(values[i]) == "function" and not native.is_stream(values[i]) and not native.is_json_output() then
+      native.write("a function; add () to call it\n")
+    elseif terminal then
       native.internal("echo").show(values[i], terminal)
+    elseif native.is_stream(values[i]) then
+      print_items(values[i])
     else
       printer.print(values[i], {})
     end

@@ -16,7 +16,6 @@
 #include "host/cli/repl/prompt_journal.hpp"
 #include "host/cli/repl/recorded_line.hpp"
 #include "host/cli/run/eval.hpp"
-#include "host/cli/run/print_values.hpp"
 #include "host/runtime/base/os/terminal.hpp"
 #include "host/runtime/journal/incident.hpp"
 
@@ -55,7 +54,7 @@ class PipedRepl {
     }
     const bool is_recorded = journal::incident_name().has_value();
     if (is_recorded) begin_recorded_line(text, "");
-    const auto outcome = evaluate(runtime_, text, kReplChunk, {}, print_values);
+    const auto outcome = evaluate_line(runtime_, text, kReplChunk);
     if (!outcome.returned) report(outcome, options_, runtime_);
     if (is_recorded) end_recorded_line(!outcome.returned);
     if (outcome.returned) return;

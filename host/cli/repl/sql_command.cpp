@@ -16,6 +16,7 @@ namespace {
 struct SqlOptions {
   bool yes = false;
   bool csv = false;
+  bool diff = false;
   std::string max_rows;
   std::string timeout;
 };
@@ -26,8 +27,11 @@ int run_sql(const SessionOptions& session, const SqlOptions& options, const Modu
   if (const auto failed = read_inventory(session, *runtime)) return *failed;
   const auto journal = PromptJournal::attach(*runtime, "sql");
   const OneLinerConsent consent(session, *runtime, options.yes);
-  const auto given = present_fields(
-      {{"json", session.json}, {"csv", options.csv}, {"max_rows", options.max_rows}, {"timeout", options.timeout}});
+  const auto given = present_fields({{"json", session.json},
+                                     {"csv", options.csv},
+                                     {"diff", options.diff},
+                                     {"max_rows", options.max_rows},
+                                     {"timeout", options.timeout}});
   Value result;
   const auto outcome = run_front_end(*runtime, "prompt/sql/command", {text_list(arguments), given}, result);
   if (outcome.error.code().starts_with("usage.")) throw Error(outcome.error);
@@ -50,6 +54,8 @@ Command sql_command(const Modules& modules) {
   command.options = {
       json_option(session, "one JSON object for each row"),
       {"--csv", "", "the rows as CSV", [options](const std::string&) { options->csv = true; }},
+      {"--diff", "", "only the rows that differ between the servers",
+       [options](const std::string&) { options->diff = true; }},
       {"--max-rows", "N", "rows for each host (1000; all for JSON and CSV)",
        [options](const std::string& count) { options->max_rows = count; }},
       {"--timeout", "TIME", "how long a statement may take (60s)",

@@ -25,8 +25,10 @@ bool loads(lua_State* state, const std::string& text) {
 /// Prints the results as JSON or for a terminal. They are on the stack of an ended fiber, and that needs a running one.
 class KeptValues {
  public:
-  [[nodiscard]] OnReturn keeper() {
-    return [this](lua_State* thread, int count) {
+  /// Without `keeps_all`, it prints values at once unless one is a stream, whose failure must fail the line.
+  [[nodiscard]] OnReturn keeper(bool keeps_all) {
+    return [this, keeps_all](lua_State* thread, int count) {
+      if (!keeps_all && !has_function(thread, count)) return print_values(thread, count);
       count_ = count;
       lua_createtable(thread, count, 0);
       for (int i = 1; i <= count; ++i) {
@@ -37,12 +39,14 @@ class KeptValues {
     };
   }
 
-  Outcome print(Runtime& runtime) const {
+  Outcome print(Runtime& runtime, Outcome evaluated) const {
+    if (!evaluated.returned || reference_ == LUA_NOREF) return evaluated;
     lua_State* state = runtime.vm().state();
     lua::push_internal(state, "printer");
     lua_getfield(state, -1, "print_each");
     lua_remove(state, -2);
     lua_rawgeti(state, LUA_REGISTRYINDEX, reference_);
+    luaL_unref(state, LUA_REGISTRYINDEX, reference_);
     lua_pushinteger(state, count_);
     return runtime.run_prepared(2);
   }
@@ -67,11 +71,9 @@ std::string returning_values(lua_State* state, const std::string& text) {
 Outcome evaluate_and_print(const SessionOptions& options, Runtime& runtime, const std::string& text,
                            const std::vector<std::string>& arguments) {
   const auto source = returning_values(runtime.vm().state(), text);
-  if (!options.json && !is_terminal(STDOUT_FILENO))
-    return run_with_names(options, runtime, source, "=eval", arguments, print_values);
   KeptValues values;
-  auto outcome = run_with_names(options, runtime, source, "=eval", arguments, values.keeper());
-  return outcome.returned ? values.print(runtime) : outcome;
+  const auto keeper = values.keeper(options.json || is_terminal(STDOUT_FILENO));
+  return values.print(runtime, run_with_names(options, runtime, source, "=eval", arguments, keeper));
 }
 
 }  // namespace
@@ -79,6 +81,11 @@ Outcome evaluate_and_print(const SessionOptions& options, Runtime& runtime, cons
 Outcome evaluate(Runtime& runtime, const std::string& text, const std::string& chunk_name,
                  const std::vector<std::string>& arguments, const OnReturn& on_return) {
   return runtime.run_text(returning_values(runtime.vm().state(), text), chunk_name, arguments, on_return);
+}
+
+Outcome evaluate_line(Runtime& runtime, const std::string& text, const std::string& chunk_name) {
+  KeptValues values;
+  return values.print(runtime, evaluate(runtime, text, chunk_name, {}, values.keeper(false)));
 }
 
 Command eval_command(const Modules& modules) {

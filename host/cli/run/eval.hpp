@@ -14,4 +14,7 @@ using OnReturn = std::function<void(lua_State* thread, int count)>;
 Outcome evaluate(Runtime& runtime, const std::string& text, const std::string& chunk_name,
                  const std::vector<std::string>& arguments, const OnReturn& on_return);
 
+/// Runs Lua text, and prints its values.
+Outcome evaluate_line(Runtime& runtime, const std::string& text, const std::string& chunk_name);
+
 }  // namespace opshost::cli

@@ -49,8 +49,15 @@ bool push_printing(lua_State* main, lua_State* thread, int count) {
 
 }  // namespace
 
+bool has_function(lua_State* thread, int count) {
+  for (int i = 1; i <= count; ++i) {
+    if (lua_type(thread, -i) == LUA_TFUNCTION) return true;
+  }
+  return false;
+}
+
 void print_values(lua_State* thread, int count) {
-  if (!is_terminal(STDOUT_FILENO)) {
+  if (!is_terminal(STDOUT_FILENO) && !has_function(thread, count)) {
     const int first = lua_gettop(thread) - count + 1;
     for (int index = first; index < first + count; ++index) {
       standard_output().write(text_for_programs(thread, index) + "\n");
