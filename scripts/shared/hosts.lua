@@ -3,7 +3,7 @@ local data = require "data"
 local inventory = require "ops.inventory"
 local ops = require "ops"
 local ssh = require "ssh"
-local text = require "ops.text"
+local peers = require "shared.internal.peers"
 
 local options_json, verb, selection = ...
 if verb ~= "read" and verb ~= "run" then error("use `opshost hosts read` or `opshost hosts run`", 0) end
@@ -54,33 +54,12 @@ local function collect()
   return entries
 end
 
----@param entry table
----@return string
-local function output_of(entry)
-  if entry.error then
-    return ("[%s%s]\n"):format(entry.error.message, entry.error.maybe_applied and "; the command may have run" or "")
-  end
-  local output = entry.stdout:gsub("[^\n]$", "%0\n") .. entry.stderr:gsub("[^\n]$", "%0\n")
-    .. (entry.truncated and "[the output is truncated]\n" or "")
-    .. (entry.exit_code ~= 0 and ("[exit code %s]\n"):format(entry.exit_code) or "")
-  return output ~= "" and output or "[no output]\n"
-end
-
 ---@param entries table[]
 ---@return string
 local function folded(entries)
-  local rows, counts, common = {}, {}, nil
+  local rows, differences = {}, options.diff and peers.differences(entries) or {}
   for index, entry in ipairs(entries) do
-    local output = output_of(entry)
-    rows[index], counts[output] = { item = entry.host, ok = true, value = output }, (counts[output] or 0) + 1
-    if not entry.error and (not common or counts[output] > counts[common]) then common = output end
-  end
-  for index, row in ipairs(options.diff and common and rows or {}) do
-    if row.value == common then
-      row.value = "[the most common output]"
-    elseif not entries[index].error then
-      row.value = text.diff(common --[[@as string]], row.value):gsub("^%-%-%-[^\n]*\n%+%+%+[^\n]*\n", "")
-    end
+    rows[index] = { item = entry.host, ok = true, value = differences[index] or peers.output(entry) }
   end
   return ssh.folded(rows)
 end

@@ -46,7 +46,7 @@ local function request_of(command, rest, prompt)
     rest = rest:sub(after or 1)
     return word
   end
-  while command.takes_hosts and rest ~= "" and (rest:find("^%-%a") or not request.hosts) do
+  while command.takes_hosts and rest ~= "" and (rest:find("^%-%-?%a") or not request.hosts) do
     local word = next_word()
     if word:find("^%-") then
       local value = (command.options or {})[word] or request.usage("Unknown option " .. word)

@@ -226,7 +226,7 @@ local function complete_command(line, hosts)
   if name == ":watch" then return complete((rest:gsub("^ +%d[%w.]* ", ""):gsub("^ +", "")), hosts) end
   local command = text.find(commands, name, "name") or {}
   if not command.takes_hosts then return complete_file(line) end
-  local arguments = rest:gsub(" %-[utn] +%S+", ""):gsub(" %-%a", "")
+  local arguments = rest:gsub(" %-[utn] +%S+", ""):gsub(" %-%-?%a+", "")
   if arguments:find("^ +%S*$") then return offer(ending(arguments, "[^ ,!&]"), hosts) end
   return { typed = "", names = {}, about = name .. " " .. command.usage .. "\n" .. command.doc }
 end

@@ -53,6 +53,21 @@ local function script_of(request, verb, is_local)
     native.lua_string(request.rest), options)
 end
 
+--- Each host's difference from the most common output.
+---@param results prompt.Result[]
+---@return string
+local function differences(results)
+  local answers = text.map(results, function(result) return result.value end)
+  local outputs = text.map(answers, function(answer)
+    return { stdout = answer.stdout, stderr = answer.stderr, exit_code = answer.exit_code,
+      truncated = answer.stdout_dropped + answer.stderr_dropped > 0 }
+  end)
+  local shown = {}
+  local peers = native.globals.require("shared.internal.peers")
+  for i, difference in ipairs(peers.differences(outputs)) do shown[answers[i]] = difference end
+  return output.grouped(results, function(answer) return native.safe_lines(shown[answer], 0).text end)
+end
+
 ---@param request prompt.Request
 ---@return prompt.Done
 return function(request)
@@ -64,12 +79,13 @@ return function(request)
       change)
   end
   local selected = hosts.select(selection)
+  if request.options["--diff"] and not selected[2] then request.usage("--diff needs two or more hosts") end
   local results = hosts.each(selected, hosts.place, function(at)
     return place.call(at, verb, { "sh", "-c", request.rest },
       { accept = "any", as_user = request.options["-u"], timeout = request.options["-t"], max_output = MOST_OUTPUT })
   end)
   local terminal = native.screen() or {}
-  output.page(output.grouped(results, function(answer)
+  output.page(request.options["--diff"] and differences(results) or output.grouped(results, function(answer)
     return screen.text(answer, { width = terminal.width, color = terminal.color, is_part = true })
   end))
   local failures = text.map(results, function(result) return result.error or result.value.exit_code ~= 0 end)

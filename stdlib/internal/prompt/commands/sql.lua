@@ -26,7 +26,10 @@ return function(request)
   local max_rows = Sessions.row_count(request.options["-n"] --[[@as string?]])
   if max_rows == false then request.usage("-n takes a number from 1 on") end
   local selected = hosts.select(request.hosts --[[@as string]])
-  local sessions = Sessions.new(selected, { max_rows = max_rows or nil, timeout = request.options["-t"], flag = "-n" })
+  local diff = request.options["--diff"] ~= nil
+  if diff and not selected[2] then request.usage("--diff needs two or more hosts") end
+  local sessions = Sessions.new(selected,
+    { max_rows = max_rows or nil, timeout = request.options["-t"], flag = "-n", diff = diff })
   if request.rest == "" then
     if native.internal("prompt/session").is_watching then request.usage("Name a statement") end
     return native.internal("prompt/sql/mode").enter(request.hosts, sessions)

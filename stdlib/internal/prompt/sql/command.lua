@@ -48,7 +48,7 @@ local function write_json(host, row)
 end
 
 ---@param arguments string[]
----@param options { json: boolean, csv: boolean, max_rows: string?, timeout: string? }
+---@param options { json: boolean, csv: boolean, diff: boolean, max_rows: string?, timeout: string? }
 ---@return integer exit_code
 return function(arguments, options)
   if arguments[3] then
@@ -59,8 +59,13 @@ return function(arguments, options)
   if max_rows == false then
     text.fail("usage.option", '--max-rows takes a number from 1 on, got "%s"', options.max_rows)
   end
-  local sessions = Sessions.new(native.internal("prompt/hosts").select(arguments[1]), {
-    max_rows = max_rows or nil, timeout = options.timeout, flag = "--max-rows",
+  if options.diff and (options.json or options.csv) then
+    text.fail("usage.option", "--diff is for text output; leave out --diff, or --json and --csv")
+  end
+  local selected = native.internal("prompt/hosts").select(arguments[1])
+  if options.diff and not selected[2] then text.fail("usage.option", "--diff needs two or more hosts") end
+  local sessions = Sessions.new(selected, {
+    max_rows = max_rows or nil, timeout = options.timeout, flag = "--max-rows", diff = options.diff,
     stream = options.json and write_json or options.csv and csv_writer() or nil,
   })
   local exit_code = 0

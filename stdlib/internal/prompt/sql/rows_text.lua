@@ -109,6 +109,27 @@ local function table_text(part, shows_host)
   return native.fitted_table(columns, cells).text .. (cut[1] and output.note(about) or "")
 end
 
+--- Rows with other columns get a table of their own.
+---@param rows table[]
+---@param hosts string[] one for each row
+---@param is_vertical boolean?
+---@return string
+function rows_text.of_rows(rows, hosts, is_vertical)
+  local parts, by_key = {}, {}
+  for i, row in ipairs(rows) do
+    local key = table.concat(object.columns(row), "\0")
+    if not by_key[key] then
+      by_key[key] = { columns = object.columns(row), rows = {}, hosts = {} }
+      parts[#parts + 1] = by_key[key]
+    end
+    table.insert(by_key[key].rows, row)
+    table.insert(by_key[key].hosts, hosts[i])
+  end
+  return table.concat(text.map(parts, function(part)
+    return is_vertical and vertical(part) or table_text(part, true)
+  end))
+end
+
 --- Servers whose results have other columns get a table of their own.
 ---@param results prompt.Result[] with a sql.Answer each
 ---@param is_vertical boolean?

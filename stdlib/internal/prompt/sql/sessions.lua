@@ -21,6 +21,7 @@ local MOST_BYTES = 16 * 2 ^ 20
 ---@field max_rows integer?
 ---@field timeout any
 ---@field flag string the option that sets `max_rows`, for the notice
+---@field diff boolean? show only the rows that differ between the servers
 ---@field stream (fun(host: string, row: table))? gets each row, one host after the other, instead of a table
 
 ---@class sql.Answer
@@ -94,7 +95,7 @@ end
 ---@return sql.Answer
 function Sessions:query(session, sql, host, is_last)
   local stream, kept, count, bytes = self.options.stream, {}, 0, 0
-  local most = self.options.max_rows or stream and math.huge or USUAL_ROWS
+  local most = self.options.max_rows or (stream or self.options.diff) and math.huge or USUAL_ROWS
   local answer, rows = { results = { kept } }, session:rows(sql, nil, { timeout = self.options.timeout })
   for row in rows do
     count = count + 1
@@ -127,7 +128,7 @@ function Sessions:execute(session, sql, host)
   local is_alive, is_open = native.pcall(native.hidden("mysql")["Session:in_transaction"], session)
   self.in_transaction[host] = is_alive and is_open
   local stream, answer = self.options.stream, { change = change }
-  local most = self.options.max_rows or stream and math.huge or USUAL_ROWS
+  local most = self.options.max_rows or (stream or self.options.diff) and math.huge or USUAL_ROWS
   answer.results = text.map(change.results, function(rows)
     answer.is_cut = answer.is_cut or #rows > most
     local kept = text.append({}, rows, most --[[@as integer]])
@@ -179,7 +180,8 @@ function Sessions:show(results, statement)
     native.say(output.without_colors(about))
     return
   end
-  output.page(rows_text.of_results(results, statement.is_vertical) .. about)
+  local rows_of = self.options.diff and native.internal("prompt/sql/differences") or rows_text.of_results
+  output.page(rows_of(results, statement.is_vertical) .. about)
 end
 
 --- A host gets no further statement after one has failed on it.
