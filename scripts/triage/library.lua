@@ -68,6 +68,12 @@ return library.define {
       ignore = param.strings { default = {},
         doc = "objects that are not checked, such as test/*, shop/service/standby or node/spare1" },
     },
+    web = {
+      urls = param.strings { default = {},
+        doc = "URLs that this machine requests; those of the host variable triage_urls are requested from that host" },
+      ignore = param.strings { default = {},
+        doc = "URLs that get no request, and HAProxy's BACKEND/SERVER that are not reported; * is any text" },
+    },
     tls = {
       expiry = param.duration { default = "336h", doc = "a certificate that expires within this time is reported" },
       ports = param.strings { default = { "443", "2281", "2376", "6443", "8443" },

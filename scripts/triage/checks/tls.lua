@@ -2,68 +2,15 @@
 -- renewed file that the server has not loaded is a common cause of an outage.
 local k8s, list, machine, ops = require "k8s", require "ops.list", require "local", require "ops"
 local clusters, mysql = require "triage.checks.kubernetes.clusters", require "triage.checks.mysql.server"
-local dates, format = require "triage.lib.dates", require "triage.lib.format"
+local addresses, urls = require "triage.internal.web.addresses", require "triage.internal.web.urls"
+local certificates, web = require "triage.internal.tls.certificates", require "triage.internal.web.servers"
 local settings = require("triage.library").settings
 
--- Arguments: the options of s_client as one word, then the addresses to try. Nothing is verified, and loading the
--- system's CA certificates would take most of openssl's time.
-local READ = [[command -v openssl >/dev/null || exit 127
-export SSL_CERT_FILE=/dev/null SSL_CERT_DIR=/dev/null
-options=$1; shift
-for address; do
-  openssl s_client $options -connect "$address" </dev/null 2>/dev/null | openssl x509 -noout -dates -subject && exit
-done 2>/dev/null
-exit 1]]
+local MOST_HANDSHAKES = 30
 
----@alias triage.Certificate { subject: string?, from: string?, to: string?, next: triage.Next? }
-
----@param report triage.Report
----@param owner string  "port 443"
----@param certificate triage.Certificate
----@param host string?
-local function judge(report, owner, certificate, host)
-  local from, to, now = dates.parse(certificate.from), dates.parse(certificate.to), os.time()
-  if not to then
-    report:unknown { host = host, text = ("the certificate of %s has no readable date"):format(owner) }
-    return
-  end
-  local state = to < now and ("expired %s ago"):format(format.age(now - to))
-    or from and from > now + 300 and ("is not valid for another %s"):format(format.age(from - now))
-    or to - now < settings.tls.expiry and "expires in " .. format.age(to - now)
-  if not state then return end
-  report:problem { host = host, stage = "resource", cause = not state:find("^expires") and "certificate" or nil,
-    text = ("the certificate of %s %s"):format(owner, state), next = certificate.next,
-    evidence = { ("%svalid until %s"):format(certificate.subject and certificate.subject .. ", " or "",
-      certificate.to) } }
-end
-
---- Reads a certificate with openssl, and reports it.
----@param report triage.Report
----@param owner string
----@param read fun(argv: string[]): table
----@param target { addresses: string[], options: string?, host: string?, runs_on: string? }
-local function probe(report, owner, read, target)
-  local timeout = settings.timeout * 0.8
-  local result = ops.try(function()
-    return ops.deadline(timeout, read, { "sh", "-c", READ, "sh", target.options or "",
-      unpack(target.addresses) })
-  end, { "deadline.exceeded" })
-  if not result then
-    report:unknown { host = target.host,
-      text = ("the certificate of %s was not read within %s: the server hangs, or the host is overloaded"):format(owner,
-        ops.duration_text(timeout)) }
-    return
-  elseif result.exit_code ~= 0 then
-    report:not_seen(("the certificate of %s (%s)"):format(owner,
-      result.exit_code == 127 and "needs openssl" or "no TLS handshake"), target.host)
-    return
-  end
-  local out = result.stdout
-  local argv = { "openssl", "s_client", "-showcerts", "-connect", target.addresses[1] }
-  for word in (target.options or ""):gmatch("%S+") do argv[#argv + 1] = word end
-  judge(report, owner, { from = out:match("notBefore=([^\n]+)"), to = out:match("notAfter=([^\n]+)"),
-    subject = out:match("subject= ?([^\n]+)"), next = { sh = argv, host = target.runs_on } }, target.host)
-end
+---@param argv string[]
+---@return table
+local function read_here(argv) return machine.read(argv, { accept = "any", grace = 0.2 }) end
 
 ---@param host triage.Host
 ---@return integer[]  the ports with TLS on which something listens
@@ -85,14 +32,16 @@ end
 ---@param read function
 local function of_mysql(host, report, read)
   local seen = mysql.of(host)
-  local values = seen.values
+  local values, port = seen.values, mysql.port(host)
+  local target = { owner = "MySQL", addresses = { "127.0.0.1:" .. port }, options = "-starttls mysql",
+    subjects = { "port:" .. port } }
   if (values.ssl_server_not_after or "") ~= "" then
-    judge(report, "MySQL", { from = values.ssl_server_not_before, to = values.ssl_server_not_after,
-      next = { sql = "SHOW GLOBAL VARIABLES LIKE 'ssl_c%'" } })
+    certificates.judge(report, target, { from = values.ssl_server_not_before, to = values.ssl_server_not_after },
+      { sql = "SHOW GLOBAL VARIABLES LIKE 'ssl_c%'" })
     return
   end
   if host.reachable and (values.have_ssl == "YES" or seen.failure and seen.failure.code == "mysql.tls") then
-    probe(report, "MySQL", read, { addresses = { "127.0.0.1:" .. mysql.port(host) }, options = "-starttls mysql" })
+    certificates.probe(report, { target }, read)
   elseif values.have_ssl == "YES" or seen.failure then
     report:not_seen("the certificate of MySQL")
   end
@@ -102,6 +51,57 @@ end
 ---@return boolean
 local function has_mysql(host) return mysql.has_login(host) and mysql.runs_on(host) end
 
+--- One target for each certificate of the web servers, catch-all servers last.
+---@param host triage.Host
+---@return triage.TlsTarget[]
+---@return table<integer, boolean>  their ports
+local function web_targets(host)
+  local targets, catch_alls, is_known, ports = {}, {}, {}, {}
+  for _, server in ipairs(web.of(host)) do
+    for _, site in ipairs(server.sites) do
+      local address = addresses.join(site.address, site.port)
+      local key = ("%s %s %s"):format(address, site.name and site.certificate, site.name ~= nil)
+      if site.tls and not is_known[key] then
+        is_known[key], ports[site.port] = true, true
+        table.insert(site.is_catch_all and catch_alls or targets, { addresses = { address },
+          owner = "port " .. site.port .. (site.name and " for " .. site.name or ""), is_catch_all = site.is_catch_all,
+          options = site.name and "-servername " .. site.name, subjects = { "port:" .. site.port } })
+      end
+    end
+  end
+  for _, target in ipairs(catch_alls) do targets[#targets + 1] = target end
+  return targets, ports
+end
+
+---@param requests triage.WebRequest[]
+---@return triage.TlsTarget[]
+local function url_targets(requests)
+  return list.map(list.filter(requests, function(request) return request.tls == true end), function(request)
+    local address = addresses.join(request.address, request.port)
+    return { owner = address, addresses = { address }, options = "-servername " .. request.address }
+  end)
+end
+
+---@param host triage.Host
+---@param report triage.Report
+---@param read function
+local function of_ports(host, report, read)
+  local found, is_web = web_targets(host)
+  local targets = host.reachable and url_targets(urls.of_host(host)) or {}
+  for _, port in ipairs(list.filter(ports_of(host), function(port) return not is_web[port] end)) do
+    local listener = list.filter(host.listeners, function(one) return one.port == port end)[1]
+    local own = listener and addresses.split(addresses.join(listener.address, port))
+    targets[#targets + 1] = { owner = "port " .. port, subjects = { "port:" .. port },
+      addresses = { addresses.join(own or "127.0.0.1", port), not own and addresses.join("::1", port) or nil } }
+  end
+  for _, target in ipairs(found) do targets[#targets + 1] = target end
+  if #targets > MOST_HANDSHAKES then
+    report:not_seen(("%d certificates after the first %d"):format(#targets - MOST_HANDSHAKES, MOST_HANDSHAKES))
+    targets = { unpack(targets, 1, MOST_HANDSHAKES) }
+  end
+  if targets[1] then certificates.probe(report, targets, read) end
+end
+
 ---@param host triage.Host
 ---@param report triage.Report
 local function servers(host, report)
@@ -110,36 +110,61 @@ local function servers(host, report)
   local function read(argv) return host:read(argv) end
   ops.group(function(group)
     if has_mysql(host) then group:spawn(of_mysql, host, report, read) end
-    for _, port in ipairs(ports_of(host)) do
-      local own = (host.address:find(":") and "[%s]:%d" or "%s:%d"):format(host.address, port)
-      group:spawn(probe, report, "port " .. port, read, { addresses = { "127.0.0.1:" .. port, own } })
-    end
+    group:spawn(of_ports, host, report, read)
+  end)
+end
+
+---@param cluster triage.Cluster
+---@param report triage.Report
+---@return nil
+local function api_server(cluster, report)
+  clusters.probe(cluster)
+  local wanted, code = cluster.options.context, cluster.failure and cluster.failure.code
+  local context = (cluster.has_answer or code == "k8s.tls") and list.filter(
+    k8s.contexts { kubeconfig = cluster.options.kubeconfig },
+    function(one) return one.name == wanted or not wanted and one.current end)[1]
+  local address = context and (context.server or ""):match("^https://([^/]+)")
+  if not address then return report:not_seen("the certificate of the API server", cluster.name) end
+  certificates.probe(report,
+    { { owner = "the API server", addresses = { address:find(":%d+$") and address or address .. ":443" } } },
+    read_here, { host = cluster.name, runs_on = "local" })
+end
+
+local secrets = clusters.check("the TLS Secrets", require "triage.internal.tls.secrets")
+
+---@param hosts triage.Host[]
+---@param report triage.Report
+---@param site triage.Site
+local function of_clusters(hosts, report, site)
+  ops.group(function(group)
+    group:spawn(secrets, hosts, report, site)
+    for _, cluster in ipairs(clusters.of(site)) do group:spawn(api_server, cluster, report) end
   end)
 end
 
 ---@param _ triage.Host[]
 ---@param report triage.Report
 ---@param site triage.Site
-local function api_servers(_, report, site)
-  ops.each(clusters.of(site), {}, function(cluster)
-    clusters.probe(cluster)
-    local wanted, code = cluster.options.context, cluster.failure and cluster.failure.code
-    local context = (cluster.has_answer or code == "k8s.tls") and list.filter(
-      k8s.contexts { kubeconfig = cluster.options.kubeconfig },
-      function(one) return one.name == wanted or not wanted and one.current end)[1]
-    local address = context and (context.server or ""):match("^https://([^/]+)")
-    if not address then return report:not_seen("the certificate of the API server", cluster.name) end
-    probe(report, "the API server", function(argv) return machine.read(argv, { accept = "any", grace = 0.2 }) end,
-      { addresses = { address:find(":%d+$") and address or address .. ":443" }, host = cluster.name,
-        runs_on = "local" })
-  end)
+local function of_urls(_, report, site)
+  certificates.probe(report, url_targets(urls.of_site(site)), read_here, { host = "local", runs_on = "local" })
 end
+
+---@param site triage.Site
+---@return boolean
+local function has_clusters(site) return clusters.of(site)[1] ~= nil end
+
+---@return boolean
+local function no_host() return false end
 
 ---@type triage.Area
 return {
   name = "tls",
-  -- Without an inventory, nothing shows that the user wants the servers of this machine contacted.
-  applies = function(host) return host.entry ~= nil and (has_mysql(host) or ports_of(host)[1] ~= nil) end,
-  without_hosts = function(site) return clusters.of(site)[1] ~= nil end,
-  checks = { { name = "tls.servers", host = servers }, { name = "tls.kubernetes", site = api_servers } },
+  applies = function(host)
+    return has_mysql(host) or ports_of(host)[1] ~= nil or web.run_on(host) or host.vars.triage_urls ~= nil
+  end,
+  checks = {
+    { name = "tls.servers", host = servers },
+    { name = "tls.kubernetes", site = of_clusters, applies = no_host, without_hosts = has_clusters },
+    { name = "tls.urls", site = of_urls, applies = no_host, without_hosts = urls.are_listed },
+  },
 }

@@ -24,6 +24,7 @@ return {
   (require "triage.checks.zookeeper"),
   (require "triage.checks.keepalived"),
   (require "triage.checks.kubernetes"),
+  (require "triage.checks.web"),
   (require "triage.checks.tls"),
   (require "triage.checks.logs"),
 }
