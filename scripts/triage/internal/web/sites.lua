@@ -22,6 +22,7 @@ local servers, settings = require "triage.internal.web.servers", require("triage
 ---@field count integer  how many requests for the first URL have failed
 
 local MOST_REQUESTS, MOST_REPEATS = 30, 4
+local ERROR_WORDS = { "error", "exception", "fatal", "panic", "fail", "denied", "refused" }
 local ADVICE = "list a URL in triage_urls"
 
 --- A name that the upstream of a proxy accepts, from the configuration of its host. With another name, that host's
@@ -130,15 +131,20 @@ local function has_failed(request, answer)
   return requests.has_failed(answer)
 end
 
---- The lines that the upstream's unit has just logged. An application's 500 leaves nothing in the proxy's log.
+--- The last error that the upstream's unit has just logged. An application's 500 leaves nothing in the proxy's log.
 ---@param host triage.Host
 ---@param unit string
 ---@return string[]
 local function just_logged(host, unit)
-  local output = host:evidence { "journalctl", "-q", "--no-pager", "-n", "1", "-o", "cat",
+  local output = host:evidence { "journalctl", "-q", "--no-pager", "--reverse", "-n", "50", "-o", "cat",
     ("--since=-%ds"):format(requests.limit() * 2), "--unit=" .. unit }
-  local line = output:match("([^\n]+)%s*$")
-  return { line and ("%s: %s"):format(unit, ops.secret.mask(line)) }
+  for line in output:gmatch("[^\n]+") do
+    local text = line:find("^%S") and line:lower() or ""
+    if list.filter(ERROR_WORDS, function(word) return text:find(word, 1, true) ~= nil end)[1] then
+      return { ("%s: %s"):format(unit, ops.secret.mask(line)) }
+    end
+  end
+  return {}
 end
 
 --- Says where the server passes the request, and returns the unit that listens there.
