@@ -45,13 +45,13 @@ get() {
     failed=35
     if has openssl; then send openssl s_client -quiet -servername "${name%:*}" -connect "$place"; else echo code 127; fi
   elif has bash; then
-    send bash -c 'exec 3<>"/dev/tcp/$0/$1" || exit; head -n 5 >&3; head -c 4096 <&3; exit 0' "$address" "$port"
+    send bash -c 'exec 3<>"/dev/tcp/$0/$1" || exit; head -n 5 >&3; sed "/^.\$/q" <&3; exit 0' "$address" "$port"
   elif has nc; then send nc "$address" "$port"
   else echo code 127; fi
 }
 summary() {
-  awk -v number="$1" '/^HTTP\/[0-9.]+ [2-5]/ && !status { status = $2 } /^[Ss]erver:/ { server = "server" }
-    /^code [0-9]+$/ { code = $2 } NR > 200 && status { exit }
+  head -c 65536 | awk -v number="$1" '/^HTTP\/[0-9.]+ [2-5]/ && !status { status = $2 }
+    /^[Ss]erver:/ { server = "server" } /^code [0-9]+$/ { code = $2 }
     END { print "answer", number, code + 0, status + 0, server }'
 }
 limit=$1 logs= number=0; shift
@@ -77,7 +77,7 @@ printf %s "$logs" | while read -r before file; do
 done]=]
 
 local FAILURES = { [6] = "unresolved", [7] = "refused", [28] = "hang", [35] = "handshake", [52] = "closed",
-  [55] = "closed", [56] = "closed", [127] = "no_client" }
+  [55] = "closed", [56] = "closed", [16] = "closed", [92] = "closed", [127] = "no_client" }
 local DESCRIPTIONS = { unresolved = "has no address in DNS", refused = "refuses the connection",
   hang = "does not answer within %d s", handshake = "fails the TLS handshake", other = "sends no valid HTTP",
   closed = "closes the connection without an answer" }

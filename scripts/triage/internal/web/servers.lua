@@ -62,7 +62,7 @@ end
 ---@return string|false|nil  nil: the server does not listen there. false: a virtual address that another host has now
 local function address_of(host, server, site)
   local own, wanted = host.survey.lines.address, site.address
-  local literal = wanted and (wanted:find("^[%d.]+$") or wanted:find(":")) and wanted
+  local literal = wanted and (wanted:find("^[%d.]+$") or wanted:find("^%x*:[%x:.]+$")) and wanted
   for _, listener in ipairs(host.listeners) do
     local is_any = listener.address == "0.0.0.0" or listener.address == "::"
     local is_own = (listener.process or server.process) == server.process
@@ -88,7 +88,10 @@ local function locate(host, server)
     site.address, is_known[key], is_open[site.port] = address or nil, true, is_open[site.port] or address ~= nil
     return is_new or false
   end)
-  for _, site in ipairs(server.is_exact and all or {}) do
+  -- A server without any listener here may run in another network namespace.
+  local is_here = server.sites[1]
+    or list.filter(host.listeners, function(one) return one.process == server.process end)[1]
+  for _, site in ipairs(server.is_exact and is_here and all or {}) do
     if not is_open[site.port] then server.closed[#server.closed + 1], is_open[site.port] = site.port, true end
   end
 end

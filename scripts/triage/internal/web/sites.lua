@@ -25,14 +25,28 @@ local MOST_REQUESTS, MOST_REPEATS = 30, 4
 local ERROR_WORDS = { "error", "exception", "fatal", "panic", "fail", "denied", "refused" }
 local ADVICE = "list a URL in triage_urls"
 
+---@param all triage.WebServer[]
+---@param port integer?  default is any
+---@return string?
+local function any_name(all, port)
+  for _, server in ipairs(all) do
+    for _, site in ipairs(server.sites) do
+      if site.name and site.port == (port or site.port) then return site.name end
+    end
+  end
+  return nil
+end
+
 --- A name that the upstream of a proxy accepts, from the configuration of its host. With another name, that host's
 --- catch-all would answer instead of the application.
 ---@param route triage.WebRoute
+---@param own triage.WebServer[]  of the proxy's host
 ---@param site triage.Site
 ---@param known table<triage.Host, triage.WebServer[]>
 ---@return string?
-local function name_at_upstream(route, site, known)
+local function name_at_upstream(route, own, site, known)
   for _, upstream in ipairs(route.upstreams) do
+    if upstream:find("^port:") then return any_name(own, tonumber(upstream:sub(6))) end
     local address, port = addresses.split(upstream:match("^address:(.*)") or "")
     local peer = address and list.filter(site.hosts, function(host)
       return host.reachable and servers.run_on(host)
@@ -42,11 +56,7 @@ local function name_at_upstream(route, site, known)
       known[peer] = known[peer] or ops.try(function()
         return ops.deadline(settings.timeout * 0.3, servers.read, peer)
       end, { "deadline.exceeded", "ssh.*", "local.*" }) or {}
-      for _, server in ipairs(known[peer]) do
-        local named = list.filter(server.sites, function(one) return one.port == port and one.name ~= nil end)
-        if named[1] then return named[1].name end
-      end
-      return nil
+      return any_name(known[peer], port)
     end
   end
   return nil
@@ -62,9 +72,11 @@ local function plan(all, whole)
   local wanted, is_covered, peers, began = {}, {}, {}, ops.now()
   for _, server in ipairs(all) do
     for _, site in ipairs(server.sites) do
+      -- Varnish knows no names, and its backend is usually a web server of the same host.
+      site.name_hint = site.name_hint or server.title == "Varnish" and any_name(all) or nil
       for _, route in ipairs(site.is_catch_all and site.has_neighbours and {} or site.routes) do
         local has_time = ops.now() - began < settings.timeout * 0.1
-        local name = site.name or site.name_hint or has_time and name_at_upstream(route, whole, peers) or nil
+        local name = site.name or site.name_hint or has_time and name_at_upstream(route, all, whole, peers) or nil
         local upstream = table.concat(route.upstreams, " ")
         for turn = 1, math.max(1, math.min(#route.upstreams, MOST_REPEATS)) do
           local request = { address = site.address, port = site.port, name = name, path = route.path, tls = site.tls,
@@ -105,19 +117,21 @@ end
 ---@param answer triage.WebAnswer
 ---@param line string?
 ---@return string?
+---@return boolean?  true: a listed URL would show it
 local function doubt(request, answer, line)
   local status, failure, title = answer.status, answer.failure, request.server.title
   if failure == "no_client" then return "needs curl" end
   if failure == "handshake" then return "no TLS handshake; it may require a client certificate" end
   if failure == "other" then return "the answer is not HTTP/1" end
-  if failure == "closed" and title ~= "nginx" then return "it closes the connection; " .. ADVICE end
+  if failure == "closed" and title ~= "nginx" then return "it closes the connection", true end
   if status == 503 and (line or ""):find("%d limiting ") then return "its rate limit has refused the request" end
   local is_remote = (request.route.upstreams[1] or ""):find("^address:")
   -- An upstream's catch-all closes the connection for an unknown name, and the proxy reports that as an error.
   local was_closed = status == 502 and (title == "HAProxy" and not answer.has_server
     or is_remote and (line or ""):find("prematurely closed"))
-  if not request.name and (was_closed or status == 404 and request.route.may_lack_route) then
-    return "its server name is unknown; " .. ADVICE
+  local is_guess = not request.name or not request.site.name and request.site.name_hint
+  if is_guess and (was_closed or status == 404 and request.route.may_lack_route) then
+    return "its server name is unknown", true
   end
   return nil
 end
@@ -171,7 +185,8 @@ end
 ---@return triage.Problem
 local function problem_of(host, failure, sent)
   local request, line = failure.first, failure.line
-  local logged_upstream = addresses.upstream((line or ""):match(', upstream: "([^"]*)"') or "")
+  -- Without its scheme, the name of a group of upstreams is no address.
+  local logged_upstream = addresses.upstream((line or ""):match(', upstream: "%w+://([^"]*)"') or "")
   local problem = { stage = "symptom", harms = true, subjects = failure.subjects, evidence = {},
     needs = logged_upstream and { logged_upstream } or { unpack(request.route.upstreams) },
     text = ("%s %s%s%s"):format(request.server.title, requests.describe(request, failure.answer),
@@ -194,7 +209,7 @@ end
 ---@param all triage.WebServer[]
 ---@param report triage.Report
 local function report_gaps(host, all, report)
-  local is_named = {}
+  local is_named, has_urls = {}, host.vars.triage_urls ~= nil
   for _, server in ipairs(all) do
     for port in pairs(server.ports) do is_named[port] = true end
     if server.unread then
@@ -211,10 +226,10 @@ local function report_gaps(host, all, report)
     end
   end
   for _, listener in ipairs(host.listeners) do
-    if listener.port and servers.is_known(listener.process) and not is_named[listener.port] then
+    if listener.port and servers.is_known(listener.process) and not is_named[listener.port] and not has_urls then
       is_named[listener.port] = true
-      report:not_seen(("whether %s serves on port %d (no configuration that was read has this port; %s)"):format(
-        listener.process, listener.port, ADVICE))
+      report:not_seen(("whether %s serves on port %d (no configuration that was read has this port)"):format(
+        listener.process, listener.port), nil, ADVICE)
     end
   end
 end
@@ -235,11 +250,13 @@ return function(host, report, site)
   local failures, by_key, sent, is_doubted = {}, {}, {}, {}
   for index, request in ipairs(chosen) do
     local answer, line = answers[index], line_for(request, logged)
-    local reason = doubt(request, answer, line)
+    local reason, needs_url = doubt(request, answer, line)
+    local is_covered = request.site.is_catch_all or needs_url and host.vars.triage_urls
     sent[request.url] = (sent[request.url] or 0) + 1
-    if reason and not is_doubted[request.url] and not request.site.is_catch_all then
+    if reason and not is_doubted[request.url] and not is_covered then
       is_doubted[request.url] = true
-      report:not_seen(("whether %s serves %s (%s)"):format(request.server.title, request.url, reason))
+      report:not_seen(("whether %s serves %s (%s)"):format(request.server.title, request.url, reason), nil,
+        needs_url and ADVICE)
     elseif not reason and has_failed(request, answer) then
       local key = ("%s %s %s"):format(request.server.title, answer.status or answer.failure,
         table.concat(request.route.upstreams, " "))
