@@ -7,6 +7,7 @@
 
 #include "bindings/data/inventory/readers.hpp"
 #include "bindings/data/inventory/resolver.hpp"
+#include "bindings/data/inventory/ssh_arguments.hpp"
 #include "host/runtime/base/secrets/secret_patterns.hpp"
 #include "host/runtime/base/text/json_text.hpp"
 
@@ -20,6 +21,7 @@ bool is_one_of(std::string_view name, std::initializer_list<std::string_view> na
 
 /// Variables that say where a server is, and who logs in.
 bool tells_of_place(std::string_view name) {
+  if (name.starts_with("opshost_") && tells_of_place(name.substr(std::string_view("opshost_").size()))) return true;
   return is_one_of(name, {"address",
                           "port",
                           "user",
@@ -28,6 +30,10 @@ bool tells_of_place(std::string_view name) {
                           "ansible_host",
                           "ansible_ssh_host",
                           "ansible_connection",
+                          "ansible_become",
+                          "ansible_become_method",
+                          "ansible_become_exe",
+                          "ansible_become_flags",
                           "opshost_production",
                           "opshost_site",
                           "ssh_host_key",
@@ -96,6 +102,18 @@ bool is_harmless(const Variable& variable) {
   return text->empty() || (tells_of_place(variable.name) && !may_have_login(variable.name, *text));
 }
 
+/// Nearly every ansible.cfg has ssh arguments. Only a command or an environment variable in them can hold a secret.
+bool are_plain_ssh_arguments(const Variable& variable) {
+  const auto* text = variable.value.get_if<std::string>();
+  if (text == nullptr ||
+      !is_one_of(variable.name, {"ansible_ssh_args", "ansible_ssh_common_args", "ansible_ssh_extra_args"}))
+    return false;
+  const SshArguments read = read_ssh_arguments(*text);
+  return read.problem.empty() && std::ranges::none_of(read.options, [](const SshOption& option) {
+           return option.name.ends_with("command") || option.name == "setenv";
+         });
+}
+
 /// One member a line, for the person who fills in what was left out.
 std::string lines_of(const ValueMap& members, const std::string& indent) {
   std::string text;
@@ -121,6 +139,7 @@ class Bundler {
       add_files("group_vars/ungrouped", model_.files_of_group("ungrouped"));
     for (const auto& host : model_.hosts()) add_files("host_vars/" + host.name, model_.files_of_host(host.name));
     result_.text = lines_of(groups, "") + "\n";
+    if (const AnsibleProject* project = model_.project()) result_.config = config_of(*project);
     result_.secrets.assign(secrets_.begin(), secrets_.end());
     result_.unknown.assign(unknown_.begin(), unknown_.end());
     result_.named.assign(met_.begin(), met_.end());
@@ -128,18 +147,33 @@ class Bundler {
   }
 
  private:
+  /// Each layer of variable files is a source of its own, so that they keep their precedence.
+  [[nodiscard]] std::string config_of(const AnsibleProject& project) const {
+    std::string text = "[defaults]\ninventory = ansible.inventory/hosts.yml";
+    for (const std::size_t layer : layers_) text += ", ansible.inventory/" + std::to_string(layer);
+    return text + (project.merges_dicts ? "\nhash_behaviour = merge\n" : "\n");
+  }
+
   Value value_for(const Variable& variable) {
     const bool is_named = std::ranges::find(named_, variable.name) != named_.end();
     if (is_named) met_.insert(variable.name);
     const bool is_secret = has_encrypted(variable.value) || has_plain_secret(variable.name, variable.value) ||
                            shows_secret(variable.value);
-    if (!is_secret && (is_named || is_harmless(variable))) return variable.value;
+    const bool is_login = model_.project() != nullptr && are_plain_ssh_arguments(variable);
+    if (!is_secret && (is_named || is_login || is_harmless(variable))) return variable.value;
     (is_secret ? secrets_ : unknown_).insert(variable.name);
     return std::string(kLeftOut);
   }
 
   /// The last value of each name, at its place: of two names for the same thing the later one wins.
-  ValueMap values_for(const std::vector<Variable>& variables) {
+  ValueMap values_for(std::vector<Variable> variables) {
+    std::map<std::string_view, const Value*> earlier;
+    for (auto& variable : variables) {
+      const Value*& known = earlier[variable.name];
+      if (auto both = known == nullptr ? std::nullopt : model_.merged(*known, variable.value))
+        variable.value = *std::move(both);
+      known = &variable.value;
+    }
     ValueMap values;
     std::set<std::string_view> seen;
     for (const auto& variable : std::ranges::reverse_view(variables)) {
@@ -147,6 +181,17 @@ class Bundler {
     }
     std::ranges::reverse(values);
     return values;
+  }
+
+  /// Puts the project's settings first. One that gives way to another name would override that name as a variable.
+  [[nodiscard]] std::vector<Variable> with_settings(const std::vector<Variable>& variables) const {
+    std::vector<Variable> all;
+    for (std::size_t i = 0; i < model_.settings().size(); ++i) {
+      const auto is_defined = [this](const std::string& name) { return model_.defines(name); };
+      if (std::ranges::none_of(model_.project()->settings[i].unless, is_defined)) all.push_back(model_.settings()[i]);
+    }
+    all.insert(all.end(), variables.begin(), variables.end());
+    return all;
   }
 
   ValueMap members_of(const Group& group) {
@@ -164,7 +209,7 @@ class Bundler {
     ValueList children;
     for (const auto child : group.children) children.emplace_back(model_.groups()[child].name);
     if (!children.empty()) members.emplace_back("children", std::move(children));
-    auto values = values_for(group.variables);
+    auto values = values_for(&group == &model_.groups().front() ? with_settings(group.variables) : group.variables);
     if (group.priority != 1) values.emplace_back("ansible_group_priority", group.priority);
     if (!values.empty()) members.emplace_back("vars", std::move(values));
     return members;
@@ -173,8 +218,15 @@ class Bundler {
   void add_files(const std::string& folder, const FileVariables* files) {
     if (files == nullptr) return;
     if (!files->problems.empty()) throw Error(files->problems.front());
-    if (!files->readable.empty())
-      result_.beside[folder + "/vars.json"] = lines_of(values_for(files->variables), "") + "\n";
+    std::map<std::size_t, std::vector<Variable>> by_layer;
+    // Also an empty file: with one beside it, a vault may stay locked.
+    if (!files->readable.empty() && files->variables.empty()) by_layer[0] = {};
+    for (const auto& variable : files->variables) by_layer[variable.layer].push_back(variable);
+    for (auto& [layer, variables] : by_layer) {
+      if (layer != 0) layers_.insert(layer);
+      const std::string directory = layer == 0 ? folder : std::to_string(layer) + "/" + folder;
+      result_.beside[directory + "/vars.json"] = lines_of(values_for(std::move(variables)), "") + "\n";
+    }
     // Only the first line of an encrypted file: hosts that may depend on it are refused there as they are here.
     if (!files->encrypted.empty()) result_.beside[folder + "/vault.yml"] = "$ANSIBLE_VAULT;1.1;AES256\n";
     result_.sources.insert(result_.sources.end(), files->readable.begin(), files->readable.end());
@@ -186,6 +238,7 @@ class Bundler {
   std::set<std::string> secrets_;
   std::set<std::string> unknown_;
   std::set<std::string> met_;
+  std::set<std::size_t> layers_;
 };
 
 }  // namespace

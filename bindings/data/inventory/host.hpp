@@ -39,6 +39,7 @@ struct InventoryHost {
   std::optional<std::vector<std::string>> nulls{};
   std::optional<std::map<std::string, std::string>> spellings{};
   std::optional<std::vector<std::vector<std::string>>> key_orders{};
+  std::optional<std::string> project{};
 };
 OPSHOST_RECORD(
     InventoryHost, "One host of an inventory; every `connect` accepts it", (name, "its name in the inventory"),
@@ -56,7 +57,8 @@ OPSHOST_RECORD(
     (whole_floats, "paths in `vars` of numbers such as 8.0, which a template prints with their decimal point"),
     (nulls, "names of the variables that are null; `vars` lacks them"),
     (spellings, "booleans that Ansible reads as texts, such as flag=false in an INI file: name -> text"),
-    (key_orders, "for each dict in `vars` with several keys: its path, then its keys as they are written"))
+    (key_orders, "for each dict in `vars` with several keys: its path, then its keys as they are written"),
+    (project, "path of the ansible.cfg through which it was read"))
 
 struct InventoryGroup {
   std::string name{};

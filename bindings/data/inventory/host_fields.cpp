@@ -42,6 +42,22 @@ bool says_the_same(const InventoryHost& host, const SshOption& option) {
   return option.name != "user" || option.value == *host.user;
 }
 
+/// The variable with a setting of ssh. In a project, ssh_options and ssh_config belong to the site.
+std::string ssh_variable(const InventoryHost& host, const char* setting) {
+  return std::string(host.project ? "opshost_ssh_" : "ssh_") + setting;
+}
+
+/// The option as it applies in a project; nullopt: it does not. Host keys are always verified, so without a file of
+/// known hosts no login could succeed.
+std::optional<SshOption> option_in(const AnsibleProject* project, SshOption option) {
+  if (project == nullptr) return option;
+  const bool has_host_keys = option.name == "userknownhostsfile";
+  if (has_host_keys && (option.value == "/dev/null" || option.value == "none")) return std::nullopt;
+  if (has_host_keys || option.name == "identityfile" || option.name == "certificatefile")
+    option.value = path_in(*project, option.value);
+  return option;
+}
+
 void take_ssh_option(InventoryHost& host, const SshOption& option) {
   std::uint16_t port = 0;
   const char* end = option.value.data() + option.value.size();
@@ -51,9 +67,20 @@ void take_ssh_option(InventoryHost& host, const SshOption& option) {
     host.user = option.value;
   } else {
     // Appended to those of our own variable, so that ours take precedence.
-    Value& options = host.vars["ssh_options"];
+    Value& options = host.vars[ssh_variable(host, "options")];
     if (options.is_null()) options = ValueList{};
     options.get_if<ValueList>()->emplace_back(option.text());
+  }
+}
+
+/// Ansible passes host_key_checking=False to ssh as an option. Here it only explains the error for an unknown key.
+void note_unchecked_keys(InventoryHost& host) {
+  for (const char* name : {"ansible_ssh_host_key_checking", "ansible_host_key_checking"}) {
+    const auto found = host.vars.find(name);
+    if (found == host.vars.end()) continue;
+    if (found->second == Value(false))
+      take_ssh_option(host, {.written = "StrictHostKeyChecking", .name = "stricthostkeychecking", .value = "no"});
+    return;
   }
 }
 
@@ -148,12 +175,14 @@ void Resolver::note_place(InventoryHost& host, std::string_view name, const Vari
 
 void Resolver::take_password(InventoryHost& host, const Variable* variable) const {
   if (variable == nullptr) return;
-  if (const auto problem = problem_of(host.name, *variable)) return refuse(host.refused, "password", *problem);
+  // In a project, the name "password" in `refused` and `places` belongs to the site's variable.
+  const char* name = host.project ? "ansible_password" : "password";
+  if (const auto problem = problem_of(host.name, *variable)) return refuse(host.refused, name, *problem);
   const auto* text = variable->value.get_if<std::string>();
   if (text == nullptr) fail(host, *variable, "a text");
   if (text->empty()) return;
   host.password = *text;
-  note_place(host, "password", *variable);
+  note_place(host, name, *variable);
 }
 
 void Resolver::take_variable(InventoryHost& host, const Variable& variable) const {
@@ -187,7 +216,7 @@ void Resolver::check_connection(InventoryHost& host, const Variables& variables)
 /// (port, user) come between ansible_ssh_args and the others.
 void Resolver::take_ssh_arguments(InventoryHost& host, const Variables& variables) const {
   // A single option may be given without brackets.
-  const auto own = host.vars.find("ssh_options");
+  const auto own = host.vars.find(ssh_variable(host, "options"));
   const bool is_single = own != host.vars.end() && !own->second.is_null() && own->second.get_if<ValueList>() == nullptr;
   if (is_single) own->second = ValueList{own->second};
   for (const std::string_view name : kSshArguments) {
@@ -206,7 +235,10 @@ void Resolver::take_ssh_arguments(InventoryHost& host, const Variables& variable
     }
     const SshArguments read = read_ssh_arguments(*text);
     if (!read.problem.empty()) refuse_for("inventory.value", read.problem);
-    if (!read.config.empty()) host.vars.try_emplace("ssh_config", read.config);
+    const AnsibleProject* project = model_.project();
+    if (!read.config.empty())
+      host.vars.try_emplace(ssh_variable(host, "config"),
+                            project == nullptr ? read.config : path_in(*project, read.config));
     for (const SshOption& option : read.options) {
       if (is_settled(host, option)) {
         if (name != kSshArguments.front() || says_the_same(host, option)) continue;
@@ -215,11 +247,12 @@ void Resolver::take_ssh_arguments(InventoryHost& host, const Variables& variable
       } else if (is_template(option.value)) {
         refuse_for("inventory.template",
                    describe(Value(option.text())) + " is a template that only Ansible can render; write the value");
-      } else {
-        take_ssh_option(host, option);
+      } else if (const auto applied = option_in(project, option)) {
+        take_ssh_option(host, *applied);
       }
     }
   }
+  if (host.project) note_unchecked_keys(host);
 }
 
 void Resolver::describe_variables(const Group& group, InventoryGroup& described) const {
@@ -232,11 +265,17 @@ void Resolver::describe_variables(const Group& group, InventoryGroup& described)
     if (described.refused) described.refused->erase(variable.name);
     described.vars[variable.name] = variable.value;
   };
-  for (const auto& variable : group.variables) take(variable);
+  std::map<std::string_view, const Variable*> last;
+  const auto add = [&](const Variable& variable) {
+    const Variable*& known = last[variable.name];
+    known = &combined(known, variable);
+    take(*known);
+  };
+  for (const auto& variable : group.variables) add(variable);
   const FileVariables* files = model_.files_of_group(group.name);
   if (files == nullptr) return;
   if (!files->problems.empty()) throw Error(files->problems.front());
-  for (const auto& variable : files->variables) take(variable);
+  for (const auto& variable : files->variables) add(variable);
 }
 
 }  // namespace opshost::data::inventory

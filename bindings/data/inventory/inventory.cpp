@@ -62,8 +62,8 @@ Format format_of(std::string_view text, const std::string& file) {
 Inventory::Inventory(std::string text, const std::string& file, Format format)
     : Inventory({InventoryText{.text = std::move(text), .file = file, .format = format}}, file) {}
 
-Inventory::Inventory(std::vector<InventoryText> texts, const std::string& name)
-    : model_(name), resolver_(std::make_unique<Resolver>(model_)) {
+Inventory::Inventory(std::vector<InventoryText> texts, const std::string& name, std::optional<AnsibleProject> project)
+    : model_(name, std::move(project)), resolver_(std::make_unique<Resolver>(model_)) {
   for (auto& [text, file, format, is_vault] : texts) {
     model_.begin_text(readable(std::move(text), file), file, is_vault);
     note_content(model_.text(), is_vault);
@@ -76,6 +76,9 @@ Inventory::Inventory(std::vector<InventoryText> texts, const std::string& name)
     }
   }
   model_.finish();
+  for (const auto& setting : model_.settings()) {
+    if (const auto* text = setting.value.get_if<std::string>()) note_content(*text, false);
+  }
 }
 
 Inventory::~Inventory() = default;
@@ -97,6 +100,7 @@ void Inventory::add_files(const std::vector<VariableFile>& files) {
       if (file.is_vault && variables.problems.size() > problems)
         variables.problems.back() = without_vault_text(variables.problems.back(), file.path);
       for (auto& added : std::span(variables.variables).subspan(before)) {
+        added.layer = file.layer;
         if (file.is_vault) added.value = decrypted_value(std::move(added.value));
       }
     }
@@ -145,13 +149,20 @@ std::vector<std::string> Inventory::names(const std::optional<std::string>& limi
   return list;
 }
 
+void Inventory::fail_unknown_host(const std::string& name) const {
+  throw Error("inventory.unknown_host", "there is no host " + in_quotes(name) + did_you_mean(name, model_.host_names()))
+      .on(subject());
+}
+
+HostSources Inventory::sources(const std::string& host) const {
+  const std::size_t number = model_.find_host(host);
+  if (number == Model::npos) fail_unknown_host(host);
+  return resolver_->sources(model_.hosts()[number]);
+}
+
 InventoryHost Inventory::host(const std::string& name) const {
   auto found = find_host(name);
-  if (!found) {
-    throw Error("inventory.unknown_host",
-                "there is no host " + in_quotes(name) + did_you_mean(name, model_.host_names()))
-        .on(subject());
-  }
+  if (!found) fail_unknown_host(name);
   return *std::move(found);
 }
 

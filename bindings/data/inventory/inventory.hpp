@@ -25,10 +25,12 @@ struct VariableFile {
   std::string path{};
   std::string text{};
   bool is_vault = false;
+  std::uint32_t layer = 0;
 };
 OPSHOST_RECORD(VariableFile, "A file of variables", (kind, "owner of the variables"),
                (name, "name of the group or host", required), (path, "the file", required),
-               (text, "content of the file", required), (is_vault, "the text was decrypted"))
+               (text, "content of the file", required), (is_vault, "the text was decrypted"),
+               (layer, "a higher one overrides the files of all groups in lower ones; add the files in this order"))
 
 struct InventoryText {
   std::string text{};
@@ -47,7 +49,8 @@ class Inventory {
   /// is read. `automatic`: decides by the file extension, then by the first line.
   Inventory(std::string text, const std::string& file, Format format);
   /// Later texts add to earlier ones, and override their variables.
-  Inventory(std::vector<InventoryText> texts, const std::string& name);
+  Inventory(std::vector<InventoryText> texts, const std::string& name,
+            std::optional<AnsibleProject> project = std::nullopt);
   Inventory(const Inventory&) = delete;
   Inventory& operator=(const Inventory&) = delete;
   ~Inventory();
@@ -59,6 +62,13 @@ class Inventory {
   [[nodiscard]] Value written(const std::string& host) const;
   /// One of them; null: the host does not have it.
   [[nodiscard]] Value written_value(const std::string& host, const std::string& name) const;
+  /// Where each variable of a host is defined, also one of ansible.cfg or the environment. In Lua,
+  /// `sources = native.hidden("ops.inventory")["Inventory:sources"](inventory, "web1")` gives
+  /// `sources.variables[NAME]` = { file, line, is_inherited }, and `sources.fields.user` = "ansible_user". A field that
+  /// is missing there has its default, or comes from ssh arguments. Throws Error inventory.unknown_host.
+  [[nodiscard]] HostSources sources(const std::string& host) const;
+  /// True if any host, group or file has a variable of this name.
+  [[nodiscard]] bool defines(const std::string& name) const { return model_.defines(name); }
   /// Gives variables of a host their computed values. Call it before the host is read.
   void fill(const std::string& host, const std::map<std::string, Any>& values);
 
@@ -86,6 +96,7 @@ class Inventory {
   }
 
  private:
+  [[noreturn]] void fail_unknown_host(const std::string& name) const;
   void note_content(std::string_view text, bool is_vault);
 
   bool needs_filling_ = false;

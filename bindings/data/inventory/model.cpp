@@ -62,7 +62,8 @@ bool is_ungrouped(const Model& model, const Host& host) {
                      [&](std::size_t group) { return group == 0 || model.groups()[group].name == kUngrouped; });
 }
 
-Model::Model(std::string file) : file_(std::move(file)) {
+Model::Model(std::string file, std::optional<AnsibleProject> project)
+    : file_(std::move(file)), project_(std::move(project)) {
   groups_.push_back({.name = "all", .is_defined = true});
   group_numbers_.emplace("all", 0);
 }
@@ -76,6 +77,19 @@ Variable Model::stored(Variable variable) const {
   variable.offset += base_;
   if (is_vault_) variable.value = decrypted_value(std::move(variable.value));
   return variable;
+}
+
+std::optional<Value> Model::merged(const Value& earlier, const Value& later) const {
+  return project_ && project_->merges_dicts ? merged_dicts(earlier, later) : std::nullopt;
+}
+
+bool Model::defines(std::string_view name) const {
+  const auto has_it = [name](const auto& owner) {
+    return std::ranges::find(owner.variables, name, &Variable::name) != owner.variables.end();
+  };
+  const auto is_in_files = [&has_it](const auto& entry) { return has_it(entry.second); };
+  return std::ranges::any_of(groups_, has_it) || std::ranges::any_of(hosts_, has_it) ||
+         std::ranges::any_of(group_files_, is_in_files) || std::ranges::any_of(host_files_, is_in_files);
 }
 
 void Model::fail(const char* code, std::size_t offset, const std::string& problem) const {
@@ -155,10 +169,15 @@ void Model::set_variable(std::size_t group, Variable variable) {
   auto& variables = groups_[group].variables;
   const auto known =
       std::find_if(variables.begin(), variables.end(), [&](const auto& one) { return one.name == variable.name; });
+  if (known == variables.end() && variables.size() == kMostVariables)
+    fail_limit(variable.offset, kMostVariables, "variables of a group");
+  Variable added = stored(std::move(variable));
   // Moves the variable to the end: if two names mean the same thing, the later one wins.
-  if (known != variables.end()) variables.erase(known);
-  if (variables.size() == kMostVariables) fail_limit(variable.offset, kMostVariables, "variables of a group");
-  variables.push_back(stored(std::move(variable)));
+  if (known != variables.end()) {
+    if (auto both = merged(known->value, added.value)) added.value = *std::move(both);
+    variables.erase(known);
+  }
+  variables.push_back(std::move(added));
 }
 
 std::size_t Model::host(const std::string& name, std::size_t offset) {
@@ -206,14 +225,16 @@ void Model::set_host_variable(std::size_t number, const Variable& variable) {
   auto& variables = hosts_[number].variables;
   const auto known =
       std::find_if(variables.begin(), variables.end(), [&](const auto& one) { return one.name == variable.name; });
+  Variable added = stored(variable);
   if (known != variables.end()) {
+    if (auto both = merged(known->value, added.value)) added.value = *std::move(both);
     variables.erase(known);
   } else if (variables.size() == kMostVariables) {
     fail_limit(variable.offset, kMostVariables, "variables of a host");
   } else if (++host_variables_ > kMostHostVariables) {
     fail_limit(variable.offset, kMostHostVariables, "variables of all hosts together");
   }
-  variables.push_back(stored(variable));
+  variables.push_back(std::move(added));
 }
 
 /// If the inventory has a group "ungrouped", it gets exactly the hosts without another group.
@@ -250,8 +271,17 @@ void Model::visit(std::size_t number, std::vector<Visit>& visits, std::vector<st
   way.pop_back();
 }
 
+void Model::add_settings() {
+  if (!project_) return;
+  for (const auto& setting : project_->settings) {
+    settings_.push_back(
+        {.name = setting.name, .value = setting.value, .offset = sources_.add_place(setting.file, setting.line)});
+  }
+}
+
 void Model::finish() {
   base_ = 0;
+  add_settings();
   for (const auto& group : groups_) {
     if (group.is_defined) continue;
     std::vector<std::string> defined;

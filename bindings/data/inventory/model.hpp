@@ -3,11 +3,13 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
 #include <vector>
 
+#include "bindings/data/inventory/project.hpp"
 #include "bindings/data/inventory/sources.hpp"
 #include "host/runtime/base/error.hpp"
 
@@ -21,6 +23,8 @@ struct Variable {
   Value value;
   std::size_t offset = 0;  ///< offset of the name, see Sources
   std::string spelling{};  ///< of a boolean that Ansible reads as a text: "false" in an INI file
+  std::size_t layer = 0;   ///< of a file in group_vars/ or host_vars/: see VariableFile
+  std::size_t merge = 0;   ///< distinguishes the dicts that were merged from several definitions; 0: not merged
 };
 
 /// Variables from the files in group_vars/ or host_vars/ for one group or host.
@@ -57,12 +61,20 @@ struct Group {
 class Model {
  public:
   /// `file` names the text in errors and may be empty.
-  explicit Model(std::string file);
+  explicit Model(std::string file, std::optional<AnsibleProject> project = std::nullopt);
 
   /// Adds a text for a reader. Until finish(), offsets that are passed in count from its start.
   void begin_text(std::string text, const std::string& file, bool is_vault);
   [[nodiscard]] std::string_view text() const { return sources_.text_at(base_); }
   [[nodiscard]] const std::string& file() const { return file_; }
+  /// nullptr: the inventory was not read through ansible.cfg.
+  [[nodiscard]] const AnsibleProject* project() const { return project_ ? &*project_ : nullptr; }
+  /// The project's settings, in their order. finish() makes them.
+  [[nodiscard]] const std::vector<Variable>& settings() const { return settings_; }
+  /// What two definitions of a variable give together; nullopt: the later one replaces the earlier one.
+  [[nodiscard]] std::optional<Value> merged(const Value& earlier, const Value& later) const;
+  /// True if any host, group or file has a variable of this name.
+  [[nodiscard]] bool defines(std::string_view name) const;
   [[nodiscard]] Sources& sources() { return sources_; }
   [[nodiscard]] const Sources& sources() const { return sources_; }
 
@@ -110,11 +122,14 @@ class Model {
   std::size_t host(const std::string& name, std::size_t offset);
   void set_priority(std::size_t group, const Variable& variable);
   [[nodiscard]] Variable stored(Variable variable) const;
+  void add_settings();
   void settle_ungrouped();
   void visit(std::size_t group, std::vector<Visit>& visits, std::vector<std::size_t>& way);
 
   Sources sources_;
   std::string file_;
+  std::optional<AnsibleProject> project_;
+  std::vector<Variable> settings_;
   std::size_t base_ = 0;
   bool is_vault_ = false;
   std::vector<Host> hosts_;

@@ -24,8 +24,9 @@ std::shared_ptr<Inventory> parse(std::string text, const ParseOptions& options) 
   return std::make_shared<Inventory>(std::move(text), options.file, options.format);
 }
 
-std::shared_ptr<Inventory> parse_all(std::vector<InventoryText> texts, const std::string& name) {
-  return std::make_shared<Inventory>(std::move(texts), name);
+std::shared_ptr<Inventory> parse_all(std::vector<InventoryText> texts, const std::string& name,
+                                     std::optional<AnsibleProject> project) {
+  return std::make_shared<Inventory>(std::move(texts), name, std::move(project));
 }
 
 void declare_errors(Module& module) {
@@ -81,6 +82,9 @@ void declare(Module& module) {
       "order. Templates in the variables of a host are rendered. One that cannot be rendered stays text, and a change "
       "that contains it is refused, unless it is marked with `!unsafe` or `ops.inventory.raw`. Vault values are "
       "secrets, and need `--vault-password-file` or `ANSIBLE_VAULT_PASSWORD_FILE`.\n\n"
+      "With the path of an `ansible.cfg`, `load` reads that project as `ansible-playbook` does. Then only Ansible's "
+      "names configure the connection, and `address`, `user` and the other plain names are in `vars` "
+      "(`opshost help ansible-projects`).\n\n"
       "Booleans are read as in Ansible (`no` in YAML, `False` in INI files). Numbers in quotes or with a leading zero "
       "stay strings. A null variable is nil in `vars`, and `none` in templates.\n\n"
       "Every `connect` takes a host of an inventory, alone or as its `host` (`hosts` of zk): `ssh.connect(host)`, "
@@ -99,7 +103,8 @@ void declare(Module& module) {
                  "Read an inventory from a text",
                  Raises{"inventory.syntax", "inventory.circle", "inventory.unknown_group", "inventory.value",
                         "inventory.encrypted", "data.syntax", "data.duplicate_key", "data.limit"});
-  module.observe("parse_all", interruptible<parse_all>, {{"texts", "the sources"}, {"name", "for messages"}},
+  module.observe("parse_all", interruptible<parse_all>,
+                 {{"texts", "the sources"}, {"name", "for messages"}, {"project", "what ansible.cfg adds"}},
                  "Read an inventory from several texts", Hidden{});
   module.observe("decrypt", decrypt_vault,
                  {{"password", "the password"}, {"salt", "bytes"}, {"mac", "bytes"}, {"ciphertext", "bytes"}},
@@ -129,6 +134,9 @@ void declare(Module& module) {
       .observe("written", &Inventory::written, {{"host", "its name"}}, "The variables as written", Hidden{})
       .observe("written_value", &Inventory::written_value, {{"host", "its name"}, {"name", "of a variable"}},
                "One variable as written", Hidden{})
+      .observe("sources", &Inventory::sources, {{"host", "its name"}}, "The file and line of each variable",
+               Raises{"inventory.unknown_host"}, Hidden{})
+      .observe("defines", &Inventory::defines, {{"name", "of a variable"}}, "True if anything sets it", Hidden{})
       .observe("fill", &Inventory::fill, {{"host", "its name"}, {"values", "by name"}}, "Set computed values", Hidden{})
       .observe("bundled", &Inventory::for_bundle, {{"named", "variables that are no secrets"}},
                "The inventory for `opshost bundle`", Hidden{});

@@ -1,7 +1,9 @@
 #include "bindings/data/inventory/resolver.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cmath>
+#include <iterator>
 #include <tuple>
 
 #include "bindings/data/inventory/readers.hpp"
@@ -16,6 +18,23 @@ namespace {
 
 /// Maximum number of jump hosts in a row.
 constexpr std::size_t kMostHops = 16;
+
+struct FieldNames {
+  std::string_view plain;
+  std::string_view in_project;  ///< empty: only Ansible's names set the field
+  std::array<std::string_view, 3> of_ansible;
+};
+
+constexpr std::array<FieldNames, 7> kFields{
+    {{.plain = "address", .in_project = "", .of_ansible = {"ansible_host", "ansible_ssh_host"}},
+     {.plain = "port", .in_project = "", .of_ansible = {"ansible_port", "ansible_ssh_port"}},
+     {.plain = "user", .in_project = "", .of_ansible = {"ansible_user", "ansible_ssh_user"}},
+     {.plain = "key", .in_project = "", .of_ansible = {"ansible_private_key_file", "ansible_ssh_private_key_file"}},
+     {.plain = "known_hosts", .in_project = "opshost_known_hosts", .of_ansible = {}},
+     {.plain = "password",
+      .in_project = "opshost_password",
+      .of_ansible = {"ansible_password", "ansible_ssh_pass", "ansible_ssh_password"}},
+     {.plain = "via", .in_project = "opshost_via", .of_ansible = {}}}};
 
 bool is_null(const Variable* variable) { return variable == nullptr || variable->value.is_null(); }
 
@@ -82,7 +101,7 @@ void Resolver::add_files(const FileVariables* files, Inherited& common) {
 
 /// In Ansible's order (VARIABLE_PRECEDENCE): first the inventory's own variables, "all" before other groups; then the
 /// files in group_vars/, again "all" first. Inner groups override outer ones, then higher priority wins, then the order
-/// of names.
+/// of names. Among the files of the other groups, the layer counts before the group.
 const Resolver::Inherited& Resolver::inherited(const Host& host) {
   const auto [entry, is_new] = inherited_.try_emplace(host.groups);
   Inherited& common = entry->second;
@@ -98,9 +117,15 @@ const Resolver::Inherited& Resolver::inherited(const Host& host) {
     common.groups.push_back(all[group].name);
     for (const auto& variable : all[group].variables) common.variables.push_back(&variable);
   }
-  for (const std::size_t group : around) add_files(model_.files_of_group(all[group].name), common);
+  add_files(model_.files_of_group(all[0].name), common);
+  const auto before_groups = std::ssize(common.variables);
+  for (const std::size_t group : around) {
+    if (group != 0) add_files(model_.files_of_group(all[group].name), common);
+  }
   const bool has_ungrouped = std::find(common.groups.begin(), common.groups.end(), "ungrouped") != common.groups.end();
   if (!has_ungrouped && is_ungrouped(model_, host)) add_files(model_.files_of_group("ungrouped"), common);
+  std::stable_sort(common.variables.begin() + before_groups, common.variables.end(),
+                   [](const Variable* one, const Variable* other) { return one->layer < other->layer; });
   return common;
 }
 
@@ -117,15 +142,33 @@ void Resolver::check_files(const InventoryHost& host, const FileVariables& files
                            in_quotes(host.name) + "; give its password with --vault-password-file");
 }
 
+const Variable& Resolver::combined(const Variable* earlier, const Variable& later) const {
+  if (earlier == nullptr) return later;
+  if (const auto known = merged_.find({earlier, &later}); known != merged_.end()) return known->second;
+  auto value = model_.merged(earlier->value, later.value);
+  if (!value) return later;
+  Variable both{.name = later.name, .value = *std::move(value), .offset = later.offset, .merge = merged_.size() + 1};
+  return merged_.emplace(std::pair(earlier, &later), std::move(both)).first->second;
+}
+
 Resolver::Variables Resolver::variables_of(const Host& host, const Inherited& common) const {
   Variables last;
   std::size_t rank = 0;
-  const auto take = [&](const Variable& variable) { last[variable.name] = {.variable = &variable, .rank = ++rank}; };
-  for (const Variable* variable : common.variables) take(*variable);
-  for (const auto& variable : host.variables) take(variable);
-  const FileVariables* files = model_.files_of_host(host.name);
-  if (files == nullptr) return last;
-  for (const auto& variable : files->variables) take(variable);
+  const auto take = [&](const Variable& variable, bool is_inherited) {
+    Ranked& entry = last[variable.name];
+    entry = {.variable = &combined(entry.variable, variable), .rank = ++rank, .is_inherited = is_inherited};
+  };
+  for (const Variable* variable : common.variables) take(*variable, true);
+  for (const auto& variable : host.variables) take(variable, false);
+  if (const FileVariables* files = model_.files_of_host(host.name)) {
+    for (const auto& variable : files->variables) take(variable, false);
+  }
+  const auto is_set = [&](const std::string& name) { return last.contains(name) && !is_null(last.at(name).variable); };
+  for (std::size_t i = 0; i < model_.settings().size(); ++i) {
+    const Variable& setting = model_.settings()[i];
+    if (is_set(setting.name) || std::ranges::any_of(model_.project()->settings[i].unless, is_set)) continue;
+    last[setting.name] = {.variable = &setting, .rank = 0, .is_inherited = true};
+  }
   return last;
 }
 
@@ -138,19 +181,25 @@ Value Resolver::written(const Host& host) {
   for (const auto& [name, ranked] : variables_of(host, common)) {
     const Value& value = ranked.variable->value;
     values.emplace_back(name, value);
-    origins.emplace_back(name, static_cast<std::int64_t>(ranked.variable->offset));
+    const auto merge = static_cast<std::int64_t>(ranked.variable->merge);
+    origins.emplace_back(name, merge == 0 ? static_cast<std::int64_t>(ranked.variable->offset) : -merge);
     find_whole_floats(value, std::string(name), forms);
     note_written_form(*ranked.variable, forms);
     if (!has_encrypted(value) && has_plain_secret(name, value)) plain_secrets.emplace_back(name, true);
   }
   const auto* own = model_.files_of_host(host.name);
   const auto is_locked = [](const FileVariables* files) { return files != nullptr && !files->encrypted.empty(); };
-  return ValueMap{{"vars", std::move(values)},
-                  {"groups", ValueList(common.groups.begin(), common.groups.end())},
-                  {"plain_secrets", std::move(plain_secrets)},
-                  {"origins", std::move(origins)},
-                  {"forms", value_of(forms)},
-                  {"is_partial", is_locked(own) || std::ranges::any_of(common.files, is_locked)}};
+  return ValueMap{
+      {"vars", std::move(values)},
+      {"groups", ValueList(common.groups.begin(), common.groups.end())},
+      {"plain_secrets", std::move(plain_secrets)},
+      {"origins", std::move(origins)},
+      {"file", model_.sources().file_at(host.offset)},
+      {"project", model_.project() == nullptr ? Value(false)
+                                              : Value(ValueMap{{"file", model_.project()->file},
+                                                               {"playbook_dir", model_.project()->playbook_dir}})},
+      {"forms", value_of(forms)},
+      {"is_partial", is_locked(own) || std::ranges::any_of(common.files, is_locked)}};
 }
 
 void Resolver::fill(const Host& host, const std::map<std::string, Any>& values) {
@@ -159,19 +208,50 @@ void Resolver::fill(const Host& host, const std::map<std::string, Any>& values) 
     filled_[host.name].push_back({.name = name, .value = value, .offset = variables.at(name).variable->offset});
 }
 
-/// `names` starts with our own name. Among Ansible's names the last one with a value wins. Between that and ours, the
-/// one set closer to the host wins.
-const Variable* Resolver::take_field(Variables& variables, const std::vector<std::string_view>& names) {
+/// The variables that set a field: our own name, then Ansible's. In a project the plain names belong to the site.
+std::vector<std::string_view> Resolver::names_of(std::string_view field) const {
+  const auto& names = *std::ranges::find(kFields, field, &FieldNames::plain);
+  std::vector<std::string_view> list{model_.project() == nullptr ? names.plain : names.in_project};
+  std::ranges::copy_if(names.of_ansible, std::back_inserter(list), [](auto name) { return !name.empty(); });
+  return list;
+}
+
+/// Among Ansible's names the last one with a value wins. Between that and ours, the one set closer to the host wins. In
+/// a project ours always wins, because it was written for opshost alone.
+const Variable* Resolver::find_field(const Variables& variables, std::string_view field) const {
+  const auto names = names_of(field);
   Ranked found{.variable = nullptr, .rank = 0};
   for (std::size_t i = names.size(); i-- > 0;) {
-    const auto entry = variables.find(names[i]);
-    if (entry == variables.end()) continue;
-    const Ranked given = entry->second;
-    variables.erase(entry);
-    if (given.variable->value.is_null()) continue;
-    if (found.variable == nullptr || (i == 0 && given.rank > found.rank)) found = given;
+    const auto entry = names[i].empty() ? variables.end() : variables.find(names[i]);
+    if (entry == variables.end() || is_null(entry->second.variable)) continue;
+    const bool is_stronger = i == 0 && (model_.project() != nullptr || entry->second.rank > found.rank);
+    if (found.variable == nullptr || is_stronger) found = entry->second;
   }
   return found.variable;
+}
+
+/// The templates of a project read names such as ansible_ssh_host, so there they stay variables, except for passwords.
+const Variable* Resolver::take_field(Variables& variables, std::string_view field) const {
+  const Variable* found = find_field(variables, field);
+  if (model_.project() != nullptr && field != "password") return found;
+  for (const auto name : names_of(field)) variables.erase(name);
+  return found;
+}
+
+HostSources Resolver::sources(const Host& host) {
+  const Variables variables = variables_of(host, inherited(host));
+  HostSources found;
+  for (const auto& [name, ranked] : variables) {
+    const auto line = static_cast<std::uint32_t>(model_.sources().line_at(ranked.variable->offset));
+    found.variables[std::string(name)] = {.file = model_.sources().file_at(ranked.variable->offset),
+                                          .line = line == 0 ? std::nullopt : std::optional(line),
+                                          .is_inherited = ranked.is_inherited};
+  }
+  for (const auto& field : kFields) {
+    if (const Variable* variable = find_field(variables, field.plain))
+      found.fields[std::string(field.plain)] = variable->name;
+  }
+  return found;
 }
 
 InventoryHost Resolver::resolve(std::size_t number) {
@@ -206,21 +286,24 @@ InventoryHost Resolver::resolve(std::size_t number, Way& way, std::size_t& hops)
   if (const auto filled = filled_.find(host.name); filled != filled_.end()) {
     for (const auto& variable : filled->second) variables.at(variable.name).variable = &variable;
   }
-  const Variable* address = take_field(variables, {"address", "ansible_host", "ansible_ssh_host"});
+  const Variable* address = take_field(variables, "address");
   if (!is_null(address)) {
     const auto text = text_of(resolved, address);
     if (!text) fail(resolved, *address, "a name or an IP address");
     resolved.address = *text;
   }
-  resolved.port = port_of(resolved, take_field(variables, {"port", "ansible_port", "ansible_ssh_port"}));
-  resolved.user = text_of(resolved, take_field(variables, {"user", "ansible_user", "ansible_ssh_user"}));
-  resolved.key =
-      text_of(resolved, take_field(variables, {"key", "ansible_private_key_file", "ansible_ssh_private_key_file"}));
-  resolved.known_hosts = text_of(resolved, take_field(variables, {"known_hosts"}));
-  take_password(resolved,
-                take_field(variables, {"password", "ansible_password", "ansible_ssh_pass", "ansible_ssh_password"}));
+  resolved.port = port_of(resolved, take_field(variables, "port"));
+  resolved.user = text_of(resolved, take_field(variables, "user"));
+  resolved.key = text_of(resolved, take_field(variables, "key"));
+  resolved.known_hosts = text_of(resolved, take_field(variables, "known_hosts"));
+  if (const AnsibleProject* project = model_.project()) {
+    resolved.project = project->file;
+    if (resolved.key) resolved.key = path_in(*project, *resolved.key);
+    if (resolved.known_hosts) resolved.known_hosts = path_in(*project, *resolved.known_hosts);
+  }
+  take_password(resolved, take_field(variables, "password"));
   // Follow only the effective `via`: the one of a group need not apply to its jump host.
-  const Variable* via = take_field(variables, {"via"});
+  const Variable* via = take_field(variables, "via");
   if (!is_null(via)) take_via(resolved, *via, number, way, hops);
   for (const auto& [name, ranked] : variables) take_variable(resolved, *ranked.variable);
   check_connection(resolved, variables);
@@ -243,7 +326,7 @@ void Resolver::take_via(InventoryHost& host, const Variable& variable, std::size
   if (next == Model::npos) {
     if (const auto problem = problem_of(host.name, variable)) throw Error(*problem);
     model_.fail("inventory.unknown_host", variable.offset,
-                "via of " + in_quotes(host.name) + " names " + in_quotes(*name) +
+                variable.name + " of " + in_quotes(host.name) + " names " + in_quotes(*name) +
                     ", which is not a host in this inventory" + did_you_mean(*name, model_.host_names()));
   }
   if (next == number) return;
@@ -271,7 +354,9 @@ const Resolver::Hop& Resolver::hop(std::size_t number, Way& way) {
   if (known != hops_.end()) return known->second;
   std::size_t hops = 0;
   InventoryHost resolved = resolve(number, way, hops);
-  std::erase_if(resolved.vars, [](const auto& variable) { return !variable.first.starts_with("ssh_"); });
+  std::erase_if(resolved.vars, [&resolved](const auto& variable) {
+    return !variable.first.starts_with("ssh_") && !(resolved.project && variable.first.starts_with("opshost_ssh_"));
+  });
   resolved.groups.clear();
   resolved.whole_floats.reset();
   resolved.nulls.reset();

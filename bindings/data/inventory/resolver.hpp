@@ -26,6 +26,7 @@ class Resolver {
   /// See Inventory::written and Inventory::fill.
   Value written(const Host& host);
   void fill(const Host& host, const std::map<std::string, Any>& values);
+  HostSources sources(const Host& host);
   /// The group's own variables, last value each.
   void describe_variables(const Group& group, InventoryGroup& described) const;
 
@@ -40,6 +41,7 @@ class Resolver {
   struct Ranked {
     const Variable* variable;
     std::size_t rank;
+    bool is_inherited = false;
   };
   using Variables = std::map<std::string_view, Ranked>;
   using Way = std::vector<std::size_t>;
@@ -53,10 +55,13 @@ class Resolver {
   void add_with_parents(std::size_t group, std::vector<std::size_t>& around) const;
   static void add_files(const FileVariables* files, Inherited& common);
   void check_files(const InventoryHost& host, const FileVariables& files) const;
+  const Variable& combined(const Variable* earlier, const Variable& later) const;
   Variables variables_of(const Host& host, const Inherited& common) const;
   InventoryHost resolve(std::size_t number, Way& way, std::size_t& hops);
 
-  static const Variable* take_field(Variables& variables, const std::vector<std::string_view>& names);
+  [[nodiscard]] std::vector<std::string_view> names_of(std::string_view field) const;
+  [[nodiscard]] const Variable* find_field(const Variables& variables, std::string_view field) const;
+  const Variable* take_field(Variables& variables, std::string_view field) const;
   std::optional<std::string> text_of(const InventoryHost& host, const Variable* variable) const;
   std::optional<std::uint16_t> port_of(const InventoryHost& host, const Variable* variable) const;
   void take_password(InventoryHost& host, const Variable* variable) const;
@@ -76,6 +81,8 @@ class Resolver {
   std::map<std::vector<std::size_t>, Inherited> inherited_;
   std::map<std::size_t, Hop> hops_;
   std::map<std::string, std::vector<Variable>> filled_;  ///< by host
+  /// Dicts that were merged, by their two definitions.
+  mutable std::map<std::pair<const Variable*, const Variable*>, Variable> merged_;
 };
 
 }  // namespace opshost::data::inventory

@@ -17,6 +17,12 @@ std::size_t Sources::add(std::string text, std::string file) {
   return begin;
 }
 
+std::size_t Sources::add_place(std::string file, std::size_t line) {
+  const std::size_t begin = add("", std::move(file));
+  sources_.back().fixed = TextPlace{.line = line, .column = 1};
+  return begin;
+}
+
 const Sources::Source& Sources::source(std::size_t offset) const {
   const auto next = std::upper_bound(sources_.begin(), sources_.end(), offset,
                                      [](std::size_t wanted, const Source& one) { return wanted < one.begin; });
@@ -24,6 +30,7 @@ const Sources::Source& Sources::source(std::size_t offset) const {
 }
 
 TextPlace Sources::place_in(const Source& source, std::size_t offset) {
+  if (source.fixed) return *source.fixed;
   const std::size_t local = offset - source.begin;
   const auto next = std::upper_bound(source.lines.begin(), source.lines.end(), local);
   const std::size_t begin = *std::prev(next);
@@ -33,12 +40,15 @@ TextPlace Sources::place_in(const Source& source, std::size_t offset) {
 
 std::string Sources::place(std::size_t offset) const {
   const Source& found = source(offset);
-  return place_text(found.file, place_in(found, offset));
+  const TextPlace place = place_in(found, offset);
+  return place.line == 0 ? found.file : place_text(found.file, place);
 }
 
 Error Sources::error(const char* code, std::size_t offset, const std::string& problem) const {
   const Source& found = source(offset);
-  return document_error(code, found.file, place_in(found, offset), problem);
+  const TextPlace place = place_in(found, offset);
+  if (place.line == 0) return {code, found.file + ": " + problem};
+  return document_error(code, found.file, place, problem);
 }
 
 }  // namespace opshost::data::inventory

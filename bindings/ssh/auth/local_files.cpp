@@ -257,6 +257,11 @@ void LocalFiles::add_known_keys(Plan& plan, const ConnectOptions& options, const
   const bool forgets = !files.empty() && std::all_of(files.begin(), files.end(), is_null);
   if (forgets && config.unknown_hosts != UnknownHosts::refuse) files = usual;
   if (options.known_hosts) files = {*options.known_hosts};
+  if (config.unknown_hosts == UnknownHosts::accept) {
+    plan.known_hosts_notes.emplace_back(
+        "opshost verifies host keys despite StrictHostKeyChecking=no and Ansible's host_key_checking; "
+        "`opshost hosts scan -i INVENTORY --store` stores those of all hosts");
+  }
   // With "none" ssh stores no new key, whatever StrictHostKeyChecking says.
   plan.stores_new_keys = plan.stores_new_keys && !files.empty();
   if (!options.known_hosts) {

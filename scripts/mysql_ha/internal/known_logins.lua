@@ -36,6 +36,28 @@ local function copy(from)
   return result
 end
 
+--- A host of an Ansible project with its logins under the names of a plain inventory, which discover writes.
+---@param host table
+---@return table
+local function with_plain_names(host)
+  if not host.project then return host end
+  host = copy(host)
+  for _, field in ipairs { "vars", "refused" } do
+    local written, renamed = host[field] or {}, {}
+    for name, value in pairs(written) do
+      local is_of_site = name == "password" or name:find("^ssh_") and not name:find("^ssh_as_user")
+        and name ~= "ssh_transport"
+      if not is_of_site and not list.contains(host.nulls or {}, "opshost_" .. name) then renamed[name] = value end
+    end
+    for name, value in pairs(written) do
+      local own = name == "ansible_password" and "password" or name:match("^opshost_(.+)")
+      if own then renamed[own] = value end
+    end
+    host[field] = renamed
+  end
+  return host
+end
+
 ---@param address mysql_ha.Address
 ---@return table?  the host of the inventory at this address; else the one on that machine
 ---@return boolean  true: it is the same server
@@ -175,7 +197,7 @@ end
 ---@return mysql_ha.KnownLogins
 return function(options)
   local hosts, failure = ops.try(inventory.hosts, { "inventory.*", "local.*", "data.*" })
-  local logins = setmetatable({ hosts = hosts or {}, given = options.variables, typed = {},
+  local logins = setmetatable({ hosts = list.map(hosts or {}, with_plain_names), given = options.variables, typed = {},
     problem = failure and failure.code ~= "inventory.not_chosen" and failure.message or nil }, Logins)
   for _, address in ipairs(options.addresses) do
     local named = list.filter(logins.hosts, function(host) return host.name == address.host end)[1]

@@ -126,7 +126,11 @@ end
 ---@param variables string[]
 ---@return string  its path for --inventory in the bundle
 function Contents:add_inventory(name, variables)
-  local bundled, file = native.internal("inventory/bundled")(name, variables), located((name:gsub("(.)/+$", "%1")))
+  local bundled = native.internal("inventory/bundled")(name, variables)
+  local config = bundled.config and native.internal("inventory/sources").config_among(
+    native.internal("inventory/sources").split(name))
+  name = config and config.file or name
+  local file = located((name:gsub("(.)/+$", "%1")))
   local to, mode = self:in_site(file), mode_like(file, "644")
   if not to then
     -- Variable files apply to all inventories in a folder, so each gets its own.
@@ -134,9 +138,13 @@ function Contents:add_inventory(name, variables)
     to = "inventories/" .. self.inventories .. file:match("/[^/]*$")
   end
   if machine.stat(name).type == "directory" then to = to .. "/hosts.yml" end
-  if to:find("%.ini$") or to:find("%.cfg$") then to = to .. ".yml" end
-  self:add(to, { text = bundled.text, mode = mode })
-  for path, content in pairs(bundled.beside) do self:add(to:match("^.*/") .. path, { text = content, mode = mode }) end
+  if not config and (to:find("%.ini$") or to:find("%.cfg$")) then to = to .. ".yml" end
+  local hosts = config and to:match("^.*/") .. "ansible.inventory/hosts.yml" or to
+  if config then self:add(to, { text = bundled.config, mode = mode }) end
+  self:add(hosts, { text = bundled.text, mode = mode })
+  for path, content in pairs(bundled.beside) do
+    self:add(hosts:match("^.*/") .. path, { text = content, mode = mode })
+  end
   for _, source in ipairs { file, unpack(bundled.sources) } do self.taken[located(source)] = true end
   text.append(self.variables, bundled.named)
   for _, left in ipairs { { bundled.secrets, "as secrets" }, { bundled.unknown, "unless --variables names them" } } do

@@ -83,13 +83,20 @@ local function add_libraries(contents, folders)
   return "export OPSHOST_SCRIPTS=" .. table.concat(paths, ":") .. '"${OPSHOST_SCRIPTS:+:$OPSHOST_SCRIPTS}"\n'
 end
 
+--- An ansible.cfg and the sources beside it are one inventory.
+---@param paths string[]
+---@return string[]
+local function inventories_of(paths)
+  return native.internal("inventory/sources").config_among(paths) and { table.concat(paths, ",") } or paths
+end
+
 --- Writes the project file of the bundle. The launcher has the script folders, and a vault's password stays behind.
 ---@param contents bundle.Contents
 ---@param project Project
 ---@param variables string[]|false  false: without its inventory
 local function add_project(contents, project, variables)
   local sources = variables and project.inventory and native.internal("inventory/sources").split(project.inventory)
-  local inventory = text.map(sources or {}, function(source)
+  local inventory = text.map(inventories_of(sources or {}), function(source)
     return native.json_text(contents:add_inventory(source, variables or {}))
   end)
   contents.taken[project.file] = true
@@ -114,7 +121,7 @@ end
 ---@return string  the commands that use them
 local function add_inventories(contents, options, name, project)
   local variables = text.words(table.concat(options.variables, ","), "[^,]+")
-  local flags = text.map(options.inventory, function(file)
+  local flags = text.map(inventories_of(options.inventory), function(file)
     return "--inventory " .. native.shell_word(contents:add_inventory(file, variables)) .. " "
   end)
   if project then add_project(contents, project, not flags[1] and variables) end

@@ -6,13 +6,15 @@ local chosen = native.internal("inventory/chosen")
 local inventory_host = native.internal("inventory/connect_options")
 local text = native.internal("front/text")
 
-local FIELDS = { "address", "port", "user", "key", "password", "known_hosts", "via" }
+local FIELDS = { "address", "port", "user", "key", "password", "known_hosts", "via", "project" }
 local SECRETS = { "password", "ssh_passphrase", "ssh_as_user_password", "mysql_password", "zk_sasl_password" }
 local BINDINGS = { "ssh", "mysql", "docker", "zk" }
 
 ---@param name string  of a variable
 ---@return boolean
 local function is_for_connection(name)
+  if name == "opshost_via" or name == "opshost_known_hosts" then return true end
+  name = name:gsub("^opshost_", "")
   local binding, field = name:match("^(%l+)_(.+)$")
   if binding == "ansible" and field ~= "managed" or text.find(SECRETS, name) then return true end
   if not text.find(BINDINGS, binding) then return false end

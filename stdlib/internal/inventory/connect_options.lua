@@ -22,11 +22,31 @@ local inventory_host = {}
 ---                the pods of a fleet need; no keys
 inventory_host.bindings = {}
 
+--- Roles use these names for the ssh of the managed hosts, so in a project they belong to the site.
+local OF_ROLES = { ssh_config = true, ssh_options = true, ssh_agent = true, ssh_host_key = true, ssh_keepalive = true,
+  ssh_connect_timeout = true, ssh_passphrase = true }
+
+--- The variable that opshost follows for a setting such as `mysql_user`. In a project, `opshost_mysql_user` overrides
+--- the site's variable, also if it is null.
+---@param host table
+---@param name string
+---@return string
+local function variable_for(host, name)
+  if not rawget(host, "project") then return name end
+  local own = "opshost_" .. name
+  if OF_ROLES[name] or rawget(host.vars, own) ~= nil or (rawget(host, "refused") or {})[own] then return own end
+  for _, null in ipairs(rawget(host, "nulls") or {}) do
+    if null == own then return own end
+  end
+  return name
+end
+inventory_host.variable_for = variable_for
+
 --- True if the host has a variable of the binding, which means that it runs such a server.
 function inventory_host.tells_of(host, binding)
   local entry = inventory_host.bindings[binding]
   for _, field in ipairs(entry.variables) do
-    local name = binding .. "_" .. field
+    local name = variable_for(host, binding .. "_" .. field)
     local has_it = rawget(host.vars, name) ~= nil or host.refused and host.refused[name]
     if has_it and not (entry.only_with_via or {})[field] then return true end
   end
@@ -50,6 +70,7 @@ end
 
 -- The value of a variable; raises if it is an unresolved template, also for hosts from a journal.
 local function value_of(host, name)
+  name = variable_for(host, name)
   local value = rawget(host.vars, name)
   -- Also with a value: that of ssh_options may be only the part that Ansible's variables add.
   local computed = refused_variables.check(host, name, native.is_secret_name(name) and "secret" or "reveal")
@@ -81,6 +102,7 @@ end
 
 -- Reads a secret of the host. Call it only if the script gives none, because a person may have to type it.
 local function secret(host, name, reference)
+  name = name == "password" and rawget(host, "project") and "ansible_password" or variable_for(host, name)
   if not reference then return refused_variables.check(host, name) end
   if native.reveal(reference) then return reference end
   if reference == "input" then return type_secret(host, name) end

@@ -16,6 +16,8 @@ local hidden = native.hidden("ops.inventory")
 ---@field origins table<string, integer> equal for hosts that have a variable from the same definition
 ---@field forms table see Variables:take_forms
 ---@field by_path table[]? the tables that Variables:take_forms has made of them
+---@field file string where the host is first named
+---@field project { file: string, playbook_dir: string }|false
 ---@field is_partial boolean a vault file of the host was not decrypted
 
 ---@class inventory.Source
@@ -122,7 +124,8 @@ function Evaluation:variables(host, reads)
   if not written.vars.ansible_host then
     variables:put(dict, "ansible_host", "ansible_host", function()
       local name = host_name()
-      return self:opened(written.vars.address or written.vars.ansible_ssh_host, "the address") or name
+      return self:opened(not written.project and written.vars.address or written.vars.ansible_ssh_host,
+        "the address") or name
     end)
   end
   values.put(dict, "group_names", function()

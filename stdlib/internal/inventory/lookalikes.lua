@@ -61,6 +61,8 @@ local meanings = {}
 ---@param binding string
 ---@param entry table
 function lookalikes.warn(host, binding, entry)
+  -- The variables of a project were written for its roles.
+  if rawget(host, "project") then return end
   meanings[binding] = meanings[binding] or {}
   local known = meanings[binding]
   for _, variables in ipairs { host.vars, rawget(host, "refused") or {} } do

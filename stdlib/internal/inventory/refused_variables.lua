@@ -22,7 +22,10 @@ end
 local function guarded(owner)
   local function ask(_, name) return refused_variables.check(owner, name) end
   -- `password` is a field of the host, not of its variables.
-  if owner.refused.password then setmetatable(owner, { __index = ask }) end
+  local login = owner.project and "ansible_password" or "password"
+  if owner.refused[login] then
+    setmetatable(owner, { __index = function(_, field) return field == "password" and ask(owner, login) or nil end })
+  end
   setmetatable(owner.vars, { __index = ask })
 end
 

@@ -1,8 +1,11 @@
 -- Reads an inventory from files, directories and executable scripts, in Ansible's order.
 local native = ...
 
+local Config = native.internal("inventory/ansible_config")
+local lists = native.internal("front/text")
 local machine = native.globals.require("local")
 local plain_text = native.internal("plain_text")
+local unfollowed = native.internal("inventory/unfollowed")
 local variable_files = native.internal("inventory/variable_files")
 local vault = native.internal("inventory/vault")
 
@@ -33,9 +36,10 @@ end
 
 --- The output of a script, as text and parsed. Errors do not quote it, because it may contain secrets.
 ---@param path string
+---@param directory string? where it runs
 ---@param ... string its arguments
 ---@return string, table
-local function ask_script(path, ...)
+local function ask_script(path, directory, ...)
   local command = table.concat({ path, ... }, " ")
   local function fail(problem)
     error(native.new_error("inventory.script", ("the inventory script `%s` %s"):format(command, problem),
@@ -44,7 +48,7 @@ local function ask_script(path, ...)
   local variable = "OPSHOST_INVENTORY_TIMEOUT"
   local timeout = native.normalize("duration", native.globals.os.getenv(variable) or "45s", variable)
   local ok, result = native.pcall(machine.read, { native.absolute_path(path), ... },
-    { timeout = timeout, accept = "any", max_output = "64MiB" })
+    { timeout = timeout, accept = "any", max_output = "64MiB", cwd = directory })
   if not ok and native.is_stop(result) then error(result, 0) end
   if not ok and result.code == "local.timeout" then
     fail(("did not end within %s and was killed; %s sets this limit"):format(native.duration_text(timeout), variable))
@@ -65,8 +69,9 @@ end
 --- Without `_meta.hostvars` the script is called once more for each host.
 ---@param texts table[]
 ---@param path string
-local function add_script(texts, path)
-  local text, listed = ask_script(path, "--list")
+---@param directory string?
+local function add_script(texts, path, directory)
+  local text, listed = ask_script(path, directory, "--list")
   if not next(listed) then return end
   local list = { file = "the output of " .. path, format = "yaml",
     text = listed._meta and text or text:sub(1, -2) .. ', "_meta": {}}' }
@@ -74,26 +79,34 @@ local function add_script(texts, path)
   if type(listed._meta) == "table" and listed._meta.hostvars then return end
   for _, name in ipairs(native.hidden("ops.inventory").parse_all({ list }, path):names()) do
     texts[#texts + 1] = { file = list.file .. " --host " .. name, format = "yaml",
-      text = ('{"_meta": {"hostvars": {%q: %s}}}'):format(name, (ask_script(path, "--host", name))) }
+      text = ('{"_meta": {"hostvars": {%q: %s}}}'):format(name, (ask_script(path, directory, "--host", name))) }
   end
+end
+
+---@param entry table  FileInfo
+---@return table|false
+local function unless_skipped(entry)
+  local name = entry.name
+  return not (name:find("^%.") or name:find("~$") or SKIPPED[name:match("%.[^.]*$") or name]) and entry
 end
 
 ---@param texts table[]
 ---@param path string
 ---@param format string
+---@param project inventory.Project?
 ---@return nil
-local function add_source(texts, path, format)
+local function add_source(texts, path, format, project)
   if trusted(path).type == "directory" then
-    for _, entry in ipairs(machine.list(path)) do
-      local name = entry.name
-      if not (name:find("^%.") or name:find("~$") or SKIPPED[name:match("%.[^.]*$") or name]) then
-        add_source(texts, entry.path, format)
-      end
+    local entries = machine.list(path)
+    for _, entry in ipairs(project and project:sources_among(entries) or lists.map(entries, unless_skipped)) do
+      add_source(texts, entry.path, format, project)
     end
     return
   end
   local text, is_vault = vault.open(machine.read_file(path), path)
-  if vault.is_program(path, text) then return add_script(texts, path) end
+  local is_script = vault.is_program(path, text)
+  if project then project:check_source(path, text, is_script) end
+  if is_script then return add_script(texts, path, project and project.config.prefix .. ".") end
   if text:find("^#![^\n]*/") and text:find("_meta", 1, true) and not path:find("%.ya?ml$") then
     error(native.new_error("inventory.script", ("the inventory script %s is not executable; chmod +x it"):format(path)),
       0)
@@ -101,19 +114,48 @@ local function add_source(texts, path, format)
   texts[#texts + 1] = { text = text, file = path, format = format, is_vault = is_vault }
 end
 
+--- Separates an ansible.cfg from the other sources.
+---@param paths string[]
+---@return inventory.Config?
+---@return string[]
+function sources.config_among(paths)
+  local config
+  local others = lists.map(paths, function(path)
+    local content = path:find("%.cfg$") and native.internal("inventory/files").text(path)
+    if not content or not Config.is_config(path, content) then return path end
+    if config then lists.fail("inventory.value", "%s and %s are two projects; name only one", config.file, path) end
+    trusted(path)
+    trusted(path:match("^(.+)/") or path:match("^/") or native.absolute_path("."))
+    config = Config.parse(path, content)
+  end)
+  return config, others
+end
+
 --- Needs the permission to read local files.
 ---@param list string paths with commas between them
 ---@param format string
 ---@return table Inventory
 function sources.load(list, format)
-  local paths, texts, hidden = sources.split(list), {}, native.hidden("ops.inventory")
-  for _, path in ipairs(paths) do add_source(texts, path, format) end
-  local inventory = hidden.parse_all(texts, list)
-  for _, path in ipairs(paths) do
-    local inside = machine.stat(path).type == "directory" and path:gsub("/*$", "/", 1) or path
-    local files = variable_files(inside, inventory, function(file) return trusted(file) and machine.read_file(file) end)
-    for _, file in ipairs(files) do file.text, file.is_vault = vault.open(file.text, file.path) end
+  local texts, hidden = {}, native.hidden("ops.inventory")
+  local config, paths = sources.config_among(sources.split(list))
+  local project = config and native.internal("inventory/project").open(config, paths)
+  for _, path in ipairs(project and project.paths or paths) do add_source(texts, path, format, project) end
+  local inventory = hidden.parse_all(texts, list, project and project:description())
+  local beside = project and project.layers or lists.map(paths, variable_files.prefix_of)
+  local function read(file) return trusted(file) and machine.read_file(file) end
+  for i, prefix in ipairs(beside) do
+    local files = variable_files.find(prefix, inventory, project and project.endings)
+    for _, file in ipairs(files) do
+      file.text, file.is_vault = vault.open(read(file.path), file.path)
+      file.layer = project and i - 1
+    end
     if files[1] then hidden["Inventory:add_files"](inventory, files) end
+  end
+  if project then
+    project:check_group_names(inventory)
+    unfollowed.in_project(inventory, project)
+  else
+    unfollowed.outside_project(inventory, paths, beside)
   end
   return inventory
 end

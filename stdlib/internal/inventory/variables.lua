@@ -20,6 +20,15 @@ for name in ([[address port user key known_hosts via ssh_options ssh_config ansi
 end
 local PASSWORDS = { "password", "ansible_password", "ansible_ssh_pass", "ansible_ssh_password" }
 
+--- In a project the plain names belong to the site, and opshost's own have a prefix.
+---@param written inventory.Written
+---@param name string
+---@return boolean
+local function is_public(written, name)
+  if not written.project or name:find("^ansible_") then return IS_PUBLIC[name] == true end
+  return name:find("^opshost_") ~= nil and (IS_PUBLIC[name] or IS_PUBLIC[name:gsub("^opshost_", "")]) == true
+end
+
 ---@alias inventory.Filled { secret: table<string, true?>, templates: table[] }
 
 ---@class inventory.State
@@ -88,8 +97,9 @@ function variables.fill(inventory, host)
   for _, name in ipairs(names.sorted(written.vars)) do
     local has_template, has_mark = inspect(written.vars[name])
     if has_template or has_mark then
-      local value, problem = shared_result(source, host, name, IS_PUBLIC[name] and "reveal" or "detect")
-      if IS_PUBLIC[name] and has_credential(name, value) then
+      local is_shown = is_public(written, name)
+      local value, problem = shared_result(source, host, name, is_shown and "reveal" or "detect")
+      if is_shown and has_credential(name, value) then
         -- With a vault value in it, a template stays text, so a connection that needs it is refused.
         value = evaluate(source, host, name, "detect")
         if value == nil and has_mark then
@@ -98,18 +108,19 @@ function variables.fill(inventory, host)
             and "give the absolute path of an SSH key, or rename the variable" or "use a jump host with `via`")), 0)
         end
       end
-      if not IS_PUBLIC[name] and (problem == "secret" or value and native.is_secret_field(name, value)) then
+      if not is_shown and (problem == "secret" or value and native.is_secret_field(name, value)) then
         filled.secret[name], value = true, { __ansible_vault = "" }
       end
       computed[name] = value
-      if value ~= nil and not has_mark and not IS_PUBLIC[name] then
+      if value ~= nil and not has_mark and not is_shown then
         table.insert(filled.templates, { variable = name, template = written.vars[name] })
       end
     end
   end
   if next(computed) then hidden["Inventory:fill"](inventory, host, computed) end
   states[inventory].filled[host] = filled
-  variables.fill(inventory, computed.via or written.vars.via)
+  local via = written.project and "opshost_via" or "via"
+  variables.fill(inventory, computed[via] or written.vars[via])
 end
 
 --- Marks the secret variables of a host that the inventory has returned, and of its jump hosts.
@@ -124,7 +135,8 @@ function variables.mark(inventory, host)
     reason.variable, inventories[host.refused] = name, inventory
   end
   for name in pairs(filled.secret) do mark(name, name) end
-  for _, name in ipairs(PASSWORDS) do mark("password", name) end
+  for _, name in ipairs(PASSWORDS) do mark(host.project and "ansible_password" or "password", name) end
+  if host.project then mark("ansible_password", "opshost_password") end
   -- ops.template renders these again, because its own variables override those of the host.
   host.templates = filled.templates[1] and filled.templates or nil
   variables.mark(inventory, host.via)
@@ -142,7 +154,7 @@ function variables.read(host, name, mode)
     or "this process has no inventory file; in a fleet use a reference such as env:NAME"
   if source and source.written(host.name) then value, problem = evaluate(source, host.name, name, mode) end
   if value ~= nil or mode == "detect" and problem == "secret" then return value end
-  error(native.new_error(native.internal("inventory/vault").password_file() and "inventory.template"
+  error(native.new_error(native.internal("inventory/vault").has_password() and "inventory.template"
     or "inventory.encrypted", ("cannot read %s of %q: %s"):format(name, host.name,
     problem == "secret" and "it contains a secret, and would be shown" or problem), { target = host.name }), 0)
 end

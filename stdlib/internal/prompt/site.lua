@@ -26,6 +26,18 @@ local function with_variables(host)
   return { name = host.name, groups = host.groups, vars = vars }
 end
 
+--- "shop" for shop/ansible.cfg, and "shop/staging" with a further source; empty for other inventories.
+---@return string
+local function name_of_project()
+  local sources = native.internal("inventory/sources")
+  local config, paths = native.internal("with_local_reads")(function()
+    return sources.config_among(sources.split(chosen.file() or ""))
+  end)
+  if not config then return "" end
+  local name = native.absolute_path(config.file):match("([^/]*)/[^/]*$")
+  return paths[1] and name .. "/" .. paths[#paths]:gsub("/*$", ""):gsub("/hosts[^/]*$", ""):match("[^/]*$") or name
+end
+
 --- Returns { name, production, hosts }. `name` is the variable `opshost_site` of the selected hosts, empty without one;
 --- `production` is true if `opshost_production` is set for one of them; `hosts` has names and groups ("@web").
 return function()
@@ -45,5 +57,6 @@ return function()
     for _, group in ipairs(host.groups) do add(words, "@" .. group) end
   end
   words.seen = nil
-  return { name = table.concat(names, "+"), production = is_production, hosts = words }
+  return { name = names[1] and table.concat(names, "+") or name_of_project(), production = is_production,
+    hosts = words }
 end

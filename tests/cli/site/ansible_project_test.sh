@@ -1,0 +1,138 @@
+#!/usr/bin/env bash
+# -i ansible.cfg: settings, logins, vaults, and what cannot be followed. ansible_layouts_test.sh compares with Ansible.
+set -euo pipefail
+source "$OPSHOST_SOURCE/tests/support/cli.sh"
+source "$OPSHOST_SOURCE/tests/support/procedure.sh"
+export OPSHOST_STATE=$PWD/state
+top=$PWD
+readonly HIDE="To hide this warning, set the variable opshost_ansible_warning to false."
+
+# put FILE LINE...
+put() {
+  mkdir -p "$(dirname "$1")"
+  printf '%s\n' "${@:2}" >"$1"
+}
+enter() { mkdir "$top/$1" && cd "$top/$1"; }
+# show EXPRESSIONS OPTION...: `h` is the host web1.
+show() { run eval "${@:2}" "local h = require('ops.inventory').host('web1'); print($1)"; }
+
+enter settings
+put hosts '[web]' 'web1 ansible_host=10.0.0.1 address=office user=app port=8080 via=post key=blue' \
+  'web2 ansible_ssh_user=old ansible_sudo_pass=env:OWN opshost_via=web1'
+put group_vars/web.yml 'known_hosts: [a, b]' 'password: site-secret' 'ssh_config: /etc/ssh/sshd_config'
+put ansible.cfg '[DEFAULT]' 'remote_port = 2200' '[defaults]' '# a comment' 'inventory =' '  hosts' \
+  'Remote_User: "deploy" ; the login' 'private_key_file = keys/id' '[ssh_connection]' \
+  'ssh_args = -F ssh.cfg -o UserKnownHostsFile=/dev/null' '  -i keys/second' \
+  '[privilege_escalation]' 'become = yes' 'become_user = first' 'become_ask_pass = True' '[sudo_become_plugin]' 'user = app'
+show 'h.address, h.user, h.port, h.key, h.via, h.project, h.vars.address, h.vars.user, h.vars.port, h.vars.known_hosts[2]' \
+  -i ansible.cfg
+exits 0 "Ansible's names and settings decide the login; plain names are the site's"
+prints "$(printf '%s\t' 10.0.0.1 deploy 2200 keys/id nil "$PWD/ansible.cfg" office app 8080)b"
+says_nothing
+show 'h.vars.ansible_become, h.vars.ansible_become_user, h.vars.ansible_become_password, h.password' -i ansible.cfg
+exits 0 "become settings; the site's password is not that of the login"
+prints $'true\tapp\tinput\tnil'
+show 'h.vars.password' -i ansible.cfg
+holds "the site's password in plain text cannot be read" grep -q 'inventory.plain_secret' "$TMPDIR/stderr"
+ANSIBLE_REMOTE_USER=other run eval -i ansible.cfg 'local h = require("ops.inventory").host("web2")
+  print(h.user, h.via.name, h.via.user, h.vars.ansible_become_password)'
+exits 0 "the environment overrides the file, and each name of a variable overrides both"
+prints $'old\tweb1\tother\tnil'
+ANSIBLE_REMOTE_PORT=high show h.port -i ansible.cfg
+holds "an error names the environment variable" grep -qF "\$ANSIBLE_REMOTE_PORT: ansible_port of" "$TMPDIR/stderr"
+
+procedure 'ctx:step("one", { run = function() end })'
+run run -i ansible.cfg p.lua
+exits 0 "a run"
+holds "its journal has no plain-text password" test -z "$(grep -rl site-secret "$OPSHOST_STATE")"
+
+cd "$top"
+show 'h.key, h.vars.opshost_ssh_config, table.concat(h.vars.opshost_ssh_options, " "), h.vars.ssh_config' -i settings/ansible.cfg
+exits 0 "relative paths start at the project"
+prints $'settings/keys/id\tsettings/ssh.cfg\tIdentityFile=settings/keys/second\t/etc/ssh/sshd_config'
+
+cd settings
+put staging 'web1 ansible_host=10.9.9.9'
+put opshost.toml 'inventory = ["ansible.cfg", "staging"]'
+show 'h.address, h.user, #require("ops.inventory").hosts()'
+exits 0 "opshost.toml names the project, and a further source replaces its inventory"
+prints $'10.9.9.9\tdeploy\t1'
+rm opshost.toml
+
+chmod o+w .
+show h.user -i ansible.cfg
+holds "a world-writable directory is refused" grep -q 'inventory.not_trusted' "$TMPDIR/stderr"
+chmod o-w .
+
+# refused WHAT MESSAGE LINE...: of an ansible.cfg.
+refused() {
+  put ansible.cfg "${@:3}"
+  show h.user -i ansible.cfg
+  holds "$1" grep -qF -- "$2" "$TMPDIR/stderr"
+}
+refused "a repeated setting" "ansible.cfg:3: forks is already set in line 2; remove one of the two" '[defaults]' forks=1 forks=2
+refused "no section" "ansible.cfg:1: this line comes before the first section; put [defaults] above it" 'inventory = hosts'
+refused "a missing inventory" "inventory (ansible.cfg:2) names gone, which does not exist; add the one that you give to \
+ansible-playbook: -i ansible.cfg -i INVENTORY" '[defaults]' 'inventory = gone'
+put cloud/aws_ec2.yml 'plugin: amazon.aws.aws_ec2'
+refused "an inventory plugin" "cloud/aws_ec2.yml needs Ansible's inventory plugin \"amazon.aws.aws_ec2\", which opshost \
+cannot run; run \`ANSIBLE_VARS_ENABLED= ansible-inventory --list --export >cloud/.hosts.json\`, then use -i ansible.cfg \
+-i cloud/.hosts.json" '[defaults]' 'inventory = cloud'
+
+put hosts.cfg '[defaults]' 'web1 user=released'
+rm ansible.cfg
+show h.user -i hosts.cfg
+exits 0 "an inventory may still end in .cfg"
+prints released
+
+enter warnings
+put inventory/hosts 'web1 via=gw' gw
+put inventory/old.ini old1
+put ansible.cfg '[defaults]' 'inventory = inventory' '[ssh_connection]' 'ssh_executable = tsh'
+put site.yml '- hosts: all'
+put playbooks/db.yml '- name: db' '  hosts: all'
+put playbooks/group_vars/all.yml 'workers: 8'
+put vars_plugins/cmdb.py ''
+show h.vars.workers -i ansible.cfg
+exits 0 "one warning has all that a project has and opshost does not follow"
+prints nil
+says <<END
+HH:MM:SS warning: in the project of ansible.cfg:
+    ssh_executable (ansible.cfg:4) is not followed; put what that program adds into ssh_args or ~/.ssh/config
+    playbooks/group_vars is not read, because opshost uses the playbook directory ./; to choose it, set playbook_dir in ansible.cfg, or ANSIBLE_PLAYBOOK_DIR
+    the variables of the vars plugin vars_plugins/cmdb.py are missing; run \`ansible-inventory --list --playbook-dir . >.hosts.json\` (it writes vault files as plain text), then use -i ansible.cfg -i .hosts.json
+    inventory/old.ini is skipped, as before Ansible 2.19; inventory_ignore_extensions in ansible.cfg decides this for all versions
+    via of web1 (inventory/hosts:1) belongs to the site here, and does not change the login; for that, name it opshost_via
+  $HIDE
+END
+
+enter outside
+put inventory/hosts '[web]' 'web1 user=app ansible_become=true' '[all:vars]' 'ansible_user=deploy'
+put group_vars/web.yml 'workers: 32'
+put ansible.cfg '[defaults]' 'inventory = inventory/hosts' 'remote_port = 2200' 'forks = 50'
+show 'h.user, h.port, h.vars.workers, h.project' -i inventory/hosts
+exits 0 "an inventory alone keeps its meaning, with one warning"
+prints $'app\tnil\tnil\tnil'
+says <<END
+HH:MM:SS warning: opshost reads inventory/hosts differently from Ansible:
+    user of web1 (inventory/hosts:2) overrides ansible_user
+    ansible.cfg is not read, and sets remote_port
+    group_vars/ is not read
+    ansible_become of web1 (inventory/hosts:2) is followed only by triage; other commands need ssh_as_user
+  To read it as Ansible does, use -i ansible.cfg (opshost help ansible-projects).
+  $HIDE
+END
+echo 'opshost_ansible_warning=false' >>inventory/hosts
+show h.user -i inventory/hosts
+exits 0 "the warning can be hidden"
+says_nothing
+
+enter harmless
+put inventory/hosts '[web]' 'web1 ansible_user=own address=10.0.0.1 ansible_host=10.0.0.1' '[all:vars]' 'user=admin'
+put group_vars/other.yml 'workers: 32'
+put ansible.cfg '[defaults]' 'forks = 50' '[ssh_connection]' 'ssh_args = -C -o ControlMaster=auto -o ControlPersist=60s'
+show h.user -i inventory/hosts
+exits 0 "no warning where Ansible does the same"
+says_nothing
+
+finish
