@@ -176,5 +176,5 @@ t.test("the command lists a run of opshost, and fails for a host that it cannot 
   stand_in(root, "grep", ":")
   result = opshost("run", "--scripts", ".", "triage.changes")
   t.equal(result.exit_code, 2)
-  t.truthy(result.stdout:find("^unknown on local: the survey has failed.*; the list is incomplete, see above\n$"))
+  t.truthy(result.stdout:find("\nunknown on local: the survey has failed.*; the list is incomplete, see above\n$"))
 end)
