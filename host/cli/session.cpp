@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
@@ -22,6 +23,7 @@
 #include "host/runtime/base/text/text.hpp"
 #include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/base/virtual_clock.hpp"
+#include "host/runtime/declare/sudo_choice.hpp"
 #include "host/runtime/log/error_output.hpp"
 #include "host/runtime/log/log.hpp"
 #include "host/runtime/lua/error_object.hpp"
@@ -60,6 +62,13 @@ void set_memory(SessionOptions& options, const std::string& text) {
     throw Error("usage.option", "--memory takes a size of at least 8MiB (\"2GiB\"), got \"" + text + "\"");
   }
   options.vm.memory = *size;
+}
+
+void set_sudo_user(const std::string& user) {
+  const bool has_odd_byte = std::ranges::any_of(user, [](unsigned char letter) { return letter < ' '; });
+  if (user.empty() || user.starts_with('-') || has_odd_byte)
+    throw Error("usage.option", "--sudo-user takes the name of a user, got " + describe(Value(user)));
+  chosen_sudo() = user;
 }
 
 Value error_document(const Outcome& outcome, const std::string& advice) {
@@ -202,6 +211,16 @@ std::vector<Option> session_options(const std::shared_ptr<SessionOptions>& optio
                        if (file.empty()) throw Error("usage.option", "--vault-password-file needs a file name");
                        ::setenv("ANSIBLE_VAULT_PASSWORD_FILE", std::filesystem::absolute(file).c_str(), 1);
                      },
+                 .behind = Behind::unless_flag});
+  all.push_back({.name = "--sudo",
+                 .value_name = "",
+                 .doc = "work as root on all hosts, like ssh_as_user in the inventory",
+                 .set = [](const std::string&) { chosen_sudo() = chosen_sudo().value_or("root"); },
+                 .behind = Behind::unless_flag});
+  all.push_back({.name = "--sudo-user",
+                 .value_name = "USER",
+                 .doc = "the same as this user",
+                 .set = set_sudo_user,
                  .behind = Behind::unless_flag});
   return all;
 }

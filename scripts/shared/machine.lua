@@ -18,7 +18,7 @@ end
 ---   root   for the option `as_user` of ssh: files and processes of a product belong to another user
 function M.open(class, host)
   local root = host.user ~= "root" and "root" or nil
-  return setmetatable({ name = host.name, ssh = ssh.connect(host), root = root }, class)
+  return setmetatable({ name = host.name, ssh = ssh.connect { host = host, as_user = false }, root = root }, class)
 end
 
 local function as_root(self, options)

@@ -28,12 +28,12 @@ module.record("ServiceStatus", "The state of a service", {
   { "seen", "string", "the answer of the manager: \"active (running)\"", required = true },
 })
 module.record("ServiceOptions", "How to manage a service", {
-  { "as_user", "string", "run as this user: \"root\"" },
+  { "as_user", "string", "run as this user: \"root\"; false: as the login of a host" },
   { "as_user_password", "secret", "the password for sudo" },
   { "timeout", "duration", "timeout of each command; a step may raise the default", default = "60s" },
 })
 module.record("ServiceWaitOptions", "How to wait for a service", {
-  { "as_user", "string", "run as this user: \"root\"" },
+  { "as_user", "string", "run as this user: \"root\"; false: as the login of a host" },
   { "as_user_password", "secret", "the password for sudo" },
   { "timeout", "duration", "how long to wait", default = "60s" },
   { "every", "duration", "pause between two polls", default = "1s" },
@@ -51,8 +51,10 @@ local FIND_MANAGER = "if [ -d /run/systemd/system ]; then echo systemd; "
   .. "else PATH=/usr/local/sbin:/usr/sbin:/sbin; command -v service || echo none; fi"
 
 -- Returns "systemd", or the program `service`: with its path if it is not in the PATH.
-local function manager_of(place)
-  local found = call(place, "read", { "sh", "-c", FIND_MANAGER }, {}).stdout
+local function manager_of(place, options)
+  -- It needs no other user, and only `as_user = false` is passed on.
+  local access = options.as_user == false and { as_user = false } or {}
+  local found = call(place, "read", { "sh", "-c", FIND_MANAGER }, access).stdout
   found = found:gsub("%s+$", "")
   if found == "none" then
     error(native.new_error("service.no_manager", "the machine has neither systemctl nor service"), 0)
@@ -122,7 +124,7 @@ local function script_status(place, program, name, options)
 end
 
 local function status(place, name, options)
-  local manager = manager_of(place)
+  local manager = manager_of(place, options)
   if manager == "systemd" then return systemd_status(place, name, options) end
   return script_status(place, manager, name, options)
 end
@@ -150,7 +152,7 @@ end
 
 local function act(requested)
   return function(place, name, options)
-    local manager = manager_of(place)
+    local manager = manager_of(place, options)
     local systemd, state, is_dead = manager == "systemd", nil, false
     -- Check the status first: otherwise the error for an unknown service depends on systemctl's version or on the
     -- script.

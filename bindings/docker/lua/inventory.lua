@@ -51,7 +51,7 @@ return function(connect)
     for name, value in pairs(options or {}) do with_way[name] = value end
     local ssh = native.globals.require("ssh")
     local own = inventory_host.value_of(host, "docker_endpoint")
-    if with_way.via == nil and own and host.via then with_way.via = ssh.connect(host.via) end
+    if with_way.via == nil and own and host.via then with_way.via = inventory_host.way_to(host, with_way) end
     local is_behind_ssh = not own and not inventory_host.is_this_machine(host)
     if with_way.via == nil and is_behind_ssh then
       with_way.via = ssh.connect(rawget(host, "is_unlisted") and host.name or host)

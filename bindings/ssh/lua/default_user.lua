@@ -1,12 +1,32 @@
 -- `as_user` of ssh.connect: the default for all calls of that handle. Handles with other defaults share the connection.
+-- The script's option wins over --sudo, which wins over the inventory. false means the login.
 local native = ...
 
 local connections = native.internal("connections")
 local default_timeout = native.internal("default_timeout")
+local sudo_option = native.internal("inventory/sudo_option")
+
+local default_user = {}
 
 --- method -> the position of its options, after self
 local OPTIONS_AT = { read = 2, run = 2, read_file = 2, stat = 2, exists = 2, list = 2, checksum = 2, get = 3,
   write_file = 3, put = 3, mkdir = 2, temp = 1, chmod = 3, delete = 2, start_job = 3, job = 2, edit = 3 }
+
+---@param user string?
+---@param method function
+---@param position integer
+---@param self any
+---@return any ...
+local function call_as(user, method, position, self, ...)
+  local arguments, options = { ... }, {}
+  local given = arguments[position]
+  for name, value in pairs(given or {}) do options[name] = value end
+  options.as_user = user
+  -- The call is the same as one that never had the option, in plans and recordings too.
+  arguments[position] = (next(options) or default_timeout.is_marked(given)) and default_timeout.pass_on(given, options)
+    or nil
+  return method(self, unpack(arguments, 1, math.max(position, select("#", ...))))
+end
 
 ---@param method function
 ---@param position integer
@@ -14,15 +34,25 @@ local OPTIONS_AT = { read = 2, run = 2, read_file = 2, stat = 2, exists = 2, lis
 local function with_default(method, position)
   return function(self, ...)
     local user = connections[self] and connections[self].as_user
-    if not user then return method(self, ...) end
-    local arguments = { ... }
-    local given = arguments[position]
-    if type(given) == "nil" or type(given) == "table" then
-      local options = { as_user = user }
-      for name, value in pairs(given or {}) do options[name] = value end
-      arguments[position] = default_timeout.pass_on(given, options)
+    local given = user and select(position, ...)
+    if not user or type(given) ~= "nil" and (type(given) ~= "table" or given.as_user ~= nil) then
+      return method(self, ...)
     end
-    return method(self, unpack(arguments, 1, math.max(position, select("#", ...))))
+    return call_as(user, method, position, self, ...)
+  end
+end
+
+--- Lets the binding's own methods take `as_user = false`. Call it before other Lua wraps them: a method such as `edit`
+--- passes the false on, so that its calls do not get the default again.
+---@param methods table<string, function>
+function default_user.accept_false(methods)
+  for name, position in pairs(OPTIONS_AT) do
+    local method = rawget(methods, name)
+    methods[name] = method and function(self, ...)
+      local given = select(position, ...)
+      if type(given) ~= "table" or rawget(given, "as_user") ~= false then return method(self, ...) end
+      return call_as(nil, method, position, self, ...)
+    end
   end
 end
 
@@ -34,10 +64,28 @@ local function install()
   for name, position in pairs(OPTIONS_AT) do methods[name] = with_default(methods[name], position) end
 end
 
+--- The options as the binding takes them.
+---@param given table  `user_of_inventory` comes from inventory.lua
+---@return table
+local function resolved(given)
+  local options = {}
+  for name, value in pairs(given) do options[name] = value end
+  options.follow_become, options.user_of_inventory = nil, nil
+  if given.as_user == nil then options.as_user = sudo_option.user() or given.user_of_inventory end
+  options.as_user = options.as_user or nil
+  if type(given.as_user_method) == "string" then
+    local method, problem = native.internal("ssh/switch_method").read(given.as_user_method)
+    options.as_user_method = method or error(native.new_error("usage.argument",
+      ("as_user_method is %s: %s"):format(native.describe(given.as_user_method), problem), { op = "ssh.connect" }), 0)
+  end
+  return options
+end
+
 ---@param connect function
 ---@return function
-return function(connect)
+function default_user.connect(connect)
   return function(options, ...)
+    if type(options) == "table" and not native.is_unknown(options) then options = resolved(options) end
     local frames, kept = (native.frame() or 0) ~= 0 and native.internal("procedure/frame"), {}
     local host
     if frames and frames.is_left_out() then
@@ -55,3 +103,29 @@ return function(connect)
     return host
   end
 end
+
+---@param module table  the declaration of `ssh`
+function default_user.declare(module)
+  module.record("DefaultUserOptions", "Which settings count for a host of an inventory", {
+    { "follow_become", "boolean", "as in ssh.connect", default = false },
+  })
+  module.fn { "default_user",
+    params = {
+      { "host", "any", "a handle of ssh.connect, or a host of an inventory" },
+      { "options", "DefaultUserOptions?", "for a host of an inventory" },
+    },
+    returns = "string?",
+    returns_doc = "nil: the login",
+    doc = "The user of calls without `as_user`: that of ssh.connect, of --sudo, or of the inventory",
+    run = function(host, options)
+      if connections[host] then return connections[host].as_user end
+      if not native.internal("inventory/connect_options").is_host(host) then
+        error(native.new_error("usage.argument", "ssh.default_user: expected a handle of ssh.connect or a host of an "
+          .. "inventory, got " .. native.describe(host)), 0)
+      end
+      return sudo_option.user() or native.internal("ssh/become").user(host, options)
+    end,
+  }
+end
+
+return default_user

@@ -2,6 +2,7 @@
 local native = ...
 
 local declare = native.internal("declare")
+local default_user = native.internal("ssh/default_user")
 local edit = native.internal("edit")
 local fan_out = native.internal("fan_out")
 local inventory_host = native.internal("inventory/connect_options")
@@ -25,6 +26,7 @@ module.record("HostsOptions", "How to work on many hosts", {
 })
 
 local methods = native.methods("ssh", "Host")
+default_user.accept_false(methods)
 if native.is_plan() then native.internal("plan/write_preview").add_to_methods(methods) end
 methods.get = native.internal("plan/downloads").guarded("Host:get", methods.get)
 native.internal("ssh/directory_copy")(methods)
@@ -35,12 +37,13 @@ module.method("Host", edit.declaration(module, {
     "ssh.attributes",
   },
 }, {
-  { "as_user", "string", "user whose permissions to use; default is the login" },
+  { "as_user", "string", "user whose permissions to use; default is that of the connection; false: the login" },
   { "as_user_password", "secret", "password for sudo, su or doas, an ops.secret; sent over stdin" },
 }))
 
 local from_inventory = native.internal("ssh/inventory")
-module.exports.connect = from_inventory.connect(native.internal("ssh/default_user")(module.exports.connect))
+module.exports.connect = from_inventory.connect(default_user.connect(module.exports.connect))
+default_user.declare(module)
 module.exports.host_keys = from_inventory.host_keys(module.exports.host_keys)
 
 -- The methods with their default for `on_error`. Changes stop at the first error, so that it is not ignored.

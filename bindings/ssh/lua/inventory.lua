@@ -1,6 +1,7 @@
 -- Converts inventory hosts to options of ssh.connect and ssh.host_keys.
 local native = ...
 
+local become = native.internal("ssh/become")
 local inventory_host = native.internal("inventory/connect_options")
 local refused_variables = native.internal("inventory/refused_variables")
 local sudo_passwords = native.internal("inventory/sudo_passwords")
@@ -8,7 +9,8 @@ local value_of = inventory_host.value_of
 
 inventory_host.bindings.ssh = {
   variables = { "host_key", "agent", "connect_timeout", "keepalive", "options", "config", "socket_user",
-    "as_user_method", "transport" },
+    "as_user", "as_user_method", "transport" },
+  mistaken = { ssh_sudo = "as_user", ssh_become = "as_user", ssh_become_user = "as_user" },
 }
 
 local function check_ssh(host)
@@ -18,10 +20,10 @@ end
 
 -- A template or vault value that cannot be read is skipped, because the login may need no sudo. If sudo asks, its error
 -- names the variable to set.
-local function sudo_password(host)
+local function sudo_password(host, given)
   local own = inventory_host.secret(host, "ssh_as_user_password", value_of(host, "ssh_as_user_password"))
   if own then return own end
-  for _, name in ipairs(sudo_passwords.VARIABLES) do
+  for _, name in ipairs(become.password_variables(host, given)) do
     if sudo_passwords.is_plain(host, name) then return sudo_passwords.read(host, name) end
     local refused = host.refused and host.refused[name]
     if refused and refused.variable then return inventory_host.secret(host, name) end
@@ -33,24 +35,6 @@ local function sudo_password(host)
   return nil
 end
 
---- ansible_become_method -> as_user_method; sudo is the default.
-local BECOME_METHODS = { sudo = false, su = "su", doas = "doas" }
-local warned_of = {}
-
--- Another method is no error, because the call may need none, or sudo may work too.
-local function become_method(host)
-  local name = rawget(host.vars, "ansible_become_method")
-  if name == nil then return nil end
-  name = tostring(name)
-  local method = BECOME_METHODS[name:gsub("^%l+%.%l+%.", "")]
-  if method == nil and not warned_of[name] then
-    warned_of[name] = true
-    native.warn(("ansible_become_method of the host %s is %s, which is not supported, so as_user uses sudo; set"
-      .. " ssh_as_user_method to sudo, su or doas"):format(native.describe(host.name), native.describe(name)))
-  end
-  return method or nil
-end
-
 local function ssh_options(host, given)
   check_ssh(host)
   local options = { host = host.address, name = host.name }
@@ -59,17 +43,20 @@ local function ssh_options(host, given)
   if given.passphrase == nil then
     options.passphrase = inventory_host.secret(host, "ssh_passphrase", value_of(host, "ssh_passphrase"))
   end
-  if given.as_user_password == nil then options.as_user_password = sudo_password(host) end
+  if given.as_user_password == nil then options.as_user_password = sudo_password(host, given) end
   options.via = inventory_host.way_to(host, given)
-  inventory_host.variables(host, "ssh", {}, options)
-  options.as_user_method = given.as_user_method or options.as_user_method or become_method(host)
+  inventory_host.variables(host, "ssh", { as_user = true, as_user_method = true }, options)
+  local user = given.as_user
+  if user == nil then user = native.chosen_sudo() or become.user(host, given) end
+  options.user_of_inventory = user
+  options.as_user_method = given.as_user_method or become.method(host, given, user and true or false)
   return options
 end
 
 -- Applies a given known_hosts file to all jump hosts, too.
 local function way_known_in(known_hosts, host)
   if not host.via then return nil end
-  return native.globals.require("ssh").connect({ host = host.via, known_hosts = known_hosts,
+  return native.globals.require("ssh").connect({ host = host.via, known_hosts = known_hosts, as_user = false,
     via = way_known_in(known_hosts, host.via) })
 end
 

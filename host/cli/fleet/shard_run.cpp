@@ -11,6 +11,7 @@
 #include "host/runtime/base/os/account.hpp"
 #include "host/runtime/base/os/replace_file.hpp"
 #include "host/runtime/base/text/json_parse.hpp"
+#include "host/runtime/declare/sudo_choice.hpp"
 #include "host/runtime/journal/copy/sender.hpp"
 #include "host/runtime/journal/fleet/pod_folder.hpp"
 #include "host/runtime/journal/run_journal.hpp"
@@ -110,6 +111,7 @@ void ShardSupplies::begin(const std::string& json) {
 
 int ShardSupplies::run(const Modules& modules, Descriptor to, Descriptor from) {
   const auto session = session_of(assignment_);
+  chosen_sudo() = text_if_given(assignment_, "sudo");
   const auto runtime = open_session(session, modules);
   const auto run =
       journal::RunJournal::reopen(runtime->scheduler().io(), journal::find_run(text_field(assignment_, "id")));

@@ -5,6 +5,7 @@
 
 #include "host/cli/natives/front_end.hpp"
 #include "host/cli/plan/resume_plan.hpp"
+#include "host/runtime/declare/sudo_choice.hpp"
 #include "host/runtime/journal/records.hpp"
 #include "host/runtime/journal/run_start.hpp"
 #include "host/runtime/plan/checkouts.hpp"
@@ -102,6 +103,7 @@ std::vector<std::string> take_planned_command(SessionOptions& session, RunOption
   take("inventory", session.inventory.file);
   take("limit", session.inventory.limit);
   take("project", session.project);
+  take("sudo", chosen_sudo());
   for (const auto& folder : text_list_field(command, "scripts"))
     session.script_folders.push_back(gate::checkouts::here(folder));
   return words_here(command);

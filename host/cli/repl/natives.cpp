@@ -9,6 +9,7 @@
 #include "host/cli/repl/recorded_line.hpp"
 #include "host/cli/repl/shell.hpp"
 #include "host/cli/repl/site.hpp"
+#include "host/runtime/declare/sudo_choice.hpp"
 #include "host/runtime/journal/incident.hpp"
 #include "host/runtime/log/error_output.hpp"
 #include "host/runtime/lua/error_object.hpp"
@@ -35,6 +36,7 @@ void keep_for_children(const SessionOptions& options) {
   };
   add("--inventory", options.inventory.file);
   add("--limit", options.inventory.limit);
+  add("--sudo-user", chosen_sudo());
   add("--project", options.project);
   add("--log", options.log_file);
   for (const auto& folder : options.script_folders) add("--scripts", folder);

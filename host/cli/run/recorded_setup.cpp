@@ -9,6 +9,7 @@
 #include "host/cli/project.hpp"
 #include "host/cli/run/procedure_run.hpp"
 #include "host/runtime/base/digest.hpp"
+#include "host/runtime/declare/sudo_choice.hpp"
 #include "host/runtime/journal/run_start.hpp"
 #include "host/runtime/log/log.hpp"
 #include "host/runtime/lua/source/manifests.hpp"
@@ -86,6 +87,21 @@ journal::Record record_with_hosts(journal::RunJournal& run) {
   return latest;
 }
 
+/// Another user would repeat or undo steps with other permissions, and would not find their backups.
+void keep_sudo_of(const journal::Record& start, const journal::RunFolder& run) {
+  const auto* setup = start.field("setup");
+  const auto user = setup == nullptr ? std::string() : journal::bytes_field(*setup, "sudo");
+  if (chosen_sudo().value_or(user) != user) {
+    const std::string began = user.empty()     ? "without --sudo"
+                              : user == "root" ? "with --sudo"
+                                               : "with --sudo-user " + user;
+    throw Error("usage.option",
+                "the run " + run.id + " began " + began +
+                    ", and all its steps run as the same user; omit --sudo and --sudo-user, or begin a new run");
+  }
+  if (!user.empty()) chosen_sudo() = user;
+}
+
 }  // namespace
 
 SessionOptions with_recorded_setup(SessionOptions given, const journal::RunFolder& run, const Checkout& checkout) {
@@ -99,6 +115,7 @@ SessionOptions with_recorded_setup(SessionOptions given, const journal::RunFolde
       // Only a process with a project records it.
       if (setup.field("vault_password_file") != nullptr) password = text_field(setup, "vault_password_file");
     }
+    if (record.kind == "start") keep_sudo_of(record, run);
     if (record.kind == "start" && record.flag("unsafe_lua")) given.vm.unsafe_lua = true;
     for (const auto& file : record.kind == "file" ? ValueList{record.fields} : list_in(record.field("files"))) {
       if (text_field(file, "origin") == "disk")

@@ -58,6 +58,10 @@ void refuse_ignored_options(const std::string& name, const std::string& text, co
   const auto instead = habit_of_option("--dry-run");
   for (const auto& word : words) {
     const auto option = word.substr(0, word.find('='));
+    if ((option == "--sudo" || option == "--sudo-user") && !may_take_arguments(text)) {
+      throw Error("usage.option", name + " takes no arguments, so it would ignore " + word +
+                                      "; put the option before the name of the script");
+    }
     const bool is_copy = option == "--journal-copy";
     const bool is_fleet = option == "--on";
     if ((!is_copy && !is_fleet && habit_of_option(option) != instead) || may_take_arguments(text)) continue;

@@ -10,7 +10,7 @@ local param = procedure.param
 -- Files are here, or on the client host.
 local function place_of(host)
   if not host then return machine end
-  local connection = ssh.connect { host = host }
+  local connection = ssh.connect { host = host, as_user = false }
   return {
     exists = function(path) return connection:exists(path) end,
     read_file = function(path) return connection:read_file(path) end,

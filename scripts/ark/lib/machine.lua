@@ -17,10 +17,10 @@ function M.open(host, options)
   local timeout = options and options.may_be_down
   -- The guides use `sudo docker`. With a connection of its own, the engine cannot use up sshd's sessions for commands.
   local is_behind_ssh = not host.vars.docker_endpoint and not (host.vars.ansible_connection or ""):find("local$")
-  local via = is_behind_ssh and ssh.connect({ host = host, socket_user = site.docker.as_user }) or nil
+  local via = is_behind_ssh and ssh.connect { host = host, as_user = false, socket_user = site.docker.as_user } or nil
   return setmetatable({
     name = host.name, address = host.address, host = host, may_be_down = timeout ~= nil, handles = {},
-    ssh = ssh.connect({ host = host, connect_timeout = timeout }),
+    ssh = ssh.connect({ host = host, as_user = false, connect_timeout = timeout }),
     engine = docker.connect(host, { connect_timeout = timeout, via = via }),
   }, Machine)
 end

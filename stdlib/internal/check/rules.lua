@@ -124,6 +124,9 @@ function rules.literal(scope, expected, literal, at)
   if literal == "{}" and takes_table(expected.type) then return end
   if expected.takes_name and literal:find("^[\"'%[]") then return end
   if expected.takes_number and literal:find("^%-?[.%d]") then return end
+  -- bindings/ssh/lua/default_user.lua takes it before the declared function does.
+  if literal == "false" and expected.name == "as_user" and expected.call:find("^Host:") then return end
+  if literal == "false" and expected.name == "as_user" and expected.call == "ssh.connect" then return end
   local mismatch = native.literal_problem(expected.type, literal, expected.name)
   if mismatch == "" then return end
   scope:suspect("literal", at, expected, expected, mismatch,

@@ -31,6 +31,7 @@ local function head(run)
   add("procedure", start.procedure)
   add("source", start.source)
   add("project", start.setup and start.setup.project)
+  add("sudo", start.setup and start.setup.sudo and "as " .. start.setup.sudo)
   for _, line in ipairs(run:library_lines()) do add("library", line) end
   add("parameters", start.params and run:value_text(start.params))
   add("by", start.who_text)

@@ -51,7 +51,8 @@ end
 function backups.login_of(options)
   return options and { host = options.host, port = options.port, user = options.user, identity = options.key,
     known_hosts = options.known_hosts, fingerprint = options.host_key, options = options.options,
-    config = options.config, agent = options.agent, via = backups.login_of(options.via) } or nil
+    config = options.config, agent = options.agent, as_user_method = options.as_user_method,
+    via = backups.login_of(options.via) } or nil
 end
 
 --- The directory and its target, as `choose` has recorded them.
@@ -78,7 +79,7 @@ function backups.choose(target, step, uid)
   local base = options.backups and options.backups:gsub("/+$", "")
     or uid == "0" and "/var/lib/opshost-backups" or "/var/tmp/opshost-backups-" .. uid
   return step:remember(ELSEWHERE, { path = base .. own, kind = target.kind, name = target.name,
-    as_user = options.as_user, container = options.container,
+    as_user = options.as_user or nil, container = options.container,
     login = backups.login_of(connections[target.place]) }).path
 end
 

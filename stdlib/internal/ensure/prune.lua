@@ -115,7 +115,8 @@ function Cleaner:host(login)
   return self:handle(login, function()
     return native.globals.require("ssh").connect { host = login.host, port = login.port, user = login.user,
       key = login.identity, known_hosts = login.known_hosts, host_key = login.fingerprint, options = login.options,
-      config = login.config, agent = login.agent, as_user = login.as_user, via = login.via and self:host(login.via) }
+      config = login.config, agent = login.agent, as_user = login.as_user or false,
+      as_user_method = login.as_user_method, via = login.via and self:host(login.via) }
   end)
 end
 

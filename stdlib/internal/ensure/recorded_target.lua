@@ -25,24 +25,21 @@ end
 
 ---@param login table  see backups.lua
 ---@param name string?  of the target; nil: it is a jump host
----@param as_user string?
 ---@return any
-local function find_host(login, name, as_user)
+local function find_host(login, name)
   -- Only in an inventory does a name stand for one machine, whose address may have been corrected.
   local is_listed = name and native.chosen_inventory() and native.internal("inventory/chosen").by_name()[name]
   local by_name
   for handle, options in pairs(connections) do
-    -- A default user of the handle cannot be switched off for one call.
-    if as_user or not name or not options.as_user then
-      if has_route(options, login) then return handle end
-      if is_listed and options.name == name then by_name = handle end
-    end
+    if has_route(options, login) then return handle end
+    if is_listed and options.name == name then by_name = handle end
   end
   if by_name then return by_name end
   if not login.host then error("it was reached through a pod", 0) end
   return native.globals.require("ssh").connect { host = login.host, port = login.port, user = login.user,
     key = login.identity, known_hosts = login.known_hosts, host_key = login.fingerprint, options = login.options,
-    config = login.config, agent = login.agent, via = login.via and find_host(login.via) }
+    config = login.config, agent = login.agent, as_user = false, as_user_method = login.as_user_method,
+    via = login.via and find_host(login.via) }
 end
 
 ---@param recorded ensure.RecordedPath
@@ -69,8 +66,8 @@ function recorded_target.find(recorded)
       ("the script does not call ops.ensure.on for the %s %s"):format(backup.kind:lower(), backup.name)
   end
   local ok, place = true, native.globals.require("local")
-  if backup.kind == "Host" then ok, place = native.pcall(find_host, backup.login, backup.name, backup.as_user) end
-  if ok then return Target.new(place, { as_user = backup.as_user }) end
+  if backup.kind == "Host" then ok, place = native.pcall(find_host, backup.login, backup.name) end
+  if ok then return Target.new(place, { as_user = backup.as_user or false }) end
   if native.is_stop(place) then error(place, 0) end
   return nil, ("there is no connection to %s (%s)"):format(backup.name, native.to_error(place).message)
 end

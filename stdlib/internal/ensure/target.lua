@@ -51,13 +51,15 @@ local CODES = { [71] = "ensure.changed", [72] = "ensure.invalid", [73] = "ensure
 ---@return ensure.Target
 function Target.new(at, options)
   local self = setmetatable({ place = at, options = options, kind = "local", id = "local" }, Target)
+  -- Only a connection has a default that false switches off.
+  if not (connections[at] or {}).as_user then options.as_user = options.as_user or nil end
   if rawequal(at, native.globals.require("local")) then return self end
   native.stop_if_unknown(at)
   self.kind, self.id = tostring(getmetatable(at)), tostring(at)
   local connection = connections[at]
   if connection then
     self.name = connection.name or connection.host .. (connection.port and ":" .. connection.port or "")
-    options.as_user = options.as_user or connection.as_user
+    if options.as_user == nil then options.as_user = connection.as_user end
   elseif self.kind == "Container" or self.kind == "Pod" then
     self.name = self.id:match("([^ ]+)>$")
     if native.internal("procedure/run").dropped then native.internal("ensure/recorded_target").note(self) end

@@ -60,7 +60,7 @@ local function assignment_maker(definition, p, request)
     work.id, work.script = state.id, native.fleet_of_run().script
     work.edited, work.any_edit = request.edited, given.edited
     work.inventory = chosen and chosen.absolute()
-    work.limit = native.chosen_limit()
+    work.limit, work.sudo = native.chosen_limit(), native.chosen_sudo()
     work.request = { mode = mode, name = definition.name, script = work.script, params = own, shard = {
       parallel = fleet.options.parallel, inventory = chosen and { file = work.inventory, limit = work.limit },
       hosts = chosen and chosen.hosts(),

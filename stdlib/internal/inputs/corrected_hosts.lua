@@ -8,6 +8,9 @@ local text = native.internal("front/text")
 
 local FIELDS = { "address", "port", "user", "key", "password", "known_hosts", "via", "project" }
 local SECRETS = { "password", "ssh_passphrase", "ssh_as_user_password", "mysql_password", "zk_sasl_password" }
+--- Another user would not find the backups and tracked commands of the run.
+local CHOICE_OF_USER = { "ssh_as_user", "ansible_become", "ansible_become_user", "ansible_sudo_user", "ansible_su_user",
+  "ansible_doas_user" }
 local BINDINGS = { "ssh", "mysql", "docker", "zk" }
 
 ---@param name string  of a variable
@@ -15,6 +18,7 @@ local BINDINGS = { "ssh", "mysql", "docker", "zk" }
 local function is_for_connection(name)
   if name == "opshost_via" or name == "opshost_known_hosts" then return true end
   name = name:gsub("^opshost_", "")
+  if text.find(CHOICE_OF_USER, name) then return false end
   local binding, field = name:match("^(%l+)_(.+)$")
   if binding == "ansible" and field ~= "managed" or text.find(SECRETS, name) then return true end
   if not text.find(BINDINGS, binding) then return false end

@@ -128,7 +128,8 @@ end
 
 -- The jump host: from the script, else from the inventory.
 local function way_to(host, given)
-  return given.via == nil and host.via and native.globals.require("ssh").connect(host.via) or nil
+  if given.via ~= nil or not host.via then return nil end
+  return native.globals.require("ssh").connect { host = host.via, as_user = false }
 end
 
 --- The host of that name in the selected inventory; else the given value.
@@ -149,6 +150,7 @@ local function options_of_name(name, field)
   if not host then host, port = address:match("^%[(.+)%]:(%d+)$") end
   return { host = host or address, user = user, port = port and tonumber(port) }
 end
+inventory_host.options_of_name = options_of_name
 
 --- The name of the host in `connect "NAME"`; nil: the text is an endpoint or a URL.
 function inventory_host.name_in(text)

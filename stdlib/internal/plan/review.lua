@@ -24,6 +24,7 @@ local function command(plan)
   for _, name in ipairs { "project", "inventory", "limit" } do
     if given[name] then add("--" .. name, given[name]) end
   end
+  if given.sudo then add("--sudo-user", given.sudo) end
   for _, folder in ipairs(list_of(given.scripts)) do add("--scripts", folder) end
   local resume = given.resume and text.append({ "resume", list_of(given.resume).run },
     list_of(list_of(given.resume).options))

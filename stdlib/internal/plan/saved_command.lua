@@ -11,6 +11,7 @@ local text = native.internal("front/text")
 ---@field root string  the directory of the checkout
 ---@field inventory string?
 ---@field limit string?
+---@field sudo string?  the user of --sudo
 ---@field project string?
 ---@field scripts string[]?
 ---@field resume plan.Resume?  only for the plan of a resume, which has no `words`
@@ -59,5 +60,6 @@ return function(given)
   local paths = text.map(text.keys(kinds), function(flag) return kinds[flag] == "path" and flag end)
   return { words = words[1] ~= "-" and words or nil, withheld = withheld[1] and withheld or nil,
     paths = paths[1] and paths or nil, root = root_of_checkout(), inventory = native.chosen_inventory(),
-    limit = native.chosen_limit(), project = given.project, scripts = scripts[1] and scripts or nil }
+    limit = native.chosen_limit(), sudo = native.chosen_sudo(), project = given.project,
+    scripts = scripts[1] and scripts or nil }
 end

@@ -135,8 +135,8 @@ local function planned(write, at, path, options, source)
     return write()
   end
   if options.mode and not is_private(new) then new.mode = tostring(options.mode) end
-  local old = read(at, path, options.as_user
-    and { as_user = options.as_user, as_user_password = options.as_user_password })
+  local old = read(at, path, options.as_user ~= nil
+    and { as_user = options.as_user, as_user_password = options.as_user_password } or nil)
   if is_run then
     local _, for_page = description(path, old, new)
     saved_diffs.note(path, old.text ~= new.text and for_page and "content: " .. for_page)

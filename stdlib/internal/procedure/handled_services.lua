@@ -61,7 +61,7 @@ function services.record(handler, place, name, as_user, state)
   if not state_before(handler, place, name) then
     native.record_value("fact", { path = ("%s/service %d"):format(handler.path, #recorded(handler) + 1) },
       { place = name_of(place), name = name, state = state,
-        as_user = as_user or connections[place] and connections[place].as_user })
+        as_user = as_user == nil and (connections[place] or {}).as_user or as_user })
   end
   services.record(handler.outer, place, name, as_user, state)
 end

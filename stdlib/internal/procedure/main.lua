@@ -318,6 +318,7 @@ local function begin(definition, p, request, fleet_options)
   local setup, project = native.surroundings(true), native.project or {}
   fields.setup = { script_folders = setup.script_folders, memory = setup.memory, jit = setup.jit or nil,
     unsafe_lua = setup.unsafe_lua or nil, project = project.file, move = run.checkout and run.checkout.new_move,
+    sudo = native.chosen_sudo(),
     checkout = request.mode == "run" and native.internal("git_root")(project.file or setup.cwd) or nil }
   local password_file = project.file and os.getenv("ANSIBLE_VAULT_PASSWORD_FILE") or ""
   if password_file ~= "" then
@@ -367,6 +368,7 @@ end
 function main.run(procedure, request)
   local definition = main.definition_of(procedure, request.name)
   if request.mode == "help" then return params.asks_for_help(definition, request.arguments) end
+  if native.chosen_sudo() then native.internal("inventory/sudo_option").check_in_time() end
   if request.mode ~= "preflight" then read_site(definition, request) end
   local p = request.params or params.parse(definition, request.arguments or {})
   -- A saved plan knows the run by the paths with which it began.

@@ -123,7 +123,8 @@ local function ssh_checks(host, name, checks)
   local reached = check(name .. ", ssh", function()
     connection = connect(host)
     connection:read({ "true" })
-    return "host key and credentials accepted"
+    local user = native.globals.require("ssh").default_user(connection)
+    return "host key and credentials accepted" .. (user and "; commands run as " .. user or "")
   end)
   checks[#checks + 1] = reached
   if reached.fine then checks[#checks + 1] = check(name .. ", clock", function() return clock_seen(connection) end) end

@@ -50,17 +50,27 @@ end
 --- Where the commands of a host run.
 ---@param host prompt.Host
 ---@return any place the module `local`, or a handle of ssh.connect
-function hosts.place(host) return host.is_local and require("local") or require("ssh").connect(host.entry) end
+function hosts.place(host)
+  if not host.is_local then return require("ssh").connect(host.entry) end
+  local is_listed = type(host.entry) == "table"
+  return native.internal("prompt/local_user")(native.chosen_sudo()
+    or is_listed and require("ssh").default_user(host.entry) or nil)
+end
 
 --- What a host offers besides its ssh calls.
----@type table<string, fun(host: prompt.Host): any>
+---@type table<string, fun(host: prompt.Host, user: string?): any>
 hosts.SERVICES = {
   mysql = function(host) return require("mysql").connect(host.entry) end,
   zk = function(host) return require("zk").connect(host.entry) end,
   keepalived = function(host) return require("keepalived").node(hosts.place(host)) end,
-  docker = function(host)
+  -- `user` opens the socket if the login may not.
+  docker = function(host, user)
     local entry = not (host.is_local and type(host.entry) == "string") and host.entry or nil
-    return require("docker").connect(entry --[[@as any]])
+    local has_endpoint = type(entry) == "table" and inventory_host.value_of(entry, "docker_endpoint") ~= nil
+    if not user or host.is_local or has_endpoint then return require("docker").connect(entry --[[@as any]]) end
+    local options = type(entry) == "table" and { host = entry } or inventory_host.options_of_name(entry, "host")
+    options.as_user, options.socket_user = user, user
+    return require("docker").connect("unix:///var/run/docker.sock", { via = require("ssh").connect(options) })
   end,
 }
 

@@ -11,7 +11,8 @@ return function(name, session)
   if name == "" then return native.say("Name the file: :save FILE\n") end
   local home = name:find("^~/") and os.getenv("HOME")
   local path = home and home .. name:sub(2) or name
-  local script = ("-- A session of `opshost repl`. Run it again with: opshost run %s%s\n%s"):format(
+  local script = ("-- A session of `opshost repl`. Run it again with: opshost run%s %s%s\n%s"):format(
+    native.internal("inventory/sudo_option").words(native.chosen_sudo()),
     session.inventory and "--inventory " .. session.inventory .. " " or "", name,
     native.internal("prompt/script")(session.lines, native.internal("prompt/session").variables, session.modules))
   local replaces = native.internal("front/text").find(session.saved, path) ~= nil

@@ -2,6 +2,7 @@
 #include <filesystem>
 
 #include "host/runtime/declare/inventory_choice.hpp"
+#include "host/runtime/declare/sudo_choice.hpp"
 #include "host/runtime/gate/gate.hpp"
 #include "host/runtime/journal/fleet/shard_journal.hpp"
 #include "host/runtime/journal/run_journal.hpp"
@@ -13,6 +14,7 @@ namespace {
 
 std::optional<std::string> inventory_file() { return chosen_inventory().file; }
 std::optional<std::string> inventory_limit() { return chosen_inventory().limit; }
+std::optional<std::string> sudo_user() { return chosen_sudo(); }
 
 Value recorded_hosts(const Context* context) {
   const auto* start = context->run == nullptr ? nullptr : context->run->history().start();
@@ -48,6 +50,7 @@ std::string absolute_path(const std::string& path) {
 void declare_inventory_natives(Module& natives) {
   natives.observe("chosen_inventory", inventory_file, {}, "The value of --inventory, or nil");
   natives.observe("chosen_limit", inventory_limit, {}, "The value of --limit, or nil");
+  natives.observe("chosen_sudo", sudo_user, {}, "The user of --sudo or --sudo-user, or nil");
   natives.observe("recorded_hosts", recorded_hosts, {},
                   "The run's original hosts from its journal; nil outside of a run or without an inventory");
   natives.observe("source_records", source_records, {}, "The `source` records of the run and its shards");

@@ -12,7 +12,7 @@ local M = {}
 local function open(host, password)
   local as_root = { as_user = host.user ~= "root" and "root" or nil }
   if as_root.as_user and password then as_root.as_user_password = password end
-  return { name = host.name, ssh = ssh.connect(host), as_root = as_root, kept = {} }
+  return { name = host.name, ssh = ssh.connect { host = host, as_user = false }, as_root = as_root, kept = {} }
 end
 
 local function with(host, options)

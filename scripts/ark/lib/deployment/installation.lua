@@ -77,7 +77,7 @@ local function connect(world)
       -- A login has its groups from its beginning, and the account gets Docker's group on the way. So this is a
       -- connection of its own, which begins with its first use.
       opened.engine = docker.connect("unix:///var/run/docker.sock",
-        { via = ssh.connect { host = host, keepalive = "10s" }, timeout = site.times.start })
+        { via = ssh.connect { host = host, as_user = false, keepalive = "10s" }, timeout = site.times.start })
     end
     world.of[host.name] = opened
   end

@@ -32,7 +32,7 @@ end
 local function ask_all(hosts, about, password)
   local asked = {}
   local results = ops.each(hosts, { parallel = math.max(#hosts, 1), on_error = "collect" }, function(host)
-    return probe.ask(ssh.connect(host), about, password)
+    return probe.ask(ssh.connect { host = host, as_user = false }, about, password)
   end)
   for i, host in ipairs(hosts) do
     local result = results[i]
@@ -48,7 +48,9 @@ local function used_addresses(hosts, asked, subnet)
   local addresses = {}
   for number = subnet.first + 1, subnet.last - 1 do addresses[#addresses + 1] = ipv4.text(number) end
   for i, host in ipairs(asked) do
-    if host.seen and host.seen.has_ping then return probe.answering(ssh.connect(hosts[i]), addresses) end
+    if host.seen and host.seen.has_ping then
+      return probe.answering(ssh.connect { host = hosts[i], as_user = false }, addresses)
+    end
   end
   return nil
 end

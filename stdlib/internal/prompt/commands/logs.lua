@@ -62,10 +62,11 @@ end
 
 ---@param host prompt.Host
 ---@param name string
+---@param user string?
 ---@return prompt.LogReader
-local function container_reader(host, name)
+local function container_reader(host, name, user)
   return function(count, follows, add)
-    local container = hosts.SERVICES.docker(host):container(name)
+    local container = hosts.SERVICES.docker(host, user):container(name)
     for line in container:logs { tail = count, timestamps = true, follow = follows,
       timeout = follows and FOLLOW_TIMEOUT or nil } do
       add { time = line.time and native.parse_timestamp(line.time), text = line.text }
@@ -93,17 +94,18 @@ end
 local function find_log(host, request, count)
   local name, user = request.rest, request.options["-u"] --[[@as string?]]
   if name:find("^/") then return last_lines(file_reader(hosts.place(host), name, user), count) end
-  if request.options["-c"] then return last_lines(container_reader(host, name), count) end
+  if request.options["-c"] then return last_lines(container_reader(host, name, user), count) end
   local is_read, journal = native.pcall(function()
     return last_lines(journal_reader(hosts.place(host), name, user), count)
   end)
   if is_read and journal.lines[1] then return journal end
   if not is_read and (native.is_stop(journal) or journal.code == "ssh.unreachable") then error(journal, 0) end
-  local is_found, container = native.pcall(last_lines, container_reader(host, name), count)
+  local is_found, container = native.pcall(last_lines, container_reader(host, name, user), count)
   if is_found then return container end
   if native.is_stop(container) then error(container, 0) end
   error(native.new_error(container.code, ("found no log of %s.\nAs a unit: %s\nAs a container: %s"):format(name,
-    is_read and "the journal has no lines that this user may read; try -u root" or journal.message,
+    is_read and "the journal has no lines that this user may read; try -u root, --sudo, or ssh_as_user=root in the "
+      .. "inventory" or journal.message,
     container.message)), 0)
 end
 
