@@ -23,6 +23,8 @@ local addresses, list = require "triage.internal.web.addresses", require "ops.li
 ---@field state triage.HaproxyState?
 ---@field states triage.HaproxyState[]  of its servers
 
+---@alias triage.HaproxyRequest { name: string?, host_header: string?, path: string? }
+
 local SECTIONS = { "global", "defaults", "frontend", "backend", "listen", "peers", "ring", "log-forward", "resolvers",
   "userlist" }
 
@@ -53,7 +55,7 @@ end
 
 --- Puts the host or the path of a condition into `wanted`.
 ---@param words string[]  a fetch, its flags and its values
----@param wanted { name: string?, path: string? }
+---@param wanted triage.HaproxyRequest
 ---@return boolean  false: no request of triage is sure to match it
 local function satisfy(words, wanted)
   local fetch, method, values = (words[1] or ""):lower(), nil, {}
@@ -70,13 +72,14 @@ local function satisfy(words, wanted)
   local is_name = fetch:find("(host)", 1, true) and (method == "str" or method == "dom" or method == "end")
   if not is_name and fetch ~= "ssl_fc_sni" then return false end
   wanted.name = addresses.name { ((values[1] or ""):gsub("^%.", "*.")) }
+  wanted.host_header = wanted.name and wanted.name .. (values[1]:match(":%d+$") or "")
   return wanted.name ~= nil
 end
 
 --- The request that a `use_backend` line matches; nil if its conditions are not only hosts and paths.
 ---@param words string[]
 ---@param acls table<string, string[]>
----@return { name: string?, path: string? }?
+---@return triage.HaproxyRequest?
 local function request_for(words, acls)
   local wanted, index = {}, 4
   if words[3] and words[3] ~= "if" then return nil end
@@ -98,16 +101,16 @@ end
 --- The requests that reach the backends of a frontend.
 ---@param frontend table
 ---@param backends table<string, triage.HaproxyProxy>
----@return { name: string?, route: triage.WebRoute }[]
+---@return { name: string?, host_header: string?, hint: string?, route: triage.WebRoute }[]
 local function requests_of(frontend, backends)
   local acls, found = {}, {}
   ---@param backend triage.HaproxyProxy?
-  ---@param wanted { name: string?, path: string? }?
+  ---@param wanted triage.HaproxyRequest?
   local function add(backend, wanted)
     if not backend then return end
     backend.is_used = true
     if not wanted or not backend.has_servers then return end
-    found[#found + 1] = { name = wanted.name, hint = backend.checked_name,
+    found[#found + 1] = { name = wanted.name, host_header = wanted.host_header, hint = backend.checked_name,
       route = { path = wanted.path or "/", upstreams = backend.upstreams, backend = backend } }
   end
   add(frontend.default and backends[frontend.default] or frontend.kind == "listen" and frontend or nil, {})
@@ -135,7 +138,7 @@ local function add_sites(server, section, backends)
       for _, request in ipairs(is_http and requests or {}) do
         table.insert(server.sites, { address = address, port = port, name = request.name, name_hint = request.hint,
           routes = { request.route }, tls = list.contains(words, "ssl"), certificate = request.name,
-          proxy_protocol = list.contains(words, "accept-proxy") })
+          proxy_protocol = list.contains(words, "accept-proxy"), host_header = request.host_header })
       end
     end
   end

@@ -5,6 +5,7 @@ local addresses, settings = require "triage.internal.web.addresses", require("tr
 ---@field address string  where it connects
 ---@field port integer
 ---@field name string?  for Host and SNI; default is the address
+---@field host_header string?  default is the name and the port
 ---@field path string
 ---@field tls boolean?
 ---@field proxy_protocol boolean?
@@ -17,7 +18,7 @@ local addresses, settings = require "triage.internal.web.addresses", require("tr
 
 local requests = {}
 
--- Arguments: seconds, the log files, "--", and six for each request. Each request prints "answer NUMBER CODE STATUS",
+-- Arguments: seconds, the log files, "--", and seven for each request. Each request prints "answer NUMBER CODE STATUS",
 -- with the exit code that curl has for the result. Then follows what the logs have gained meanwhile.
 -- - Certificates are not verified: the area tls judges them.
 -- - nc shuts down its side at the end of its input, and nginx then drops the request. So `sleep` keeps the pipe open.
@@ -25,20 +26,20 @@ local SCRIPT = [=[
 export LC_ALL=C
 has() { command -v "$1" >/dev/null; }
 send() {
-  { printf 'GET %s HTTP/1.1\r\nHost: %s\r\nUser-Agent: opshost-triage\r\nConnection: close\r\n\r\n' "$path" "$name"
+  { printf 'GET %s HTTP/1.1\r\nHost: %s\r\nUser-Agent: opshost-triage\r\nConnection: close\r\n\r\n' "$path" "$header"
     sleep "$limit" & } | timeout "$limit" "$@"
   case $? in 0) code=52 ;; 124 | 143) code=28 ;; *) code=$failed ;; esac
   printf '\ncode %s\n' "$code"
 }
 get() {
-  scheme=$1 address=$2 port=$3 name=$4 path=$5 proxy=$6 failed=7
+  scheme=$1 address=$2 port=$3 name=$4 path=$5 proxy=$6 header=$7 failed=7
   place=$address:$port
   case $address in *:*) place=[$address]:$port ;; esac
   if has curl; then
     route=
     [ "$name" = "$place" ] || [ "$name:$port" = "$place" ] || route="--resolve ${name%:*}:$port:${place%:*}"
     curl -q -sgk --noproxy '*' -m "$limit" --max-filesize 1 -A opshost-triage -o /dev/null -D - $route $proxy \
-      "$scheme://$name$path"
+      -H "Host: $header" "$scheme://$name$path"
     printf '\ncode %s\n' $?
   elif [ -n "$proxy" ] || ! has timeout; then echo code 127
   elif [ "$scheme" = https ]; then
@@ -65,7 +66,7 @@ answers=$(set -f
   while [ $# -gt 0 ]; do
     number=$((number + 1))
     get "$@" 2>/dev/null | summary $number &
-    shift 6
+    shift 7
   done
   wait)
 echo "$answers"
@@ -77,7 +78,7 @@ printf %s "$logs" | while read -r before file; do
 done]=]
 
 local FAILURES = { [6] = "unresolved", [7] = "refused", [28] = "hang", [35] = "handshake", [52] = "closed",
-  [55] = "closed", [56] = "closed", [16] = "closed", [92] = "closed", [127] = "no_client" }
+  [55] = "closed", [56] = "closed", [16] = "closed", [92] = "closed", [126] = "no_client", [127] = "no_client" }
 local DESCRIPTIONS = { unresolved = "has no address in DNS", refused = "refuses the connection",
   hang = "does not answer within %d s", handshake = "fails the TLS handshake", other = "sends no valid HTTP",
   closed = "closes the connection without an answer" }
@@ -126,6 +127,9 @@ function requests.command(request)
     local address = addresses.join(request.address, request.port):match("^(.*):")
     argv[#argv + 1], argv[#argv + 2] = "--resolve", ("%s:%d:%s"):format(request.name, request.port, address)
   end
+  if (request.host_header or authority(request)) ~= authority(request) then
+    argv[#argv + 1] = "-HHost:" .. request.host_header
+  end
   argv[#argv + 1] = request.proxy_protocol and "--haproxy-protocol" or nil
   argv[#argv + 1] = requests.url(request)
   return argv
@@ -155,7 +159,8 @@ function requests.send(read, all)
   argv[#argv + 1] = "--"
   for _, request in ipairs(all) do
     for _, word in ipairs { request.tls and "https" or "http", request.address, tostring(request.port),
-      authority(request), request.path, request.proxy_protocol and "--haproxy-protocol" or "" } do
+      authority(request), request.path, request.proxy_protocol and "--haproxy-protocol" or "",
+      request.host_header or authority(request) } do
       argv[#argv + 1] = word
     end
   end

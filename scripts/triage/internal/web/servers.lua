@@ -15,6 +15,7 @@ local others, script = require "triage.internal.web.others", require "triage.int
 ---@field address string?  nil: all. After `servers.read` it is the address to connect to
 ---@field port integer
 ---@field name string?
+---@field host_header string?  HAProxy compares it as text, so a port in it matters
 ---@field name_hint string?  for a site without a name: one that its upstream accepts
 ---@field routes triage.WebRoute[]
 ---@field tls boolean?

@@ -81,7 +81,8 @@ local function plan(all, whole)
         for turn = 1, math.max(1, math.min(#route.upstreams, MOST_REPEATS)) do
           local request = { address = site.address, port = site.port, name = name, path = route.path, tls = site.tls,
             proxy_protocol = site.proxy_protocol, error_log = site.error_log, server = server, site = site,
-            route = route, rank = turn > 1 and 4 or not is_covered[site.port] and 1 or is_covered[upstream] and 3 or 2 }
+            host_header = site.host_header, route = route,
+            rank = turn > 1 and 4 or not is_covered[site.port] and 1 or is_covered[upstream] and 3 or 2 }
           request.url, request.index = requests.url(request), #wanted
           if not format.matches(settings.web.ignore, request.url) then
             wanted[#wanted + 1], is_covered[site.port], is_covered[upstream] = request, true, true
