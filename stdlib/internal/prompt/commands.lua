@@ -42,7 +42,8 @@ local function request_of(command, rest, prompt)
       text.join(" ", command.name, table.concat(flags, " "), command.usage))
   end
   local function next_word()
-    local word, after = rest:match("^(%S+)%s*()")
+    local _, word, after = rest:match("^(['\"])(.-)%1%f[%s%z]%s*()")
+    if not word then word, after = rest:match("^(%S+)%s*()") end
     rest = rest:sub(after or 1)
     return word
   end

@@ -225,6 +225,13 @@ local function complete_command(line, hosts)
   end
   if name == ":watch" then return complete((rest:gsub("^ +%d[%w.]* ", ""):gsub("^ +", "")), hosts) end
   local command = text.find(commands, name, "name") or {}
+  -- After the hosts of :sh and :sql, a dash belongs to the user's line.
+  local flag, notes = (name == ":logs" or not rest:find(" [^-]")) and rest:match(" (%-[%a-]*)$"), {}
+  for option, value in pairs(command.options or {}) do
+    notes[option] = value ~= true and value or ""
+    if value ~= true then rest = rest:gsub(" " .. option:gsub("%-", "%%-") .. " +%S+ ", " ") end
+  end
+  if flag then return offer(flag, text.keys(notes), notes) end
   if not command.takes_hosts then return complete_file(line) end
   local arguments = rest:gsub(" %-[utn] +%S+", ""):gsub(" %-%-?%a+", "")
   if arguments:find("^ +%S*$") then return offer(ending(arguments, "[^ ,!&]"), hosts) end

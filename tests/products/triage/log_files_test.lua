@@ -61,7 +61,7 @@ t.test("only what is new or much more frequent, and has not ended, is a problem"
     { "more", { REFUSED, 2 * DAY, 0, 2 * MINUTE }, { REFUSED, 3 * HOUR, 0, 8 } },
     { "more", history, nightly(0), nightly(30 * HOUR) },
     { "again", nightly(0), { REFUSED, 22 * MINUTE, 20 * MINUTE } },
-    { "keeps", { REFUSED, 30, 0, 1 } },
+    { "keeps", { REFUSED, 5, 0, 1 } },
     { "keeps", { REFUSED, 3 * HOUR, 0, 10 } },
     { "note", history, { REFUSED, 11 * MINUTE, 10 * MINUTE, 1 } },
     { "note", { REFUSED, 2 * DAY, 0, 2 * MINUTE }, { REFUSED, 11 * MINUTE, 10 * MINUTE, 0.5 } },

@@ -63,7 +63,7 @@ local function judge(pattern, log)
     return not found.has_ended and (is_flood or pattern.is_failure and found.rate >= 0.1), false
   end
   if found.kind ~= "unknown" then return true, not found.has_ended end
-  local is_frequent = found.rate * 300 >= 2 * settings.logs.repeats
+  local is_frequent = found.rate * 300 >= 2 * settings.logs.repeats or found.burst >= settings.logs.repeats
   return is_frequent and not found.has_ended, not found.has_ended and (is_flood or pattern.is_failure and is_frequent)
 end
 

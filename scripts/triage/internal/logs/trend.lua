@@ -22,6 +22,7 @@ local trend = {}
 ---@field is_sampled boolean  parts of its period were not read, so `count` is too low
 ---@field is_start_known boolean
 ---@field rate number  per second, in its last five minutes
+---@field burst integer  the occurrences in its last minute
 ---@field factor number?  for "more"
 
 local DAY, HISTORY, FACTOR = 86400, 8 * 86400, 10
@@ -148,9 +149,10 @@ end
 ---@return triage.Trend?
 function trend.of(counts, spans, recent, least)
   table.sort(counts, function(a, b) return a.newest < b.newest end)
-  local lately, last = 0, { oldest = 0, newest = counts[1].newest, count = 0 }
+  local lately, burst, last = 0, 0, { oldest = 0, newest = counts[1].newest, count = 0 }
   for _, part in ipairs(counts) do
     lately = lately + (part.newest <= recent and part.count or 0)
+    burst = burst + (part.newest < last.newest + 60 and part.count or 0)
     last.count = last.count + (part.newest < last.newest + 300 and part.count or 0)
   end
   if lately < least then return nil end
@@ -167,7 +169,7 @@ function trend.of(counts, spans, recent, least)
     if seen > 2 + one.newest * rate_of(spans, part) / factor * 2 then break end
   end
   return { kind = kind, oldest = part.oldest, newest = part.newest, count = part.count, factor = factor, rate = rate,
-    has_ended = newest > pause, is_sampled = read < (part.oldest - part.newest) * 0.9,
+    burst = burst, has_ended = newest > pause, is_sampled = read < (part.oldest - part.newest) * 0.9,
     is_start_known = kind ~= "old" and (covered(spans, part.oldest + 600, part.oldest + 1) > 0 or kind == "unknown"
       and read >= (part.oldest - part.newest) * 0.9) }
 end

@@ -1,106 +1,45 @@
--- :logs HOSTS NAME: the last lines of a systemd unit, a container or a file, from all hosts in the order of time.
+-- :logs HOSTS NAME...: the last lines of units, containers, files or pods, in the order of time.
 local native = ...
 
 local hosts = native.internal("prompt/hosts")
 local output = native.internal("prompt/output")
-local place = native.internal("place")
+local pods = native.internal("prompt/commands/logs/pods")
+local readers = native.internal("prompt/commands/logs/readers")
 local text = native.internal("front/text")
 
-local USUAL_LINES, MOST_LINES, LONGEST_LINE = 20, 10000, 4096
---- Following begins with these old lines, and skips those that were shown. So none is lost between the two requests.
-local OVERLAP = 1000
-local FOLLOW_TIMEOUT = "720h"
-
----@class prompt.LogLine
----@field time number? seconds since 1970; a file has none
----@field text string
----@field host string?
----@field order integer?
-
---- Passes the last `count` lines to `add`; if it `follows`, also the new ones.
----@alias prompt.LogReader fun(count: integer, follows: boolean, add: fun(line: prompt.LogLine))
-
----@param at any
----@param argv string[]
----@param user string?
----@param follows boolean
----@param add fun(line: string)
-local function read_lines(at, argv, user, follows, add)
-  place.call(at, "read", argv, { as_user = user, timeout = follows and FOLLOW_TIMEOUT or nil, max_output = "64KiB",
-    on_line = function(line, stream)
-      if stream == "stdout" then add(line) end
-    end })
-end
-
----@param at any
----@param unit string
----@param user string?
----@return prompt.LogReader
-local function journal_reader(at, unit, user)
-  return function(count, follows, add)
-    local argv, time = { "journalctl", "--quiet", "--no-pager", "--output=short-unix", "--lines=" .. count,
-      "--unit=" .. unit, follows and "--follow" or nil }, nil
-    read_lines(at, argv, user, follows, function(line)
-      -- The further lines of a message have no time.
-      local seconds, message = line:match("^(%d+%.%d+) %S+ (.*)")
-      time = tonumber(seconds or "") or time
-      add { time = time, text = message or line }
-    end)
-  end
-end
-
----@param at any
----@param path string
----@param user string?
----@return prompt.LogReader
-local function file_reader(at, path, user)
-  return function(count, follows, add)
-    local argv = follows and { "tail", "-n", "0", "-F", path } or { "tail", "-n", tostring(count), path }
-    read_lines(at, argv, user, follows, function(line) add { text = line } end)
-  end
-end
+--- One log on one host, or of one container of a pod.
+---@class prompt.LogSource
+---@field name string
+---@field read fun(): prompt.Log
+---@field has_ended boolean?  it cannot be followed
 
 ---@param host prompt.Host
 ---@param name string
----@param user string?
----@return prompt.LogReader
-local function container_reader(host, name, user)
-  return function(count, follows, add)
-    local container = hosts.SERVICES.docker(host, user):container(name)
-    for line in container:logs { tail = count, timestamps = true, follow = follows,
-      timeout = follows and FOLLOW_TIMEOUT or nil } do
-      add { time = line.time and native.parse_timestamp(line.time), text = line.text }
-    end
-  end
-end
-
----@param read prompt.LogReader
----@param count integer
----@return { read: prompt.LogReader, lines: prompt.LogLine[] }
-local function last_lines(read, count)
-  local lines = {}
-  read(count, false, function(line)
-    line.text = native.redact(line.text):sub(1, LONGEST_LINE)
-    lines[#lines + 1] = line
-  end)
-  return { read = read, lines = lines }
+---@param query prompt.LogQuery
+---@return prompt.Log
+local function container_log(host, name, query)
+  local container = hosts.SERVICES.docker(host, query.options["-u"] --[[@as string?]]):container(name)
+  return readers.stream(function(options)
+    options.timestamps = true
+    return container:logs(options)
+  end, query)
 end
 
 --- The journal comes first, because a request to Docker's socket may start the engine.
 ---@param host prompt.Host
----@param request prompt.Request
----@param count integer
----@return { read: prompt.LogReader, lines: prompt.LogLine[] }
-local function find_log(host, request, count)
-  local name, user = request.rest, request.options["-u"] --[[@as string?]]
-  if name:find("^/") then return last_lines(file_reader(hosts.place(host), name, user), count) end
-  if request.options["-c"] then return last_lines(container_reader(host, name, user), count) end
-  local is_read, journal = native.pcall(function()
-    return last_lines(journal_reader(hosts.place(host), name, user), count)
-  end)
-  if is_read and journal.lines[1] then return journal end
-  if not is_read and (native.is_stop(journal) or journal.code == "ssh.unreachable") then error(journal, 0) end
-  local is_found, container = native.pcall(last_lines, container_reader(host, name, user), count)
+---@param name string
+---@param query prompt.LogQuery
+---@return prompt.Log
+local function find_log(host, name, query)
+  if name:find("^/") then return readers.file(host, name, query) end
+  if query.options["-c"] then return container_log(host, name, query) end
+  local is_read, journal = native.pcall(readers.journal, host, name, query)
+  if is_read and not journal.is_empty then return journal end
+  local code = not is_read and journal.code or ""
+  if not is_read and (native.is_stop(journal) or code == "ssh.unreachable" or code:find("timeout$")) then
+    error(journal, 0)
+  end
+  local is_found, container = native.pcall(container_log, host, name, query)
   if is_found then return container end
   if native.is_stop(container) then error(container, 0) end
   error(native.new_error(container.code, ("found no log of %s.\nAs a unit: %s\nAs a container: %s"):format(name,
@@ -109,8 +48,22 @@ local function find_log(host, request, count)
     container.message)), 0)
 end
 
+---@param selection string
+---@param query prompt.LogQuery
+---@return prompt.LogSource[]
+local function sources_on(selection, query)
+  local selected, sources = hosts.select(selection), {}
+  for _, host in ipairs(selected) do
+    for _, name in ipairs(query.names) do
+      local label = not query.names[2] and host.name or selected[2] and host.name .. " " .. name or name
+      sources[#sources + 1] = { name = label, read = function() return find_log(host, name, query) end }
+    end
+  end
+  return sources
+end
+
 ---@param line prompt.LogLine
----@param host_width integer 0: there is one host
+---@param host_width integer 0: there is one log
 ---@return string
 local function line_text(line, host_width)
   local date = native.globals.os.date
@@ -140,18 +93,40 @@ local function merged(results, host_width)
   return table.concat(text.map(lines, function(line) return line_text(line, host_width) end))
 end
 
+--- Says where lines are missing: before the limit of a period, or before the part that a filter has searched.
+---@param results prompt.Result[]
+---@param query prompt.LogQuery
+---@return string
+local function remarks(results, query)
+  ---@param log prompt.Log
+  ---@return string?
+  local function remark(log)
+    local missing = not log.lines[1] and text.join(" ", "no lines", query.filter and ("with %q"):format(query.filter),
+      query.since and "in the last " .. query.options["--since"])
+    return (missing or log.searched) and text.join("; ", missing,
+        log.searched and ("only the last %s were searched"):format(log.searched))
+      or query.since and #log.lines >= query.count and ("only the last %d lines; -n shows more"):format(query.count)
+      or nil
+  end
+  local shown = text.map(results, function(result) return (result.error or remark(result.value)) and result end)
+  return output.grouped(shown, function(log) return output.note(native.printable(remark(log))) end)
+end
+
 --- Returns when all logs have ended.
 ---@param results prompt.Result[]
 ---@param host_width integer
-local function follow(results, host_width)
-  local found = text.map(results, function(result) return result.value and result end)
+---@param query prompt.LogQuery
+local function follow(results, host_width, query)
+  local found = text.map(results, function(result)
+    return result.value and not (result.host --[[@as prompt.LogSource]]).has_ended and result
+  end)
   if not found[1] then return end
   native.write(output.note("following; Ctrl-C ends it"))
   native.globals.require("ops").each(found, { parallel = #found }, function(result)
     local last = result.value.lines[#result.value.lines]
-    local shown_until = last and last.time
-    local ok, failure = native.pcall(result.value.read, OVERLAP, true, function(line)
-      if shown_until and (line.time or 0) <= shown_until then return end
+    local shown_until = last and last.time or query.since and native.globals.os.time() - query.since
+    local ok, failure = native.pcall(result.value.follow, function(line)
+      if shown_until and line.time and line.time <= shown_until or not query.matches(line.text) then return end
       line.host, shown_until = result.item, nil
       native.write(line_text(line, host_width))
     end)
@@ -163,22 +138,20 @@ end
 ---@param request prompt.Request
 ---@return prompt.Done
 return function(request)
-  if request.rest == "" or request.rest:find("^[^/]%S*%s") then
-    request.usage("Name the hosts, and then one unit, container or absolute path")
-  end
-  local count = tonumber(tostring(request.options["-n"] or USUAL_LINES):match("^%d+$") or "") or 0
-  if count < 1 or count > MOST_LINES then request.usage("-n takes a number from 1 to " .. MOST_LINES) end
+  local query = native.internal("prompt/commands/logs/query")(request)
   if request.options["-f"] and native.internal("prompt/session").is_watching then request.usage("Leave out -f") end
-  local selected, host_width = hosts.select(request.hosts --[[@as string]]), 0
-  for _, host in ipairs(selected[2] and selected or {}) do host_width = math.max(host_width, text.width(host.name)) end
-  local results = hosts.each(selected, function(host) return host end, function(host)
-    return find_log(host, request, count --[[@as integer]])
-  end)
-  local silent = text.map(results, function(result) return not (result.value and result.value.lines[1]) and result end)
-  local shown = merged(results, host_width) .. output.grouped(silent, function() return output.note("no lines") end)
+  local are_pods = pods.are_named(query)
+  local sources, remark = (are_pods and pods.sources or sources_on)(request.hosts --[[@as string]], query)
+  local host_width = 0
+  for _, source in ipairs((sources[2] or are_pods) and sources or {}) do
+    host_width = math.max(host_width, text.width(source.name))
+  end
+  local results = hosts.each(sources --[[@as any]], function(source) return source end,
+    function(source) return source.read() end)
+  local shown = merged(results, host_width) .. remarks(results, query) .. (remark and output.note(remark) or "")
   if request.options["-f"] then
     native.write(shown)
-    follow(results, host_width)
+    follow(results, host_width, query)
   else
     output.page(shown)
   end

@@ -1,0 +1,180 @@
+-- Reads the log of a unit, a file, a container or a pod for :logs. The filter is applied before the limit of lines.
+local native = ...
+
+local hosts = native.internal("prompt/hosts")
+local place = native.internal("place")
+
+local readers = {}
+
+--- Following begins with these old lines, and skips those that were shown. So none is lost between the two requests.
+local OVERLAP, FOLLOW_TIMEOUT = 1000, "720h"
+--- How much of the end of a log a filter searches.
+local SEARCHED_LINES, SEARCHED_MIB = 100000, 64
+local LONGEST_LINE = 4096
+
+---@class prompt.LogLine
+---@field time number? seconds since 1970; a file has none
+---@field text string
+---@field host string?
+---@field order integer?
+
+---@class prompt.Log
+---@field lines prompt.LogLine[]  the last ones that match
+---@field is_empty boolean?  it has no lines at all
+---@field searched string?  the part that was searched, if the log has more
+---@field follow fun(add: fun(line: prompt.LogLine))  passes the new lines, until the log ends
+
+-- $1 is the filter, $2 the most entries to print and $3 to search. An entry matches if one of its lines does.
+local JOURNAL = [=[filter=$1 count=$2 most=$3; shift 3
+journalctl --quiet --no-pager --output=short-unix --reverse --lines="$most" "$@" |
+FILTER=$filter LC_ALL=C awk -v count="$count" -v most="$most" '
+function finish() { if (matches) { print entry; found++ }; matches = 0 }
+{ text = $0 }
+/^[0-9]/ { finish(); if (found >= count) exit; entry = $0; read++; sub(/^[^ ]* [^ ]* /, "", text) }
+!/^[0-9]/ { entry = entry "\n" $0 }
+tolower(text) ~ ENVIRON["FILTER"] { matches = 1 }
+END { finish(); if (found < count && read >= most) print "cut" }']=]
+
+-- The arguments: the file, the filter, the most lines, the bytes to search, the age of the oldest line or 0, a program.
+-- The first line of the output says what was found out about the file. A line without a time has that of the last one.
+local FILE = [=[size=$(tail -c 1 "$1" >/dev/null && stat -L -c %s "$1") || exit
+tail -c "$4" "$1" | tr -d '\000' | FILTER=$2 LC_ALL=C awk -v count="$3" -v is_cut=$((size > $4)) -v since="$5" \
+  -v date="$(date '+%s %Y %z')" "$6"]=]
+local FILE_PROGRAM = [=[
+BEGIN { split(date, today, " "); now = today[1]; this_year = today[2]; zone = offset_of(today[3]) }
+is_cut && NR == 1 { next }
+since && (own = time_of($0)) { time = own; if (time < now - since) is_cut = 0 }
+(!since || time >= now - since) && tolower($0) ~ ENVIRON["FILTER"] { kept[found++ % count] = substr($0, 1, 16384) }
+END {
+  print (since && NR && !time ? "undated" : is_cut && found < count ? "cut" : "whole")
+  for (i = found > count ? found - count : 0; i < found; i++) print kept[i % count]
+}]=]
+
+---@param line prompt.LogLine
+---@return prompt.LogLine
+local function bounded(line)
+  line.text = native.redact(line.text):sub(1, LONGEST_LINE)
+  return line
+end
+
+---@param host prompt.Host
+---@param argv string[]
+---@param query prompt.LogQuery
+---@param options { timeout: string? }
+---@param add fun(line: string)
+local function read_lines(host, argv, query, options, add)
+  place.call(hosts.place(host), "read", argv, { as_user = query.options["-u"], timeout = options.timeout,
+    max_output = "64KiB",
+    on_line = function(line, stream)
+      if stream == "stdout" then add(line) end
+    end })
+end
+
+--- Returns a function for the lines of journalctl. The further lines of a message have no time of their own.
+---@param add fun(line: prompt.LogLine, is_first: boolean)
+---@return fun(line: string)
+local function journal_parser(add)
+  local time
+  return function(line)
+    local seconds, message = line:match("^(%d+%.%d+) %S+ (.*)")
+    time = tonumber(seconds or "") or time
+    add(bounded { time = time, text = message or line }, seconds ~= nil)
+  end
+end
+
+---@param host prompt.Host
+---@param unit string
+---@param query prompt.LogQuery
+---@return prompt.Log
+function readers.journal(host, unit, query)
+  ---@param count integer
+  ---@param follows boolean
+  ---@param add fun(line: prompt.LogLine)
+  local function read(count, follows, add)
+    read_lines(host, { "journalctl", "--quiet", "--no-pager", "--output=short-unix", "--lines=" .. count,
+      "--unit=" .. unit, follows and "--follow" or nil }, query, { timeout = follows and FOLLOW_TIMEOUT or nil },
+      journal_parser(add))
+  end
+  local log = { lines = {}, follow = function(add) read(OVERLAP, true, add) end }
+  local is_search = query.filter or query.since
+  -- Before a search, this shows whether the unit has a log, and gives the errors of journalctl.
+  read(is_search and 1 or query.count, false, function(line) table.insert(log.lines, line) end)
+  log.is_empty = not log.lines[1]
+  if log.is_empty or not is_search then return log end
+  local entries = {}
+  local parse = journal_parser(function(line, is_first)
+    if is_first or not entries[1] then entries[#entries + 1] = {} end
+    table.insert(entries[#entries], line)
+  end)
+  read_lines(host, { "sh", "-c", JOURNAL, "sh", query.expression, tostring(query.count), tostring(SEARCHED_LINES),
+    "--unit=" .. unit, query.since and ("--since=-%d s"):format(query.since) }, query, {}, function(line)
+    if line == "cut" then log.searched = SEARCHED_LINES .. " entries" else parse(line) end
+  end)
+  log.lines = {}
+  for index = #entries, 1, -1 do
+    for _, line in ipairs(entries[index]) do table.insert(log.lines, line) end
+  end
+  return log
+end
+
+---@param host prompt.Host
+---@param path string
+---@param query prompt.LogQuery
+---@return prompt.Log
+function readers.file(host, path, query)
+  local log, state = { lines = {} }, nil
+  function log.follow(add)
+    read_lines(host, { "tail", "-n", "0", "-F", path }, query, { timeout = FOLLOW_TIMEOUT }, function(line)
+      add(bounded { text = line })
+    end)
+  end
+  ---@param line string
+  local function add(line) table.insert(log.lines, bounded { text = line }) end
+  if not (query.filter or query.since) then
+    read_lines(host, { "tail", "-n", tostring(query.count), path }, query, {}, add)
+    return log
+  end
+  local program = native.globals.require("triage.internal.logs.times") .. FILE_PROGRAM
+  read_lines(host, { "sh", "-c", FILE, "sh", path, query.expression, tostring(query.count),
+    ("%d"):format(SEARCHED_MIB * 2 ^ 20), ("%d"):format(query.since or 0), program }, query, {}, function(line)
+    if state then add(line) else state = line end
+  end)
+  if state == "undated" then
+    error(native.new_error("usage.command", ("the lines of %s have no time in a known form; leave out --since")
+      :format(path)), 0)
+  end
+  log.searched = state == "cut" and SEARCHED_MIB .. " MiB" or nil
+  return log
+end
+
+--- The log of a container or a pod. Their servers cannot filter, so the lines are searched here.
+---@param open fun(options: table): fun(): { text: string, time: string? }?
+---@param query prompt.LogQuery
+---@return prompt.Log
+function readers.stream(open, query)
+  local log, kept, found, read = { lines = {} }, {}, 0, 0
+  ---@param line { text: string, time: string? }
+  ---@return prompt.LogLine
+  local function parsed(line)
+    return bounded { time = line.time and native.parse_timestamp(line.time), text = line.text }
+  end
+  for line in open { tail = query.filter and SEARCHED_LINES or query.count, since = query.since } do
+    read = read + 1
+    if query.matches(line.text) then
+      line.text = line.text:sub(1, 4 * LONGEST_LINE)
+      kept[found % query.count], found = line, found + 1
+    end
+  end
+  for index = math.max(found - query.count, 0), found - 1 do
+    table.insert(log.lines, parsed(kept[index % query.count]))
+  end
+  log.searched = read >= SEARCHED_LINES and found < query.count and SEARCHED_LINES .. " lines" or nil
+  function log.follow(add)
+    for line in open { tail = OVERLAP, since = query.since, follow = true, timeout = FOLLOW_TIMEOUT } do
+      add(parsed(line))
+    end
+  end
+  return log
+end
+
+return readers

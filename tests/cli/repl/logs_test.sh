@@ -1,0 +1,50 @@
+#!/usr/bin/env bash
+# :logs with files of this machine. lab/nodes and lab/pods have units, containers and pods.
+set -euo pipefail
+source "$OPSHOST_SOURCE/tests/support/cli.sh"
+export TERM=dumb OPSHOST_STATE=$PWD/state TZ=IST-5:30
+shows() { holds "it shows: $1" grep -qF -- "$1" "$TMPDIR/stdout"; }
+lacks() { holds "it lacks: $1" test "$(grep -cF -- "$1" "$TMPDIR/stdout")" = 0; }
+logged() { echo "$(date -d "-$1 min" '+%F %T') $2"; }
+{
+  logged 180 'early: Connection REFUSED'
+  logged 30 'late: read(2) timed out'
+  echo '  at frame-of-late'
+  seq -f "$(logged 1 'served %g')" 2000
+} >'my app.log'
+echo 'no time here' >plain.log
+
+on_terminal repl <<END
+:logs local $PWD/my app.log -n 2 --grep 'refused|read(2).*out'
+END
+shows 'early: Connection REFUSED'
+shows 'late: read(2) timed out'
+lacks served
+
+on_terminal repl <<END
+:logs --grep 'early: c|of-l' --since 1h local $PWD/my app.log
+:logs local $PWD/my app.log --since 1h -n 3
+:logs local $PWD/my app.log $PWD/plain.log --grep here
+:logs local $PWD/plain.log --since 1h
+:logs local $PWD/missing.log --grep x
+:logs local $PWD/plain.log --since yesterday
+:logs local $PWD/plain.log --tail
+END
+shows frame-of-late
+lacks REFUSED
+shows 'served 1998'
+lacks 'served 1997'
+shows '(only the last 3 lines; -n shows more)'
+shows 'no time here'
+shows 'my app.log: (no lines with "here")'
+shows 'plain.log have no time in a known form; leave out --since'
+shows 'No such file'
+shows '--since takes a duration, such as 10m or 2h'
+shows 'Unknown option --tail'
+
+truncate -s 10G huge.log
+printf '\nthe needle\n' >>huge.log
+on_terminal repl <<<":logs local $PWD/huge.log --grep needle"
+shows 'the needle'
+shows '(only the last 64 MiB were searched)'
+finish
