@@ -66,6 +66,7 @@ t.test("only what is new or much more frequent, and has not ended, is a problem"
     { "note", history, { REFUSED, 11 * MINUTE, 10 * MINUTE, 1 } },
     { "note", { REFUSED, 2 * DAY, 0, 2 * MINUTE }, { REFUSED, 11 * MINUTE, 10 * MINUTE, 0.5 } },
     { "note", { ODD, 100, 0, 5 } },
+    { "note", { ODD, 100, 0, 5 }, { ODD, 22 * MINUTE, 20 * MINUTE } },
     { "quiet", history, { REFUSED, 40, 0, 20 } },
     { "quiet", { REFUSED, 2 * DAY, 0, MINUTE } },
     { "quiet", { REFUSED, 20 * MINUTE, 0, MINUTE } },

@@ -58,6 +58,7 @@ end
 local function judge(pattern, log)
   local found = pattern.trend
   if log.started and log.started + 10 < found.newest then found.has_ended = true end
+  if found.kind == "again" and not pattern.is_failure then found.kind = "unknown" end
   local is_flood = found.rate >= 1
   if found.kind == "old" then
     return not found.has_ended and (is_flood or pattern.is_failure and found.rate >= 0.1), false

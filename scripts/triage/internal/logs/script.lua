@@ -144,7 +144,7 @@ function journal_history(matches, reached,   i, n, ages) {
     if (i == 1 || ages[i] > reached) reached = journal_sample(matches, ages[i] > reached ? ages[i] : reached + 1, 600)
   end_log()
 }
-function read_journal(   reached, unit, command, quiet, names, n) {
+function read_journal(   reached, unit, command, quiet, starts, names, n) {
   fields = "--output-fields=MESSAGE,PRIORITY,_SYSTEMD_UNIT,UNIT,_PID,_TRANSPORT,SYSLOG_IDENTIFIER,CONTAINER_NAME"
   begin_log("journal", "-", "")
   reached = journal_sample("", 0, 3000)
@@ -159,9 +159,11 @@ function read_journal(   reached, unit, command, quiet, names, n) {
     command = limited("journalctl -q --system -F _SYSTEMD_UNIT 2>/dev/null") " | grep '[.]service$' | head -n 2000"
     while ((command | getline unit) > 0)
       if (share[unit] < entries / 10 && unit !~ /@[0-9]+[-.]/ && ++n <= 300) {
-        quiet = quiet " " quoted("_SYSTEMD_UNIT=" unit); names = names " " unit
+        quiet = quiet " " quoted("_SYSTEMD_UNIT=" unit); starts = starts " " quoted("UNIT=" unit)
+        names = names " " unit
       }
     close(command)
+    if (n) quiet = quiet " + _PID=1" starts
     if (share["kernel"] < entries / 10) { quiet = quiet (n ? " +" : "") " _TRANSPORT=kernel"; names = names " kernel" }
   }
   journal_history("", reached)
