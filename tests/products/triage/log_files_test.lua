@@ -29,7 +29,8 @@ end
 
 --- The logs *.log of a folder by their names, as the script has read them.
 local function read(folder, env)
-  local argv, program = script { recent = 1800, budget = 120, remote = {}, files = { folder .. "/*.log" } }
+  local argv, program = script { recent = 1800, repeats = 5, budget = 120, remote = {},
+    files = { folder .. "/*.log" } }
   local result = machine.read(argv, { stdin = program, env = env or { TZ = "UTC0" }, timeout = "3m", accept = "any" })
   t.equal({ result.stderr, result.stdout:sub(-4) }, { "", "end\n" })
   local logs = {}

@@ -30,6 +30,7 @@ t.test("failures, errors and harmless lines", function()
       "[Sun Mar 01 10:00:00.1 2026] [authz_core:error] [pid 3] AH01630: client denied by server configuration: /a",
       '10.0.0.1 - - [01/Mar/2026:10:00:00 +0000] "GET /error HTTP/1.1" 404 1 "-" "fatal"', "INFO retry after an error",
       "[Warning] Aborted connection 5 to db: 'a' (Got an error reading communication packets)", "synced, 0 errors",
+      "[Warning] Access denied for user 'root'@'localhost'",
       "done failed=0 error=<nil> timeout=30", "reopened /var/log/error.log", "using fail2ban and on-failure" },
   } do
     for _, text in ipairs(texts) do t.equal({ text, lines.weight(text, 6) or "harmless" }, { text, weight }) end

@@ -132,7 +132,7 @@ function host_logs.check(host, report)
   local remote = {}
   for _, line in ipairs(host.survey.lines.mount) do remote[#remote + 1] = line:match("^(/%S+) .* 1$") end
   local argv, program = script { recent = settings.recent, budget = settings.timeout * 0.6, remote = remote,
-    has_journal = host.survey.has.systemd == true, files = host_logs.listed(host) }
+    repeats = settings.logs.repeats, has_journal = host.survey.has.systemd == true, files = host_logs.listed(host) }
   local result = host:read(argv, { stdin = program, max_output = "8MiB" })
   if not result.stdout:find("end\n$") or result.stdout_dropped > 0 then
     return report:unknown { text = "the logs cannot be read; that needs sh, awk, cut, dd, grep, ls, stat and tr",

@@ -33,7 +33,7 @@ local OF_CLIENTS = { "directory index ", "access forbidden by rule", "client den
   "maximum authentication", "protocol major versions", "maxstartups", "break-in attempt", "received disconnect",
   "timeout before authentication", "sasl login", "noqueue: reject", "lost connection after", "ssl_accept error",
   "[ufw ", "reading communication packets", "closed normally without authentication", "could not be resolved: name",
-  "authentication failed from" }
+  "authentication failed from", "org.freedesktop.login1", "@'localhost' (using password: no)" }
 
 --- A regular expression for awk. It matches the lower case of each line that `weight` may count.
 lines.CANDIDATES = "err|fail|fatal|panic|exception|cannot|unable|denied|refused|timeout|emerg|alert|crit|severe"
@@ -82,7 +82,7 @@ function lines.weight(text, priority)
   if status and not (level and level <= 3) then return nil end
   -- The request is a client's text, so its words say nothing about the server.
   local lower = text:lower():gsub(', request: ".*', ""):gsub(", referr?er: .*", "")
-  if has_any(lower, OF_CLIENTS) or lower:find("script '.*' not found")
+  if has_any(lower, OF_CLIENTS) or lower:find("script '.*' not found") or lower:find("denied for .*@'localhost'$")
     or lower:find('" failed %(2: ') or lower:find('" failed %(20: ') or lower:find('" failed %(36: ')
     or lower:find('" is not found %(2: ') or lower:find("connection reset by") and not lower:find("upstream") then
     return nil

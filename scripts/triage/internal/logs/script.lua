@@ -19,10 +19,10 @@ function limited(command,   left) {
 }
 function begin_log(kind, unit, path) {
   print "log", kind, unit, path
-  keys = 0; split("", number_of); split("", count); split("", newest); split("", is_active)
+  keys = 0; split("", number_of); split("", count); split("", newest); split("", lately); is_suspect = 0
 }
 function end_log(   k, i, n, slot, text) {
-  for (k = 1; k <= keys; k++) if (writer[k] in is_active) {
+  for (k = 1; k <= keys; k++) if (lately[writer[k]] >= repeats) {
     n = split(slots[k], slot, " "); text = ""
     for (i = 1; i <= n; i++) text = text "," oldest[k, slot[i]] ":" newest[k, slot[i]] ":" count[k, slot[i]]
     print "entry", writer[k], severity[k], text, example[k]
@@ -50,7 +50,7 @@ function add(name, age, priority, text,   key, k, slot) {
   }
   k = number_of[key]
   if (age <= last[k]) { last[k] = age; example[k] = text }
-  if (age <= recent) is_active[name] = 1
+  if (age <= recent && ++lately[name] >= repeats) is_suspect = 1
   slot = age - age % (age < 600 ? 10 : age < 7200 ? 60 : age < 172800 ? 300 : 3600)
   if (!count[k, slot]++) { slots[k] = slots[k] " " slot; oldest[k, slot] = newest[k, slot] = age }
   if (age > oldest[k, slot]) oldest[k, slot] = age
@@ -87,21 +87,25 @@ function read_line(name, age, priority, text,   is_frame) {
     held[name] = text; held_age[name] = age; held_priority[name] = priority
   }
 }
+# Triage has come in through these programs. What they log is about its own login, or about scanners.
+function is_login(name) { return name ~ /^(sudo|su|sshd(-[a-z]+)?|systemd-logind)$/ }
 function age_of(time) { return time > now ? 0 : int(now - time) }
 ]=]
 
 local JOURNAL = [=[
-# Reads at most `most` entries that are older than `skipped` seconds. Returns the age of the oldest one if there may be
-# more, else -1. Leaves the number of entries of each unit in `share`.
-function journal_sample(matches, skipped, most,   command, line, n, i, j, part, field, value, name, age, bytes, entry) {
+# Reads the last `most` entries with an age from `skipped` to `reach`. Returns the age that it has reached, or -1 if
+# there is nothing older to read. Leaves the number of entries of each unit in `share`.
+function journal_sample(matches, skipped, reach, most,   command, line, n, i, j, part, field, value, name, age, bytes,
+  entry) {
   command = "TZ=UTC0 " limited("journalctl -q --system --no-pager -a -r -o verbose " fields " -n " most) \
-    (skipped ? " --until '-" skipped " s'" : "") matches " 2>/dev/null | tr -d '\\000' | cut -b 1-1500"
+    (skipped ? " --until @" whole(now - skipped + 1) : "") matches \
+    " 2>/dev/null | tr -d '\\000' | cut -b 1-1500"
   split("", share)
   while ((command | getline line) > 0 && (bytes += length(line)) < 8000000) {
     if (line ~ /^[A-Z]/) {
       split(line, part, /[- .]/)
       age = age_of(seconds(part[2] + 0, part[3] + 0, part[4] + 0, part[5]))
-      if (age > HISTORY || n % 200 == 199 && is_late()) break
+      if (age > reach || n % 200 == 199 && is_late()) break
       entry[++n] = age
     } else if (match(line, /^    [A-Z_]+=/)) {
       field = substr(line, 5, RLENGTH - 5)
@@ -119,7 +123,7 @@ function journal_sample(matches, skipped, most,   command, line, n, i, j, part, 
       continue
     }
     value = entry[i, "SYSLOG_IDENTIFIER"]
-    if (value ~ /^(sudo|su)$/ || entry[i, "CONTAINER_NAME"] != "" || name ~ /^user@/) continue
+    if (is_login(value) || entry[i, "CONTAINER_NAME"] != "" || name ~ /^user@/) continue
     if (name !~ /\.service$/ && name != "kernel") name = value
     if (name !~ /^[!-~]+$/) continue
     if (entry[i] > first_line[name]) first_line[name] = entry[i]
@@ -129,29 +133,32 @@ function journal_sample(matches, skipped, most,   command, line, n, i, j, part, 
   }
   close_entries()
   entries = n
-  if (age > HISTORY) { print "span", HISTORY, skipped; return -1 }
+  if (age > reach) { print "span", reach, skipped; return reach < HISTORY ? reach : -1 }
   if (n) print "span", entry[n], skipped
-  if (n < most && is_late()) { if (!skipped && entry[n] < recent) print "late the journal"; return -1 }
+  if (n < most && is_late()) { if (!skipped) print "late the journal"; return -1 }
   return n >= most || bytes >= 8000000 ? entry[n] : -1
 }
 function note_start(unit, age) {
   if (!(unit in last_start) || age < last_start[unit]) last_start[unit] = age
   if (age > first_start[unit]) first_start[unit] = age
 }
+# Earlier periods are read only if there is something to compare with them.
 function journal_history(matches, reached,   i, n, ages) {
-  n = split("1 300 1800 7200 28800 86400 259200", ages, " ")
-  for (i = 1; i <= n && reached >= 0 && !is_late(); i++)
-    if (i == 1 || ages[i] > reached) reached = journal_sample(matches, ages[i] > reached ? ages[i] : reached + 1, 600)
+  n = split("300 1800 7200 28800 86400 259200", ages, " ")
+  if (reached >= 0 && is_suspect && !is_late())
+    reached = journal_sample(matches, reached + 1, HISTORY, reached < recent ? 600 : 2500)
+  for (i = 1; i <= n && reached >= 0 && is_suspect && !is_late(); i++)
+    if (ages[i] > reached) reached = journal_sample(matches, ages[i], HISTORY, 600)
   end_log()
 }
 function read_journal(   reached, unit, command, quiet, starts, names, n) {
   fields = "--output-fields=MESSAGE,PRIORITY,_SYSTEMD_UNIT,UNIT,_PID,_TRANSPORT,SYSLOG_IDENTIFIER,CONTAINER_NAME"
   begin_log("journal", "-", "")
-  reached = journal_sample("", 0, 3000)
+  reached = journal_sample("", 0, recent, 3000)
   # systemd before 236 lacks the option.
-  if (!entries && !is_late()) { fields = ""; reached = journal_sample("", 0, 2000) }
-  if (!entries) {
-    if (!is_late() && system(limited("journalctl -q --system -n 1 2>/dev/null | grep -q .")) != 0) print "no_journal"
+  if (!entries && reached < 0 && !is_late()) { fields = ""; reached = journal_sample("", 0, recent, 2000) }
+  if (!entries && reached < 0) {
+    if (!is_late()) print "no_journal"
     return 0
   }
   # A talkative unit must not hide the others, so those are read again without it.
@@ -169,7 +176,7 @@ function read_journal(   reached, unit, command, quiet, starts, names, n) {
   journal_history("", reached)
   if (quiet != "" && !is_late()) {
     begin_log("journal", "-", names)
-    journal_history(quiet, journal_sample(quiet, 0, 2000))
+    journal_history(quiet, journal_sample(quiet, 0, recent, 2000))
   } else if (quiet != "") print "late the journal"
   for (unit in last_start)
     print "started", unit, last_start[unit], (first_start[unit] + 1 >= first_line[unit] ? first_start[unit] : "-")
@@ -205,7 +212,7 @@ function file_sample(command, is_cut, upto,   n, i, line, text, time, age, first
         substr(line, RLENGTH + 1) ~ /^[A-Za-z][-A-Za-z0-9_.\/]*(\[[0-9]+\])?: /) {
       name = line = substr(line, RLENGTH + 1)
       sub(/(\[|:).*/, "", name); sub(/^[^ ]* /, "", line)
-      if (name ~ /^(sudo|su)$/) continue
+      if (is_login(name)) continue
     }
     if (age <= HISTORY) read_line(name, age, 6, line)
     if (i % 1000 == 0 && is_late()) { if (upto == 0) print "late", path; upto = -1; break }
@@ -222,7 +229,7 @@ function blocks(path, first, count) {
 function file_samples(path, size, upto, tail,   total, first, age, distance) {
   total = int(size / 32768) + 1; first = total > tail + 2 ? total - tail : 0
   age = file_sample(blocks(path, first, tail + 3), first > 0, upto)
-  for (distance = 3 * tail; first > 0 && age < HISTORY && is_dated && !is_late(); distance *= 3) {
+  for (distance = 3 * tail; first > 0 && age < HISTORY && is_dated && is_suspect && !is_late(); distance *= 3) {
     first = total > distance + 2 ? total - distance : 0
     age = file_sample(blocks(path, first, first ? 1 : 2), first > 0, -1)
   }
@@ -232,6 +239,7 @@ function read_file(unit, size, born,   age, command, line, older, f, field, ende
   begin_log("file", unit, path)
   zone = host_zone; is_dated = ""
   age = file_samples(path, size, 0, 12)
+  if (!is_suspect) return
   command = limited("stat -L -c '%Y %s %F:%n' " quoted(path) "[-._]*[0-9]* 2>/dev/null") " | sort -rn | head -n 2"
   while ((command | getline line) > 0) older[++f] = line
   close(command)
@@ -313,13 +321,12 @@ BEGIN {
 }
 ]=]
 
--- $1: the age of a recent line. $2: the seconds that it may take. $3: 1 with systemd. $4: the remote mounts.
--- The rest are the site's files.
+-- The arguments are those of triage.LogRequest: recent, budget, has_journal, remote, repeats, and then the files.
 local SHELL = [=[
 export LC_ALL=C LISTED= USUAL= REMOTE="$4" SYSTEMD_COLORS=0
-program=$(cat) recent=$1 budget=$2 systemd=$3 awk=awk timeout=0 IFS='
+program=$(cat) recent=$1 budget=$2 systemd=$3 repeats=$5 awk=awk timeout=0 IFS='
 '
-shift 4
+shift 5
 command -v mawk >/dev/null && awk=mawk
 timeout -s KILL 9 true 2>/dev/null && timeout=1
 for pattern; do
@@ -334,13 +341,14 @@ for file in /var/log/nginx/*error*log /var/log/apache2/*error*log /var/log/httpd
   [ -e "$file" ] && USUAL=$USUAL$IFS$file
 done
 exec $awk -v recent="$recent" -v budget="$budget" -v has_systemd="$systemd" -v has_timeout=$timeout \
-  -v date="$(date '+%s %Y %z')" "$program"]=]
+  -v repeats="$repeats" -v date="$(date '+%s %Y %z')" "$program"]=]
 
 local PROGRAM = ("function is_candidate(text) { return text ~ /%s/ }\n"):format(lines.CANDIDATES)
   .. require "triage.internal.logs.times" .. COUNTING .. JOURNAL .. FILES
 
 ---@class triage.LogRequest
----@field recent number  seconds; a log without a possible error in this time is left out
+---@field recent number  seconds; a log with fewer than `repeats` possible errors in this time is left out
+---@field repeats integer
 ---@field budget number  seconds after which it reads no further log
 ---@field has_journal boolean
 ---@field files string[]  absolute paths, which may have wildcards
@@ -351,6 +359,7 @@ local PROGRAM = ("function is_candidate(text) { return text ~ /%s/ }\n"):format(
 ---@return string stdin
 return function(request)
   local argv = { "sh", "-c", SHELL, "opshost-triage", ("%d"):format(request.recent), ("%.1f"):format(request.budget),
-    request.has_journal and "1" or "0", table.concat(request.remote, "\n"), unpack(request.files) }
+    request.has_journal and "1" or "0", table.concat(request.remote, "\n"), ("%d"):format(request.repeats),
+    unpack(request.files) }
   return argv, PROGRAM
 end
