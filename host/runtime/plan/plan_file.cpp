@@ -7,6 +7,7 @@
 #include <sstream>
 
 #include "host/runtime/base/text/json_parse.hpp"
+#include "host/runtime/base/text/text_encoding.hpp"
 #include "host/runtime/plan/saved_plan.hpp"
 #include "host/runtime/plan/signed_plan.hpp"
 
@@ -65,7 +66,10 @@ std::shared_ptr<SignedPlan> SignedPlan::read(const std::string& path) {
   if (!file) throw Error("usage.option", "cannot read " + path + ": " + errno_text(errno));
   std::ostringstream text;
   text << file.rdbuf();
-  auto document = parse_json(text.view());
+  auto json = std::move(text).str();
+  if (const auto problem = is_wide_text(json) ? decode_text(json) : std::nullopt)
+    throw Error("usage.option", path + ": " + problem->text);
+  auto document = parse_json(json);
   const auto* version = document ? document->field("version") : nullptr;
   if (version == nullptr || text_field(*document, "format") != kPlanFormatName) {
     throw Error("usage.option",
@@ -83,6 +87,12 @@ std::shared_ptr<SignedPlan> SignedPlan::read(const std::string& path) {
   std::erase_if(*document->get_if<ValueMap>(), [](const auto& field) { return field.first == kPlanDigest; });
   auto plan = std::make_shared<SignedPlan>(std::move(*document), std::filesystem::path(path).filename().string());
   if (plan->sha256() == saved_as && !repeated && !has_diff_in_page(plan->document())) return plan;
+  if (plan->document().get_if<ValueMap>()->front().first != "format") {
+    throw Error("usage.option", path +
+                                    " has its keys in another order than when it was saved, as after `jq -S` or a "
+                                    "formatter. Its checksum covers that order, so it cannot be verified; use the "
+                                    "original file, or make a new plan with `opshost plan --save FILE PROCEDURE`");
+  }
   auto where = repeated ? " (it has " + describe(Value(*repeated)) + " twice)" : damaged_fields(plan->document());
   if (where.empty() && has_diff_in_page(plan->document())) where = " (in \"page\")";
   throw Error("usage.option", path + " was edited or damaged since it was saved" + where +

@@ -174,10 +174,12 @@ std::string file_text(const ValueMap& fields) {
 }  // namespace
 
 bool begins_as_plan(const std::string& path) {
-  std::string beginning(64, '\0');
+  std::string beginning(256, '\0');
   std::ifstream file(path, std::ios::binary);
   file.read(beginning.data(), static_cast<std::streamsize>(beginning.size()));
-  return beginning.find(kPlanFormatName) != std::string::npos;
+  std::erase(beginning, '\0');  // of UTF-16 and UTF-32
+  // "changes" comes first if a formatter has sorted the keys.
+  return beginning.find(kPlanFormatName) != std::string::npos || beginning.find("\"changes\"") < 32;
 }
 
 ValueMap checksums_of(const ValueMap& fields) {

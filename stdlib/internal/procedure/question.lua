@@ -101,6 +101,9 @@ end
 
 question.parse_answers = answers.parse
 
+--- JSON's words for the answers of a confirmation.
+local BOOLEANS = { ["true"] = "yes", ["false"] = "no" }
+
 local function given_answer(asked)
   local text, by = answers.given(asked.path)
   if text == nil then
@@ -108,6 +111,7 @@ local function given_answer(asked)
     return nil
   end
   local answer = asked.read(text)
+  if answer == nil and BOOLEANS[text] then answer = asked.read(BOOLEANS[text]) end
   if answer ~= nil then return answer, by end
   fail("procedure.refused", ('the answer "%s" given for "%s" is not valid; nothing that depends on it was started. %s')
     :format(text, asked.path, answers.valid_text(asked)))

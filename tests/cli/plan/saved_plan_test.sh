@@ -295,9 +295,16 @@ says <<END
 opshost: --as-planned: $PWD/other.json was edited or damaged since it was saved (in "changes", "page"), so it is not what was signed; make a new plan with \`opshost plan --save FILE PROCEDURE\`
 \`opshost run --help\` shows the usage.
 END
-python3 -c 'import json, sys; json.dump(json.load(open("plan.json")), open("other.json", "w"), indent=1)'
+python3 -m json.tool --sort-keys plan.json other.json
+run run p.lua --as-planned other.json
+exits 1 "a plan with sorted keys"
+holds "names the order" grep -qF 'other.json has its keys in another order than when it was saved' "$TMPDIR/stderr"
+iconv -t UTF-16BE plan.json >other.json
+run run p.lua --as-planned other.json
+holds "UTF-16 without a mark is named" grep -qF 'UTF-16' "$TMPDIR/stderr"
+python3 -c 'import json, sys; json.dump(json.load(open("plan.json")), open("other.json", "w", encoding="utf-16"), indent=1)'
 run run --as-planned other.json p.lua
-exits 0 "a plan that was only laid out anew"
+exits 0 "a plan that was only laid out anew, and saved as UTF-16"
 procedure 'ctx:step("one", { run = function() machine.mkdir("x") end }) ctx:fail("no")'
 run plan --save failed.json p.lua
 exits 2 "a plan that ends with an error"

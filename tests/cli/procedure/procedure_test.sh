@@ -460,7 +460,8 @@ run run p.lua
 exits 3 "a question, off a terminal"
 run run --yes p.lua
 exits 3 "--yes answers confirm alone"
-echo '{"sure": "yes", "way": "up"}' >answers.json
+# As PowerShell saves it, and with JSON's word for yes.
+echo '{"sure": true, "way": "up"}' | iconv -t UTF-16 >answers.json
 run run --answers answers.json p.lua
 exits 5 "an answer that is none"
 first_line 'opshost: p.lua:5: the answer "up" given for "way" is not valid; nothing that depends on it was started. Valid answers: "left", "right" [procedure.refused]'
