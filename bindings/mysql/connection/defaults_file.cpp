@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <cstdlib>
 #include <filesystem>
 #include <functional>
 #include <optional>
@@ -17,6 +16,7 @@
 #include "bindings/mysql/syntax/lexer.hpp"
 #include "host/runtime/base/error.hpp"
 #include "host/runtime/base/os/descriptor.hpp"
+#include "host/runtime/base/os/home.hpp"
 #include "host/runtime/base/text/names.hpp"
 #include "host/runtime/base/text/text.hpp"
 #include "host/runtime/base/text/text_encoding.hpp"
@@ -247,11 +247,6 @@ std::vector<std::string> files_of(const std::string& folder, const std::string& 
   if (problem) fail_in_file(from, "includes the folder " + describe(Value(folder)) + ": " + problem.message());
   std::ranges::sort(files);
   return files;
-}
-
-std::string in_home(const std::string& path) {
-  const char* home = std::getenv("HOME");
-  return path.starts_with("~/") && home != nullptr ? home + path.substr(1) : path;
 }
 
 void take_file(File file, const std::string& path, Defaults& options, int depth, LoginPath* login_path = nullptr);

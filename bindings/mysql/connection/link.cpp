@@ -20,6 +20,15 @@ namespace opshost::mysql {
 
 namespace {
 
+Error with_password_advice(const Error& error) {
+  if (error.message().find("(using password: NO)") == std::string::npos) return error;
+  return Error(error.code(), error.message() +
+                                 "; give `password`, or an option file such as ~/.my.cnf as `defaults_file` (in an "
+                                 "inventory: mysql_password, mysql_defaults_file)")
+      .on(error.target())
+      .with(error.detail());
+}
+
 void add_tls(sql::ConnectOptionsMap& options, const Settings& settings) {
   if (!settings.tls) return;
   options["sslEnforce"] = true;
@@ -104,7 +113,7 @@ void Link::connect_to(const std::string& address) {
     }
     const auto out_of_time = waited ? std::optional(settings_.connect_timeout) : std::nullopt;
     const Error error = connect_error(failure, settings_.target(), out_of_time);
-    throw error;
+    throw settings_.password.empty() ? with_password_advice(error) : error;
   }
   if (handshake.native == nullptr) refuse_old_login();
   native_ = handshake.native;

@@ -11,6 +11,7 @@
 #include "bindings/net/user_route.hpp"
 #include "host/runtime/base/error.hpp"
 #include "host/runtime/base/os/account.hpp"
+#include "host/runtime/base/os/home.hpp"
 #include "host/runtime/base/text/text.hpp"
 
 namespace opshost::mysql {
@@ -48,9 +49,19 @@ Secret secret_from(const Password& password) {
 /// The option file that errors and the secret's source name.
 std::string file_of(const ConnectOptions& options) { return options.defaults_file.value_or(login_file_path()); }
 
+Defaults read_option_file(const std::string& path, const net::Via& via) {
+  try {
+    return read_defaults(in_home(path));
+  } catch (const Error& failure) {
+    if (!via || access(in_home(path).c_str(), R_OK) == 0) throw;
+    throw Error(failure.code(), failure.message() + "; opshost reads it on this machine, not on " + (*via)->name() +
+                                    ". Copy it here, or log in through the server's socket");
+  }
+}
+
 Defaults defaults_of(const ConnectOptions& options) {
   Defaults defaults;
-  if (options.defaults_file) defaults = read_defaults(*options.defaults_file);
+  if (options.defaults_file) defaults = read_option_file(*options.defaults_file, options.via);
   if (!options.login_path) return defaults;
   for (auto& [name, value] : read_login_path(login_file_path(), *options.login_path)) defaults[name] = std::move(value);
   return defaults;
@@ -94,6 +105,9 @@ void take_tls(Settings& settings, const ConnectOptions& options, const Defaults&
   if (!settings.tls->ca) settings.tls->ca = find_default(defaults, "ssl-ca");
   if (!settings.tls->cert) settings.tls->cert = find_default(defaults, "ssl-cert");
   if (!settings.tls->key) settings.tls->key = find_default(defaults, "ssl-key");
+  for (auto* file : {&settings.tls->ca, &settings.tls->cert, &settings.tls->key}) {
+    if (*file) *file = in_home(**file);
+  }
   if (settings.tls->cert.has_value() != settings.tls->key.has_value()) {
     refuse("`tls`: a certificate and its key go together: give both `cert` and `key`");
   }

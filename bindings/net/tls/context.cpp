@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "bindings/net/tls/texts.hpp"
+#include "host/runtime/base/os/home.hpp"
 #include "host/runtime/fiber/blocking.hpp"
 #include "host/runtime/log/log.hpp"
 
@@ -57,7 +58,7 @@ std::string system_bundle() {
 }
 
 void load_authorities(SSL_CTX* context, const std::string& given) {
-  const std::string path = given.empty() ? system_bundle() : given;
+  const std::string path = given.empty() ? system_bundle() : in_home(given);
   check_file("the CA file", path);
   // Trusts every certificate in the file, also an intermediate authority without its root, like Go and curl.
   X509_STORE_set_flags(SSL_CTX_get_cert_store(context), X509_V_FLAG_PARTIAL_CHAIN);
@@ -73,10 +74,11 @@ int no_passphrase(char*, int, int, void* asked) {
 }
 
 void load_own_certificate(SSL_CTX* context, const TlsFiles& files) {
-  const std::string& key = files.key.empty() ? files.certificate : files.key;
-  check_file("the client certificate", files.certificate);
+  const std::string certificate = in_home(files.certificate);
+  const std::string key = files.key.empty() ? certificate : in_home(files.key);
+  check_file("the client certificate", certificate);
   check_file("the client key", key);
-  if (SSL_CTX_use_certificate_chain_file(context, files.certificate.c_str()) != 1) {
+  if (SSL_CTX_use_certificate_chain_file(context, certificate.c_str()) != 1) {
     const auto error = take_openssl_error();
     fail("the client certificate " + shown(files.certificate) + " is not a PEM certificate (" + reason_of(error) + ")");
   }

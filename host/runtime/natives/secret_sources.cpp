@@ -11,6 +11,7 @@
 #include <cstdlib>
 
 #include "host/runtime/base/os/descriptor.hpp"
+#include "host/runtime/base/os/home.hpp"
 #include "host/runtime/base/text/names.hpp"
 #include "host/runtime/base/text/text_encoding.hpp"
 #include "host/runtime/base/text/utf8.hpp"
@@ -126,7 +127,7 @@ Awaitable<Secret> secret_from_file(Call& call, std::string path) {
   }
   const std::string origin = "file " + printable(path);
   // A local: g++ 12 destroys a closure within a co_await twice.
-  auto work = [path = std::move(path)] { return read_private_file(path); };
+  auto work = [path = std::move(path)] { return read_private_file(in_home(path)); };
   auto text = co_await call.blocking().run_file_work(call, std::move(work));
   // Notepad and PowerShell write byte order marks. Bytes that cannot be decoded are kept: the secret is then binary.
   if (has_byte_order_mark(text)) (void)decode_text(text);

@@ -119,6 +119,9 @@ local function variables(host, binding, apart, into)
   for _, field in ipairs(inventory_host.bindings[binding].variables) do
     if not apart[field] and into[field] == nil then
       local value = value_of(host, binding .. "_" .. field)
+      if field == "cert_path" and type(value) == "string" then
+        value = value:gsub("^~%f[/]", { ["~"] = native.globals.os.getenv("HOME") })
+      end
       -- A quoted port is a string.
       into[field] = field == "port" and tonumber(value) or value
     end
@@ -151,6 +154,12 @@ local function options_of_name(name, field)
   return { host = host or address, user = user, port = port and tonumber(port) }
 end
 inventory_host.options_of_name = options_of_name
+
+--- The options that mean the same as `connect(HOST)`, so that a caller can add others.
+function inventory_host.options_of(host)
+  local options = type(host) == "string" and options_of_name(host, "host")
+  return type(options) == "table" and options or { host = host }
+end
 
 --- The name of the host in `connect "NAME"`; nil: the text is an endpoint or a URL.
 function inventory_host.name_in(text)
