@@ -2,6 +2,7 @@
 local native = ...
 
 local inventory_host = native.internal("inventory/connect_options")
+local redirects = native.internal("mysql/redirects")
 local value_of = inventory_host.value_of
 
 inventory_host.bindings.mysql = {
@@ -34,6 +35,18 @@ local function has_credentials(options, given)
   end
   return false
 end
+
+--- Where the connection of an inventory host really leads; nil: to its own server.
+---@param host table
+---@param given table?  the options of the script
+---@return mysql.Redirect?
+local function redirect_of(host, given)
+  given = given or {}
+  local via = given.via == nil and value_of(host, "mysql_via")
+  if type(via) ~= "string" or given.socket or given.port == nil and value_of(host, "mysql_socket") then return nil end
+  return redirects.find(host, value_of(host, "mysql_host"), via == "ssh" and host.name or via)
+end
+inventory_host.bindings.mysql.redirect_of = redirect_of
 
 --- Follows `mysql_via`: "ssh" for the host itself, or the name of another host.
 ---@param options table
@@ -74,4 +87,15 @@ local function mysql_options(host, given)
   return options
 end
 
-return function(connect) return inventory_host.accepts(connect, "host", mysql_options) end
+return function(connect)
+  return function(...)
+    local host, redirect
+    local db = inventory_host.accepts(connect, "host", function(found, given)
+      local options = mysql_options(found, given)
+      host, redirect = found, redirect_of(found, given)
+      return options
+    end)(...)
+    if redirect then redirects.guard(db, host, redirect) end
+    return db
+  end
+end

@@ -9,6 +9,7 @@
 #include "host/runtime/declare/seam.hpp"
 #include "host/runtime/fiber/scheduler.hpp"
 #include "host/runtime/fiber/stop.hpp"
+#include "host/runtime/gate/refused_subjects.hpp"
 #include "host/runtime/gate/shown_call.hpp"
 #include "host/runtime/gate/unfilled_text.hpp"
 #include "host/runtime/lua/error_object.hpp"
@@ -318,7 +319,10 @@ void fill_intent(journal::Intent& intent, lua_State* state, const Callable& call
 }
 
 bool is_only_planned(lua_State* state, const Callable& callable, const journal::Intent& intent) {
-  if (callable.effect != Effect::observe) check_filled_in(intent.arguments);
+  if (callable.effect != Effect::observe) {
+    check_filled_in(intent.arguments);
+    check_subject(intent.subject, intent.step);
+  }
   if (passes_freely(state, callable)) return false;
   const auto verdict = context_of(state).gate->admit(callable, current_scope(state), intent.repeatable,
                                                      [&] { return gate::shown_call(intent); });

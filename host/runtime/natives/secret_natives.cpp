@@ -13,6 +13,7 @@
 #include "host/runtime/base/secrets/secret_names.hpp"
 #include "host/runtime/base/secrets/secret_patterns.hpp"
 #include "host/runtime/base/secrets/secret_registry.hpp"
+#include "host/runtime/gate/refused_subjects.hpp"
 #include "host/runtime/gate/unfilled_text.hpp"
 #include "host/runtime/natives/declared.hpp"
 #include "host/runtime/natives/secret_sources.hpp"
@@ -118,6 +119,9 @@ void declare_secret_natives(Module& natives) {
                   "Raise if the text contains a secret's placeholder or a template of the inventory");
   natives.observe("refuse_template", refuse_template, {{"template"}, {"origin"}},
                   "Refuse every change that contains this template; `origin` nil allows it again");
+  natives.observe("refuse_subject", refuse_subject, {{"subject"}, {"message"}},
+                  "Refuse every change of the handles with this name, except in undos");
+  natives.observe("check_subject", check_subject, {{"subject"}, {"step"}}, "Raise if that step may not change it");
   natives.observe("speaks_of_credentials", has_word_for_credentials, {{"text"}},
                   "True for a path or a line with a word for credentials");
   natives.observe("redacted_positions", redacted_positions, {{"text"}},

@@ -31,6 +31,11 @@ end
 
 local warned = {}
 
+local inventory_by_vars = setmetatable({}, { __mode = "k" })
+
+--- The inventory that a host was read from; nil for a recorded host.
+function refused_variables.inventory_of(host) return inventory_by_vars[host.vars] end
+
 local function warn_of_encrypted(host)
   for _, file in ipairs(host.encrypted or {}) do
     if not warned[file] then
@@ -54,6 +59,7 @@ function refused_variables.prepare(given, inventory)
   for _, owner in ipairs(given.vars and { given } or given) do
     ansible_templates.refuse_in_changes(owner)
     ansible_templates.note(rawget(owner, "templates"))
+    inventory_by_vars[owner.vars] = inventory
     if owner.refused then guarded(owner) end
     if owner.refused and inventory then native.internal("inventory/sudo_passwords").remember(owner, inventory) end
     if owner.encrypted then warn_of_encrypted(owner) end

@@ -21,6 +21,10 @@ function hosts.name_server(entry)
   local port, via = rawget(entry.vars, "mysql_port"), rawget(entry.vars, "mysql_via")
   -- Behind a route the server has another address, often 127.0.0.1. That must not get the name of another host.
   local address = via and (rawget(entry.vars, "mysql_host") or (via == "ssh" or via == entry.name) and "127.0.0.1")
+  -- mysql_host may name the server of another host.
+  if address and address ~= entry.address and not native.internal("mysql/route").is_loopback(tostring(address)) then
+    return
+  end
   native.name_server(("%s:%s"):format(address or entry.address, tonumber(port) or MYSQL_PORT), entry.name)
 end
 
@@ -60,7 +64,9 @@ end
 --- What a host offers besides its ssh calls.
 ---@type table<string, fun(host: prompt.Host, user: string?): any>
 hosts.SERVICES = {
-  mysql = function(host) return require("mysql").connect(host.entry) end,
+  mysql = function(host)
+    return native.internal("prompt/sql/own_login")(host.entry, require("mysql").connect(host.entry))
+  end,
   zk = function(host) return require("zk").connect(host.entry) end,
   keepalived = function(host) return require("keepalived").node(hosts.place(host)) end,
   -- `user` opens the socket if the login may not.

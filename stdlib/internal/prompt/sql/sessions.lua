@@ -4,7 +4,9 @@ local native = ...
 
 local calls_changing_function = native.internal("prompt/sql/calls_changing_function")
 local hosts = native.internal("prompt/hosts")
+local inventory_host = native.internal("inventory/connect_options")
 local output = native.internal("prompt/output")
+local own_login = native.internal("prompt/sql/own_login")
 local rows_text = native.internal("prompt/sql/rows_text")
 local text = native.internal("front/text")
 
@@ -33,6 +35,7 @@ local MOST_BYTES = 16 * 2 ^ 20
 ---@field hosts prompt.Host[]
 ---@field options sql.Options
 ---@field open table<prompt.Host, any>
+---@field redirects table<prompt.Host, mysql.Redirect?>
 ---@field in_transaction table<prompt.Host, boolean?> after its last change that succeeded
 local Sessions = {}
 Sessions.__index = Sessions
@@ -41,7 +44,8 @@ Sessions.__index = Sessions
 ---@param options sql.Options
 ---@return sql.Sessions
 function Sessions.new(selected, options)
-  return setmetatable({ hosts = selected, options = options, open = {}, in_transaction = {} }, Sessions)
+  return setmetatable({ hosts = selected, options = options, open = {}, redirects = {}, in_transaction = {} },
+    Sessions)
 end
 
 ---@param word string?
@@ -65,11 +69,21 @@ end
 ---@param use fun(session: any, host: prompt.Host): any
 ---@return prompt.Result[]
 function Sessions:each(selected, use)
-  local function connect(host) return self.open[host] or hosts.SERVICES.mysql(host) end
-  return hosts.each(selected, connect, function(db, host)
-    self.open[host] = self.open[host] or native.hidden("mysql")["Database:open_session"](db)
+  local function connect(host)
+    if self.open[host] then return self.open[host] end
+    local db = native.globals.require("mysql").connect(host.entry)
+    self.redirects[host] = type(host.entry) == "table" and inventory_host.bindings.mysql.redirect_of(host.entry) or nil
+    return db
+  end
+  local results = hosts.each(selected, connect, function(db, host)
+    self.open[host] = self.open[host] or native.hidden("mysql")["Database:open_session"](own_login(host.entry, db))
     return use(self.open[host], host)
   end)
+  for _, result in ipairs(results) do
+    local redirect = self.redirects[result.host]
+    if redirect then result.item = ("%s (for %s)"):format(redirect.server, result.item) end
+  end
+  return results
 end
 
 --- Shows the failures.
@@ -175,6 +189,14 @@ function Sessions:show(results, statement)
   local about = output.grouped(others, change_text) .. (cut[1] and output.note(native.printable(
     ("the result is cut on %s, which has more rows; add a WHERE or LIMIT, or raise %s"):format(table.concat(cut, ", "),
       self.options.flag))) or "")
+  -- Streamed rows have the selected name, and the table of one host has none.
+  for _, result in ipairs((self.options.stream or not results[2]) and not others[1] and results or {}) do
+    local redirect = self.redirects[result.host]
+    if redirect and not redirect.problem then
+      about = about .. output.note(native.printable(("the server is %s, reached through %s"):format(redirect.server,
+        redirect.through)))
+    end
+  end
   -- Programs read stdout.
   if self.options.stream then
     native.say(output.without_colors(about))

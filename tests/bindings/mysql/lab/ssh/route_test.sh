@@ -36,6 +36,43 @@ cp "$LAB_MYSQL_OTHER_CA" ca.pem
 run eval --inventory hosts.ini "require('mysql').restore(require('mysql').connect 'tunnel', 'dump.sql.gz', { local_file = true })"
 mentions "ERROR 2026"
 gets_in "a socket without a route has no effect" "$LAB_MYSQL_TLS_USER@% tls 7" "host = 'ansible'" "${HERE[@]}"
+
+mkdir home
+(umask 077 && printf '[client]\nuser=%s\npassword="%s"\nssl-ca=~/ca.pem\n' "$LAB_MYSQL_TLS_USER" "$LAB_MYSQL_PASSWORD" >home/.my.cnf)
+cp "$LAB_MYSQL_CA" home/ca.pem
+cat >own.ini <<END
+[db]
+db1 address=127.0.0.1 mysql_user=$LAB_MYSQL_TLS_USER
+open address=127.0.0.1
+db2 address=127.0.0.1 mysql_defaults_file=~/.my.cnf
+db3 $SSH mysql_defaults_file=/etc/mysql/none.cnf mysql_via=ssh
+[all:vars]
+mysql_port=$LAB_MYSQL_TLS_PORT
+END
+for host in db1 db2; do
+  HOME=$PWD/home run sql -i own.ini --csv "$host" 'SELECT CURRENT_USER() AS who'
+  mentions "$host,$LAB_MYSQL_TLS_USER@%"
+done
+HOME=$PWD/home run sql -i own.ini --csv open 'SELECT CURRENT_USER() AS who'
+mentions "open,root@"
+HOME=$PWD/home run eval -i own.ini "require('mysql').connect('db1'):query 'SELECT 1'"
+mentions "or an option file such as ~/.my.cnf"
+run sql -i own.ini db3 'SELECT 1'
+mentions "opshost reads it on this machine, not on"
+
+printf '%s\n' '[db]' "db1 $SSH" 'db2 address=127.9.0.2' '[web]' 'web1 address=127.9.0.3' '[all:vars]' mysql_via=db1 \
+  mysql_host=localhost mysql_database=logins "${TCP// /$'\n'}" >members.ini
+run sql --yes -i members.ini db2 'UPDATE t SET id = 8'
+mentions "so its connection leads to db1, and not to its own server; the change was not sent"
+for call in 'transaction(function(tx) tx:execute "UPDATE t SET id = 8" end)' 'script("UPDATE t SET id = 8;")'; do
+  run eval -i members.ini "require('mysql').connect('db2'):$call"
+  exits 5 "${call%%(*} for another member"
+done
+same "the row" 7 "$(as_root "$LAB_MYSQL_TLS_SOCKET" 'SELECT id FROM logins.t')"
+run sql --yes -i members.ini web1 'UPDATE t SET id = 9'
+prints "db1 (for web1): OK, 1 row affected"
+run sql -i members.ini web1 'SELECT id FROM t'
+mentions "the server is db1"
 same "copies that are left on the host" "" "$(find /var/tmp -maxdepth 1 -name 'opshost-*' \( -user mon -o -user keyonly \))"
 as_root "$LAB_MYSQL_TLS_SOCKET" "DROP USER mon@localhost, keyonly@localhost, certified@'%'; REVOKE ALL ON logins.* FROM $LAB_MYSQL_TLS_USER@'%'"
 finish
