@@ -21,8 +21,14 @@ local REPLAY = [[
 client=$(command -v "$preferred" || command -v mysql || command -v mariadb) || exit 69
 file=$1
 shift
+format=$(format_of "$file")
+case $format in
+  gzip | zstd | xz | bzip2 | lz4) need "$format"; unpack <"$file" >/dev/null ;;
+  *) format=plain
+esac
 read_by_client "$@" --execute='DO 0'
-run_client "$@" --binary-mode --batch --skip-reconnect --max-allowed-packet=1G --comments <"$file" >/dev/null
+send() { run_client "$@" --binary-mode --batch --skip-reconnect --max-allowed-packet=1G --comments >/dev/null; }
+if [ "$format" = plain ]; then send "$@" <"$file"; else unpack <"$file" | send "$@"; fi
 ]]
 
 module.record("CopyBinaryLogsOptions", "How to copy binary logs", {
@@ -112,6 +118,7 @@ exports.replay = module.fn { "replay",
     .. "transactions that it has executed; MariaDB applies them again",
   run = function(db, path, options)
     refuse_plain(db, "replay")
+    native.internal("mysql/redirects").check(db)
     local variables = { preferred = replication.server_of(db, {}).mariadb and "mariadb" or "mysql" }
     local failure = run_client(db, { program = "mysql", script = REPLAY, before = { path }, after = {},
       repeatable = options.repeatable, variables = variables }, options,

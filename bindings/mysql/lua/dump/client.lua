@@ -19,7 +19,7 @@ module.record("ClientFailure", "The error of mysql or mysqldump", {
   { "tables", "integer", "number of tables in the dump" },
   { "message", "string", "the whole error text", required = true },
 })
-module.error("mysql.no_client", "mysql, mysqldump, gzip, zstd or python3 is missing on the machine that needs it",
+module.error("mysql.no_client", "mysql, mysqldump, a compressor or python3 is missing on the machine that needs it",
   "install the client of the server's product and version (mysql-client, mariadb-client), or the named program")
 
 local client = {}
@@ -94,6 +94,10 @@ read_by_client() {
 ]]
 
 local NO_PROGRAM = 69
+local UNWRITTEN_FORMATS = {}
+for ending in ("zip 7z rar tar tgz tbz tbz2 txz bz lz lzma lzo br z gpg pgp age enc"):gmatch("%S+") do
+  UNWRITTEN_FORMATS[ending] = true
+end
 local TIMEOUTS = { ["local.timeout"] = true, ["ssh.timeout"] = true }
 local FAILURES = { ["local.exit"] = true, ["ssh.exit"] = true, ["local.signal"] = true, ["ssh.signal"] = true }
 
@@ -254,7 +258,15 @@ end
 ---@param call mysql.ClientCall
 ---@param options table
 ---@return table result
-function client.write_file(db, call, options) return run_with_file(db, call, options, true) end
+function client.write_file(db, call, options)
+  local path = call.before[1]
+  local ending = type(path) == "string" and path:lower():match("%.(%w+)$")
+  if UNWRITTEN_FORMATS[ending] then
+    native.warn(("%s: %s will be plain SQL text, although its name ends with .%s; to compress it, use .gz, .zst, .xz, "
+      .. ".bz2 or .lz4"):format(tostring(db), path, ending))
+  end
+  return run_with_file(db, call, options, true)
+end
 
 ---@param db table
 ---@param call mysql.ClientCall

@@ -17,12 +17,7 @@ client=$(command -v mysqldump || command -v mariadb-dump) || exit 69
 file=$1 part=$1.part
 shift
 [ ! -d "$file" ] || { echo "$file is a directory" >&2; exit 73; }
-case $file in
-  *.gz | *.GZ) format=gzip ;;
-  *.zst | *.ZST | *.zstd) format=zstd ;;
-  *) format=plain
-esac
-[ "$format" = plain ] || need "$format"
+format_for "$file"
 # Routines and events belong to the database. A restore of some tables must not replace them.
 [ -z "$only_tables" ] || for word; do
   shift
@@ -49,7 +44,6 @@ note_position() {
   if [ -z "$with_position" ]; then cat; else sed -e "$without_position" -e "/^-- SET GLOBAL gtid_slave_pos=/a\\
 -- SET GLOBAL gtid_binlog_state='$history';"; fi
 }
-pack() { if [ "$format" = plain ]; then cat; else "$format" -cq; fi; }
 begin_report
 trap 'end_report; rm -f "$part"' EXIT
 rm -f "$part"
@@ -199,8 +193,8 @@ return module.fn { "dump",
   runs_commands = true,
   params = {
     { "db", "Database", "the server" },
-    { "path", "string", "the file to write, compressed if it ends with .gz or .zst; an existing file is replaced when "
-      .. "the dump is complete" },
+    { "path", "string", "the file to write, compressed if it ends with .gz, .zst, .xz, .bz2 or .lz4; an existing "
+      .. "file is replaced when the dump is complete" },
     { "options", "DumpOptions?", "what to dump" },
   },
   says = "dump databases or tables to {path}[position? with their GTID position]",

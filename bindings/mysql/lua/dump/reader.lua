@@ -45,7 +45,20 @@ format_of() {
   esac
 }
 need() { command -v "$1" >/dev/null || { echo "program $1"; exit 69; }; }
-unpack() { if [ "$format" = plain ]; then cat; else "$format" -dcq; fi; }
+# format_for NAME: sets $format, in which `pack` writes a file of that name.
+format_for() {
+  case $(printf %s "$1" | tr A-Z a-z) in
+    *.gz | *.gzip) format=gzip ;;
+    *.zst | *.zstd) format=zstd ;;
+    *.xz) format=xz ;;
+    *.bz2) format=bzip2 ;;
+    *.lz4) format=lz4 ;;
+    *) format=plain
+  esac
+  [ "$format" = plain ] || need "$format"
+}
+pack() { if [ "$format" = plain ]; then cat; else "$format" -cq; fi; }
+unpack() { if [ "$format" = plain ]; then cat; else "$format" -dc; fi; }
 # Turns the statements that set a position into comments, and keeps the numbers of the lines.
 without_position='/^DELIMITER ;;/,/^DELIMITER ;[[:space:]]*$/b
 /^SET @@GLOBAL\.GTID_PURGED *=/{

@@ -10,7 +10,7 @@ local hidden = native.hidden("mysql")
 local database_of, refuse_plain = hidden["Database:database"], hidden["Database:refuse_plain"]
 local fail, said = client.fail, client.said
 
-local SCRIPT = native.internal("mysql/dump/restore_script")
+local SCRIPT = native.internal("mysql/dump/large_values") .. native.internal("mysql/dump/restore_script")
 
 module.record("RestoreOptions", "How to restore", {
   { "database", "string", "the only database to restore into; a dump that names another one (USE) is refused. Default: "
@@ -113,7 +113,7 @@ local REFUSALS = {
   end,
   [67] = function(result)
     return "mysql.dump_file", "has the format " .. said(result, "format"),
-      "Convert it to plain UTF-8 text, gzip or zstd"
+      "Convert it to plain UTF-8 text, or compress that with gzip, zstd, xz, bzip2 or lz4"
   end,
   [68] = function(result)
     return "mysql.incomplete_dump", "is truncated or damaged: " .. result.stderr:gsub("%s+", " "):match("^ ?(.-) ?$")
@@ -138,8 +138,9 @@ local REFUSALS = {
       :format(name, line, database), "Remove the name there; a dump without `databases` has no USE"
   end,
   [76] = function(result)
-    return "mysql.incompatible_dump", ("has a statement of %s bytes in line %s, and the server's max_allowed_packet "
-      .. "is %s"):format(said(result, "longest"):match("^(%d+) (%d+) (%d+)")), "Raise it with set_global"
+    return "mysql.incompatible_dump", ("has a statement or value of %s bytes in line %s, and the server's "
+      .. "max_allowed_packet is %s"):format(said(result, "longest"):match("^(%d+) (%d+) (%d+)")),
+      "Raise it with set_global"
   end,
   [77] = function(result)
     return "mysql.incompatible_dump", "needs a collation or SQL mode that the server lacks: "
@@ -271,7 +272,7 @@ return module.fn { "restore",
   runs_commands = true,
   params = {
     { "db", "Database", "the server" },
-    { "path", "string", "the dump, on this machine or on the `via` host; plain, gzip or zstd, whatever its name" },
+    { "path", "string", "the dump, on this machine or on the `via` host; plain or compressed, whatever its name" },
     { "options", "RestoreOptions?", "database, position, expected size and checksum" },
   },
   says = "[check_only?only check that it is possible to ]run the SQL file {path}[ in {database}]"
@@ -289,6 +290,7 @@ return module.fn { "restore",
     if not native.is_unknown(options.sha256) and options.sha256 == "" then
       fail(db, "usage.argument", "`sha256` is empty, so nothing would be checked; pass the checksum, or nil")
     end
+    if not options.check_only then native.internal("mysql/redirects").check(db) end
     local is_seed = options.position == "seed"
     if options.discard_history and not is_seed then
       fail(db, "usage.argument", '`discard_history` needs `position = "seed"`; without it the server gets no position')

@@ -14,7 +14,7 @@ seen=$(stat -Lc %s "$file")
 format=$(format_of "$file")
 case $format in
   plain) ;;
-  gzip | zstd) need "$format" ;;
+  gzip | zstd | xz | bzip2 | lz4) need "$format" ;;
   *) echo "format $format"; exit 67
 esac
 read_dump "$file"
@@ -44,7 +44,12 @@ case $server in
   *) product=mysql; [ -z "$(fact generated)" ] || refuse 72 "fault generated $(fact generated)"
 esac
 longest=$(fact longest) packet=$(printf '%s\n' "$server" | head -n 1 | cut -f 2)
-[ -z "$longest" ] || [ "${longest% *}" -le "$packet" ] || refuse 76 "longest $longest $packet"
+splits=
+if [ -n "$longest" ] && [ "${longest% *}" -gt "$packet" ]; then
+  longest=$(unpack <"$file" | split_values measure)
+  [ "${longest% *}" -le "$packet" ] || refuse 76 "longest $longest $packet"
+  splits=yes
+fi
 if [ -n "$(fact setting)" ]; then
   answer=$(ask "$(fact setting | sed 's/.*/SET &;/')" "$@" 2>&1) || case $answer in
     *'ERROR 1273 '* | *'ERROR 1231 '*)
@@ -162,7 +167,10 @@ session="SET $session character_set_client = utf8mb4, character_set_results = ut
 unread='the dump could not be read to its end'
 send() { run_client --init-command="$session" "$@"; }
 load() {
-  if [ -n "$edits" ]; then
+  if [ -n "$splits" ]; then
+    { unpack <&8 || echo "$unread" >&2; } | { sed -e "$edits" || echo "$unread" >&2; } |
+      { split_values write || echo "$unread" >&2; } | send "$@"
+  elif [ -n "$edits" ]; then
     { unpack <&8 || echo "$unread" >&2; } | { sed -e "$edits" || echo "$unread" >&2; } | send "$@"
   elif [ "$format" != plain ]; then
     { unpack <&8 || echo "$unread" >&2; } | send "$@"

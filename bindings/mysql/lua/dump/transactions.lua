@@ -18,7 +18,9 @@ shift
 if knows gtid-strict-mode; then set -- --skip-gtid-strict-mode "$@"; fi
 trap 'rm -f "$part"' EXIT
 rm -f "$part"
-read_by_client "$@" >"$part"
+format_for "$file"
+code=$({ { read_by_client "$@" || echo "$?" >&4; } | { pack >"$part" || echo 73 >&4; }; } 4>&1 | tail -n 1)
+[ -z "$code" ] || exit "$code"
 sync "$part"
 mv -f "$part" "$file"
 ]]
@@ -79,7 +81,8 @@ return module.fn { "dump_transactions",
   runs_commands = true,
   params = {
     { "db", "Database", "the server" },
-    { "path", "string", "the file to write; an existing one is replaced when the new one is complete" },
+    { "path", "string", "the file to write, compressed by its name as in `dump`; an existing one is replaced when the "
+      .. "new one is complete" },
     { "others", "string", "the GTIDs of another server, as Database:gtids returns them" },
     { "options", "DumpTransactionsOptions?", "certificates and timeout" },
   },

@@ -104,7 +104,7 @@ end)
 
 test("compressed dumps are written by their name, and read by their content", function()
   local db = shop()
-  for ending, program in pairs { gz = "gzip", zst = "zstd" } do
+  for ending, program in pairs { gz = "gzip", zst = "zstd", XZ = "xz", bz2 = "bzip2" } do
     local dump = mysql.dump(db, path .. "." .. ending)
     t.equal({ dump.size, dump.sha256 }, { machine.stat(dump.path).size, machine.checksum(dump.path) })
     t.truthy(machine.run({ program, "-dc", dump.path }).stdout:find("\n%-%- Dump completed"))
@@ -126,9 +126,29 @@ test("compressed dumps are written by their name, and read by their content", fu
   machine.write_file(path .. ".gz", "DELETE FROM t;\n" .. END)
   mysql.restore(db, path .. ".gz")
   t.equal(count("shop.t"), 0)
-  machine.write_file(path, "\253" .. "7zXZ\0\0")
-  t.equal(refused("mysql.dump_file", db),
-    ("the dump %q has the format xz; nothing was sent. Convert it to plain UTF-8 text, gzip or zstd"):format(path))
+  machine.write_file(path, "PK\3\4\0\0")
+  t.truthy(refused("mysql.dump_file", db):find("has the format zip; nothing was sent. Convert it", 1, true))
+end)
+
+test("BLOBs that fit the server are restored, although their hexadecimal form does not", function()
+  local packet, LIMIT = sql("PRIMARY", "SELECT @@max_allowed_packet"), 2 ^ 20
+  local db = database("shop", [[CREATE TABLE t (first LONGBLOB, note TEXT, last LONGBLOB, id INT PRIMARY KEY);
+    SET @noise = CONCAT(UNHEX(SHA2('a', 512)), 0x005C27);
+    INSERT INTO t VALUES ('small', 'a', '', 1), (REPEAT(@noise, 9000), 'b', NULL, 2), ('', 'c', 'small', 4),
+      (REPEAT(@noise, 5001), CONCAT('it''s \\'',0x', REPEAT('AB', 3000), ',\\'), REPEAT(@noise, 7000), 3)]])
+  local function content() return sql("PRIMARY", "SELECT MD5(first), MD5(note), MD5(last) FROM shop.t ORDER BY id") end
+  local before = content()
+  mysql.dump(db, path .. ".gz")
+  sql("PRIMARY", ("UPDATE shop.t SET last = REPEAT('x', %d) WHERE id = 4"):format(LIMIT + 1))
+  mysql.dump(db, path)
+  sql("PRIMARY", ("DELETE FROM shop.t WHERE id = 2; SET GLOBAL max_allowed_packet = %d"):format(LIMIT))
+  local ok, failure = pcall(function()
+    t.truthy(refused("mysql.incompatible_dump", db):find(("of %d bytes in line"):format(LIMIT + 1), 1, true))
+    mysql.restore(db, path .. ".gz")
+  end)
+  sql("PRIMARY", "SET GLOBAL max_allowed_packet = " .. packet)
+  assert(ok, failure)
+  t.equal(content(), before)
 end)
 
 test("a dump with the line ends of Windows is restored with its triggers", function()
