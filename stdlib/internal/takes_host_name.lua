@@ -3,7 +3,7 @@
 return {
   ["docker.cluster"] = 'a selection of the inventory: docker.cluster "@web"',
   ["docker.connect"] = 'the name of a host: docker.connect "db2". Without `docker_endpoint` in the inventory, opshost '
-    .. "uses the host's socket through ssh",
+    .. "uses the host's socket through ssh. So does the endpoint ssh://[USER@]HOST[:PORT][/SOCKET]",
   ["k8s.connect"] = 'the name of a host of the inventory, or else of a context: k8s.connect "north"',
   ["mysql.connect"] = 'the name of a host: mysql.connect "db2", or "USER@HOST:PORT"',
   ["ssh.connect"] = 'the name of a host: ssh.connect "db2", or "USER@HOST:PORT"',

@@ -124,12 +124,6 @@ std::string commands_endpoint(ConnectOptions& options, bool& from_environment) {
   }
   const auto context = options.via ? std::nullopt : command_context();
   if (!context || context->endpoint.empty()) return std::string(kDefaultEndpoint);
-  if (context->endpoint.starts_with("ssh://")) {
-    refuse("the docker command is set to the context " + shown(context->name) + " (" + context->where +
-           "), whose engine " + shown(context->endpoint) +
-           " is reached through ssh: open the connection with ssh.connect and give it as via, with "
-           "\"unix:///run/docker.sock\"");
-  }
   const bool is_tcp = context->endpoint.starts_with("tcp://");
   if (is_tcp && !options.tls && !names_tls_files(options)) {
     options.tls = !context->tls_folder.empty();
@@ -158,11 +152,12 @@ Endpoint endpoint_of(const std::optional<std::string>& given, const ConnectOptio
     return endpoint;
   }
   if (text.starts_with("ssh://")) {
-    refuse("the endpoint " + shown(endpoint.text) +
-           " uses ssh: open the connection with ssh.connect and give it as via, with \"unix:///run/docker.sock\"");
+    // lua/ssh_endpoint.lua takes the endpoint from this error, and connects again with `via`.
+    throw Error("usage.argument", "the endpoint " + shown(endpoint.text) + " needs the module ssh")
+        .with(Value(ValueMap{{"ssh_endpoint", Value(endpoint.text)}}));
   }
   if (!text.starts_with("tcp://")) {
-    refuse("the endpoint is " + shown(endpoint.text) + "; write unix:///PATH or tcp://HOST:PORT");
+    refuse("the endpoint is " + shown(endpoint.text) + "; write unix:///PATH, tcp://HOST:PORT or ssh://HOST");
   }
   read_address(endpoint, text.substr(6));
   if (from_environment) complete_from_environment(options, endpoint.port);

@@ -16,6 +16,7 @@ native.internal("procedure/tracked").command_stores.docker = {
 local module = declare.module("docker", "Docker engines, their containers, images and networks")
 
 module.exports.connect = native.internal("docker/endpoints").noting(module.exports.connect)
+module.exports.connect = native.internal("docker/ssh_endpoint").accepting(module.exports.connect)
 module.exports.connect = native.internal("docker/inventory")(module.exports.connect)
 module.exports.cluster = native.internal("docker/named_cluster")(module.exports.cluster, module.exports.connect)
 

@@ -2,6 +2,7 @@
 local native = ...
 
 local inventory_host = native.internal("inventory/connect_options")
+local ssh_endpoint = native.internal("docker/ssh_endpoint")
 
 local raw_pcall, raw_error = native.pcall, error
 
@@ -51,6 +52,7 @@ return function(connect)
     for name, value in pairs(options or {}) do with_way[name] = value end
     local ssh = native.globals.require("ssh")
     local own = inventory_host.value_of(host, "docker_endpoint")
+    if ssh_endpoint.is_one(own) then return connect(ssh_endpoint.resolve(own, options, host)) end
     if with_way.via == nil and own and host.via then with_way.via = inventory_host.way_to(host, with_way) end
     local is_behind_ssh = not own and not inventory_host.is_this_machine(host)
     if with_way.via == nil and is_behind_ssh then

@@ -106,9 +106,7 @@ TEST_CASE("a context that cannot be followed is an error, and never the engine o
   CHECK(refusal() == "the docker command is set to the context \"prod\" (currentContext in " + config +
                          "), which does not exist; `docker context ls` lists the contexts. Or give the endpoint");
   command.create_prod("ssh://admin@h1");
-  CHECK(refusal() == "the docker command is set to the context \"prod\" (currentContext in " + config +
-                         "), whose engine \"ssh://admin@h1\" is reached through ssh: open the connection with "
-                         "ssh.connect and give it as via, with \"unix:///run/docker.sock\"");
+  CHECK(refusal() == "the endpoint \"ssh://admin@h1\" needs the module ssh");
   command.write("contexts/meta/" + kProd + "/meta.json", R"({"Name":"prod","Endpoints":{}})");
   CHECK(refusal() == "the docker command is set to the context \"prod\" (currentContext in " + config +
                          "), which names no engine (" + command.folder() + "/contexts/meta/" + kProd +
@@ -133,5 +131,5 @@ TEST_CASE("DOCKER_HOST in the forms that the command takes") {
   CHECK(taken("unix://") == "taken: unix:///var/run/docker.sock");
   CHECK(taken(" /run/docker.sock ") == "taken: unix:///run/docker.sock");
   CHECK(taken("npipe:////./pipe/docker_engine") ==
-        "the endpoint is \"npipe:////./pipe/docker_engine\"; write unix:///PATH or tcp://HOST:PORT");
+        "the endpoint is \"npipe:////./pipe/docker_engine\"; write unix:///PATH, tcp://HOST:PORT or ssh://HOST");
 }

@@ -57,9 +57,7 @@ TEST_CASE("sockets and addresses, with TLS where the port or the certificates sa
 }
 
 TEST_CASE("what is no endpoint says how to write one") {
-  CHECK(refusal_of("ssh://h1") ==
-        R"(the endpoint "ssh://h1" uses ssh: open the connection with ssh.connect and give it as via, with )"
-        R"("unix:///run/docker.sock")");
+  CHECK(refusal_of("ssh://h1") == R"(the endpoint "ssh://h1" needs the module ssh)");
   CHECK(refusal_of("tcp://:2376") == R"(the endpoint "tcp://:2376" names no host: write tcp://HOST:PORT)");
   CHECK(refusal_of("tcp://[::1:2376") == R"(the endpoint "tcp://[::1:2376" has no ] after its address)");
   CHECK(refusal_of("unix:///a", {.tls = true}) ==

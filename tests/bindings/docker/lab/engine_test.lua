@@ -71,7 +71,7 @@ test("the beginning of an id that fits several is ambiguous", function()
 end)
 
 test("wrong arguments are refused before anything is sent", function()
-  t.raises("usage.argument", 'the endpoint is "http://h1"; write unix:///PATH or tcp://HOST:PORT',
+  t.raises("usage.argument", 'the endpoint is "http://h1"; write unix:///PATH, tcp://HOST:PORT or ssh://HOST',
     function() docker.connect("http://h1") end)
   t.raises("usage.argument", 'the endpoint "unix://run/x" needs an absolute path',
     function() docker.connect("unix://run/x") end)

@@ -140,6 +140,43 @@ test("as_user of a handle opens a socket that the login may not open, and only f
   end)
 end)
 
+test("an ssh:// endpoint reaches the engine that the docker command reaches", function()
+  local folder = machine.temp()
+  local login = ("%s@127.9.0.4:%s"):format(user, port)
+  local endpoint = "ssh://" .. login .. lab.socket
+  local id = machine.read({ "docker", "-H", lab.endpoint, "info", "--format", "{{.ID}}" }).stdout
+  local function reached(connect, env)
+    env.DOCKER_CONFIG = folder
+    local line = 'local docker = require "docker"; print((' .. connect .. "):info().ID)"
+    return machine.run({ os.getenv("OPSHOST"), "eval", line }, { env = env }).stdout
+  end
+  local config = ("Host alias\n  HostName 127.9.0.4\n  Port %s\n  User %s\nHost 127.9.0.4 alias\n  IdentityFile %s\n"
+    .. "  UserKnownHostsFile %s\n"):format(port, user, os.getenv("LAB_SSH_KEY"), os.getenv("LAB_SSH_KNOWN_HOSTS"))
+  machine.write_file(folder .. "/hosts.ini", ("db address=127.9.0.5 port=%s user=%s key=%s known_hosts=%s "
+    .. "docker_endpoint=ssh://127.9.0.5%s\n"):format(port, user, os.getenv("LAB_SSH_KEY"),
+    os.getenv("LAB_SSH_KNOWN_HOSTS"), lab.socket))
+  local inventory = { OPSHOST_INVENTORY = folder .. "/hosts.ini" }
+  machine.run({ "docker", "--config", folder, "context", "create", "far", "--docker", "host=" .. endpoint })
+  with_socket_mode("0666", function()
+    ssh_lab.with_config(config, function()
+      t.equal(docker.connect(endpoint):info().ID .. "\n", id)
+      local failure = t.raises("docker.not_found", nil, function() docker.connect(endpoint):container("nobody") end)
+      t.equal(failure.target, lab.endpoint .. " via " .. login)
+      t.equal(docker.cluster({ endpoint, lab.endpoint }):engine(endpoint):alive(), true)
+      t.equal(reached("docker.connect()", { DOCKER_HOST = "ssh://alias" .. lab.socket }), id)
+      t.equal(reached("docker.connect()", { DOCKER_HOST = "", DOCKER_CONTEXT = "far" }), id)
+      t.equal(reached('docker.connect "db"', inventory), id)
+      t.equal(reached('docker.connect "ssh://db' .. lab.socket .. '"', inventory), id)
+    end)
+  end)
+  for _, wrong in ipairs { "ssh://", "ssh://h:0", "ssh://h:x", "ssh://-oX", "ssh://h?a", "ssh://[::1" } do
+    t.raises("usage.argument", 'the endpoint is "' .. wrong .. '"; write ssh://[USER@]HOST[:PORT][/SOCKET]',
+      function() docker.connect(wrong) end)
+  end
+  t.raises("usage.argument", "an ssh:// endpoint cannot have a password; give it to ssh.connect, and pass that "
+    .. "connection as `via`", function() docker.connect("ssh://me:secret@h") end)
+end)
+
 test("its port, with certificates", function()
   use(docker.connect(lab.tls_endpoint, { cert_path = lab.cert_path, via = connected({ host = "127.9.0.2" }) }))
 end)
