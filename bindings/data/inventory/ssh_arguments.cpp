@@ -12,7 +12,7 @@ namespace {
 
 struct Flag {
   char letter;
-  const char* option;  ///< "": irrelevant for the connection; nullptr: not supported
+  const char* option;  ///< "": left to the ssh binding; nullptr: not supported
 };
 
 /// Flags of ssh(1) with an argument, and the equivalent option of ssh_config.
@@ -39,8 +39,11 @@ constexpr std::array<Flag, 22> kWithWord{{{'B', "BindInterface"},
                                           {'W', nullptr},
                                           {'w', ""}}};
 
-/// Flags without an argument. All are irrelevant for where and how to connect.
+/// Flags without an argument. The ssh binding follows or reports those that matter (lua/ansible_arguments.lua).
 constexpr std::string_view kWithoutWord = "1246AaCfGgKkMNnqsTtVvXxYy";
+
+/// These options take several words, so their quotes stay as they are.
+bool is_of_environment(std::string_view option) { return option == "setenv" || option == "sendenv"; }
 
 /// A template counts as one word, whatever blanks and quotes it contains.
 std::string with_closed_templates(std::string_view text) {
@@ -128,7 +131,7 @@ class ArgumentReader {
     std::transform(option.name.begin(), option.name.end(), option.name.begin(),
                    [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; });
     const bool is_quoted = value.size() >= 2 && value.front() == '"' && value.find('"', 1) == value.size() - 1;
-    if (is_quoted) option.value = option.value.substr(1, value.size() - 2);
+    if (is_quoted && !is_of_environment(option.name)) option.value = option.value.substr(1, value.size() - 2);
     result_.options.push_back(std::move(option));
   }
 
@@ -145,8 +148,8 @@ SshArguments read_ssh_arguments(std::string_view arguments) {
 
 std::string SshOption::text() const {
   // A command is the rest of the line, quotes included.
-  const bool has_quotes =
-      name != "proxycommand" && value.find_first_of(" \t") != std::string::npos && value.find('"') == std::string::npos;
+  const bool has_quotes = name != "proxycommand" && !is_of_environment(name) &&
+                          value.find_first_of(" \t") != std::string::npos && value.find('"') == std::string::npos;
   return written + "=" + (has_quotes ? '"' + value + '"' : value);
 }
 

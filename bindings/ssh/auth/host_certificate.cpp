@@ -11,6 +11,7 @@
 #include "bindings/net/failure.hpp"
 #include "bindings/ssh/auth/private_key.hpp"
 #include "bindings/ssh/auth/public_key.hpp"
+#include "bindings/ssh/transport/identification.hpp"
 #include "bindings/ssh/transport/library.hpp"
 #include "bindings/ssh/transport/server_offer.hpp"
 #include "bindings/ssh/transport/wire.hpp"
@@ -97,7 +98,7 @@ std::string certificate_request(const ServerOffer& offer, const std::string& alg
 
 /// The host key in the server's reply; nullopt: not received yet. `heard` has a complete offer.
 std::optional<std::string> key_in_reply(std::string_view heard) {
-  WireReader packets(heard.substr(heard.find('\n', heard.find("SSH-")) + 1));
+  WireReader packets(heard.substr(heard.find('\n', find_identification(heard)) + 1));
   for (;;) {
     WireReader packet(packets.string());
     if (!packets.good()) return std::nullopt;

@@ -89,6 +89,7 @@ void set_place(Plan& plan, const ConnectOptions& options, const ClientConfig& co
   plan.has_control_path = config.has_control_path;
   plan.forwards_agent = config.forwards_agent;
   plan.forks_after_login = config.forks_after_login;
+  plan.environment = config.environment;
   const bool accepts_new = config.unknown_hosts == UnknownHosts::store;
   plan.stores_new_keys = options.host_key ? *options.host_key == kAcceptNew : accepts_new;
 }

@@ -54,6 +54,7 @@ struct Plan {
   bool has_control_path = false;
   bool forwards_agent = false;
   bool forks_after_login = false;
+  std::vector<SentVariable> environment;
   /// For the OpenSSH client, which takes "~" from /etc/passwd and not from $HOME:
   bool has_other_home = false;             ///< the two differ
   std::optional<std::string> config_file;  ///< `config`, with "~" expanded

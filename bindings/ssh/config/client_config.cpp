@@ -260,6 +260,7 @@ ClientConfig read_client_config(const ConfigRequest& request, const ThisMachine&
   config.has_control_path = values.line("controlpath").has_value();
   config.forwards_agent = values.is_on("forwardagent");
   config.forks_after_login = values.is_on("forkafterauthentication");
+  config.environment = sent_variables(reader);
   config.user_known_hosts = values.paths("userknownhostsfile", &tokens);
   config.global_known_hosts = values.paths("globalknownhostsfile", nullptr);
   if (const ConfigSetting* revoked = reader.first("revokedhostkeys")) {

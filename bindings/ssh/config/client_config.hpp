@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "bindings/ssh/config/environment.hpp"
 #include "bindings/ssh/config/this_machine.hpp"
 #include "bindings/ssh/config/values.hpp"
 #include "host/runtime/base/time.hpp"
@@ -50,6 +51,7 @@ struct ClientConfig {
   bool has_control_path = false;
   bool forwards_agent = false;
   bool forks_after_login = false;
+  std::vector<SentVariable> environment{};
   std::optional<std::vector<std::string>> user_known_hosts{};
   std::optional<std::vector<std::string>> global_known_hosts{};
   std::vector<ConfigText> revoked_host_keys{};

@@ -211,6 +211,7 @@ void ConfigReader::add_setting(ConfigLine line, const std::string& place) {
   // Kept without any check: it affects neither target, user nor trust.
   if (kind == KeywordKind::ignored && block_.doubt.empty() && !line.words.empty()) {
     first_.try_emplace(line.keyword, ConfigSetting{line.words, place});
+    if (line.keyword == "sendenv") added_[line.keyword].push_back({line.words, place});
   }
   if (kind == KeywordKind::ignored || kind == KeywordKind::unknown || is_decided(line.keyword)) return;
   if (!block_.doubt.empty()) {

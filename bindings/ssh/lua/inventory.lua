@@ -1,6 +1,7 @@
 -- Converts inventory hosts to options of ssh.connect and ssh.host_keys.
 local native = ...
 
+local ansible_arguments = native.internal("ssh/ansible_arguments")
 local become = native.internal("ssh/become")
 local inventory_host = native.internal("inventory/connect_options")
 local refused_variables = native.internal("inventory/refused_variables")
@@ -46,6 +47,7 @@ local function ssh_options(host, given)
   if given.as_user_password == nil then options.as_user_password = sudo_password(host, given) end
   options.via = inventory_host.way_to(host, given)
   inventory_host.variables(host, "ssh", { as_user = true, as_user_method = true }, options)
+  options.options = ansible_arguments.applied(host, options.options, given.transport or options.transport)
   local user = given.as_user
   if user == nil then user = native.chosen_sudo() or become.user(host, given) end
   options.user_of_inventory = user

@@ -40,6 +40,9 @@ class Channel {
 /// Sends a request on a channel and waits for the answer. Returns libssh2's result. If the call is stopped, it throws
 /// Error("cancelled") and empties `channel`: a late answer would otherwise be taken for the answer to the next request.
 Awaitable<long> request_on(Channel& channel, std::function<long(LIBSSH2_CHANNEL*)> ask, StopToken& stop);
+/// Sends the session's environment on a new channel for a command or subsystem. Throws like request_on. `host` is for
+/// the warning about a refused variable.
+Awaitable<void> send_environment(Channel& channel, std::string host, StopToken& stop);
 /// Starts a command or a subsystem.
 inline Awaitable<long> request_startup(Channel& channel, std::string kind, std::string line, StopToken& stop) {
   return request_on(

@@ -174,6 +174,7 @@ void Connection::begin_opening(Call& call) {
 Awaitable<void> Connection::open(std::shared_ptr<Connection> self, std::shared_ptr<Opening> opening) {
   try {
     opening->session = co_await open_session(*self, *opening);
+    opening->session->environment() = opening->progress.plan.environment;
     self->session_ = opening->session;
   } catch (const Error& error) {
     opening->error = error;
@@ -285,6 +286,8 @@ bool Connection::is_at_limit(const Session& session) {
 std::shared_ptr<EarlyChannel> Connection::open_early_channel() {
   if (!session_ || session_->is_lost() || most_channels_ || refuses_early_channel_ || !early_channel_.expired())
     return nullptr;
+  // An early channel would lack the environment.
+  if (!session_->environment().empty()) return nullptr;
   auto early = EarlyChannel::open(session_, [weak = weak_from_this()] {
     if (const auto self = weak.lock()) self->refuses_early_channel_ = true;
   });
@@ -359,8 +362,11 @@ Awaitable<Channel> Connection::open_channel_to(Call& call, ChannelTarget target,
     }
     std::optional<Error> lost;
     OpenedChannel opened;
+    Channel channel;
     try {
       opened = co_await session->open_channel(target, call.stop());
+      if (auto** raw = std::get_if<LIBSSH2_CHANNEL*>(&opened)) channel = Channel(session, *raw);
+      if (channel && is_command) co_await send_environment(channel, name_, call.stop());
     } catch (const Error& error) {
       if (call.stop().stopped()) call.saw(name_ + ": channel: the host had not answered");
       if (error.code() != "ssh.lost") throw;
@@ -372,12 +378,12 @@ Awaitable<Channel> Connection::open_channel_to(Call& call, ChannelTarget target,
       }
       continue;
     }
-    if (auto** raw = std::get_if<LIBSSH2_CHANNEL*>(&opened)) {
+    if (channel) {
       drop_idle_detours();
-      co_return Channel(session, *raw);
+      co_return channel;
     }
     if (std::holds_alternative<ChannelBusy>(opened)) {
-      Channel channel = co_await open_on_spare(call, target, waits);
+      channel = co_await open_on_spare(call, target, waits);
       co_return channel;
     }
     const std::string why = std::get<ChannelRefused>(opened).why;

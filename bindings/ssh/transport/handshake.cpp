@@ -5,6 +5,7 @@
 #include "bindings/net/connect.hpp"
 #include "bindings/net/failure.hpp"
 #include "bindings/ssh/auth/host_certificate.hpp"
+#include "bindings/ssh/transport/identification.hpp"
 #include "bindings/ssh/transport/library.hpp"
 #include "bindings/ssh/transport/local_program.hpp"
 #include "bindings/ssh/transport/opening.hpp"
@@ -82,10 +83,20 @@ Error turned_away(const Progress& progress) {
       .retryable();
 }
 
-Error handshake_error(const Progress& progress, const Session& session, long answer) {
-  std::string heard(session.first_bytes());
-  if (progress.plan.proxy) heard.erase(0, heard.find("SSH-"));
-  if (!heard.starts_with("SSH-")) return identification_error(progress, heard);
+/// `preamble`: all that was received.
+Error unidentified_error(const Progress& progress, const std::string& preamble) {
+  if (progress.plan.proxy && preamble.size() >= kLongestPreamble) {
+    return progress.failure("ssh.protocol", "the proxy printed " + std::to_string(kLongestPreamble / 1024) +
+                                                " KiB without a line that begins with \"SSH-\": check its command");
+  }
+  const std::size_t start = preamble.find_first_not_of("\r\n");
+  return identification_error(progress,
+                              progress.plan.proxy || start == std::string::npos ? "" : preamble.substr(start));
+}
+
+Error handshake_error(const Progress& progress, const Session& session, long answer, const std::string& preamble) {
+  const std::string heard(session.first_bytes());
+  if (heard.empty()) return unidentified_error(progress, preamble);
   if (session.was_cut()) {
     return progress
         .failure("ssh.unreachable", "the connection with " + first_line(heard) + " was cut: " + session.why_lost())
@@ -287,7 +298,9 @@ Awaitable<std::shared_ptr<Session>> exchange_keys(Call& call, std::shared_ptr<ne
   if (unreachable) throw Error(*unreachable);
 
   progress.stage = Stage::key_exchange;
-  auto session = std::make_shared<Session>(call.executor(), std::move(transport));
+  const auto preamble = std::make_shared<std::string>();
+  if (progress.program) progress.program->show_stdout(preamble);
+  auto session = std::make_shared<Session>(call.executor(), without_preamble(std::move(transport), preamble));
   session->start();
   libssh2_session_method_pref(session->raw(), LIBSSH2_METHOD_HOSTKEY, preference.c_str());
   long answer = 0;
@@ -298,7 +311,7 @@ Awaitable<std::shared_ptr<Session>> exchange_keys(Call& call, std::shared_ptr<ne
     answer = LIBSSH2_ERROR_SOCKET_DISCONNECT;
   }
   if (const auto offer = server_offer(session->first_bytes())) progress.host_keys = offer->host_keys;
-  if (answer != 0) throw handshake_error(progress, *session, answer);
+  if (answer != 0) throw handshake_error(progress, *session, answer, *preamble);
   session->forget_first_bytes();
   co_return session;
 }

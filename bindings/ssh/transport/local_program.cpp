@@ -33,6 +33,19 @@ bool is_zombie(pid_t pid) {
   return waitid(P_PID, static_cast<id_t>(pid), &info, WEXITED | WNOHANG | WNOWAIT) != 0 || info.si_pid != 0;
 }
 
+/// Without the blank ones.
+std::vector<std::string_view> last_printed_lines(std::string_view text) {
+  std::vector<std::string_view> lines;
+  while (lines.size() < kKeptLines) {
+    text = text.substr(0, text.find_last_not_of(" \r\n") + 1);
+    if (text.empty()) break;
+    const std::size_t start = text.rfind('\n') + 1;
+    lines.insert(lines.begin(), text.substr(start));
+    text = text.substr(0, start);
+  }
+  return lines;
+}
+
 /// Reaps the programs that were told to end. The end of the loop waits for them.
 class Reaper final : public asio::execution_context::service {
  public:
@@ -220,10 +233,6 @@ void LocalProgram::keep(std::string_view line) {
   lines_.emplace_back(line);
 }
 
-void LocalProgram::note_stdout(std::string_view bytes) {
-  if (stdout_.size() < kLongestProgramLine) stdout_ += bytes.substr(0, kLongestProgramLine);
-}
-
 std::string LocalProgram::last_output() {
   read_errors();
   std::string text;
@@ -231,7 +240,7 @@ std::string LocalProgram::last_output() {
     line = line.substr(0, line.find_last_not_of(" \r\n") + 1);
     if (!line.empty()) text += (text.empty() ? "" : " | ") + one_line(line, kShownProgramLine);
   };
-  add(std::string_view(stdout_).substr(0, stdout_.find("SSH-")));
+  if (stdout_) std::ranges::for_each(last_printed_lines(*stdout_), add);
   for (const std::string& line : lines_) add(line);
   add(unfinished_);
   return text;

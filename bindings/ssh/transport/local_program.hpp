@@ -39,8 +39,8 @@ class LocalProgram {
   [[nodiscard]] bool has_exited() const;
   /// Its last lines as one line that is safe for a terminal; empty: it wrote nothing.
   std::string last_output();
-  /// Adds what it wrote to stdout before a server's identification to last_output().
-  void note_stdout(std::string_view bytes);
+  /// Adds what it writes to stdout before a server's identification to last_output(). The text may still grow.
+  void show_stdout(std::shared_ptr<const std::string> text) { stdout_ = std::move(text); }
 
  private:
   static void watch(const std::shared_ptr<LocalProgram>& self);
@@ -53,7 +53,7 @@ class LocalProgram {
   std::function<bool(std::string_view)> on_line_;
   std::string unfinished_;
   std::vector<std::string> lines_;
-  std::string stdout_;
+  std::shared_ptr<const std::string> stdout_;
 };
 
 /// Connected Unix sockets. The first one is non-blocking. Throws Error("ssh.system").

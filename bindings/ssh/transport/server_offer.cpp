@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "bindings/ssh/transport/identification.hpp"
 #include "bindings/ssh/transport/library.hpp"
 #include "bindings/ssh/transport/wire.hpp"
 
@@ -28,7 +29,7 @@ bool has_one_of(const std::string& offered, const std::vector<std::string>& ours
 std::optional<ServerOffer> server_offer(std::string_view first_bytes) {
   constexpr std::uint8_t kKeyExchangeInit = 20;
   constexpr std::size_t kCookie = 16;
-  const std::size_t banner = first_bytes.find("SSH-");
+  const std::size_t banner = find_identification(first_bytes);
   const std::size_t end = first_bytes.find('\n', banner);
   if (banner == std::string_view::npos || end == std::string_view::npos) return std::nullopt;
   WireReader reader(first_bytes.substr(end + 1));

@@ -11,7 +11,9 @@
 #include <string>
 #include <utility>
 #include <variant>
+#include <vector>
 
+#include "bindings/ssh/config/environment.hpp"
 #include "bindings/ssh/transport/session_turns.hpp"
 #include "bindings/ssh/transport/transport.hpp"
 #include "bindings/ssh/transport/wait_list.hpp"
@@ -65,6 +67,8 @@ class Session : public std::enable_shared_from_this<Session> {
     keeps_first_bytes_ = false;
     first_bytes_ = std::string();
   }
+  /// The variables for each channel of a command or subsystem.
+  std::vector<SentVariable>& environment() { return environment_; }
   /// The password for a keyboard-interactive login without a person, and the number of questions so far.
   struct Answer {
     std::optional<std::string> password{};  ///< nullopt: it was sent
@@ -258,6 +262,7 @@ class Session : public std::enable_shared_from_this<Session> {
   std::string logged_banner_;
   std::string first_bytes_;
   bool keeps_first_bytes_ = true;
+  std::vector<SentVariable> environment_;
   Answer answer_;
   std::optional<Refusal> refusal_;
   MemoryWatcher* watcher_ = nullptr;

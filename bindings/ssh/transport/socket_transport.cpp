@@ -31,7 +31,6 @@ class SocketTransport final : public Transport, public std::enable_shared_from_t
     if (buffer.size() > 1) return receive_into(buffer);
     const std::ptrdiff_t size = receive_into(ahead_);
     if (size <= 0) return size;
-    if (program_) program_->note_stdout({ahead_.data(), static_cast<std::size_t>(size)});
     ahead_used_ = 0;
     ahead_size_ = static_cast<std::size_t>(size);
     return take_ahead(buffer);

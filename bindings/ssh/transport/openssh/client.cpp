@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <set>
 #include <utility>
 
@@ -118,6 +119,10 @@ class OwnMaster {
       }
     }
     progress_.stage = Stage::auth;
+    // The master's proxy mode.
+    if (log_.is_older_than(7, 4)) {
+      throw progress_.failure("ssh.config", needs_newer_client("the transport openssh", "7.4"));
+    }
     if (is_pinned(options_) && !saw_pinned_key_) {
       throw progress_.failure(
           "ssh.host_key_unknown",
@@ -137,6 +142,8 @@ class OwnMaster {
     LocalProgram::Start start;
     start.argv = master_arguments(options_, progress_.plan, askpass_, jump != nullptr);
     start.environment = {"SSH_ASKPASS=" + askpass_.script(), "SSH_ASKPASS_REQUIRE=force"};
+    // Before 8.4, ssh uses SSH_ASKPASS only with a display. A ProxyCommand might try to open a browser on it.
+    if (!progress_.plan.proxy && std::getenv("DISPLAY") == nullptr) start.environment.emplace_back("DISPLAY=none");
     std::shared_ptr<JumpRelay> relay;
     if (jump) {
       auto [ours, theirs] = socket_pair();
@@ -205,7 +212,10 @@ class OwnMaster {
     }
     const std::string login = lower_case(progress_.plan.user + "@" + progress_.plan.principal);
     const bool is_password = lower_case(text).starts_with(login + "'s password");
-    const bool is_first = log_.method() == "keyboard-interactive" && lower_case(text).starts_with("(" + login + ") ");
+    // Before 8.5 a question lacks the login. Without a ProxyCommand, only this host can have sent it.
+    const bool is_of_host =
+        lower_case(text).starts_with("(" + login + ") ") || (log_.is_older_than(8, 5) && !progress_.plan.proxy);
+    const bool is_first = log_.method() == "keyboard-interactive" && is_of_host;
     if (options_.password.empty() || !(is_password || is_first)) return std::nullopt;
     if (is_first && sent_password_) return std::nullopt;
     // Two failures could lock the account.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <optional>
 #include <utility>
 
@@ -48,6 +49,11 @@ std::string lookup_failure(const std::string& host, const std::string& why) {
 
 }  // namespace
 
+std::string needs_newer_client(const std::string& feature, const std::string& version) {
+  return feature + " needs OpenSSH " + version +
+         " or newer on this machine, and `ssh -V` shows an older one: upgrade it, or use transport = \"libssh2\"";
+}
+
 bool ClientLog::is_for_users(std::string_view line) {
   constexpr std::array kChatter{
       "debug", "Authenticated ", "Transferred: ", "Bytes per second", "channel ", "Warning: Permanently added"};
@@ -57,11 +63,26 @@ bool ClientLog::is_for_users(std::string_view line) {
 
 bool ClientLog::take(std::string_view line) {
   if (mentions(line, "bad configuration options") || line.starts_with("command-line")) code_ = "ssh.config";
+  take_version(line);
   take_host_key(line);
   const bool is_understood = take_connection(line) || take_login(line) || take_disconnect(line);
   // A proxy may be an ssh too. What it prints to stdout appears as a "banner line".
   if (has_proxy_ && stage_ <= Stage::key_exchange) return is_for_users(line) || mentions(line, ": banner line ");
   return !is_understood && is_for_users(line);
+}
+
+// A client that refuses a setting ends before it logs its version.
+void ClientLog::take_version(std::string_view line) {
+  if (line.starts_with("command-line")) {
+    if (line.ends_with(": knownhostscommand")) lacking_ = needs_newer_client("a pinned host_key", "8.5");
+    if (mentions(line, "\"accept-new\"")) lacking_ = needs_newer_client("host_key = \"accept-new\"", "7.6");
+    if (line.ends_with(": identityagent")) lacking_ = needs_newer_client("the transport openssh", "7.4");
+  }
+  const auto text = text_after(line, "debug1: Local version string SSH-2.0-OpenSSH_");
+  if (!text || version_.first > 0) return;
+  const std::string minor = text->substr(text->find('.') + 1);
+  std::from_chars(text->data(), text->data() + text->size(), version_.first);
+  std::from_chars(minor.data(), minor.data() + minor.size(), version_.second);
 }
 
 bool ClientLog::take_connection(std::string_view line) {
@@ -149,7 +170,8 @@ void ClientLog::note_refused() {
 Awaitable<Error> ClientLog::failure(Call& call, const ConnectOptions& options, Progress progress,
                                     std::string note) const {
   progress.stage = code_ == "ssh.config" ? Stage::config : stage_;
-  if (code_ == "ssh.config") co_return progress.failure(code_, "ssh refuses its settings");
+  if (code_ == "ssh.config")
+    co_return progress.failure(code_, lacking_.empty() ? "ssh refuses its settings" : lacking_);
   if (stage_ == Stage::auth) co_return login_failure(options, progress, note);
   if (!code_.starts_with("ssh.host_key_")) co_return connection_failure(progress);
   Error error = co_await host_key_failure(call, options, progress);
@@ -241,7 +263,11 @@ Error ClientLog::refusal(const ConnectOptions& options, const Progress& progress
     }
   }
   const char* const advice = mentions(methods_, "gssapi-with-mic") ? "; for Kerberos, check the ticket with klist" : "";
-  return progress.failure("ssh.auth", refusal_text(accepted_, tried_, methods_) + advice + note);
+  std::string text = refusal_text(accepted_, tried_, methods_) + advice + note;
+  if (has_proxy_ && is_older_than(8, 5) && !(options.password.empty() && options.passphrase.empty())) {
+    text += "; " + needs_newer_client("a password or passphrase together with a ProxyCommand", "8.5");
+  }
+  return progress.failure("ssh.auth", text);
 }
 
 }  // namespace opshost::ssh

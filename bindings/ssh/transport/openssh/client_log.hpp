@@ -3,11 +3,15 @@
 // would have. A server can put text into that log, so it never decides what is trusted.
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "bindings/ssh/transport/opening.hpp"
 
 namespace opshost::ssh {
+
+/// "FEATURE needs OpenSSH VERSION or newer ...", with advice.
+std::string needs_newer_client(const std::string& feature, const std::string& version);
 
 class ClientLog {
  public:
@@ -22,6 +26,10 @@ class ClientLog {
   [[nodiscard]] Stage stage() const { return stage_; }
   /// The server's identification. Empty with a ProxyCommand, which may be an ssh that logs the one of its own server.
   [[nodiscard]] std::string banner() const { return has_proxy_ ? std::string() : server_; }
+  /// True if the client has logged a version before this one.
+  [[nodiscard]] bool is_older_than(int major, int minor) const {
+    return version_.first > 0 && version_ < std::pair(major, minor);
+  }
   /// The current login method.
   [[nodiscard]] const std::string& method() const { return method_; }
   /// Call when a question of the current method is answered; the log does not show that.
@@ -39,6 +47,7 @@ class ClientLog {
   bool take_connection(std::string_view line);
   bool take_login(std::string_view line);
   bool take_disconnect(std::string_view line);
+  void take_version(std::string_view line);
   void take_host_key(std::string_view line);
   void note_refused();
 
@@ -49,9 +58,11 @@ class ClientLog {
 
   bool has_proxy_;
   Stage stage_ = Stage::connect;
-  std::string code_;           ///< empty: nothing has shown it
-  std::string address_;        ///< that was tried last
-  std::string connect_error_;  ///< "connection refused"
+  std::pair<int, int> version_;  ///< of the client; zeros: unknown
+  std::string lacking_;          ///< the error for a setting that the client is too old for
+  std::string code_;             ///< empty: nothing has shown it
+  std::string address_;          ///< that was tried last
+  std::string connect_error_;    ///< "connection refused"
   std::string name_error_;
   std::string first_line_;  ///< of a server that has not identified itself
   std::string server_;      ///< "SSH-2.0-OpenSSH_9.2"

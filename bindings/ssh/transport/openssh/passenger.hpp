@@ -39,6 +39,8 @@ class Passenger : public std::enable_shared_from_this<Passenger> {
   };
   Terminal& terminal() { return terminal_; }
   [[nodiscard]] bool has_terminal() const { return !terminal_.type.empty(); }
+  /// "NAME=value"
+  std::vector<std::string>& environment() { return environment_; }
   /// The start of a message about this channel.
   [[nodiscard]] WireWriter message(std::uint8_t type) const { return WireWriter().byte(type).uint32(number_); }
 
@@ -83,6 +85,7 @@ class Passenger : public std::enable_shared_from_this<Passenger> {
   std::optional<std::uint32_t> exit_code_;  ///< received, and not delivered yet
   std::uint64_t activity_ = 0;              ///< grows with each output and window adjustment after the exit code
   Terminal terminal_;
+  std::vector<std::string> environment_;
   bool is_writing_ = false;
   bool input_ends_ = false;
   bool is_closed_ = false;  ///< nothing is delivered any more

@@ -234,6 +234,7 @@ class PassengerTransport final : public Transport, public std::enable_shared_fro
     if (kind == "exec" || kind == "subsystem" || kind == "shell") {
       const std::string_view line = kind == "shell" ? "" : reader.string();
       std::string request = session_request(number, kind, line, passenger->terminal().type, forwards_agent_);
+      for (const std::string& variable : passenger->environment()) request += WireWriter().string(variable).bytes();
       begin_later(idle_->get_executor(), start(weak_from_this(), passenger, number, path_, std::move(request)));
       return;
     }
@@ -243,8 +244,13 @@ class PassengerTransport final : public Transport, public std::enable_shared_fro
       terminal.columns = static_cast<std::uint16_t>(reader.uint32());
       terminal.rows = static_cast<std::uint16_t>(reader.uint32());
     }
+    if (kind == "env") {
+      const std::string name(reader.string());
+      passenger->environment().push_back(name + "=" + std::string(reader.string()));
+    }
     if (!wants_reply) return;
-    deliver(passenger->message(kind == "pty-req" ? channel_message::kSuccess : channel_message::kFailure).bytes());
+    const bool is_known = kind == "pty-req" || kind == "env";
+    deliver(passenger->message(is_known ? channel_message::kSuccess : channel_message::kFailure).bytes());
   }
 
   static Awaitable<void> start(std::weak_ptr<PassengerTransport> weak, std::shared_ptr<Passenger> passenger,

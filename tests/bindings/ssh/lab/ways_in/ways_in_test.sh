@@ -10,6 +10,12 @@ echo "* $(cut -d ' ' -f 1,2 "$LAB_SSH_KEYS/host_ed25519.pub")" >known
 cat >config <<END
 Host proxied*
   ProxyCommand socat - TCP:127.9.0.1:%p
+Host talking
+  ProxyCommand sh talking.sh %p
+Host ending
+  ProxyCommand sh -c 'echo; echo starting; echo no SSH-agent there'
+Host endless
+  ProxyCommand yes
 Host failing
   ProxyCommand sh -c 'echo no session for %h >&2'
 Host hanging
@@ -42,6 +48,12 @@ Host *
   IdentityFile $LAB_SSH_KEY
   UserKnownHostsFile $PWD/known
 END
+# Lines before the identification: empty, with CRLF, long, similar to it, and in pieces.
+cat >talking.sh <<'END'
+printf '\n\r\nthe SSH-session begins\r\n%05000d\nSS' 0
+printf 'H\n\n'
+exec socat -b 3 - "TCP:127.9.0.1:$1"
+END
 cat >in.lua <<'END'
 local host, transport, line, extra = unpack(require("ops").args)
 local options = { host = host, transport = transport, config = "config" }
@@ -64,11 +76,17 @@ has_ended() { [[ $(ps -o stat= -p "$1") != [^Z]* ]]; }
 
 for transport in libssh2 openssh; do
   gets_in proxied "$transport" keyonly
+  gets_in talking "$transport" keyonly
+  refused "no SSH-agent there" ending "$transport"
   refused "no session for failing" failing "$transport"
   refused "which a shell or the program would interpret" 'named;x' "$transport"
   refused "open your browser" hanging "$transport"
   holds "the proxy has ended" wait_until has_ended "$(<proxy.pid)"
 done
+
+refused 'the proxy printed 128 KiB without a line that begins with "SSH-": check its command' endless libssh2
+run eval 'require("ssh").host_keys({ host = "talking", config = "config" }).keys[1].status'
+prints known
 
 refused 'transport = "openssh"' newest libssh2
 gets_in newest openssh keyonly
@@ -134,6 +152,15 @@ agent=$(ssh-agent -a "$SSH_AUTH_SOCK" | sed -n 's/^SSH_AGENT_PID=\([0-9]*\).*/\1
 ssh-add -q "$LAB_SSH_KEY"
 run run in.lua forwarding openssh "ssh-add -L"
 prints "$(ssh -F config forwarding ssh-add -L)"
+echo "h address=127.9.0.1 ssh_config=config ansible_ssh_common_args='-CAL 80:db:80 -o MACs=hmac-sha1,hmac-sha2-256'" >hosts.ini
+OPSHOST_SSH_TRANSPORT=openssh run hosts -i hosts.ini read h -- ssh-add -L
+holds "-A in an inventory forwards the agent" grep -qF "$(cut -d ' ' -f 2 "$LAB_SSH_KEY.pub")" "$TMPDIR/stdout"
+same "only -L is ignored" 1 "$(grep -c 'is ignored' "$TMPDIR/stderr")"
+run hosts -i hosts.ini read h -- true
+for text in '-L of the host "h" is ignored: opshost opens no forwarding' 'MACs of the host "h" is ignored' \
+  'the ssh option -A of the host "h" is ignored: the built-in ssh client lacks it; set ssh_transport=openssh'; do
+  holds "the built-in client says: $text" grep -qF -- "$text" "$TMPDIR/stderr"
+done
 
 cat >change.lua <<'END'
 local host = require("ssh").connect { host = "127.9.0.1", transport = "openssh", config = "config" }
