@@ -3,9 +3,11 @@ local native = ...
 
 local Page = native.internal("help/layout")
 local ansible = native.internal("help/ansible")
+local other_tools = native.internal("help/other_tools")
 local pages = native.internal("help/pages")
 local search = native.internal("help/search")
 local text = native.internal("front/text")
+local types = native.internal("help/types")
 
 local MOST_RECIPES, MOST_MENTIONS, MOST_BESIDE_RECIPES = 3, 20, 6
 
@@ -68,6 +70,23 @@ local function add_named(page, catalog, name)
   page:rows(rows)
 end
 
+--- For words that are another tool's command, or spell the name of a function: "roll back", "pod wait ready".
+---@param page help.Page
+---@param catalog help.Catalog
+---@param words string[]
+---@return nil
+local function add_phrase(page, catalog, words)
+  other_tools.add(page, catalog, words)
+  if #page > 0 then return end
+  local whole, rest = table.concat(words, "_"):lower(), table.concat(words, "_", 2):lower()
+  local functions = text.map(types.current(catalog.callables), function(fn)
+    local owner = (fn.qualified:match("([%w_]+)[.:][%w_]+$") or ""):lower()
+    return fn.module ~= "ops.test" and (fn.name == whole or fn.name == rest and owner == words[1]:lower()) and fn
+  end)
+  if #functions == 1 then return pages.callable(page, functions[1], catalog) end
+  if functions[1] then page:rows(pages.function_rows(functions)) end
+end
+
 ---@param page help.Page
 ---@param catalog help.Catalog
 ---@param code string?  also the first part of codes; nil: all
@@ -123,6 +142,7 @@ local function look_up(catalog, words, usage)
   else
     add_named(page, catalog, name)
   end
+  if #page == 0 and words[2] then add_phrase(page, catalog, words) end
   if usage and #page == 0 then
     add_mentions(page, search.recipes(words), {}, name)
     return text.join("\n", #page > 0 and page:text():match("^.*%S") .. "\n", usage), true
@@ -139,7 +159,7 @@ local function look_up(catalog, words, usage)
     page:blank()
     add_mentions(page, recipes, {}, name)
     return page:text():match("^.*%S") .. "\n", true
-  elseif nearest == "" or #words > 1 and #recipes > 0 then
+  elseif nearest == "" or #words > 1 then
     add_mentions(page, recipes, search.pages(catalog, words), name)
   end
   if #page > 0 then return page:text(), true end

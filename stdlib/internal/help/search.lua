@@ -14,7 +14,9 @@ local STOP_WORDS = text.words([[a an
 --- What people say -> the word of the declarations.
 local EVERYDAY = { backup = "dump", bounce = "restart", cp = "copy", delay = "lag", download = "copy",
   failover = "switch", fix = "repair", kill = "stop", listen = "port", machine = "host", promote = "switch",
-  reboot = "restart", scp = "copy", server = "host", tail = "log", upload = "copy", vip = "virtual address" }
+  reboot = "restart", scp = "copy", server = "host", tail = "log", upload = "copy", vip = "virtual address",
+  daemonset = "workload", deployment = "workload", rollout = "workload", statefulset = "workload",
+  revert = "roll_back", rollback = "roll_back", undo = "roll_back" }
 
 local ACTIONS = { procedure = true, observe = true, change = true, destroy = true }
 local IS_NAME, IN_NAME, IN_DOC, IN_TEXT = 6, 4, 2, 1

@@ -16,6 +16,10 @@ local.FileInfo|0|FileInfo: A file
 Exit Codes|0|exit-codes: the meaning
 local.exit|0|Error local.exit
 error zk|0|opshost help error CODE explains
+rollout undo|0|For `rollout undo` of kubectl, use:
+docker ps|0|For `ps` of docker, use:
+roll back|0|Workload:roll_back(
+pod wait ready|0|Pod:wait_ready(
 gid|0|Fields of that name:
 local.raed|1|no help on "local.raed"; did you mean "local.read"?
 error local.exti|1|no error "local.exti"; did you mean "local.exit"?
@@ -39,6 +43,8 @@ for task in drain:Context:during silence:blocks HAProxy:Context:during "load bal
 done
 run help drain
 holds "the function of that name follows" grep -q '^Node:drain(' "$TMPDIR/stdout"
+run help undo a deployment
+holds "other words for a function" grep -q '^  Workload:roll_back ' "$TMPDIR/stdout"
 run help sandbox
 holds "a topic gets its list from the program" grep -q '^- .io.popen.: use' "$TMPDIR/stdout"
 finish
