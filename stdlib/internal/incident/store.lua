@@ -4,7 +4,9 @@ local native = ...
 local Run = native.internal("history/run")
 local text = native.internal("front/text")
 
-local FORMAT, MOST_BYTES, LONGEST_CHANGE = 1, 64 * 2 ^ 20, 400
+local FORMAT, MOST_BYTES, LONGEST_CHANGE, MOST_TARGETS = 1, 64 * 2 ^ 20, 400, 10
+-- As host/cli/repl/prompt.cpp records it.
+local HIDDEN_LINE = "(not recorded: the line began with a space)"
 
 ---@class incident.Entry a typed line or a note
 ---@field t string
@@ -24,12 +26,13 @@ local FORMAT, MOST_BYTES, LONGEST_CHANGE = 1, 64 * 2 ^ 20, 400
 ---@field t string
 ---@field who string
 ---@field text string
----@field state string
+---@field state string  "succeeded", or why not
+---@field target string?  its host or server
 
 ---@class incident.Incident
 ---@field name string
 ---@field entries incident.Entry[] in the order of time
----@field changes incident.Change[]
+---@field changes incident.Change[] one for each typed line that has sent any, and each one of a procedure or script
 ---@field people string[]
 ---@field gaps string[] what could not be read
 
@@ -116,6 +119,38 @@ local function line_at(entries, id, time)
   return nil
 end
 
+--- The journal calls each answered change "sent", also a command whose exit code was accepted.
+---@param change table
+---@return string
+local function outcome_of(change)
+  if change.state ~= "sent" then return change.state end
+  local result = type(change.result) == "table" and change.result or {}
+  local code, signal = rawget(result, "exit_code"), rawget(result, "signal")
+  return type(code) == "number" and code ~= 0 and ("ended with exit code %d"):format(code)
+    or type(signal) == "string" and "ended by " .. signal or "succeeded"
+end
+
+--- One change for a typed line, whose calls may have sent many.
+---@param line incident.Entry
+---@return incident.Change
+local function as_typed(line)
+  local states, targets = {}, {}
+  for _, change in ipairs(line.changes) do
+    if not targets[change.state] then states[#states + 1], targets[change.state] = change.state, {} end
+    table.insert(targets[change.state], change.target or "")
+  end
+  local outcomes = text.map(states, function(state)
+    local names = text.unique(text.map(targets[state], function(name) return name ~= "" and name end))
+    local more = #names > MOST_TARGETS and (" and %d more"):format(#names - MOST_TARGETS) or ""
+    return text.join(": ", names[1] and table.concat(text.append({}, names, MOST_TARGETS), ", ") .. more, state)
+  end)
+  -- A call may fail after its change, as when a rollout does not end.
+  local end_of_line = not line.shown and "the line has not ended"
+    or line.failed and #states == 1 and states[1] == "succeeded" and "but then the line failed"
+  return { t = line.changes[1].t, who = line.who, state = text.join("; ", table.concat(outcomes, "; "), end_of_line),
+    text = native.shorten(native.printable((line.text:gsub("%s*\n%s*", " "))), LONGEST_CHANGE) }
+end
+
 ---@param incident incident.Incident
 ---@param id string
 ---@param lines incident.Entry[]
@@ -131,15 +166,21 @@ local function add_run(incident, id, lines)
     table.insert(line.runs, ("Run %s of %s, now %s. Its steps: opshost report %s"):format(id, run.start.procedure,
       run.state_text, id))
   end
+  local typed = {}
   for _, change in ipairs(run.changes) do
     local line = line_at(incident.entries, id, change.time)
     local host = run:server_name(change) or change.host
     local call = native.text_for_record(change.description or Run.without_checksums(change.call))
-    local shown = line and { t = change.time, who = line.who, state = change.state,
+    local shown = line and { t = change.time, who = line.who, state = outcome_of(change), target = host,
       text = text.join(": ", host, change.step, native.shorten(native.printable(call), LONGEST_CHANGE)) }
     if line then table.insert(line.changes, shown) end
-    incident.changes[#incident.changes + 1] = shown
+    if line and run.is_prompt and line.text ~= HIDDEN_LINE then
+      typed[#typed + 1] = typed[#typed] ~= line and line or nil
+    else
+      incident.changes[#incident.changes + 1] = shown
+    end
   end
+  text.append(incident.changes, text.map(typed, as_typed))
 end
 
 ---@param name string

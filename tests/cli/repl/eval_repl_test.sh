@@ -21,6 +21,7 @@ shows '{a = 1}' '{a = 1}'
 shows '1 +
 1' 2
 shows 'require("local").read({"echo", "hi"}).stdout' hi
+shows 'print' 'a function; add () to call it'
 
 run eval --json '{ a = 1, list = {} }, "x", nil, require("ops").each({ "a" }, {}, function() return 2 end)'
 exits 0 "eval as JSON: a line each"

@@ -28,6 +28,17 @@ shows '<b>\x1b[2J'
 shows 'changes something, and :sh is for lines that only read; nothing was run. Use :sh!'
 shows ':watch'
 holds "nothing was changed or recorded" test ! -e forgotten -a ! -e watched -a ! -e state/runs -a ! -e state/incidents
+# The first host that runs the line differs from the other one.
+on_terminal repl -i shop.ini <<'END'
+:sh here,there --diff echo same; "mkdir" first 2>/dev/null && echo password=one || echo password=two
+:sh --diff here,there cat missing
+:sh here --diff true
+END
+same "a host that differs only in a secret is not equal, and neither are two failures" 1 \
+  "$(grep -cF '[the most common output]' "$TMPDIR/stdout")"
+shows '@@ -1,2 +1,2 @@'
+shows '[exit code 1]'
+shows '--diff needs two or more hosts'
 on_terminal repl -i shop.ini --observe-only <<<':sh! here touch refused'
 shows '[gate.observe_only]'
 
@@ -41,6 +52,8 @@ on_terminal repl -i shop.ini <<'END'
 :sh here printf '<b>\033[2J ```\npassword: hunter%s\n' 2
 :sh! here touch repaired
 here:exists("repaired").type
+:sh! here,there exit 3
+for _, name in ipairs { "a", "b" } do local.mkdir(name) end error("later")
 :note it was <i>the disk</i>
 :note the password of app is hunter2; tried -phunter2, pass=hunter2 and curl -u admin:hunter2. The key is duplicate
 :save session.lua
@@ -53,6 +66,10 @@ run incident "$name"
 exits 0 "the report as Markdown"
 shows '````text'
 shows "shop> :sh! here touch repaired"
+shows '` :sh! here touch repaired ` succeeded'
+shows '` :sh! here,there exit 3 ` ended with exit code 3'
+shows 'error("later") ` succeeded; but then the line failed'
+shows '3 changes, 2 notes'
 shows '> it was \<i\>the disk\</i\>'
 shows 'bytes left out'
 shows 'line 100000'
@@ -63,7 +80,7 @@ run incident "$name" report.html
 holds "markup is text in HTML" test "$(grep -c '<[bi]>' report.html)" = 0 -a "$(grep -c '&lt;b&gt;' report.html)" = 2
 run eval --incident ../x 1
 exits 1 "a name with a slash"
-rm repaired
+rm -r repaired a b
 run run session.lua
 holds "the saved session has the real calls" test "$status" = 0 -a -e repaired
 finish
