@@ -66,8 +66,8 @@ run incident "$name"
 exits 0 "the report as Markdown"
 shows '````text'
 shows "shop> :sh! here touch repaired"
-shows '` :sh! here touch repaired ` succeeded'
-shows '` :sh! here,there exit 3 ` ended with exit code 3'
+shows $'` :sh! here touch repaired ` succeeded'
+shows $'` :sh! here,there exit 3 ` ended with exit code 3'
 shows 'error("later") ` succeeded; but then the line failed'
 shows '3 changes, 2 notes'
 shows '> it was \<i\>the disk\</i\>'

@@ -125,7 +125,7 @@ function host_changes.read(host, age)
   ---@return string[]
   local function by_command()
     local result, problem = ops.try(function()
-      return ops.deadline(settings.timeout, host.read, host, script.command(age, settings.timeout / 3, directories))
+      return ops.deadline(settings.timeout, host.read, host, script.command(age, settings.timeout / 4, directories))
     end, { "deadline.exceeded", "ssh.*", "local.*" })
     if result then return host_changes.parse(result, host.survey) end
     failure = problem.code == "deadline.exceeded" and "no answer within " .. ops.duration_text(settings.timeout)

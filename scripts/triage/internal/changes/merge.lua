@@ -6,7 +6,7 @@ local merge = {}
 -- So many changes are still listed one by one, and so many names stand for a burst.
 local FEW = 3
 -- The longest pause within a burst, in seconds. It is short for files, so that a later edit has its own line.
-local PAUSE = { package = 120, file = 5, release = 5, service = 10, container = 10 }
+local PAUSE = { package = 120, file = 5, release = 5, service = 10, container = 10, run = 120 }
 -- The longest pause between repetitions, and between the hosts of a rolling change.
 local REPEAT, ROLLING = 600, 600
 

@@ -26,9 +26,9 @@ local function changes_of(all, matches)
   for _, sent in ipairs(all) do
     if not is_listed[sent.run] and matches(sent) then
       is_listed[sent.run] = true
-      found[#found + 1] = { time = sent.time, kind = "run", name = sent.run, verb = "ran",
-        text = ("opshost %s, by %s: %s (run %s)"):format(COMMANDS[sent.procedure] or "run " .. sent.procedure, sent.by,
-          sent.state, sent.run) }
+      local what = ("opshost %s, by %s"):format(COMMANDS[sent.procedure] or "run " .. sent.procedure, sent.by)
+      found[#found + 1] = { time = sent.time, kind = "run", name = sent.run, verb = "of " .. what,
+        text = ("%s: %s (run %s)"):format(what, sent.state, sent.run) }
     end
   end
   return found
