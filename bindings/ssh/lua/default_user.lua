@@ -65,12 +65,12 @@ local function install()
 end
 
 --- The options as the binding takes them.
----@param given table  `user_of_inventory` comes from inventory.lua
+---@param given table  `user_of_inventory` and `is_jump_host` are private to inventory.lua
 ---@return table
 local function resolved(given)
   local options = {}
   for name, value in pairs(given) do options[name] = value end
-  options.follow_become, options.user_of_inventory = nil, nil
+  options.follow_become, options.user_of_inventory, options.is_jump_host = nil, nil, nil
   if given.as_user == nil then options.as_user = sudo_option.user() or given.user_of_inventory end
   options.as_user = options.as_user or nil
   if type(given.as_user_method) == "string" then

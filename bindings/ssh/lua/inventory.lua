@@ -22,7 +22,12 @@ end
 -- A template or vault value that cannot be read is skipped, because the login may need no sudo. If sudo asks, its error
 -- names the variable to set.
 local function sudo_password(host, given)
-  local own = inventory_host.secret(host, "ssh_as_user_password", value_of(host, "ssh_as_user_password"))
+  -- Nobody types a password for a jump host. Another one is kept, so that the host's handles share one connection.
+  local function secret(name, reference)
+    if given.is_jump_host and reference == "input" then return nil end
+    return inventory_host.secret(host, name, reference)
+  end
+  local own = secret("ssh_as_user_password", value_of(host, "ssh_as_user_password"))
   if own then return own end
   for _, name in ipairs(become.password_variables(host, given)) do
     if sudo_passwords.is_plain(host, name) then return sudo_passwords.read(host, name) end
@@ -30,7 +35,7 @@ local function sudo_password(host, given)
     if refused and refused.variable then return inventory_host.secret(host, name) end
     local reference = not refused and rawget(host.vars, name)
     if type(reference) == "string" and reference ~= "" and not reference:find("{{", 1, true) then
-      return inventory_host.secret(host, name, reference)
+      return secret(name, reference)
     end
   end
   return nil
@@ -50,6 +55,9 @@ local function ssh_options(host, given)
   options.options = ansible_arguments.applied(host, options.options, given.transport or options.transport)
   local user = given.as_user
   if user == nil then user = native.chosen_sudo() or become.user(host, given) end
+  if user == nil and not given.follow_become and rawget(host.vars, "ansible_become") ~= nil then
+    native.internal("inventory/unfollowed").at_login(host)
+  end
   options.user_of_inventory = user
   options.as_user_method = given.as_user_method or become.method(host, given, user and true or false)
   return options
@@ -59,7 +67,7 @@ end
 local function way_known_in(known_hosts, host)
   if not host.via then return nil end
   return native.globals.require("ssh").connect({ host = host.via, known_hosts = known_hosts, as_user = false,
-    via = way_known_in(known_hosts, host.via) })
+    is_jump_host = true, via = way_known_in(known_hosts, host.via) })
 end
 
 -- Reads no secrets, because host_keys does not log in.

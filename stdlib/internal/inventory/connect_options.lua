@@ -132,7 +132,7 @@ end
 -- The jump host: from the script, else from the inventory.
 local function way_to(host, given)
   if given.via ~= nil or not host.via then return nil end
-  return native.globals.require("ssh").connect { host = host.via, as_user = false }
+  return native.globals.require("ssh").connect { host = host.via, as_user = false, is_jump_host = true }
 end
 
 --- The host of that name in the selected inventory; else the given value.
