@@ -49,9 +49,11 @@ end
 ---@return triage.Problem?
 function certificates.problem(owner, certificate)
   local from, to, now = dates.parse(certificate.from), assert(dates.parse(certificate.to)), os.time()
+  -- A certificate for less than a day is renewed automatically, as Caddy does when a third of its time is left.
+  local warning = from and to - from < 86400 and math.min((to - from) / 6, settings.tls.expiry) or settings.tls.expiry
   local state = to < now and ("expired %s ago"):format(format.age(now - to))
     or from and from > now + 300 and ("is not valid for another %s"):format(format.age(from - now))
-    or to - now < settings.tls.expiry and "expires in " .. format.age(to - now)
+    or to - now < warning and "expires in " .. format.age(to - now)
   if not state then return nil end
   local is_invalid = not state:find("^expires")
   return { stage = "resource", cause = is_invalid and "certificate" or nil, harms = is_invalid or nil,

@@ -107,6 +107,11 @@ local AWK = [=[
  function traefik(line) {
   if (line !~ /^[ \t]*#/ && match(line, /Host\(`[^`]+/)) print "site", substr(line, RSTART + 6, RLENGTH - 6)
 }
+ function has_loopback6(   file, line, found) {
+  for (file = "/proc/net/if_inet6"; !found && (getline line < file) > 0;) found = line ~ /^0+1 /
+  close(file)
+  return found + 0
+}
  function read_nginx(   file, prefix, i) {
   for (i = 1; i < argc && argv[i] != "process"; i++) continue
   prefix = option("-p")
@@ -145,7 +150,7 @@ local AWK = [=[
   if (line == "" || known[line]++ || ++servers > 8 || line ~ /^nginx: (worker|cache)/) return
   argc = split(line, argv, " ")
   product = name[pid] ~ /^(apache2|httpd)/ ? "apache" : name[pid] == "openresty" ? "nginx" : name[pid]
-  print "product", product, name[pid]
+  print "product", product, name[pid], has_loopback6()
   if (product == "nginx") read_nginx()
   else if (product == "haproxy") read_haproxy(pid)
   else if (product == "apache") {

@@ -73,6 +73,7 @@ echo "$answers"
 echo "$answers" | grep -qE '^answer [0-9]+ [0-9]+ [05]' || exit 0
 printf %s "$logs" | while read -r before file; do
   added=$(($(stat -Lc %s "$file") - before))
+  echo "file $file"
   [ $added -le 0 ] || tail -c $((added < 32768 ? added : 32768)) "$file" | sed 's/^/log /'
   echo
 done]=]
@@ -149,7 +150,7 @@ end
 ---@param read fun(argv: string[]): { stdout: string, stderr: string }
 ---@param all triage.WebRequest[]
 ---@return triage.WebAnswer[] answers
----@return string[] logged  if a request has failed: the lines that the error logs have gained meanwhile
+---@return table<string, string[]> logged  if a request has failed: the lines that each error log has gained meanwhile
 function requests.send(read, all)
   local argv, is_listed = { "sh", "-c", SCRIPT, "opshost-triage", tostring(requests.limit()) }, {}
   for _, request in ipairs(all) do
@@ -164,14 +165,17 @@ function requests.send(read, all)
       argv[#argv + 1] = word
     end
   end
-  local result, answers, logged = read(argv), {}, {}
+  local result, answers, logged, lines = read(argv), {}, {}, {}
   for line in result.stdout:gmatch("[^\n]+") do
     local number, code, status, server = line:match("^answer (%d+) (%d+) (%d+) ?(.*)")
     if number then
       answers[tonumber(number)] = { status = status ~= "0" and tonumber(status) or nil, has_server = server ~= "",
         failure = status == "0" and (FAILURES[tonumber(code)] or "other") or nil }
+    elseif line:find("^file ") then
+      lines = {}
+      logged[line:sub(6)] = lines
     end
-    logged[#logged + 1] = line:match("^log (.*)")
+    lines[#lines + 1] = line:match("^log (.*)")
   end
   for index = 1, #all do
     if not answers[index] then

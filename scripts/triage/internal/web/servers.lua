@@ -30,6 +30,7 @@ local others, script = require "triage.internal.web.others", require "triage.int
 ---@field title string  "nginx", "HAProxy"
 ---@field process string
 ---@field unit string?
+---@field has_loopback6 boolean  the host has ::1. Without it, a socket for all IPv6 addresses is reached by IPv4
 ---@field sites triage.WebSite[]  those that listen
 ---@field ports table<integer, boolean>  all ports of its configuration, also those without HTTP
 ---@field closed integer[]  HTTP ports of its configuration on which it does not listen
@@ -68,7 +69,8 @@ local function address_of(host, server, site)
     local is_any = listener.address == "0.0.0.0" or listener.address == "::"
     local is_own = (listener.process or server.process) == server.process
     if listener.port == site.port and is_own and (is_any or not literal or listener.address == literal) then
-      local address = literal or not is_any and listener.address or listener.address == "::" and "::1" or "127.0.0.1"
+      local address = literal or not is_any and listener.address
+        or listener.address == "::" and server.has_loopback6 and "::1" or "127.0.0.1"
       server.unit = server.unit or listener.unit
       return (not own[1] or not address:find("^[%d.]+$") or address:find("^127%.") ~= nil
         or list.contains(own, address)) and address
@@ -109,7 +111,7 @@ function servers.read(host)
     is_complete = words[1] == "end" and result.stdout_dropped == 0
     if words[1] == "product" then
       found[#found + 1] = { product = words[2], lines = {}, server = { title = TITLES[words[2]] or words[2],
-        process = words[3], sites = {}, ports = {}, closed = {},
+        process = words[3], has_loopback6 = words[4] == "1", sites = {}, ports = {}, closed = {},
         is_exact = words[2] == "nginx" or words[2] == "haproxy" } }
     elseif last and words[1] == "unread" then
       last.server.unread = last.server.unread or words[2]

@@ -97,16 +97,18 @@ local function plan(all, whole)
   return { unpack(wanted, 1, math.min(#wanted, MOST_REQUESTS)) }, #omitted
 end
 
---- The last line that the server has logged for a request.
+--- The last line that the server has logged for a request. nginx names the request, and Apache only the upstream.
 ---@param request triage.SiteRequest
 ---@param logged string[]
 ---@return string?
 local function line_for(request, logged)
+  local upstream = request.route.upstreams[1]
+  local place = upstream and upstream:gsub("^port:", ":"):gsub("^%a+:", "")
   for index = #logged, 1, -1 do
     local line = logged[index]
     local path, name = line:match(', request: "GET (%S+) '), line:match(', host: "([^":]*)')
     if path == request.path and name == (request.name or request.address) and not line:find("%[warn%]")
-      or not line:find(", request: ") and (line:find(":error%]") or line:find("%[[aec][lmr][ei][rt]%a*%]")) then
+      or line:find(":error%]") and line:find(place or "", 1, true) or not path and line:find("%[alert%]") then
       return line
     end
   end
@@ -197,7 +199,7 @@ local function problem_of(host, failure, sent)
   problem.needs[#problem.needs + 1] = request.route.backend and "backend:" .. request.route.backend.name
   problem.subjects[#problem.subjects + 1] = request.server.unit and "unit:" .. request.server.unit
   local message = line and line:gsub("^%S+ %S+ %[%a+%] %d+#%d+: %*?%d* ?", ""):gsub("^%b[] %b[] %b[] ", "")
-    :gsub(", client: .*", "")
+    :gsub("%[client %S+%] ", ""):gsub(", client: .*", ""):gsub(", referer: .*", "")
   last_lines.add(problem, message and { ops.secret.mask(message) }
     or unit and failure.answer.status and just_logged(host, unit) or {})
   problem.next = line and { sh = { "tail", "-n", "20", request.error_log } } or unit and { logs = unit }
@@ -250,7 +252,7 @@ return function(host, report, site)
   local answers, logged = requests.send(function(argv) return host:read(argv) end, chosen)
   local failures, by_key, sent, is_doubted = {}, {}, {}, {}
   for index, request in ipairs(chosen) do
-    local answer, line = answers[index], line_for(request, logged)
+    local answer, line = answers[index], line_for(request, logged[request.error_log] or {})
     local reason, needs_url = doubt(request, answer, line)
     local is_covered = request.site.is_catch_all or needs_url and host.vars.triage_urls
     sent[request.url] = (sent[request.url] or 0) + 1
