@@ -11,7 +11,19 @@ local function created(kind, name, rest)
     rest)
 end
 
+--- Creates a TLS Secret whose certificate is valid for so many days.
+local function tls_secret(name, days)
+  return ([[(cd "$(mktemp -d)"; openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=shop \
+    -keyout key -out cert -days %d; k create secret tls %s --cert cert --key key); ]]):format(days, name)
+end
+
 local faults = {
+  fault(tls_secret("front", 3) .. "k create ingress front --rule 'shop/=web:80,tls=front'", "ingress,secret front", {
+    name = "the certificate of an ingress expires", check = "tls.kubernetes",
+    says = "Secret default/front expires in 2 days.*ingress default/front uses it" }),
+  fault(tls_secret("mounted", 3) .. [[k run mounted --image web --overrides \
+    '{"spec": {"volumes": [{"name": "tls", "secret": {"secretName": "mounted"}}]}}']], "pod,secret mounted", {
+    name = "a mounted certificate expires", check = "tls.kubernetes", says = "pod default/mounted uses it" }),
   fault("k create deployment worker --image crash --replicas 2", "deployment worker", { name = "pods crash",
     check = "kubernetes.pods", says = "worker.* crashes.*1 more pod", also = { "kubernetes.rollouts" } }),
   fault("k run typo --image bad", "pod typo", { name = "an image cannot be pulled", check = "kubernetes.pods",
@@ -35,6 +47,8 @@ local faults = {
 }
 
 local function site()
+  tools.sh(KUBECTL .. tls_secret("unused", 2) .. tls_secret("valid", 90)
+    .. "k create ingress valid --rule 'valid/=web:80,tls=valid'")
   tools.sh(KUBECTL .. "k create deployment web --image web; k create service clusterip web --tcp 80; "
     .. "k create deployment parked --image web --replicas 0; k create service clusterip parked --tcp 80")
   return tools.site(tools.inventory("control ansible_connection=local k8s_context=admin k8s_kubeconfig="
