@@ -55,8 +55,8 @@ local function ssh_options(host, given)
   options.options = ansible_arguments.applied(host, options.options, given.transport or options.transport)
   local user = given.as_user
   if user == nil then user = native.chosen_sudo() or become.user(host, given) end
-  if user == nil and not given.follow_become and rawget(host.vars, "ansible_become") ~= nil then
-    native.internal("inventory/unfollowed").at_login(host)
+  if not become.follows_ansible(host, given) then
+    native.internal("inventory/unfollowed").at_login(host, user ~= nil)
   end
   options.user_of_inventory = user
   options.as_user_method = given.as_user_method or become.method(host, given, user and true or false)

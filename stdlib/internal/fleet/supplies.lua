@@ -52,6 +52,7 @@ function Collector:add_host(into, host)
     add_secret(into, rawget(host, "password"))
   end
   for name, value in next, host.vars do
+    if self.uses.ssh and host.project and name:find("^ansible_%l+_pass") then add_secret(into, value) end
     local setting = host.project and name:gsub("^opshost_", "") or name
     if self.uses[setting:match("^(%w+)_")] and inventory_host.variable_for(host, setting) == name then
       if is_reference(value) then add_secret(into, value) else self:add_file(into, value) end

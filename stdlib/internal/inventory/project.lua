@@ -16,6 +16,7 @@ local vault = native.internal("inventory/vault")
 ---@field layers string[]  prefixes of the directories with group_vars/ and host_vars/; later ones win
 ---@field playbooks string  the prefix of the playbooks' directory
 ---@field endings string[]?  of variable files
+---@field needs_ansible boolean?  only Ansible can compute the variables
 ---@field notes string[]  what is not followed
 local Project = {}
 Project.__index = Project
@@ -35,14 +36,13 @@ local function short_name(plugin) return (plugin:gsub("^ansible%.builtin%.", "")
 function Project:note(format, ...) table.insert(self.notes, format:format(...)) end
 
 --- The commands that let Ansible read what opshost cannot. A hidden file is no source for Ansible itself.
----@param needs_variables boolean?  Ansible has to read the variable files too, which decrypts their vaults
 ---@return string
-function Project:export_advice(needs_variables)
+function Project:export_advice()
   local config, word = self.config, files.word
   local sources = table.concat(text.map(self.are_named and self.paths or {}, function(path)
     return " -i " .. word(path)
   end))
-  local is_exact = not needs_variables and #self.beside == 1
+  local is_exact = not self.needs_ansible and #self.beside == 1
   local file = word((is_exact and self.beside[1] or config.prefix) .. ".hosts.json")
   local command = is_exact and ("ANSIBLE_VARS_ENABLED= ansible-inventory%s --list --export"):format(sources)
     or ("ansible-inventory%s --list --playbook-dir %s"):format(sources, word(self.playbooks .. "."))
@@ -89,11 +89,13 @@ function Project:find_vault_passwords()
   vault.add_passwords(passwords)
 end
 
---- True if the only source is the output of ansible-inventory, where Ansible has already computed the variables.
----@return boolean
-function Project:is_export()
-  return #self.paths == 1 and machine.stat(self.paths[1]).type == "file"
-    and machine.read_file(self.paths[1]):find('^{%s*"_meta"') ~= nil
+--- The output of ansible-inventory does not show whether it has the variables, so the note stays.
+---@param problem string
+function Project:note_variables(problem)
+  local is_export = #self.paths == 1 and self.paths[1]:find("%.json$")
+  self.needs_ansible = true
+  self:note("%s; %s", problem, not is_export and self:export_advice()
+    or self.paths[1] .. " must be from `ansible-inventory --list` without --export")
 end
 
 --- Ansible runs every vars plugin that it finds in a directory, and those of collections that are enabled.
@@ -112,10 +114,7 @@ function Project:check_vars_plugins()
       if entry.name:find("^[^_].*%.py$") then table.insert(plugins, directory .. "/" .. entry.name) end
     end
   end
-  if plugins[1] and not self:is_export() then
-    self:note("the variables of the vars plugin %s are missing; %s", table.concat(plugins, " and "),
-      self:export_advice(true))
-  end
+  if plugins[1] then self:note_variables(("the vars plugin %s is not run"):format(table.concat(plugins, " and "))) end
 end
 
 --- Of two sources in one directory, the later one gives that directory its precedence.
@@ -144,9 +143,8 @@ function Project.open(config, paths)
   self.layers = without_repeats(text.append({ unpack(self.beside) }, { self.playbooks }))
   local endings, precedence = config:get(settings.YAML_ENDINGS), config:get(settings.PRECEDENCE)
   self.endings = endings and Config.list(endings)
-  if precedence and table.concat(Config.list(precedence), ",") ~= PRECEDENCE and not self:is_export() then
-    self:note("%s is not followed, so a variable of several groups may have another value; %s",
-      Config.shown(precedence), self:export_advice(true))
+  if precedence and table.concat(Config.list(precedence), ",") ~= PRECEDENCE then
+    self:note_variables(Config.shown(precedence) .. " is not followed, so variables have the default precedence")
   end
   self:check_vars_plugins()
   self:find_vault_passwords()

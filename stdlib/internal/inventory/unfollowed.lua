@@ -15,6 +15,8 @@ local SWITCH = "opshost_ansible_warning"
 --- Enough for inventories/production/hosts.
 local LEVELS_UP = 3
 
+local BECOME_VARIABLES = { "ansible_become", "ansible_become_user", "ansible_become_exe", "ansible_become_flags" }
+
 --- The last of Ansible's names that has a value wins.
 local ANSIBLE_NAMES = {
   { "address", "ansible_host", "ansible_ssh_host" }, { "port", "ansible_port", "ansible_ssh_port" },
@@ -83,13 +85,24 @@ local function contradiction(inventory, names)
   end)
 end
 
+--- The first become variable of a host that would have an effect in Ansible.
+---@param get fun(name: string): any
+---@return string?
+local function become_variable(get)
+  if get("ssh_as_user") ~= nil then return nil end
+  if get("ansible_become") ~= nil then return Config.is_true(get("ansible_become")) and "ansible_become" or nil end
+  return text.map(BECOME_VARIABLES, function(name) return get(name) ~= nil and name end)[1]
+end
+
 ---@param inventory table
 ---@return string?
 local function become(inventory)
-  return first(inventory, "ansible_become", function(host, value)
-    return Config.is_true(value) and value_of(inventory, host, "ssh_as_user") == nil
-      and shown(inventory, host, "ansible_become") .. " is followed only by triage; other commands need ssh_as_user"
-  end)
+  return text.map(BECOME_VARIABLES, function(defined)
+    return first(inventory, defined, function(host)
+      local name = become_variable(function(name) return value_of(inventory, host, name) end)
+      return name and shown(inventory, host, name) .. " is followed only by triage; other commands need ssh_as_user"
+    end)
+  end)[1]
 end
 
 ---@param path string  absolute
@@ -194,7 +207,7 @@ local function cure(config, top, paths)
     config and "" or ("create an empty %s and "):format(file), table.concat(options, " "))
 end
 
---- The warning that waits for the first login without a user to switch to.
+--- The warning that waits for the first login that it concerns.
 ---@type fun()?
 local pending
 
@@ -216,14 +229,22 @@ function unfollowed.outside_project(inventory, paths, beside)
   local message = ("opshost reads %s differently from Ansible:\n  %s\n%s"):format(
     table.concat(text.map(paths, short), ", "), table.concat(lines, "\n  "), cure(config, top, paths))
   if is_urgent then return warn(inventory, message) end
-  pending = function() warn(inventory, message) end
+  pending = function()
+    pending = nil
+    warn(inventory, message)
+  end
 end
 
---- Call it for a login that sets no `as_user`. If ansible_become is the only difference, the warning comes only now, so
---- that a command that switches users anyway gives none.
+--- Call it for a login that does not follow Ansible's become variables. If they are the only difference, the warning
+--- comes only now, so that triage gives none.
 ---@param host table
-function unfollowed.at_login(host)
-  if pending and not host.project and Config.is_true(rawget(host.vars, "ansible_become")) then pending() end
+---@param has_user boolean  the script or --sudo names the user, which replaces ansible_become
+function unfollowed.at_login(host, has_user)
+  if pending and become_variable(function(name)
+    if not (has_user and name == "ansible_become") then return rawget(host.vars, name) end
+  end) then
+    pending()
+  end
 end
 
 --- Plain names whose value shows that they were written for opshost. In a project they need the prefix.
@@ -240,10 +261,11 @@ local OWN_VARIABLES = {
 function unfollowed.in_project(inventory, project)
   local lines = project.notes
   for _, row in ipairs(OWN_VARIABLES) do
-    local name = row[1]
+    local name, is_ours = row[1], {}
     lines[#lines + 1] = first(inventory, name, function(host, value)
-      return type(value) == "string" and row[2](value, inventory)
-        and value_of(inventory, host, "opshost_" .. name) == nil
+      if type(value) ~= "string" then return nil end
+      if is_ours[value] == nil then is_ours[value] = row[2](value, inventory) or false end
+      return is_ours[value] and value_of(inventory, host, "opshost_" .. name) == nil
         and ("%s belongs to the site here, and does not change the login; for that, name it opshost_%s"):format(
           shown(inventory, host, name), name)
     end)

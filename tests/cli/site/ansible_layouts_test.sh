@@ -78,6 +78,6 @@ cd "$top"
 run eval -i vaults/ansible.cfg 'local host = require("ops.inventory").host("web1")
   print(host.user, host.password, host.vars.user, host.vars.password)'
 exits 0 "each vault identity is tried, and the site's plain names stay secrets"
-prints $'deploy\tnil\t***\t***'
+prints $'deploy\tnil\t<***>\t<***>'
 
 finish

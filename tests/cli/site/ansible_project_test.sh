@@ -100,7 +100,7 @@ says <<END
 HH:MM:SS warning: in the project of ansible.cfg:
     ssh_executable (ansible.cfg:4) is not followed; put what that program adds into ssh_args or ~/.ssh/config
     playbooks/group_vars is not read, because opshost uses the playbook directory ./; to choose it, set playbook_dir in ansible.cfg, or ANSIBLE_PLAYBOOK_DIR
-    the variables of the vars plugin vars_plugins/cmdb.py are missing; run \`ansible-inventory --list --playbook-dir . >.hosts.json\` (it writes vault files as plain text), then use -i ansible.cfg -i .hosts.json
+    the vars plugin vars_plugins/cmdb.py is not run; run \`ansible-inventory --list --playbook-dir . >.hosts.json\` (it writes vault files as plain text), then use -i ansible.cfg -i .hosts.json
     inventory/old.ini is skipped, as before Ansible 2.19; inventory_ignore_extensions in ansible.cfg decides this for all versions
     via of web1 (inventory/hosts:1) belongs to the site here, and does not change the login; for that, name it opshost_via
   $HIDE
@@ -126,6 +126,21 @@ echo 'opshost_ansible_warning=false' >>inventory/hosts
 show h.user -i inventory/hosts
 exits 0 "the warning can be hidden"
 says_nothing
+
+enter become
+put hosts 'web1 ansible_become=true'
+run eval -i hosts 'local ssh = require "ssh"
+  ssh.connect { host = "web1", follow_become = true }; ssh.connect { host = "web1", as_user = "app" }'
+exits 0 "ansible_become alone gives no warning to a script that follows it or names its user"
+says_nothing
+run eval -i hosts 'require("ssh").connect "web1"; require("ssh").connect "web1"'
+exits 0 "otherwise the first login gives one"
+says <<END
+HH:MM:SS warning: opshost reads hosts differently from Ansible:
+    ansible_become of web1 (hosts:1) is followed only by triage; other commands need ssh_as_user
+  To read it as Ansible does, create an empty ansible.cfg and use -i ansible.cfg -i hosts (opshost help ansible-projects).
+  $HIDE
+END
 
 enter harmless
 put inventory/hosts '[web]' 'web1 ansible_user=own address=10.0.0.1 ansible_host=10.0.0.1' '[all:vars]' 'user=admin'

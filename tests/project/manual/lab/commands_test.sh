@@ -29,6 +29,20 @@ guide <<'END'
 END
 for host in web1 web2; do same "$host" $'workers = 2\nroot restart -- shop' "$(state "$host")"; done
 
+# --- an Ansible project
+
+mkdir ansible
+cd ansible
+printf '[defaults]\ninventory = production\n' >ansible.cfg
+printf '[web]\nweb1\n' >production
+printf '[web]\nweb2\n' >staging
+guide <<'END'
+0 opshost hosts read -i ansible.cfg @web -- uptime
+0 opshost hosts read -i ansible.cfg -i staging @web -- uptime
+END
+shows web2
+cd ..
+
 # --- one-liners; web3 is another name of web1
 
 cat hosts.ini - >production <<<'web3 address=web1'
