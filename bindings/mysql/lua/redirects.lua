@@ -94,14 +94,15 @@ function redirects.find(host, address, via)
   if is_at(host, target) then return nil end
   local hosts, inventory = site_of(host)
   local own, server, is_shared = nil, nil, false
+  local variable = native.internal("inventory/connect_options").variable_for(host, "mysql_host")
   for _, other in ipairs(hosts) do
     if other.name == host.name or not own and other.address == host.address then own = other end
     if is_at(other, target) and (not server or other.address == target) then server = other end
-    is_shared = is_shared or other.address ~= host.address and rawget(other.vars, "mysql_host") == address
+    is_shared = is_shared or other.address ~= host.address and rawget(other.vars, variable) == address
   end
   if server and server.address == host.address or not server and not is_shared then return nil end
   local source = inventory and own
-    and native.hidden("ops.inventory")["Inventory:sources"](inventory, own.name).variables.mysql_host
+    and native.hidden("ops.inventory")["Inventory:sources"](inventory, own.name).variables[variable]
   local redirect = { server = server and server.name or target, through = via }
   if (source and source.is_inherited or not source and is_shared) and is_member(own or host, server) then
     redirect.problem = ("%s inherits mysql_host=%s%s, so its connection leads to %s, and not to its own server"):format(

@@ -41,6 +41,12 @@ prints $'old\tweb1\tother\tnil'
 ANSIBLE_REMOTE_PORT=high show h.port -i ansible.cfg
 holds "an error names the environment variable" grep -qF "\$ANSIBLE_REMOTE_PORT: ansible_port of" "$TMPDIR/stderr"
 
+put host_vars/web1.yml 'mysql_port: 1111' 'opshost_mysql_port: 2222' 'mysql_password: of-the-app' 'opshost_mysql_password:' \
+  'mysql_user: app'
+show 'require("mysql").connect(h), h.vars.mysql_port' -i ansible.cfg
+exits 0 "the prefix overrides a role's variable for connections, and null unsets it"
+holds "the port is opshost's" grep -qE ':2222.*1111$' "$TMPDIR/stdout"
+
 procedure 'ctx:step("one", { run = function() end })'
 run run -i ansible.cfg p.lua
 exits 0 "a run"
