@@ -7,7 +7,7 @@ return library.define {
     parallel = param.integer { default = 200, doc = "how many hosts are checked at the same time" },
     skip = param.strings { default = {},
       doc = "checks or areas that do not run, such as host.reboot or docker; per host: triage_skip" },
-    sudo = param.boolean { default = false, doc = "read through sudo on the hosts, to see what needs root" },
+    sudo = param.boolean { default = false, doc = "read as root on all hosts, as with --sudo" },
     recent = param.duration { default = "30m", doc = "how long a reboot, an OOM kill or a restart is reported" },
     restarts = param.integer { default = 3, doc = "a unit or container with this many automatic restarts is reported" },
     host = {

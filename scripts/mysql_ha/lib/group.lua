@@ -114,10 +114,12 @@ local function rules_of(host)
 end
 
 ---@param names string[]  hosts of the inventory
+---@param logins? table<string, { host: table, db: mysql.Database }?>  by name: used instead of the inventory
 ---@return mysql_ha.Group
-function group.open(names)
+function group.open(names, logins)
   return setmetatable({ names = names, servers = list.map(names, function(name)
-    local host = inventory.host(name)
+    local login = logins and logins[name]
+    local host = login and login.host or inventory.host(name)
     local runner = service.choose(library, "mysql", host)
     return setmetatable({
       name = name, runner = runner, service = runner and runner.service, container = runner and runner.container,
@@ -127,7 +129,8 @@ function group.open(names)
       port = tonumber(host.vars.mysql_replication_port or host.vars.mysql_port or 3306),
       own_port = tonumber(host.vars.mysql_port or 3306),
       aliases = { [name] = true, [host.address] = true, [host.vars.mysql_replication_address or name] = true },
-      db = mysql.connect { host = host, connect_timeout = settings.times.query, timeout = settings.times.statement },
+      db = login and login.db
+        or mysql.connect { host = host, connect_timeout = settings.times.query, timeout = settings.times.statement },
     }, Server)
   end) }, Group)
 end

@@ -1,5 +1,5 @@
 -- The area "docker": an engine that does not answer, and containers that crash, are killed or are unhealthy.
-local docker, list, ops, ssh = require "docker", require "ops.list", require "ops", require "ssh"
+local docker, list, ops = require "docker", require "ops.list", require "ops"
 local format, settings = require "triage.lib.format", require("triage.library").settings
 local last_lines = require "triage.lib.last_lines"
 
@@ -179,8 +179,7 @@ end
 local function connect(host)
   local entry = host.entry --[[@as any]]
   if host.vars.docker_endpoint then return docker.connect(entry) end
-  local via = host.ssh and settings.sudo and ssh.connect { host = entry or host.name, socket_user = "root" } or host.ssh
-  return docker.connect(SOCKET, { via = via })
+  return docker.connect(SOCKET, { via = host.ssh })
 end
 
 ---@param host triage.Host

@@ -133,8 +133,7 @@ local function addresses(hosts, report, site)
   for _, host in ipairs(site.hosts) do is_partial = is_partial or not host.reachable end
   if not next(places) then return end
   report.has_checked = true
-  local status = keepalived.cluster(places, { as_user = settings.sudo and "root" or nil,
-    timeout = settings.timeout * PATIENCE }):status()
+  local status = keepalived.cluster(places, { timeout = settings.timeout * PATIENCE }):status()
   for _, member in ipairs(status.members) do
     is_partial = is_partial or not member.status
     if not member.status then report_silent(member, report) end

@@ -43,7 +43,8 @@ local function of_mysql(host, report, read)
   if host.reachable and (values.have_ssl == "YES" or seen.failure and seen.failure.code == "mysql.tls") then
     certificates.probe(report, { target }, read)
   elseif values.have_ssl == "YES" or seen.failure then
-    report:not_seen("the certificate of MySQL")
+    -- mysql.status says why the server cannot be queried.
+    report:not_seen("the certificate of MySQL", nil, seen.failure and false)
   end
 end
 
@@ -126,7 +127,8 @@ local function api_server(cluster, report)
   local address = context and (context.server or ""):match("^https://([^/]+)")
   if not address then return report:not_seen("the certificate of the API server", cluster.name) end
   certificates.probe(report,
-    { { owner = "the API server", addresses = { address:find(":%d+$") and address or address .. ":443" } } },
+    { { owner = "the API server", addresses = { address:find(":%d+$") and address or address .. ":443" },
+      subjects = { "certificate:" .. cluster.name } } },
     read_here, { host = cluster.name, runs_on = "local" })
 end
 

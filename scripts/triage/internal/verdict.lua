@@ -110,7 +110,7 @@ local function judge_only(result, checks, only)
 end
 
 ---@param site triage.Site
----@param logins triage.Report[]  of the surveys, which do not count as checks
+---@param logins triage.Report[]  of the surveys and of unused access, which do not count as checks
 ---@param checks triage.Report[]
 ---@param options triage.Options
 ---@return triage.Result
@@ -129,11 +129,12 @@ function verdict.of(site, logins, checks, options)
   end
   add_gaps(result, hosts)
   -- A host that does not answer is the reason why nothing has run on it.
-  local has_silent = list.filter(logins, function(login) return login.findings[1] end)[1]
+  local has_silent = list.filter(site.hosts, function(host) return not host.reachable end)[1]
   local nothing = options.only and options.only[1] and not has_silent and judge_only(result, checks, options.only)
   if nothing and not findings[1] then findings[1] = nothing end
   context.resolve_names(site, findings)
   local roots = without_quiet(links.arrange(site, findings, new_since), result.notes, new_since)
+  context.add_changes(site, roots)
   for _, root in ipairs(roots) do
     append(result, root, function(finding)
       local command = finding.next and commands.text(finding.next, finding.host, options.prompt, ways)

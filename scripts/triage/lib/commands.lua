@@ -7,13 +7,15 @@ local commands = {}
 ---@class triage.Way
 ---@field is_local boolean?  without ssh
 ---@field as_root boolean?  with sudo
+---@field as_user string?  the user that it switches to
+---@field mysql triage.MysqlSocket?  MySQL was reached through root's socket login
 ---@field address string?  only for a host that is in no inventory, and so is no variable
 
 ---@param host triage.Host
 ---@return triage.Way
 function commands.way_to(host)
-  return { is_local = host.is_local, as_root = require("triage.library").settings.sudo and not host.is_local,
-    address = not host.entry and host.address or nil }
+  return { is_local = host.is_local, as_root = host.as_user == "root", as_user = host.as_user,
+    address = not host.entry and host.address or nil, mysql = host.mysql_socket }
 end
 
 --- One word for a POSIX shell.
@@ -45,15 +47,25 @@ local function variable(name)
   return name:find("^%a[%w_]*%d$") and name or ("host[%q]"):format(name)
 end
 
+---@param way triage.Way
+---@return string?
+local function user_of(way) return way.as_user or way.as_root and "root" or nil end
+
 --- The Lua expression for a field of a host's variable, such as `zk`.
 ---@param host string
 ---@param way triage.Way
 ---@param field string
 ---@return string
 local function field_of(host, way, field)
+  local user = user_of(way)
+  local place = way.is_local and 'require("local")'
+    or user and ("ssh.connect{host = %q, as_user = %q}"):format(host, user) or ("ssh.connect(%q)"):format(host)
+  if field == "mysql" and way.mysql then
+    return ('mysql.connect{%ssocket = %q, user = "root"}'):format(
+      way.is_local and "" or ('via = ssh.connect(%q), socket_user = "root", '):format(host), way.mysql.path)
+  end
+  if field == "keepalived" and (way.address or user) then return ("keepalived.node(%s)"):format(place) end
   if not way.address then return variable(host) .. "." .. field end
-  local place = way.is_local and 'require("local")' or ("ssh.connect(%q)"):format(host)
-  if field == "keepalived" then return ("keepalived.node(%s)"):format(place) end
   if field == "zk" or field == "mysql" then return ("%s.connect(%q)"):format(field, way.address) end
   return place .. "." .. field
 end
@@ -63,7 +75,7 @@ end
 ---@param way triage.Way
 ---@return string?
 local function for_prompt(next, host, way)
-  local command, target = next.sh or next.change, host .. (way.as_root and " -u root" or "")
+  local command, target = next.sh or next.change, host .. (user_of(way) and " -u " .. user_of(way) or "")
   if command then
     return (":sh%s %s %s"):format(next.change and "!" or "", target,
       type(command) == "table" and line_of(command) or command)
@@ -71,7 +83,7 @@ local function for_prompt(next, host, way)
   if next.sql then return (":sql %s %s"):format(host, next.sql) end
   -- :logs takes the name as it is, without a shell. Without -c it would prefer a unit with the container's name.
   if next.logs then return (":logs %s %s"):format(target, next.logs) end
-  if next.container_logs then return (":logs %s -c %s"):format(host, next.container_logs) end
+  if next.container_logs then return (":logs %s -c %s"):format(target, next.container_logs) end
   local field, rest = (next.lua or ""):match("^HOST%.([%w_]+)(.*)")
   if field then return field_of(host, way, field) .. rest end
   return next.lua and (next.lua:gsub("^HOST%f[^%w_]", function() return variable(host) end))
@@ -87,7 +99,8 @@ local function for_shell(next, host, way)
   if command and way.is_local then return type(command) == "table" and line_of(command) or tostring(command) end
   if command then
     return ("%s%s%s -- %s"):format(opshost(next.change and "hosts run" or "hosts read"), commands.quote(host),
-      way.as_root and " --as-user root" or "", line_of(type(command) == "table" and command or { command }))
+      user_of(way) and " --as-user " .. commands.quote(user_of(way) --[[@as string]]) or "",
+      line_of(type(command) == "table" and command or { command }))
   end
   if next.sql then return opshost("sql") .. line_of { host, next.sql } end
   return next.lua and opshost("eval") .. commands.quote(for_prompt(next, host, way) --[[@as string]])
@@ -117,7 +130,13 @@ end
 function commands.text(next, host, at_prompt, ways)
   if next.run then return at_prompt and call_of(next.run) or opshost("run") .. line_of(next.run) end
   local name = next.host or host
-  return (at_prompt and for_prompt or for_shell)(next, name, ways and ways[name] or { is_local = name == "local" })
+  local way = ways and ways[name] or { is_local = name == "local" }
+  -- `opshost sql` needs a login in the inventory.
+  if next.sql and way.mysql then
+    local argv = { way.mysql.client, "-S", way.mysql.path, "-e", next.sql }
+    next = next.sql:find("^KILL") and { change = argv } or { sh = argv }
+  end
+  return (at_prompt and for_prompt or for_shell)(next, name, way)
 end
 
 return commands

@@ -11,6 +11,8 @@ local settings = require("triage.library").settings
 ---@field vars table<string, any>
 ---@field groups string[]
 ---@field is_named boolean  the user has selected hosts, so this one was not chosen by default
+---@field wants_root boolean?  --sudo was given
+---@field as_user string?  the user that its commands switch to; nil: they run as the login
 ---@field sudo_remedy string?  what to do, if sudo was tried and has failed
 ---@field is_local boolean  this machine, without ssh
 ---@field ssh ssh.Host?  nil for this machine
@@ -20,6 +22,7 @@ local settings = require("triage.library").settings
 ---@field ports table<integer, boolean>  the TCP ports on which something listens
 ---@field listeners triage.Listener[]  its listening TCP ports and Unix sockets
 ---@field clock_offset integer  seconds that its clock is ahead of ours: a time of the host, minus this, is our time
+---@field mysql_socket triage.MysqlSocket?  set once its MySQL server was queried through root's socket login
 ---@field is_root boolean  the survey ran as root
 ---@field survey triage.Survey  only if it is reachable
 ---@field private shared table<any, table>
@@ -37,7 +40,6 @@ local MAX_OUTPUT = "1MiB"
 ---@return ssh.CommandResult
 function Host:read(command, options)
   local all = { accept = "any", max_output = MAX_OUTPUT, grace = 0.2 }
-  if settings.sudo and self.ssh then all.as_user = "root" end
   for name, value in pairs(options or {}) do all[name] = value end
   if self.ssh then return self.ssh:read(command, all) end
   return machine.read(command, all) --[[@as ssh.CommandResult]]
@@ -93,9 +95,15 @@ local function new(name, entry)
 end
 
 --- Creates the ssh handle. That raises for a host with an invalid variable, so it is part of the host's survey.
+--- Triage only reads, so it follows ansible_become in any inventory.
 ---@param host triage.Host
-function hosts.connect(host)
-  if not host.is_local then host.ssh = ssh.connect(host.entry --[[@as any]] or host.name) end
+---@param as_login boolean?  true: switch to no other user, whatever is configured
+function hosts.connect(host, as_login)
+  if host.is_local then return end
+  local options = { host = host.entry or host.name, follow_become = not as_login }
+  if as_login or host.wants_root or settings.sudo then options.as_user = not as_login and "root" end
+  host.ssh = ssh.connect(options)
+  host.as_user = ssh.default_user(host.ssh)
 end
 
 --- The hosts of a selection. Without an inventory these are names as ssh takes them, and the default is this machine.

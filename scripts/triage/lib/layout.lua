@@ -158,8 +158,8 @@ local function summary_line(result, roots, all)
   local found = count(problems, "problem") .. (result.unknown > 0 and (", %d unknown"):format(result.unknown) or "")
     .. (effects > 0 and " with " .. count(effects, "effect") or "")
   if result.healthy then found = result.complete == false and "incomplete, with 0 problems" or "no problem found" end
-  return ("%s; %s on %s passed (%.1f s)"):format(found, count(result.passed, "check"), count(result.hosts, "host"),
-    result.seconds)
+  return ("%s; %s%s passed (%.1f s)"):format(found, count(result.passed, "check"),
+    result.hosts > 0 and " on " .. count(result.hosts, "host") or "", result.seconds)
 end
 
 ---@param result triage.Result

@@ -1,16 +1,20 @@
 -- Runs the checks of all areas, each under its own deadline.
 local list, ops = require "ops.list", require "ops"
-local library = require "triage.library"
+local clusters, library = require "triage.checks.kubernetes.clusters", require "triage.library"
 local hosts, verdict = require "triage.lib.hosts", require "triage.internal.verdict"
 local reports, survey = require "triage.lib.report", require "triage.lib.survey"
 
 ---@class triage.Site
 ---@field hosts triage.Host[]
 ---@field selection string?  as the user gave it; nil: the whole site
+---@field contexts string[]?  the clusters that the user has named
 ---@field has_inventory boolean
 
 ---@class triage.Options
----@field hosts? string  a selection; default is the whole inventory, or this machine if there is none
+---@field hosts? string  a selection; default is the whole inventory, or this machine if there is none.
+---  It may name clusters too
+---@field contexts? string[]  contexts of the kubeconfig to check
+---@field sudo? boolean  read as root on all hosts
 ---@field only? string[]  run only these checks or areas
 ---@field prompt? boolean  write the next commands for the prompt
 
@@ -125,6 +129,23 @@ local function jobs_of(site, areas, only)
   return result
 end
 
+---@param options triage.Options
+---@return triage.Site
+local function site_of(options)
+  local site, words = { contexts = { unpack(options.contexts or {}) }, selection = options.hosts }, {}
+  for word in (options.hosts or ""):gmatch("[^,]+") do
+    table.insert(word:find("^%w[^*?[]*$") and clusters.is_name(word) and site.contexts or words, word)
+  end
+  local names_clusters = #site.contexts > #(options.contexts or {})
+  site.hosts = names_clusters and not words[1] and {}
+    or hosts.select(names_clusters and table.concat(words, ",") or options.hosts)
+  site.has_inventory = site.hosts[1] ~= nil and site.hosts[1].entry ~= nil
+  -- This machine is the default only if nothing else was named.
+  if site.contexts[1] and not options.hosts and not site.has_inventory then site.hosts = {} end
+  for _, host in ipairs(site.hosts) do host.wants_root = options.sudo end
+  return site
+end
+
 --- Checks a site. Changes nothing, and prints nothing.
 ---@param options? triage.Options
 ---@return triage.Result
@@ -133,8 +154,7 @@ function run.check(options)
   local started, areas, parallel = ops.now(), all_areas(), library.settings.parallel
   require_known(areas, options.only or {}, "--only")
   require_known(areas, library.settings.skip, "settings.triage.skip")
-  local site = { hosts = hosts.select(options.hosts), selection = options.hosts }
-  site.has_inventory = site.hosts[1].entry ~= nil
+  local site = site_of(options)
 
   local all = list.map(site.hosts, function(host) return reports.new(host.is_local and "sh" or "ssh", host.name) end)
   ops.each(site.hosts, { parallel = parallel }, function(host, index) attempt(all[index], survey.read, host, site) end)
@@ -146,6 +166,12 @@ function run.check(options)
   local checks = {}
   for _, jobs in ipairs(groups) do
     for _, job in ipairs(jobs) do checks[#checks + 1] = job.report end
+  end
+  local wants_clusters = not options.only and not options.hosts
+    or list.filter(options.only or {}, function(name) return name:find("^kubernetes") end)[1]
+  if wants_clusters and not list.contains(library.settings.skip, "kubernetes") then
+    all[#all + 1] = reports.new("kubernetes", "kubernetes")
+    clusters.report_unused(site, all[#all])
   end
   local result = verdict.of(site, all, checks, options)
   result.seconds = math.floor((ops.now() - started) * 10 + 0.5) / 10

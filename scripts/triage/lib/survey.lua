@@ -1,6 +1,6 @@
 -- Reads the state of a host, and what it runs, with one command. Checks send more only for what looks wrong here.
 local hosts, script = require "triage.lib.hosts", require "triage.lib.survey_script"
-local listeners = require "triage.internal.listeners"
+local listeners, ops = require "triage.internal.listeners", require "ops"
 local settings = require("triage.library").settings
 
 ---@class triage.Survey
@@ -52,17 +52,40 @@ function survey.parse(output, before, after)
     clock_offset = time > after and time - after or time < before and time - before or 0 }
 end
 
+--- Connects, and sends the survey. If the switch to another user fails, the login still sees most of the host.
+---@param host triage.Host
+---@param report triage.Report
+---@return ssh.CommandResult
+local function send(host, report)
+  local command = script(settings.host.limit_percent)
+  if host.ssh then return host:read(command) end
+  local result, failure = ops.try(function()
+    hosts.connect(host)
+    return host:read(command)
+  end, { "ssh.as_user", "inventory.value" })
+  if result then return result end
+  -- An invalid variable of the login itself raises again here.
+  hosts.connect(host, true)
+  result = host:read(command)
+  host.sudo_remedy = "allow sudo, or set ssh_as_user_password=input"
+  if host.wants_root or settings.sudo then
+    report:unknown { text = "sudo has failed, so the checks ran as the login", evidence = { failure.message } }
+  else
+    report:not_seen("what needs root: " .. failure.message, nil, host.sudo_remedy)
+  end
+  return result
+end
+
 --- Fills in what the checks of a host know about it.
 ---@param host triage.Host
 ---@param report triage.Report
 ---@return nil
 function survey.read(host, report)
-  hosts.connect(host)
   local state, result
   -- awk reads a few files itself, and fails if their process exits at that moment.
   for _ = 1, 2 do
     local before = os.time()
-    result = host:read(script(settings.host.limit_percent))
+    result = send(host, report)
     state = result.stdout_dropped == 0 and survey.parse(result.stdout, before, os.time())
     if state then break end
   end

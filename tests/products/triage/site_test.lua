@@ -80,6 +80,22 @@ not fully checked: site (set mail_user); zookeeper
   end
 end)
 
+t.test("a kubeconfig is named with its flag, and its cluster is checked only by name", function()
+  local folder = machine.temp()
+  -- Nothing can listen on port 0.
+  machine.write_file(folder .. "/config", [[{ "current-context": "prod", "users": [{ "name": "u", "user": {} }],
+    "clusters": [{ "name": "c", "cluster": { "server": "https://127.0.0.1:0" } }],
+    "contexts": [{ "name": "prod", "context": { "cluster": "c", "user": "u" } }] }]], { mode = "0600" })
+  machine.write_file(folder .. "/hosts.ini", "here ansible_connection=local\n", { mode = "0600" })
+  local env = { KUBECONFIG = folder .. "/config", OPSHOST_INVENTORY = folder .. "/hosts.ini" }
+  local code, output = triage("return {}", { "--only", "kubernetes" }, env)
+  t.equal({ code, output:match("[^\n]*\n$") }, { 2, "not fully checked: kubernetes (add --context prod)\n" })
+  for _, args in ipairs { { "--only", "kubernetes", "--context", "prod", "--json" }, { "prod", "--json" } } do
+    local finding = data.from_json((select(2, triage("return {}", args, env)))).findings[1]
+    t.equal({ finding.host, finding.check }, { "prod", "kubernetes.api" })
+  end
+end)
+
 t.test("a next command repeats an inventory that it would not find by itself", function()
   local file = machine.temp() .. "/my hosts.ini"
   machine.write_file(file, "here ansible_connection=local\n", { mode = "0600" })
@@ -96,8 +112,8 @@ end)
 
 t.test("a misspelt check or option is refused", function()
   for _, args in ipairs { { "--only", "hots" }, { "--only", "," }, { "--only" }, { "--jsno" }, { "@web" },
-    { "-i", "hosts.ini" } } do
-    local code, output = triage("return {}", args)
-    t.truthy(code ~= 0 and output == "", table.concat(args, " "))
+    { "-i", "hosts.ini" }, { "--context" }, { "--context", "--json" } } do
+    local code, output, errors = triage("return {}", args)
+    t.truthy(code ~= 0 and output == "" and not errors:find("%.lua:"), table.concat(args, " ") .. ": " .. errors)
   end
 end)

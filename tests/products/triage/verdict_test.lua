@@ -4,7 +4,9 @@ local last_lines, layout = require "triage.lib.last_lines", require "triage.lib.
 local reports, survey = require "triage.lib.report", require "triage.lib.survey"
 local verdict = require "triage.internal.verdict"
 
-local NOW = os.time()
+local NOW, changes = os.time(), require "triage.internal.changes"
+local function no_changes() return {}, {} end
+changes.before = no_changes
 
 local function host(name, address, listeners)
   local ports = {}
@@ -114,6 +116,15 @@ end)
 t.test("findings that need each other are all printed", function()
   local _, result = printed { errors("web1", { "address:web2:80" }), errors("web2", { "address:web1:80" }) }
   t.equal(result.problems, 2)
+end)
+
+t.test("a cause shows the changes before its start, and a failure there does not hide it", function()
+  local function failed() return printed { unit("web1", "app", { since = NOW - 7 }) } end
+  function changes.before(_, since) return { ("%d s ago: /etc/app"):format(NOW - since) }, {} end
+  t.equal(failed(), "web1  app failed\n        changed: 7 s ago: /etc/app\n1 problem")
+  function changes.before() error("no find", 0) end
+  t.equal(failed(), "web1  app failed\n        changed: not seen: no find\n1 problem")
+  changes.before = no_changes
 end)
 
 t.test("the last lines of a log name what it needs", function()

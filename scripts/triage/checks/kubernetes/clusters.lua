@@ -1,8 +1,8 @@
--- The clusters that triage checks. Only those that the site names: the current context of a kubeconfig may be any
--- cluster, and its credential plugin may start a login.
-local k8s, list, ops = require "k8s", require "ops.list", require "ops"
+-- The clusters that triage checks. Only those that the site or the user names: the current context of a kubeconfig may
+-- be any cluster, and its credential plugin may start a login.
+local inventory, k8s, list, ops = require "ops.inventory", require "k8s", require "ops.list", require "ops"
 local format, settings = require "triage.lib.format", require("triage.library").settings
-local last_lines = require "triage.lib.last_lines"
+local last_lines, reports = require "triage.lib.last_lines", require "triage.lib.report"
 
 ---@class triage.Cluster
 ---@field name string  its context, or "kubernetes"; the host of its findings
@@ -18,7 +18,61 @@ local clusters = {}
 
 local MOST_EVENTS = 20
 
-local by_site = setmetatable({}, { __mode = "k" })
+local by_site, was_checked = setmetatable({}, { __mode = "k" }), {}
+
+--- The cluster that a host of the inventory names.
+---@param host { vars: table }
+---@return table?
+local function options_of(host)
+  local vars = host.vars
+  return (vars.k8s_context or vars.k8s_kubeconfig)
+    and { context = vars.k8s_context, kubeconfig = vars.k8s_kubeconfig, namespace = vars.k8s_namespace } or nil
+end
+
+--- The host of the inventory whose cluster triage prints with this name.
+---@param name string
+---@return table?
+local function host_naming(name)
+  return list.filter(ops.try(function() return inventory.hosts() end, { "inventory.*" }) or {}, function(host)
+    return options_of(host) and (host.vars.k8s_context or "kubernetes") == name
+  end)[1]
+end
+
+--- The contexts of the kubeconfig. Listing them contacts no cluster, and runs no credential plugin.
+---@return table[]
+---@return any failure
+local function contexts()
+  local all, failure = ops.try(function() return k8s.contexts { kubeconfig = settings.kubernetes.kubeconfig } end,
+    { "k8s.config" })
+  return all or {}, failure
+end
+
+--- Whether a word of a selection names a cluster. A host of that name wins, and without an inventory any word may be
+--- a host. So there, a context of the kubeconfig counts only if it was checked before, at the same prompt.
+---@param name string
+---@return boolean
+function clusters.is_name(name)
+  local _, failure = ops.try(function() return inventory.hosts(name) end, { "inventory.*" })
+  if not failure then return false end
+  if was_checked[name] or list.contains(settings.kubernetes.contexts, name) or host_naming(name) then return true end
+  return failure.code ~= "inventory.not_chosen" and list.filter(contexts(), function(one)
+    return one.name == name
+  end)[1] ~= nil
+end
+
+--- Names a kubeconfig if triage checks no cluster.
+---@param site triage.Site
+---@param report triage.Report
+function clusters.report_unused(site, report)
+  if clusters.of(site)[1] then return end
+  local all, failure = contexts()
+  if failure then report:not_seen("the clusters of the kubeconfig: " .. failure.message) end
+  if not all[1] then return end
+  local names = list.map({ unpack(all, 1, math.min(#all, 5)) }, function(one) return one.name end)
+  local first = list.filter(all, function(one) return one.current end)[1] or all[1]
+  report:not_seen(("the clusters of %s (%s%s)"):format(first.file, table.concat(names, ", "), all[6] and ", ..." or ""),
+    nil, "add --context " .. reports.line(require("triage.lib.commands").quote(first.name)))
+end
 
 ---@param site triage.Site
 ---@return triage.Cluster[]
@@ -33,13 +87,15 @@ function clusters.of(site)
     found[#found + 1] = not is_known[key] and { name = options.context or "kubernetes", options = options,
       entry = entry, lua = file and ("k8s.connect{context = %q%s}"):format(options.context, file)
         or ("k8s.connect%q"):format(entry or options.context) } or nil
-    is_known[key] = true
+    is_known[key], was_checked[options.context or "kubernetes"] = true, true
   end
   for _, host in ipairs(site.hosts) do
-    local vars = host.vars
-    if vars.k8s_context or vars.k8s_kubeconfig then
-      add({ context = vars.k8s_context, kubeconfig = vars.k8s_kubeconfig, namespace = vars.k8s_namespace }, host.name)
-    end
+    if options_of(host) then add(options_of(host) --[[@as table]], host.name) end
+  end
+  for _, context in ipairs(site.contexts or {}) do
+    local host = host_naming(context)
+    add(host and options_of(host) or { context = context, kubeconfig = settings.kubernetes.kubeconfig },
+      host and host.name)
   end
   for _, context in ipairs(site.selection and {} or settings.kubernetes.contexts) do
     add { context = context, kubeconfig = settings.kubernetes.kubeconfig }

@@ -30,11 +30,12 @@ end
 
 ---@param db mysql.Database
 ---@param report triage.Report
+---@param is_root boolean  the account sees all tables
 ---@return nil
-local function read(db, report)
+local function read(db, report, is_root)
   -- Reading the counters opens each table, which can overload a server with many tables. Counting opens none.
   local count = db:query("SELECT COUNT(*) AS n " .. OWN_TABLES)[1].n
-  if count == 0 then
+  if count == 0 and not is_root then
     return report:not_seen("AUTO_INCREMENT counters (needs SELECT on the tables)", nil, "grant SELECT")
   end
   if count > limits.tables then
@@ -64,11 +65,13 @@ end
 --- A replica has the counters of its primary.
 ---@param seen triage.MysqlServer
 ---@param report triage.Report
+---@param host triage.Host
 ---@return nil
-return function(seen, report)
+return function(seen, report, host)
   if seen.values.read_only ~= "OFF" then return end
   if seen.is_crowded then return report:not_seen("AUTO_INCREMENT counters, because MySQL has few connections left") end
-  local _, failure = ops.try(function() return ops.deadline(server.patience(), read, seen.db, report) end,
-    { "deadline.exceeded", "mysql.timeout" })
+  local _, failure = ops.try(function()
+    return ops.deadline(server.patience(), read, seen.db, report, host.mysql_socket ~= nil)
+  end, { "deadline.exceeded", "mysql.timeout" })
   if failure then report:not_seen("AUTO_INCREMENT counters, because the server took too long to list them") end
 end

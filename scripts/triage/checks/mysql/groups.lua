@@ -1,6 +1,7 @@
 -- Finds the replication groups among the MySQL servers of a site. mysql_ha judges one primary with its replicas, and
 -- would advise a rejoin for a server that has nothing to do with them.
 local list, ops = require "ops.list", require "ops"
+local server = require "triage.checks.mysql.server"
 
 ---@class triage.MysqlMember
 ---@field name string
@@ -20,9 +21,11 @@ local function source_of(member, all)
   if not channel then return nil end
   local by_address = list.filter(all, function(other)
     local vars = other.host.vars
-    local port = tonumber(vars.mysql_replication_port or vars.mysql_port or 3306)
+    local port = tonumber(vars.mysql_replication_port or server.port(other.host))
     return other ~= member and channel.primary_port == port
-      and list.contains({ other.name, other.host.address, vars.mysql_replication_address }, channel.primary_host)
+      and (list.contains({ other.name, other.host.address, vars.mysql_replication_address }, channel.primary_host)
+        or other.host.reachable and list.contains(other.host.survey.lines.address, channel.primary_host)
+          and not channel.primary_host:find("^127%."))
   end)
   -- Separate groups often use the same ids, so an id counts only if it is unique.
   local by_id = list.filter(all, function(other)

@@ -88,15 +88,19 @@ end
 local function ask_mysql_ha(members)
   -- mysql.locks reports the blocked writers.
   local options, names, by_name = { max_lag = settings.mysql.lag, skips_sessions = true, without_ssh = {} }, {}, {}
+  local logins = {}
   for index, member in ipairs(members) do
-    names[index] = member.name
+    local host = member.host
+    names[index], logins[member.name] = member.name, host.mysql_socket and { db = member.seen.db, host = {
+      name = host.name, address = host.address,
+      vars = setmetatable({ mysql_port = server.port(host) }, { __index = host.vars }) } }
     -- mysql_ha reads hosts as root, and would wait again for one that does not answer.
     if not (member.host.reachable and member.host.is_root) then table.insert(options.without_ssh, member.name) end
     if member.seen.failure and is_late(member.seen.failure) then
       options.frozen = { name = member.name, message = "no answer within " .. ops.duration_text(server.patience()) }
     end
   end
-  local state = require("mysql_ha.lib.report").read(require("mysql_ha.lib.group").open(names), options)
+  local state = require("mysql_ha.lib.report").read(require("mysql_ha.lib.group").open(names, logins), options)
   for _, one in ipairs(state.servers) do by_name[one.name] = one end
   return state.findings, by_name
 end
@@ -117,6 +121,14 @@ local function report_finding(finding, member, facts, report)
   if member and finding.text:find(" is %d+ s behind") then
     problem.stage = "symptom"
     for _, line in ipairs(lag_evidence(member)) do table.insert(problem.evidence, line) end
+  end
+  local socket = member and member.host.mysql_socket
+  -- The procedures of mysql_ha take their login only from the inventory.
+  if socket and problem.next.run then
+    table.insert(problem.evidence, ("to use `opshost run %s`, add mysql_via=ssh mysql_user=root mysql_socket=%s to "
+      .. "the inventory"):format(table.concat(problem.next.run, " "), socket.path))
+    problem.next = problem.stage == "process" and { logs = server.unit(member.host) }
+      or { lua = "HOST.mysql:replica_channels()" }
   end
   -- A warning without a cure says what could not be read.
   if finding.is_warning and not finding.command then
@@ -180,12 +192,23 @@ end
 ---@param report triage.Report
 return function(hosts, report)
   local ends = ops.now() + settings.timeout * 0.9
-  for _, host in ipairs(hosts) do
-    if not server.has_login(host) then report:not_seen(server.NO_LOGIN, host.name) end
-  end
-  local members = {}
-  ops.each(list.filter(hosts, server.has_login), { parallel = settings.parallel }, function(host, index)
-    members[index], report.has_checked = member_of(host, report), true
+  local found = {}
+  ops.each(hosts, { parallel = settings.parallel }, function(host)
+    local seen = server.has_login(host) and server.of(host)
+    if not seen and server.is_absent(host) then
+      report:problem { host = host.name, stage = "process", text = "MySQL is down", harms = true,
+        subjects = server.subjects(host), next = { logs = server.unit(host) } }
+    elseif not seen then
+      server.report_no_login(host, report)
+    elseif seen.unseen then
+      report:not_seen(seen.unseen, host.name, seen.remedy)
+    else
+      if seen.note then report:note(seen.note, host.name) end
+      found[host], report.has_checked = member_of(host, report), true
+    end
+  end)
+  local members = list.map(list.filter(hosts, function(host) return found[host] end), function(host)
+    return found[host]
   end)
   ops.each(groups.of(members), { parallel = settings.parallel }, function(group) report_group(group, report, ends) end)
 end

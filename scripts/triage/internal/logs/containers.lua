@@ -1,5 +1,5 @@
 -- The checks logs.containers and logs.pods. The engine and the API server give each line its time.
-local docker, list, ops, ssh = require "docker", require "ops.list", require "ops", require "ssh"
+local docker, list, ops = require "docker", require "ops.list", require "ops"
 local clusters, dates = require "triage.checks.kubernetes.clusters", require "triage.lib.dates"
 local findings, lines = require "triage.internal.logs.findings", require "triage.internal.logs.lines"
 local format, settings = require "triage.lib.format", require("triage.library").settings
@@ -80,8 +80,7 @@ end
 local function connect(host)
   local entry = host.entry --[[@as any]]
   if host.vars.docker_endpoint then return docker.connect(entry) end
-  local via = host.ssh and settings.sudo and ssh.connect { host = entry or host.name, socket_user = "root" } or host.ssh
-  return docker.connect("unix:///var/run/docker.sock", { via = via })
+  return docker.connect("unix:///var/run/docker.sock", { via = host.ssh })
 end
 
 --- Whether the host has an engine that runs. A request to the socket of a stopped one would make systemd start it.

@@ -72,6 +72,7 @@ function certificates.judge(report, target, certificate, next, host)
     report:unknown { host = host, text = ("the certificate of %s has no readable date"):format(target.owner) }
     return
   end
+  report.has_checked = true
   local problem = certificates.problem(target.owner, certificate)
   if problem and target.is_catch_all then
     report:note(problem.text .. ", but only a catch-all server that serves nothing has it", host)

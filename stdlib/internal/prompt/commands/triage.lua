@@ -1,5 +1,9 @@
--- :triage [HOSTS]
+-- :triage [HOSTS] [--only CHECKS] [--sudo] [--context NAMES]
 local native = ...
+
+local text = native.internal("front/text")
+
+local LISTS = { { "--only", "only" }, { "--context", "contexts" } }
 
 ---@param request prompt.Request
 ---@return prompt.Done
@@ -7,6 +11,20 @@ return function(request)
   if request.rest ~= "" then request.usage("Separate hosts with commas") end
   local is_default = request.hosts == "local" and not native.chosen_inventory()
   local hosts = not is_default and request.hosts or nil
-  native.globals.require("triage.lib.run").print { hosts = hosts, prompt = true }
-  return { script = ('require("triage.lib.run").print { hosts = %s }'):format(hosts and native.lua_string(hosts)) }
+  local options = { hosts = hosts, sudo = request.options["--sudo"], prompt = true }
+  local fields = { ("hosts = %s"):format(hosts and native.lua_string(hosts)), options.sudo and "sudo = true" }
+  for _, option in ipairs(LISTS) do
+    local value, names = request.options[option[1]], {}
+    if value then
+      for name in (value .. ","):gmatch("(.-),") do names[#names + 1] = name end
+      options[option[2]] = names
+      fields[#fields + 1] = ("%s = { %s }"):format(option[2], table.concat(text.map(names, native.lua_string), ", "))
+    end
+  end
+  local ok, failure = pcall(native.globals.require("triage.lib.run").print, options)
+  -- A wrong selection or check is a mistake in the line, which needs no traceback.
+  if type(failure) == "string" then text.fail("usage.command", "%s", failure) end
+  if not ok and failure.code:find("^inventory%.") then text.fail("usage.command", "%s", failure.message) end
+  if not ok then error(failure, 0) end
+  return { script = ('require("triage.lib.run").print { %s }'):format(table.concat(fields, ", ")) }
 end

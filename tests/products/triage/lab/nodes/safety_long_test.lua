@@ -75,6 +75,24 @@ t.test("without root it finds what it can, and says what it could not see", func
   t.equal(texts(with_sudo.not_seen), "")
 end)
 
+t.test("workers that exit with 0 and are restarted are notes, while they wait and while they run", function()
+  local worker = "echo >>/tmp/batches; [ $(wc -l </tmp/batches) -le 4 ] || exec sleep 600"
+  during({ make = function()
+    machines.start("node1", "batches", { "Restart=always", "StartLimitIntervalSec=0" }, worker)
+    sh("dk1", ("docker run -d --name batches --network none --restart always lab/busybox:1 sh -c '%s'"):format(
+      "mkdir -p /tmp; " .. worker))
+  end, repair = function()
+    machines.stop("node1", "batches")
+    sh("node1", "rm -f /tmp/batches")
+    sh("dk1", "docker rm -f batches")
+  end }, function()
+    ops.wait_until(function()
+      local notes = texts(site:assert_healthy().notes)
+      return select(2, notes:gsub("batches%S* exits with 0, and has restarted 4 times", "")) == 2, notes
+    end, { timeout = "1m" })
+  end)
+end)
+
 t.test("a busy site, finished jobs and a reboot are not problems", function()
   local job = "mariadb -e 'CREATE TABLE IF NOT EXISTS app.busy (v TEXT); INSERT INTO app.busy VALUES (UUID())'"
   during({ make = function()

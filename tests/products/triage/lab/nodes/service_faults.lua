@@ -39,6 +39,24 @@ local faults = {
   unit("engine", { "Type=notify", "TimeoutStartSec=infinity" }, "echo 'waiting for the lock'; exec sleep 600", {
     name = "a service never finishes its start", source = "docker/for-linux: dockerd hangs on start forever",
     says = "^triage%-engine.service has been starting for .*waiting for the lock" }),
+  unit("cache", { "Restart=always", "MemoryMax=16M", "MemorySwapMax=0" }, [[import os, time
+if not os.path.exists("/run/triage-cache.once"):
+    open("/run/triage-cache.once", "w")
+    kept = b"x" * (100 << 20)
+os.remove("/run/triage-cache.once")
+time.sleep(600)]], { name = "a service was killed for memory once, and runs again", also = { "^node1 host.oom" },
+    says = "^triage%-cache.service has restarted 1 time, last .* %(killed [bf]" }),
+  { name = "an enabled service that handles SIGTERM was stopped", host = "node1", check = "services.units",
+    says = "^triage%-api.service is enabled, but stopped",
+    make = function()
+      sh("node1", [[printf '%s\n' [Service] Restart=on-failure [Install] WantedBy=multi-user.target [Service] \
+        "ExecStart=sh -c 'trap exit\\s0 TERM; touch /run/triage-api; sleep 600 & wait'" \
+        >/etc/systemd/system/triage-api.service; systemctl enable --now triage-api
+        until [ -e /run/triage-api ]; do sleep 0.1; done; systemctl stop triage-api]])
+    end,
+    repair = function()
+      sh("node1", "systemctl disable triage-api; rm /etc/systemd/system/triage-api.service /run/triage-api")
+    end },
   { name = "the name server is down", host = "node1", check = "services.dns",
     says = "^DNS fails: no name server answers %(127.0.0.9%)\n.*Temporary failure in name resolution",
     make = function()
