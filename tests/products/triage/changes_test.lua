@@ -113,6 +113,7 @@ t.test("a reboot and a crash loop are one line each, and the jobs of timers are 
   for age = 2000, 1000, -10 do
     for step, what in ipairs { "fail", "automatic", "stop", "start" } do log(age - step, what, "app") end
   end
+  log(990, "fail", "app") log(989, "automatic", "app")
   machine.write_file(root .. "/journal", table.concat(entries))
   sh(root, "mkdir -p run/systemd/system")
   stand_in(root, "journalctl", "cat " .. root .. "/journal")

@@ -25,15 +25,15 @@ end
 local function add_dpkg(lines, found, periods)
   local removed_at = {}
   for _, line in ipairs(lines) do
-    local time, action, name, old, new = line:match("^(%d+) (%l+) ([^:%s]+)%S* ?(%S*) ?(%S*)")
-    time = tonumber(time)
+    local seconds, action, name, old, new = line:match("^(%d+) (%l+) ([^:%s]+)%S* ?(%S*) ?(%S*)")
+    local time = tonumber(seconds) or 0
     if action == "until" then
       periods[#periods + 1] = { from = time, to = tonumber(name) or time }
     elseif action == "remove" or action == "purge" then
       -- A purge logs both actions.
       if time - (removed_at[name] or 0) > 600 then found[#found + 1] = change(time, name) end
       removed_at[name] = time
-    elseif time then
+    elseif action then
       found[#found + 1], removed_at[name] = change(time, name, action == "upgrade" and old or nil, new), nil
     end
   end

@@ -6,6 +6,7 @@ local null = require("ops").null
 ---@field number integer
 ---@field created number
 ---@field updated number  the last write to its object
+---@field is_reused boolean?  a rollback has given it a new number
 ---@field images table<string, string>  by container
 ---@field restarted_at string?  of `kubectl rollout restart`
 
@@ -31,6 +32,9 @@ local function revision_of(document)
   for _, entry in ipairs(field(document, "metadata", "managedFields") or {}) do
     revision.updated = math.max(revision.updated, dates.parse(entry.time) or 0)
   end
+  -- Only its number can change in a ControllerRevision.
+  revision.is_reused = document.revision ~= nil and revision.updated > created + 1
+    or field(document, "metadata", "annotations", "deployment.kubernetes.io/revision-history") ~= nil
   for _, kind in ipairs { "initContainers", "containers" } do
     for _, container in ipairs(field(template, "spec", kind) or {}) do
       revision.images[container.name] = container.image
@@ -86,14 +90,15 @@ return function(cluster, start)
     table.sort(revisions, function(a, b) return a.number < b.number end)
     for index, revision in ipairs(revisions) do
       local old = revisions[index - 1]
-      local is_rollback = old ~= nil and revision.created < old.created
+      local is_rollback = old ~= nil and (revision.is_reused or revision.created < old.created)
       local time = is_rollback and revision.updated or revision.created
       if is_rollback and time >= start and revisions.owner.kind == "Deployment" then
         -- The time of an earlier rollback is lost.
         time = index == #revisions and last_progress(cluster, revisions.namespace, revisions.owner.name) or 0
       end
       local verb = is_rollback and "rolled back" or revision.number == 1 and "created" or "rolled out"
-      found[#found + 1] = time >= start and { time = time, kind = "rollout", name = name, verb = verb,
+      -- The fraction keeps the revisions of one second in their order.
+      found[#found + 1] = time >= start and { time = time + index / 1000, kind = "rollout", name = name, verb = verb,
         text = ("%s %s (revision %d): %s"):format(name, verb, revision.number, difference(revision, old)) } or nil
     end
   end

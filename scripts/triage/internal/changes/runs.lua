@@ -26,7 +26,7 @@ local function changes_of(all, matches)
   for _, sent in ipairs(all) do
     if not is_listed[sent.run] and matches(sent) then
       is_listed[sent.run] = true
-      local what = ("opshost %s, by %s"):format(COMMANDS[sent.procedure] or "run " .. sent.procedure, sent.by)
+      local what = ("opshost %s, by %s"):format(COMMANDS[sent.procedure] or ("run " .. sent.procedure), sent.by)
       found[#found + 1] = { time = sent.time, kind = "run", name = sent.run, verb = "of " .. what,
         text = ("%s: %s (run %s)"):format(what, sent.state, sent.run) }
     end

@@ -60,7 +60,8 @@ end
 ---@param is_daemon boolean?
 ---@return { time: number, verb: string }[]
 local function actions_of(jobs, is_daemon)
-  local actions, is_restarting = {}, false
+  -- A list that was cut may begin in the middle of a restart.
+  local actions, is_restarting = {}, jobs[1].what == "more"
   for _, job in ipairs(jobs) do
     local last, verb = actions[#actions], nil
     local follows = last and job.time - last.time <= RESTART and last.verb

@@ -9,7 +9,8 @@ t.test("a new image, a restart and a rollback are told apart", function()
     k set image deployment/shop web=web:2; settled
     k rollout restart deployment/shop; settled
     k set image deployment/shop web=web:3; settled
-    k rollout undo deployment/shop --to-revision 1; settled]])
+    k rollout undo deployment/shop --to-revision 1; settled
+    k rollout undo deployment/shop; settled]])
   local inventory = tools.inventory("control ansible_connection=local k8s_context=admin k8s_kubeconfig="
     .. os.getenv("LAB_K8S_KUBECONFIG"))
   local result = machine.read({ OPSHOST, "run", "--observe-only", "-i", inventory, "triage.changes", "--since=5m",
@@ -21,6 +22,6 @@ t.test("a new image, a restart and a rollback are told apart", function()
     end
   end
   table.sort(texts)
-  t.equal(texts, { "rolled back (revision 5): image web:3 -> web:1", "rolled out (revision 2): image web:2",
-    "rolled out (revision 3): restart", "rolled out (revision 4): image web:2 -> web:3" })
+  t.equal(texts, { "rolled back (revision 6): image web:1 -> web:3", "rolled out (revision 2): image web:2",
+    "rolled out (revision 3): restart" })
 end)
