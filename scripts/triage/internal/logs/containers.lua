@@ -136,7 +136,7 @@ end
 local function pods(cluster, report)
   local chosen, is_chosen = {}, {}
   for _, pod in ipairs(cluster.handle:pods(clusters.scope(cluster))) do
-    local owner = pod.owner or "pod/" .. pod.name
+    local owner = pod.owner or ("pod/" .. pod.name)
     if pod.phase == "Running" and not pod.ending and (pod.restarts > 0 or not pod.ready)
       and not is_chosen[pod.namespace .. owner] and not clusters.is_ignored(pod.namespace, owner) then
       is_chosen[pod.namespace .. owner] = true

@@ -9,19 +9,19 @@
 local lines = require "triage.internal.logs.lines"
 
 local COUNTING = [=[
-function quoted(text) { gsub(/'/, "'\"'\"'", text); return "'" text "'" }
-function whole(number) { return sprintf("%.0f", number) }
-function clock(   line) { getline line < "/proc/uptime"; close("/proc/uptime"); return line + 0 }
-function is_late() { return clock() > ends }
-function limited(command,   left) {
+ function quoted(text) { gsub(/'/, "'\"'\"'", text); return "'" text "'" }
+ function whole(number) { return sprintf("%.0f", number) }
+ function clock(   line) { getline line < "/proc/uptime"; close("/proc/uptime"); return line + 0 }
+ function is_late() { return clock() > ends }
+ function limited(command,   left) {
   left = ends - clock()
   return (has_timeout ? "timeout -s KILL " whole(left < 1 ? 1 : left + 0.5) " " : "") command
 }
-function begin_log(kind, unit, path) {
+ function begin_log(kind, unit, path) {
   print "log", kind, unit, path
   keys = 0; split("", number_of); split("", count); split("", newest); split("", lately); is_suspect = 0
 }
-function end_log(   k, i, n, slot, text) {
+ function end_log(   k, i, n, slot, text) {
   for (k = 1; k <= keys; k++) if (lately[writer[k]] >= repeats) {
     n = split(slots[k], slot, " "); text = ""
     for (i = 1; i <= n; i++) text = text "," oldest[k, slot[i]] ":" newest[k, slot[i]] ":" count[k, slot[i]]
@@ -29,7 +29,7 @@ function end_log(   k, i, n, slot, text) {
   }
   fflush()
 }
-function add(name, age, priority, text,   key, k, slot) {
+ function add(name, age, priority, text,   key, k, slot) {
   if (text ~ /HTTP\/[0-9.]+\\?" [0-9][0-9][0-9] |\/[-+0-9]+\/[-+0-9]+\/[-+0-9]+ [0-9][0-9][0-9] /) {
     if (text !~ /(" |\/[-+0-9]+ )50[0234] /) return
     key = "5xx" (text ~ /NOSRV/)
@@ -56,17 +56,17 @@ function add(name, age, priority, text,   key, k, slot) {
   if (age > oldest[k, slot]) oldest[k, slot] = age
   if (age < newest[k, slot]) newest[k, slot] = age
 }
-function close_entry(name) {
+ function close_entry(name) {
   if (name in held) add(name, held_age[name], held_priority[name], held[name])
   delete held[name]; delete in_trace[name]
 }
-function close_entries(   name, names) {
+ function close_entries(   name, names) {
   for (name in held) names[name] = 1
   for (name in names) close_entry(name)
 }
-function is_exception(text) { return text ~ /^[A-Za-z0-9_.$]*(Error|Exception)( \[[A-Z_]+\])?(:|$)/ }
+ function is_exception(text) { return text ~ /^[A-Za-z0-9_.$]*(Error|Exception)( \[[A-Z_]+\])?(:|$)/ }
 # Joins a stack trace to one entry, as lines.reader does for containers. Such an entry has the priority 2.
-function read_line(name, age, priority, text,   is_frame) {
+ function read_line(name, age, priority, text,   is_frame) {
   gsub(/\033\[[0-9;]*m|\r$/, "", text)
   if (text == "") return
   if (name in held && held_age[name] - age > 5) close_entry(name)
@@ -88,14 +88,14 @@ function read_line(name, age, priority, text,   is_frame) {
   }
 }
 # Triage has come in through these programs. What they log is about its own login, or about scanners.
-function is_login(name) { return name ~ /^(sudo|su|sshd(-[a-z]+)?|systemd-logind)$/ }
-function age_of(time) { return time > now ? 0 : int(now - time) }
+ function is_login(name) { return name ~ /^(sudo|su|sshd(-[a-z]+)?|systemd-logind)$/ }
+ function age_of(time) { return time > now ? 0 : int(now - time) }
 ]=]
 
 local JOURNAL = [=[
 # Reads the last `most` entries with an age from `skipped` to `reach`. Returns the age that it has reached, or -1 if
 # there is nothing older to read. Leaves the number of entries of each unit in `share`.
-function journal_sample(matches, skipped, reach, most,   command, line, n, i, j, part, field, value, name, age, bytes,
+ function journal_sample(matches, skipped, reach, most,   command, line, n, i, j, part, field, value, name, age, bytes,
   entry) {
   command = "TZ=UTC0 " limited("journalctl -q --system --no-pager -a -r -o verbose " fields " -n " most) \
     (skipped ? " --until @" whole(now - skipped + 1) : "") matches \
@@ -138,20 +138,21 @@ function journal_sample(matches, skipped, reach, most,   command, line, n, i, j,
   if (n < most && is_late()) { if (!skipped) print "late the journal"; return -1 }
   return n >= most || bytes >= 8000000 ? entry[n] : -1
 }
-function note_start(unit, age) {
+ function note_start(unit, age) {
   if (!(unit in last_start) || age < last_start[unit]) last_start[unit] = age
   if (age > first_start[unit]) first_start[unit] = age
 }
 # Earlier periods are read only if there is something to compare with them.
-function journal_history(matches, reached,   i, n, ages) {
+ function journal_history(matches, reached,   i, n, ages) {
   n = split("300 1800 7200 28800 86400 259200", ages, " ")
   if (reached >= 0 && is_suspect && !is_late())
     reached = journal_sample(matches, reached + 1, HISTORY, reached < recent ? 600 : 2500)
   for (i = 1; i <= n && reached >= 0 && is_suspect && !is_late(); i++)
     if (ages[i] > reached) reached = journal_sample(matches, ages[i], HISTORY, 600)
+  if (is_suspect && is_late() && !said_late++) print "late the journal's earlier periods"
   end_log()
 }
-function read_journal(   reached, unit, command, quiet, starts, names, n) {
+ function read_journal(   reached, unit, command, quiet, starts, names, n) {
   fields = "--output-fields=MESSAGE,PRIORITY,_SYSTEMD_UNIT,UNIT,_PID,_TRANSPORT,SYSLOG_IDENTIFIER,CONTAINER_NAME"
   begin_log("journal", "-", "")
   reached = journal_sample("", 0, recent, 3000)
@@ -187,7 +188,7 @@ function read_journal(   reached, unit, command, quiet, starts, names, n) {
 local FILES = [=[
 # Reads a part of a file. Returns the age of its first line, or -1. `upto` is the age of its end, if that is known.
 # Lines without any time count as 2 s each, back from the file's last change, so that their order can be judged.
-function file_sample(command, is_cut, upto,   n, i, line, text, time, age, first, name, dated, place) {
+ function file_sample(command, is_cut, upto,   n, i, line, text, time, age, first, name, dated, place) {
   command = command " 2>/dev/null | tr -d '\\000' | cut -b 1-1500"
   while ((command | getline line) > 0) if (!is_cut || i++) text[++n] = line
   close(command)
@@ -222,11 +223,11 @@ function file_sample(command, is_cut, upto,   n, i, line, text, time, age, first
   print "span", first, (upto < 0 ? age : upto)
   return first
 }
-function blocks(path, first, count) {
+ function blocks(path, first, count) {
   return limited("dd if=" quoted(path) " bs=32768 skip=" whole(first) " count=" count)
 }
 # Reads the end of a file, then parts at growing distances from it, and its beginning. Returns the age of that.
-function file_samples(path, size, upto, tail,   total, first, age, distance) {
+ function file_samples(path, size, upto, tail,   total, first, age, distance) {
   total = int(size / 32768) + 1; first = total > tail + 2 ? total - tail : 0
   age = file_sample(blocks(path, first, tail + 3), first > 0, upto)
   for (distance = 3 * tail; first > 0 && age < HISTORY && is_dated && is_suspect && !is_late(); distance *= 3) {
@@ -235,7 +236,7 @@ function file_samples(path, size, upto, tail,   total, first, age, distance) {
   }
   return first ? -1 : age
 }
-function read_file(unit, size, born,   age, command, line, older, f, field, ended) {
+ function read_file(unit, size, born,   age, command, line, older, f, field, ended) {
   begin_log("file", unit, path)
   zone = host_zone; is_dated = ""
   age = file_samples(path, size, 0, 12)
@@ -257,13 +258,13 @@ function read_file(unit, size, born,   age, command, line, older, f, field, ende
   if (born > 0 && age >= 0 && is_dated && age_of(born) > age) print "span", age_of(born), age
   end_log()
 }
-function consider(path, unit,   i) {
+ function consider(path, unit,   i) {
   if (path in unit_of) { if (unit_of[path] == "-") unit_of[path] = unit; return }
   for (i in remote) if (index(path, remote[i] "/") == 1) { unit_of[path] = unit; print "remote", path; return }
   unit_of[path] = unit; paths[++path_count] = path
 }
 # The logs that processes have open for writing. Two processes of each name in each unit stand for all of them.
-function find_open_files(has_journal,   command, line, pid, unit, group, list, n, seen, path, name) {
+ function find_open_files(has_journal,   command, line, pid, unit, group, list, n, seen, path, name) {
   command = "cd /proc && grep -sH '' [0-9]*/cgroup [0-9]*/comm"
   while ((command | getline line) > 0) {
     pid = line + 0
@@ -290,7 +291,7 @@ function find_open_files(has_journal,   command, line, pid, unit, group, list, n
   }
   close(command)
 }
-function read_files(has_journal,   i, n, list, command, line, f, known, order, done) {
+ function read_files(has_journal,   i, n, list, command, line, f, known, order, done) {
   split(ENVIRON["REMOTE"], remote, "\n")
   n = split(ENVIRON["LISTED"], list, "\n")
   for (i = 1; i <= n; i++) if (list[i] != "") consider(list[i], "-")

@@ -1,19 +1,19 @@
 -- Functions for awk that read the time of a log line. They need the variables `now` and `this_year`, and `zone`: the
 -- seconds that the host's time zone is ahead of UTC. The prompt's :logs uses them too.
 return [=[
-function seconds(year, month, day, time,   part) {
+ function seconds(year, month, day, time,   part) {
   split(time, part, ":")
   if (month < 3) { year--; month += 12 }
   day += 365 * year + int(year / 4) - int(year / 100) + int(year / 400) + int((153 * (month - 3) + 2) / 5) - 719469
   return day * 86400 + part[1] * 3600 + part[2] * 60 + part[3]
 }
-function month_of(name) { return (index("JanFebMarAprMayJunJulAugSepOctNovDec", name) + 2) / 3 }
-function offset_of(zone) {
+ function month_of(name) { return (index("JanFebMarAprMayJunJulAugSepOctNovDec", name) + 2) / 3 }
+ function offset_of(zone) {
   gsub(/[: ]/, "", zone)
   return (zone ~ /^-/ ? -60 : 60) * (substr(zone, 2, 2) * 60 + substr(zone, 4, 2))
 }
 # The time of a line in seconds since 1970, or 0. A time without a zone is in `zone`, and one without a year is recent.
-function time_of(line,   head, time, rest, n, f, year, month, day) {
+ function time_of(line,   head, time, rest, n, f, year, month, day) {
   if (line ~ /^[{]/) {
     if (!match(line, /"(@?timestamp|time|ts|t|date|datetime|asctime)": ?/)) return 0
     line = substr(line, RSTART + RLENGTH)
