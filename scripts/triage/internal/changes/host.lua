@@ -132,9 +132,12 @@ function host_changes.read(host, age)
       or problem.message
     return {}, {}
   end
+  local remedy = host.sudo_remedy or host.is_local and "run opshost as root" or "add --sudo"
   ops.each({ by_command, containers }, { parallel = 2 }, function(read)
     local changes, missing = read(host, age)
-    table.move(missing, 1, #missing, #unseen + 1, unseen)
+    for _, text in ipairs(missing) do
+      unseen[#unseen + 1] = text:gsub("%(use %-%-sudo", function() return "(" .. remedy end)
+    end
     for _, change in ipairs(changes) do
       change.time = change.time - host.survey.clock_offset
       found[#found + 1] = change.time >= start and change or nil
