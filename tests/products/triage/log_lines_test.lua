@@ -75,4 +75,7 @@ t.test("secrets are masked", function()
     nginx("error", REFUSED, nil, "/a?sig=hunter2"), "ERROR " .. ("x"):rep(1377) .. " db://app:hunter2-and-more@db" } do
     t.truthy(not lines.shown(text):find("hunter"), text)
   end
+  local crashed = {}
+  require("triage.lib.last_lines").add(crashed, { "cannot open mysql://app:hunter2@db/shop" })
+  t.equal(crashed.evidence, { "cannot open mysql://app:***@db/shop" })
 end)
