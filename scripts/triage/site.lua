@@ -3,8 +3,7 @@
 local data, ops = require "data", require "ops"
 local run = require "triage.lib.run"
 
----@diagnostic disable-next-line: undefined-field (each run sets ops.args, so the stubs lack it)
-local words = ops.args
+local words = { ... }
 local ARGUMENTS = "[HOSTS] [--only CHECKS] [--sudo] [--context NAMES] [--json]"
 local USAGE = "usage: opshost run [-i INVENTORY] triage.site " .. ARGUMENTS .. [[
 

@@ -134,7 +134,9 @@ local function problem_of(host, unit, found, log)
     may_serve = unit_facts.may_serve(unit, log.lines) }
   last_lines.add(problem, log.lines)
   -- What a unit has logged before a stop by hand is not the reason for that stop.
-  if unit.ActiveState == "inactive" then problem.needs = {} end
+  if unit.ActiveState == "inactive" then
+    problem.needs, problem.evidence = {}, { problem.evidence[#problem.evidence] }
+  end
   return problem
 end
 

@@ -104,26 +104,35 @@ end
 ---@param lines string[]
 ---@param block triage.Block
 ---@param margin string
-local function append_details(lines, block, margin)
-  local finding, shown = block.finding, {}
+---@param shown string[]  the evidence of its causes, which is not repeated
+local function append_details(lines, block, margin, shown)
+  local finding, known = block.finding, #shown
   ---@param evidence string[]
   ---@param most integer
   local function append_evidence(evidence, most)
     for index, line in ipairs(evidence) do
-      if index <= most and not shown[line] then append(lines, margin .. "  | ", margin .. "  |   ", line) end
-      shown[line] = true
+      local is_new = index <= most
+      for position, other in ipairs(shown) do
+        is_new = is_new and line ~= other and not (position <= known and line:sub(-#other) == other)
+      end
+      if is_new then
+        append(lines, margin .. "  | ", margin .. "  |   ", line)
+        shown[#shown + 1] = line
+      end
     end
   end
   append_evidence(finding.evidence, finding.follows and MAX_EFFECT_EVIDENCE or #finding.evidence)
-  local commands = { (not finding.follows or finding.stage ~= "symptom") and finding.command or nil }
+  -- A symptom or a logged error ends with its cause. A unit or a replica may need a repair of its own.
+  local is_passing = finding.follows and (finding.stage == "symptom" or finding.check:find("^logs"))
+  local commands = { not is_passing and finding.command or nil }
   for index, part in ipairs(block.parts) do
     if index > MAX_PARTS then
       lines[#lines + 1] = ("%s  also: %s (see --json)"):format(margin, count(#block.parts - MAX_PARTS, "more finding"))
       break
     end
     append(lines, margin .. "  also: ", margin .. "    ", part.text)
-    append_evidence(part.evidence, 1)
-    if part.command and (part.stage == "state" or not commands[1] and not finding.follows) then
+    append_evidence(part.evidence, finding.follows and part.stage == "symptom" and 0 or 1)
+    if part.command and not is_passing and (part.stage == "state" or not commands[1]) then
       add_once(commands, part.command)
     end
   end
@@ -155,8 +164,8 @@ end
 local function summary_line(result, roots, all)
   local problems = #list.filter(roots, function(block) return block.finding.kind == "problem" end)
   local effects = #all - #roots
-  local found = count(problems, "problem") .. (result.unknown > 0 and (", %d unknown"):format(result.unknown) or "")
-    .. (effects > 0 and " with " .. count(effects, "effect") or "")
+  local found = count(problems, "problem") .. (effects > 0 and " with " .. count(effects, "effect") or "")
+    .. (result.unknown > 0 and (", %d unknown"):format(result.unknown) or "")
   if result.healthy then found = result.complete == false and "incomplete, with 0 problems" or "no problem found" end
   return ("%s; %s%s passed (%.1f s)"):format(found, count(result.passed, "check"),
     result.hosts > 0 and " on " .. count(result.hosts, "host") or "", result.seconds)
@@ -172,16 +181,17 @@ function layout.text(result)
   end
   local margin = (" "):rep(width + 2)
   ---@param block triage.Block
-  local function append_block(block)
+  ---@param shown string[]
+  local function append_block(block, shown)
     local finding, name = block.finding, name_of(block) ~= previous and name_of(block) or ""
     if #name > width then lines[#lines + 1], name = name, "" end
     append(lines, name .. margin:sub(#name + 1), margin .. "    ", (finding.follows and "so probably: " or "")
       .. (finding.kind == "unknown" and "unknown: " or "") .. finding.text)
-    append_details(lines, block, margin)
+    append_details(lines, block, margin, shown)
     previous = name_of(block)
-    for _, effect in ipairs(block.effects) do append_block(effect) end
+    for _, effect in ipairs(block.effects) do append_block(effect, { unpack(shown) }) end
   end
-  for _, root in ipairs(roots) do append_block(root) end
+  for _, root in ipairs(roots) do append_block(root, {}) end
   append_remarks(lines, "note", result.notes)
   append_remarks(lines, "not seen", list.filter(result.not_seen, function(one) return one.remedy ~= false end))
   lines[#lines + 1] = summary_line(result, roots, all)

@@ -36,7 +36,7 @@ end
 
 function tools.inventory(text)
   local file = machine.temp() .. "/hosts.ini"
-  machine.write_file(file, (text:gsub("%$([%u_]+)", os.getenv)))
+  machine.write_file(file, (text:gsub("%$([%u%d_]+)", os.getenv)))
   return file
 end
 

@@ -50,7 +50,7 @@ time.sleep(600)]], { name = "a service was killed for memory once, and runs agai
     says = "^triage%-api.service is enabled, but stopped",
     make = function()
       sh("node1", [[printf '%s\n' [Service] Restart=on-failure [Install] WantedBy=multi-user.target [Service] \
-        "ExecStart=sh -c 'trap exit\\s0 TERM; touch /run/triage-api; sleep 600 & wait'" \
+        "ExecStart=sh -c 'trap : TERM; touch /run/triage-api; sleep 600 & wait; exit 0'" \
         >/etc/systemd/system/triage-api.service; systemctl enable --now triage-api
         until [ -e /run/triage-api ]; do sleep 0.1; done; systemctl stop triage-api]])
     end,
