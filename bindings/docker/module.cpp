@@ -287,7 +287,8 @@ void declare_errors(Module& module) {
   module.error<EngineRefusal>("docker.server", "the engine failed while handling the request",
                               "check the engine's log: journalctl -u docker");
   module.error<EngineRefusal>("docker.permission", "no permission to use the engine or its socket",
-                              "run opshost as root or as a member of the socket's group");
+                              "over ssh, use --sudo, or set ssh_as_user=root in the inventory; on this machine, run "
+                              "opshost as root or as a member of the socket's group");
   module.error("docker.unreachable", "no connection to the engine", "check that the engine runs, and its endpoint");
   module.error("docker.connection_lost", "the connection was lost before the answer was complete",
                "check that the engine still runs; for a change check err.maybe_applied before you repeat it");

@@ -203,8 +203,7 @@ void declare_file_errors(Module& module) {
                             "check the path for typos, and the type of file at it");
   module.error<FileFailure>(
       "ssh.permission", "the user has no permission for this",
-      "use as_user = \"root\" where the function takes it and sudo allows it, log in as another user, or change the "
-      "permissions");
+      "use --sudo, ssh_as_user=root in the inventory, or as_user = \"root\" in the call; or change the permissions");
   module.error("ssh.wrong_type",
                "the path is a directory where a file is needed, or a file where a directory is needed",
                "check the path for typos, and the type of file at it");
@@ -270,7 +269,7 @@ void declare_command_errors(Module& module) {
                               "create the directory, or check its permissions");
   module.error("ssh.as_user", "sudo, su or doas does not allow this login to run the command as that user",
                "check as_user_method and as_user_password. A rule in sudoers or doas.conf has to allow /bin/sh as that "
-               "user; one for `su - USER` is not enough");
+               "user; if it allows only su, set as_user_method to \"sudo su -\"");
 }
 
 void declare(Module& module) {
@@ -289,7 +288,7 @@ void declare(Module& module) {
       "- What a login (.bashrc) or sudo prints before the command starts is not part of the output.\n"
       "- A login that does not start the command (nologin, ForceCommand) raises ssh.shell.\n"
       "- A tracked command that SIGINT or SIGPIPE ends has the exit code 128 + the signal's number. With requiretty in "
-      "sudoers, with su and with doas, every command with as_user has this for all signals.\n"
+      "sudoers, with su, `sudo su -` and doas, every command with as_user has this for all signals.\n"
       "- Without GNU cp on the host, or with only SFTP, a replaced file may lose its attributes; a warning says so.\n"
       "- A file is replaced by a rename, as in `local`: other hard links keep the old content, and a mount point is "
       "refused.");

@@ -16,8 +16,12 @@ namespace opshost::ssh {
 /// false: no agent; true: the one in SSH_AUTH_SOCK; text: path of the agent's socket.
 using AgentChoice = std::variant<bool, std::string>;
 
-enum class AsUserMethod : std::uint8_t { sudo, su, doas };
-OPSHOST_ENUM(AsUserMethod, "The program that `as_user` uses", (sudo, "sudo"), (su, "su"), (doas, "doas"))
+enum class AsUserMethod : std::uint8_t { sudo, su, doas, sudo_login, su_login, sudo_su };
+OPSHOST_ENUM(AsUserMethod, "The program that `as_user` uses", (sudo, "sudo"), (su, "su"), (doas, "doas"),
+             (sudo_login, "sudo -i"), (su_login, "su -"), (sudo_su, "sudo su -"))
+
+/// A text is one of the methods with paths or flags. lua/switch_method.lua checks it.
+using AsUserChoice = std::variant<AsUserMethod, std::string>;
 
 struct ConnectOptions {
   std::string host{};
@@ -28,7 +32,8 @@ struct ConnectOptions {
   Secret passphrase{};
   Secret password{};
   std::optional<std::string> as_user{};  ///< applied by lua/default_user.lua
-  std::optional<AsUserMethod> as_user_method{};
+  std::optional<bool> follow_become{};   ///< applied by lua/inventory.lua
+  std::optional<AsUserChoice> as_user_method{};
   Secret as_user_password{};
   std::optional<std::string> socket_user{};
   std::optional<AgentChoice> agent{};
@@ -53,9 +58,14 @@ OPSHOST_RECORD(
      "file of the private key, or of a public key whose private key is in the agent; default is ssh_config's "
      "IdentityFile, or ~/.ssh/id_*"),
     (passphrase, "passphrase of the private key, an ops.secret"), (password, "password for the login, an ops.secret"),
-    (as_user, "default of `as_user` for the commands, files, jobs and sockets of this handle: \"root\""),
+    (as_user,
+     "default of `as_user` for the commands, files, jobs and sockets of this handle: \"root\". Default is the user of "
+     "--sudo, or ssh_as_user of the inventory. false, here or in a call, means the login"),
+    (follow_become, "follow ansible_become and its related variables, as with `-i ansible.cfg`, in any inventory"),
     (as_user_method,
-     "how all calls with as_user become that user, unless the login is that user; default is sudo. In an inventory: "
+     "how all calls with as_user become that user, unless the login is that user; default is sudo. \"sudo -i\", \"su "
+     "-\" and \"sudo su -\" give the user's login environment. Paths and flags are allowed: \"/opt/bin/sudo -E\". In "
+     "an inventory: "
      "ssh_as_user_method or ansible_become_method"),
     (as_user_password,
      "password in all calls with as_user that give none, an ops.secret: the login's for sudo and doas, the other "

@@ -238,7 +238,7 @@ declare_step("rebooted", "Reboot a host once in this run, and wait until it is u
 })
 
 module.record("TargetOptions", "How ready steps work on a target", {
-  { "as_user", "string", "the user of all steps; default: that of the connection; false: the login" },
+  { "as_user", "string|boolean", "the user of all steps; default: that of the connection; false: the login" },
   { "container", "string", "for a pod: its container" },
   { "backups", "string", "an absolute path: the directory for backups on the target, owned by that user" },
 })

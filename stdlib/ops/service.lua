@@ -28,12 +28,12 @@ module.record("ServiceStatus", "The state of a service", {
   { "seen", "string", "the answer of the manager: \"active (running)\"", required = true },
 })
 module.record("ServiceOptions", "How to manage a service", {
-  { "as_user", "string", "run as this user: \"root\"; false: as the login of a host" },
+  { "as_user", "string|boolean", "run as this user: \"root\"; false: as the login of a host" },
   { "as_user_password", "secret", "the password for sudo" },
   { "timeout", "duration", "timeout of each command; a step may raise the default", default = "60s" },
 })
 module.record("ServiceWaitOptions", "How to wait for a service", {
-  { "as_user", "string", "run as this user: \"root\"; false: as the login of a host" },
+  { "as_user", "string|boolean", "run as this user: \"root\"; false: as the login of a host" },
   { "as_user_password", "secret", "the password for sudo" },
   { "timeout", "duration", "how long to wait", default = "60s" },
   { "every", "duration", "pause between two polls", default = "1s" },

@@ -18,7 +18,7 @@ module.record("NodeOptions", "How to reach keepalived on a host", {
   { "file", "string", "its configuration file, which also selects one of several daemons; default: that of the running "
     .. "daemon, else /etc/keepalived/keepalived.conf" },
   { "service", "string", "its name in the service manager", default = "keepalived" },
-  { "as_user", "string", "run all commands as this user: \"root\"" },
+  { "as_user", "string|boolean", "run all commands as this user: \"root\"; false: as the login of a host" },
   { "as_user_password", "secret", "the password for sudo" },
   { "timeout", "duration", "how long one command may take", default = "30s" },
 })

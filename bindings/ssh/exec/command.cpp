@@ -322,8 +322,8 @@ Awaitable<CommandResult> run_line_once(Call& call, std::shared_ptr<Connection> c
   const CommandToken token;
   RemoteCommand remote(call, *connection, options, token, job.mark);
   const UserSwitch how = user_switch(*connection, options.as_user_password);
-  std::string line = bare_sudo ? bare_sudo_line(command, options, token, how.sudo_needs_terminal)
-                               : command_line(command, options, token, how);
+  std::string line =
+      bare_sudo ? bare_sudo_line(command, options, token, how) : command_line(command, options, token, how);
   co_await run_to_end(call, connection, command, options, job, remote, token, std::move(line));
   const bool no_directory = options.cwd && remote.found_no_directory();
   CommandResult result = remote.finish();
@@ -366,7 +366,7 @@ Awaitable<CommandResult> run_command(Call& call, std::shared_ptr<Connection> con
                                      RunOptions options, AsJob job) {
   check_command(command, options);
   // Do not send a wrong password twice: that could lock the account.
-  const bool may_be_bare = options.as_user && user_switch(*connection).method == AsUserMethod::sudo &&
+  const bool may_be_bare = options.as_user && user_switch(*connection).is_plain_sudo() &&
                            options.as_user_password.empty() && !options.cwd && options.env.empty() && job.name.empty();
   const bool was_bare = may_be_bare && connection->bare_sudo.contains(*options.as_user);
   std::optional<Error> refused;

@@ -109,33 +109,73 @@ std::string marks_after_sudo(const CommandToken& token) {
 /// English. After the user's name, -c goes to the shell, and su keeps the command in its session.
 constexpr std::string_view kSu =
     R"sh( PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin USER="$2" LOGNAME="$2" )sh"
-    R"sh(TERM="${TERM-dumb}" LANG="${LANG-C}" LC_MESSAGES=C su -s /bin/sh -- "$2" -c "unset LC_MESSAGES; $1")sh";
+    R"sh(TERM="${TERM-dumb}" LANG="${LANG-C}" LC_MESSAGES=C )sh";
 
 /// doas reads a password only from a terminal, and discards what was typed before its prompt. So this line reads the
 /// password from stdin, and script(1) of util-linux provides a terminal for the prompt alone: the command gets the
 /// channel's own streams (7 to 9) and a session without a terminal. Descriptor 5 is a pipe to type into. Each further
 /// prompt gets an empty line. A printf that is not built in would show the password to all users.
-std::string doas_with_password(const CommandToken& token) {
+std::string doas_with_password(const std::string& doas, const CommandToken& token) {
   return R"sh(if script -V >/dev/null 2>&1 && [ "$(command -v printf)" = printf ]; then printf )sh" +
          token.password_wanted() +
          R"sh( >&2; IFS= read -r opshost_answer || exit; exec 7<&0 8>&1 9>&2; )sh"
          R"sh(exit "$(: | { exec 5<>/dev/fd/0; { )sh" +
-         token.assignment() +
-         R"sh( opshost_script=$1 opshost_user=$2 SHELL=/bin/sh script -qec 'doas -u "$opshost_user" /bin/sh -c )sh"
+         token.assignment() + R"sh( opshost_script=$1 opshost_user=$2 SHELL=/bin/sh script -qec ')sh" + doas +
+         R"sh( -u "$opshost_user" /bin/sh -c )sh"
          R"sh("exec setsid /bin/sh -c \"\$0\"" "$opshost_script" <&7 >&8 2>&9 7<&- 8>&- 9>&-; exit' )sh"
          R"sh(/dev/null <&5 3>&- 5<&-; echo $? >&3; } | )sh"
          R"sh(while [ -n "$(dd bs=4096 count=1 2>/dev/null | od -An)" ]; do )sh"
          R"sh(printf '%s\n' "$opshost_answer" >&5; opshost_answer=; done; } 3>&1)"; fi; )sh";
 }
 
+/// Sets $1 and $2 for a method that starts the user's login shell, which may be csh or fish, and $3 to a line for that
+/// shell. `sudo -i` lets the shell expand "$" and drops line breaks, so the script travels as a format of printf. On
+/// the way to the host "~" stands for its backslash, which each level of quotes would multiply.
+std::string arguments_for_login(const std::string& script, const std::string& user) {
+  std::string format;
+  for (const char letter : script) {
+    const auto code = static_cast<unsigned char>(letter);
+    if (code >= ' ' && code < '~' && std::string_view(R"($'"`\!%)").find(letter) == std::string_view::npos) {
+      format += letter;
+      continue;
+    }
+    format += '~';
+    for (const unsigned shift : {6U, 3U, 0U}) format += static_cast<char>('0' + ((code >> shift) & 7U));
+  }
+  return R"sh(set -- "$(printf %s ')sh" + format + R"sh(' | tr '~' '\\')"; set -- "eval \"\`printf '$1'\`\"" )sh" +
+         shell_word(user) + R"sh( "exec /bin/sh -c 'eval \"\$(printf \"\$1\")\"' /bin/sh '$1'"; )sh";
+}
+
+/// A rule in sudoers may allow su only with fixed arguments. The user's shell then reads $3 from its stdin, and the
+/// rest of stdin follows. cat runs in the background, so that the line ends with the command.
+std::string sudo_su_line(const RunOptions& options, const CommandToken& token, const UserSwitch& how) {
+  const SuForm form = how.su_form(*options.as_user);
+  const std::string asks = " -S -p " + token.password_wanted() + " ";
+  if (!form.reads_stdin) return token.assignment() + " exec " + how.sudo + asks + how.su + R"( "$2" -c "$3")";
+  if (options.pty) {
+    throw Error("ssh.as_user", "cannot become " + *options.as_user + " with a terminal: sudo has refused `" + how.su +
+                                   " USER -c COMMAND`; omit `pty`, or allow that command in sudoers");
+  }
+  return std::string("exec 3<&0; { { ") + (form.has_password ? "head -n 1; " : "") +
+         R"(printf '%s\n' "$3"; exec cat; } <&3 3<&- 2>/dev/null & } | )" + (how.is_login ? "LC_ALL=C " : "") +
+         token.assignment() + " exec " + how.sudo + (form.has_password ? " -k" + asks : " -n ") + how.su +
+         (form.names_user ? R"( "$2")" : "") + " 3<&-";
+}
+
 std::string switching_line(const RunOptions& options, const CommandToken& token, const UserSwitch& how) {
   const std::string start = token.assignment() + " exec ";
   const std::string mark = "printf " + token.prompt_may_follow() + " >&2; ";
-  if (how.method == AsUserMethod::sudo)
-    return start + "sudo -S -p " + token.password_wanted() + R"( -u "$2" -- /bin/sh -c "$1")";
-  if (how.method == AsUserMethod::su) return mark + start + "env -i " + token.assignment() + std::string(kSu);
-  if (options.pty) return mark + start + R"(doas -u "$2" /bin/sh -c "$1")";
-  return (how.has_password ? doas_with_password(token) : "") + start + R"(doas -n -u "$2" /bin/sh -c "$1")";
+  if (how.is_sudo_su()) return sudo_su_line(options, token, how);
+  if (!how.sudo.empty())
+    return start + how.sudo + " -S -p " + token.password_wanted() + R"( -u "$2" -- /bin/sh -c "$1")";
+  if (!how.su.empty() && how.is_login) return mark + "LC_ALL=C " + start + how.su + R"( -- "$2" -c "$3")";
+  if (!how.su.empty()) {
+    return mark + start + "env -i " + token.assignment() + std::string(kSu) + how.su +
+           R"( -s /bin/sh -- "$2" -c "unset LC_MESSAGES; $1")";
+  }
+  if (options.pty) return mark + start + how.doas + R"( -u "$2" /bin/sh -c "$1")";
+  return (how.has_password ? doas_with_password(how.doas, token) : "") + start + how.doas +
+         R"( -n -u "$2" /bin/sh -c "$1")";
 }
 
 }  // namespace
@@ -176,7 +216,7 @@ void check_command(const Command& command, const RunOptions& options) {
   if (options.cwd && (options.cwd->empty() || has_nul(*options.cwd))) {
     refuse("cwd is " + describe(Value(*options.cwd)) + ", which is not a valid path");
   }
-  if (options.as_user && (options.as_user->empty() || *options.as_user == "-" || has_nul(*options.as_user))) {
+  if (options.as_user && (options.as_user->empty() || options.as_user->starts_with('-') || has_nul(*options.as_user))) {
     refuse("as_user is " + describe(Value(*options.as_user)) + ", which is not a valid user name");
   }
 }
@@ -187,23 +227,26 @@ std::string command_line(const Command& command, const RunOptions& options, cons
   // stderr first: if both streams are one, its mark is skipped with the rest of the login's output.
   if (!options.as_user)
     return for_login_shell("printf " + token.errors_mark() + " >&2; printf " + token.output_mark() + "; " + line);
+  const std::string script = marks_after_sudo(token) + line;
+  const std::string arguments = how.is_login || how.is_sudo_su()
+                                    ? arguments_for_login(script, *options.as_user)
+                                    : "set -- " + shell_word(script) + " " + shell_word(*options.as_user) + "; ";
   // The host compares the names: ssh_config may choose the login, and may not have been read yet.
-  const std::string whole = "set -- " + shell_word(marks_after_sudo(token) + line) + " " +
-                            shell_word(*options.as_user) + R"sh(; [ "$(id -un 2>/dev/null)" != "$2" ] || )sh" +
-                            token.assignment() + R"( exec /bin/sh -c "$1"; )" + switching_line(options, token, how);
+  const std::string whole = arguments + R"sh([ "$(id -un 2>/dev/null)" != "$2" ] || )sh" + token.assignment() +
+                            R"( exec /bin/sh -c "$1"; )" + switching_line(options, token, how);
   return for_login_shell(how.sudo_needs_terminal && !options.pty ? with_terminal(whole, token) : whole);
 }
 
 std::string bare_sudo_line(const Command& command, const RunOptions& options, const CommandToken& token,
-                           bool sudo_needs_terminal) {
+                           const UserSwitch& how) {
   std::string words;
   for (const std::string& word : command.argv) words += " " + shell_word(word);
-  const std::string sudo = "sudo -n -u " + shell_word(*options.as_user);
+  const std::string sudo = how.sudo + " -n -u " + shell_word(*options.as_user);
   // `sudo -l` reports whether sudo would allow the program. So a refusal cannot be mistaken for the program's own
   // answer.
   const std::string line = sudo + " -l --" + words + " >/dev/null || exit 1; " + marks_after_sudo(token) +
                            token.assignment() + " exec " + sudo + " --" + words;
-  return for_login_shell(sudo_needs_terminal && !options.pty ? with_terminal(line, token) : line);
+  return for_login_shell(how.sudo_needs_terminal && !options.pty ? with_terminal(line, token) : line);
 }
 
 // Finds the processes of a command: those with the token in their environment, and all others in their sessions. If no

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "bindings/ssh/exec/command_options.hpp"
+#include "bindings/ssh/exec/user_switch.hpp"
 #include "bindings/ssh/settings.hpp"
 #include "host/runtime/base/command.hpp"
 
@@ -35,13 +36,6 @@ class CommandToken {
   std::string text_ = random_token();
 };
 
-/// How a command with `as_user` becomes that user.
-struct UserSwitch {
-  AsUserMethod method = AsUserMethod::sudo;
-  bool has_password = false;
-  bool sudo_needs_terminal = false;  ///< see Connection
-};
-
 /// The longest request that libssh2 sends at once, less the overhead.
 inline constexpr std::size_t kLongestLine = 32U * 1024U;
 
@@ -53,7 +47,7 @@ std::string command_line(const Command& command, const RunOptions& options, cons
 /// For a login that sudo allows to run only this program as another user, and not the shell that `command_line` needs.
 /// Does not support a directory, variables or a password.
 std::string bare_sudo_line(const Command& command, const RunOptions& options, const CommandToken& token,
-                           bool sudo_needs_terminal);
+                           const UserSwitch& how);
 /// A script that ends all processes with the token, and their sessions: SIGTERM, after `grace` SIGKILL. It prints a
 /// line for each process that is left, or kNothingFound if there was none. `guesses`: if no process has the token, end
 /// those that may have lost it.

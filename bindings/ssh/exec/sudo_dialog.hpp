@@ -9,6 +9,8 @@
 
 namespace opshost::ssh {
 
+/// `as_user_method` as it was written.
+std::optional<std::string> method_text(const ConnectOptions& options);
 /// `password`: of the call.
 UserSwitch user_switch(const Connection& connection, const Secret& password = {});
 /// True if the error is a refusal after which a single program may still be allowed, without a shell. False after a
@@ -18,14 +20,16 @@ bool may_allow_bare_sudo(const Connection& connection, const Error& error);
 /// For a command whose line is from `command_line`, with `as_user`.
 class SudoDialog {
  public:
-  /// The connection has to outlive it.
+  /// The connection has to outlive it. Create it together with the line, because other calls may change the form of
+  /// `sudo su`.
   SudoDialog(Connection& connection, std::string user, const Secret& password, const CommandToken& token)
       : connection_(connection),
         user_(std::move(user)),
         password_(password.empty() ? connection.options().as_user_password : password),
         wanted_(token.password_wanted()),
         prompt_mark_(token.prompt_may_follow()),
-        began_(token.began()) {}
+        began_(token.began()),
+        how_(user_switch(connection, password)) {}
 
   /// Takes bytes of stderr, and sends the password if sudo asks for it. Once the command has started, returns what the
   /// command itself wrote; until then nullopt. Throws Error("ssh.as_user").
@@ -37,6 +41,10 @@ class SudoDialog {
  private:
   /// Removes a request for the password from what was said. False: there is none.
   bool take_prompt();
+  /// The position after the line of `began`; npos: it has not arrived.
+  [[nodiscard]] std::size_t end_of_dialog() const;
+  /// Makes the next attempt use the next form of `sudo su`, if there is one.
+  void give_up_su_form() const;
   [[nodiscard]] std::string program() const;
   [[nodiscard]] Error password_missing() const;
   [[nodiscard]] Error refusal(const std::string& what) const;
@@ -47,6 +55,7 @@ class SudoDialog {
   std::string wanted_;
   std::string prompt_mark_;
   std::string began_;
+  UserSwitch how_;
   std::string said_;
   bool awaits_prompt_ = false;
   bool gave_password_ = false;
@@ -56,15 +65,14 @@ class SudoDialog {
 class TerminalRetry {
  public:
   explicit TerminalRetry(const Connection& connection)
-      : connection_(connection), had_one_(connection.sudo_needs_terminal) {}
-  /// True if sudo requires a terminal, and the attempt had none.
-  [[nodiscard]] bool may_help(const Error& error) const {
-    return error.code() == "ssh.as_user" && !had_one_ && connection_.sudo_needs_terminal;
-  }
+      : connection_(connection), had_one_(connection.sudo_needs_terminal), su_forms_(connection.refused_su_forms) {}
+  /// True if sudo requires a terminal, and the attempt had none; or if there is another form of `sudo su` to try.
+  [[nodiscard]] bool may_help(const Error& error) const;
 
  private:
   const Connection& connection_;
   bool had_one_;
+  std::map<std::string, std::size_t> su_forms_;
 };
 
 /// Warns once for a connection if a call has a password for sudo, but does not use sudo.

@@ -23,7 +23,7 @@ std::shared_ptr<Connection> connection_of(const Call& call, const TrackedNote& n
         const ConnectOptions& options = connection.options();
         return options.host == note.host && options.port == note.port && options.user == note.user &&
                options.options == note.options && options.config == note.config && connection.via_name() == note.via &&
-               (!note.as_user_method || options.as_user_method == note.as_user_method);
+               (!note.as_user_method || method_text(options) == note.as_user_method);
       })) {
     return known;
   }
@@ -41,7 +41,7 @@ std::shared_ptr<Connection> connection_of(const Call& call, const TrackedNote& n
   options.options = note.options;
   options.config = note.config;
   options.transport = note.transport;
-  options.as_user_method = note.as_user_method;
+  if (note.as_user_method) options.as_user_method = *note.as_user_method;
   return Connection::shared(call.executor(), options);
 }
 
@@ -145,7 +145,7 @@ Value tracked_note(const Connection& connection, const std::string& kind, const 
   note.transport = uses_openssh(how) ? std::optional<std::string>("openssh") : how.transport;
   note.via = connection.via_name();
   note.as_user = options.as_user;
-  if (options.as_user) note.as_user_method = how.as_user_method;
+  if (options.as_user) note.as_user_method = method_text(how);
   if (const auto* codes = std::get_if<ExitCodeList>(&options.accept)) note.accept = *codes;
   return value_of(note);
 }

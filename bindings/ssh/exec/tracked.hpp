@@ -26,7 +26,7 @@ struct TrackedNote {
   std::optional<std::string> transport{};
   std::optional<std::string> via{};
   std::optional<std::string> as_user{};
-  std::optional<AsUserMethod> as_user_method{};
+  std::optional<std::string> as_user_method{};
   std::optional<ExitCodeList> accept{};
 };
 OPSHOST_RECORD(TrackedNote, "What is needed to ask a host about a command", (module, "who asks"),

@@ -188,15 +188,16 @@ Awaitable<std::shared_ptr<SftpClient>> SftpClient::open(Call& call, Connection& 
   std::string line =
       access.as_user ? server_line(how, token, user_switch(connection, access.as_user_password)) : "sftp";
   std::string kind = access.as_user ? "exec" : "subsystem";
+  std::optional<SudoDialog> sudo;
+  if (access.as_user) sudo.emplace(connection, *access.as_user, access.as_user_password, token);
   Channel channel = co_await connection.open_channel(call);
   long answer = 0;
   std::optional<Error> lost;
   try {
     answer = co_await request_startup(channel, std::move(kind), std::move(line), call.stop());
-    if (answer == 0 && access.as_user) {
-      SudoDialog sudo(connection, *access.as_user, access.as_user_password, token);
+    if (answer == 0 && sudo) {
       std::string began = token.began() + "\n";
-      co_await until_server_runs(call, connection, channel, std::move(sudo), std::move(began));
+      co_await until_server_runs(call, connection, channel, std::move(*sudo), std::move(began));
     }
   } catch (const Error& error) {
     if (error.code() != "ssh.lost") throw;

@@ -101,7 +101,9 @@ local function with_program_and_flags(host, method)
   if method ~= "sudo" and not (" " .. whole .. " "):find("[ /]" .. method .. " ") then
     return nil, problem_text(host, exe --[[@as string]], "the method needs a program with the name " .. method)
   end
-  if not flags then return whole end
+  local has_su = (" " .. whole .. " "):find("[ /]su ") ~= nil
+  -- -H is Ansible's default.
+  if not flags then return method == "sudo" and not has_su and whole .. " -H" or whole end
   whole, problem = switch_method.read(whole .. " " .. tostring(value_of(host, flags)))
   return whole, problem and problem_text(host, flags, problem)
 end

@@ -37,7 +37,7 @@ module.method("Host", edit.declaration(module, {
     "ssh.attributes",
   },
 }, {
-  { "as_user", "string", "user whose permissions to use; default is that of the connection; false: the login" },
+  { "as_user", "string|boolean", "user whose permissions to use; default: the connection's; false: the login" },
   { "as_user_password", "secret", "password for sudo, su or doas, an ops.secret; sent over stdin" },
 }))
 

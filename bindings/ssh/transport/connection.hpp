@@ -102,6 +102,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::set<std::string> sudo_sockets;
   /// sudo on the host has refused to run without a terminal (requiretty).
   bool sudo_needs_terminal = false;
+  /// For each user, the number of forms of `sudo su` that sudo has refused (exec/user_switch.hpp).
+  std::map<std::string, std::size_t> refused_su_forms;
   /// The login has only SFTP.
   bool runs_no_commands = false;
   /// A warning that the attributes of files cannot be kept was logged already.

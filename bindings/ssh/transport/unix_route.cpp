@@ -66,10 +66,11 @@ net::Failure unix_failure(const std::string& via, const std::string& path, const
   const std::string where = path + " on " + via;
   if (said == "absent") return {net::Obstacle::absent, where + " does not exist"};
   if (said == "permission")
-    return {net::Obstacle::permission,
-            where + ": " +
-                (user ? *user + " cannot write to it"
-                      : "the login cannot write to it (as_user = \"root\" in ssh.connect opens it as root)")};
+    return {
+        net::Obstacle::permission,
+        where + ": " +
+            (user ? *user + " cannot write to it"
+                  : "the login cannot write to it (--sudo, or ssh_as_user=root in the inventory, opens it as root)")};
   if (said == "helper") {
     return {net::Obstacle::other, where + " needs socat, python" +
                                       (carrier.empty() ? " or nc" : ", nc or " + carrier.front()) +

@@ -113,6 +113,7 @@ const Type& type_from_text(const std::string& module, std::string_view text) {
   if (const auto* type = plain(text)) return *type;
   if (text == "command") return type_of<Command>();
   if (text == "string|secret") return type_of<std::variant<std::string, Secret>>();
+  if (text == "string|boolean") return type_of<std::variant<std::string, bool>>();
   if (text.ends_with("|function")) return record_or_function(module, text);
   if (const auto* type = find_kept(module, text)) return *type;
   if (const auto* type = find_published(module, text)) return *type;

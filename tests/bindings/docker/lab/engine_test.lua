@@ -93,7 +93,8 @@ test("a socket we may not use", function()
   if not ok then error(result, 0) end
   t.equal(result.stderr, "opshost: eval:1: Engine:ping: " .. ("%q"):format(lab.socket)
     .. ": permission denied; the user has to be root or in the socket's group (docker) (on " .. lab.endpoint
-    .. ") [docker.permission]\nWhat to do: run opshost as root or as a member of the socket's group.\n")
+    .. ") [docker.permission]\nWhat to do: over ssh, use --sudo, or set ssh_as_user=root in the inventory; on this "
+    .. "machine, run opshost as root or as a member of the socket's group.\n")
 end)
 
 test("no engine", function()

@@ -106,8 +106,8 @@ end)
 test("a socket that the login may not use, one that is not there", function()
   with_socket_mode("0600", function()
     t.raises("docker.permission", lab.socket .. " on " .. user .. "@127.9.0.1:" .. port
-      .. ": the login cannot write to it (as_user = \"root\" in ssh.connect opens it as root); the user has to be root"
-      .. " or in the socket's group (docker)",
+      .. ": the login cannot write to it (--sudo, or ssh_as_user=root in the inventory, opens it as root); the user"
+      .. " has to be root or in the socket's group (docker)",
         function() docker.connect(lab.endpoint, { via = connected() }):ping() end)
   end)
   t.raises("docker.unreachable", "/nowhere/docker.sock on " .. user .. "@127.9.0.1:" .. port
