@@ -120,6 +120,15 @@ local function subject_of(db) return (tostring(db):gsub("^<(.*)>$", "%1")) end
 ---@param db table
 function redirects.check(db) native.check_subject(subject_of(db), native.step_path() or "") end
 
+---@type table<any, string?>  by handle: the mistake and its cure
+local mistakes = setmetatable({}, { __mode = "k" })
+
+--- For a call that compares members: one server would appear as several, and a procedure would act on that.
+---@param db table
+function redirects.require_own_server(db)
+  if mistakes[db] then error(native.new_error("inventory.refused", mistakes[db]), 0) end
+end
+
 ---@type table<string, true?>
 local has_warned = {}
 
@@ -132,6 +141,7 @@ function redirects.guard(db, host, redirect)
   local cure = ("Set mysql_host=%s for the database hosts; if %s is meant, set mysql_host on %s itself"):format(
     redirect.through == host.name and "127.0.0.1" or "{{ ansible_host }}", redirect.server, host.name)
   native.refuse_subject(subject_of(db), ("%s; the change was not sent. %s"):format(redirect.problem, cure))
+  mistakes[db] = ("%s. %s"):format(redirect.problem, cure)
   if has_warned[host.name] then return end
   has_warned[host.name] = true
   native.warn(("%s. Answers come from there, and changes are refused"):format(redirect.problem))

@@ -261,6 +261,7 @@ module.fn { "topology",
     local names, readers = {}, {}
     for name, db in pairs(servers) do names[#names + 1], readers[name] = name, new_reader(db, options) end
     table.sort(names)
+    for _, name in ipairs(names) do native.internal("mysql/redirects").require_own_server(servers[name]) end
     local answers = native.internal("fan_out").each(names, { on_error = "collect", parallel = 128 }, function(name)
       return readers[name]:describe()
     end)

@@ -29,6 +29,8 @@ plans node2 'mysql.restore(db, "dump.sql")'
 is_refused "a restore"
 plans node2 'mysql.replay(db, "log.sql")'
 is_refused "a replay"
+plans node2 'mysql.topology { node2 = db }'
+exits 5 "a topology, which would show one server as several"
 plans node1 "$change"
 reaches "the named server itself" 10.0.0.1
 plans web1 "$change"
