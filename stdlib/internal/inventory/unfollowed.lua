@@ -106,7 +106,7 @@ local function become(inventory)
 end
 
 ---@param path string  absolute
----@return string  relative, if it is in the working directory
+---@return string path  relative if it is in the working directory
 local function short(path)
   local here = files.real("."):gsub("/*$", "/", 1)
   return text.starts(path, here) and path:sub(#here + 1) or path
@@ -228,11 +228,11 @@ function unfollowed.outside_project(inventory, paths, beside)
   if not lines[1] then return end
   local message = ("opshost reads %s differently from Ansible:\n  %s\n%s"):format(
     table.concat(text.map(paths, short), ", "), table.concat(lines, "\n  "), cure(config, top, paths))
-  if is_urgent then return warn(inventory, message) end
   pending = function()
     pending = nil
     warn(inventory, message)
   end
+  if is_urgent then pending() end
 end
 
 --- Call it for a login that does not follow Ansible's become variables. If they are the only difference, the warning

@@ -151,8 +151,8 @@ function vault.decrypt(text, what)
     tried[#tried + 1] = password and (source.path and "in " .. source.path or "that you typed")
   end
   if first_failure and not (tried[1] and vault.password_file()) then error(first_failure, 0) end
-  return fail("cannot decrypt %s: the password %s is wrong, or the vault was altered", what,
-    table.concat(tried, " and "))
+  error(native.new_error("inventory.vault", ("cannot decrypt %s: the password %s is wrong, or the vault was altered")
+    :format(what, table.concat(tried, " and "))), 0)
 end
 
 --- Decrypts the text of a file, if it is a vault and there is a password.
