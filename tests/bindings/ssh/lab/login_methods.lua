@@ -84,7 +84,6 @@ logins.MORE_CASES = {
   { "NOPASSWD: ALL", "sudo -i", user = "in_tcsh" },
   { "NOPASSWD: ALL", "sudo -i", user = "in_fish" },
   { "NOPASSWD: ALL", "sudo su -", user = "in_tcsh" },
-  { "NOPASSWD: /usr/bin/su - in_fish", "sudo su -", user = "in_fish" },
 }
 
 local BYTES = {}

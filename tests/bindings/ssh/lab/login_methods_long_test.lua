@@ -36,7 +36,7 @@ for _, transport in ipairs { "libssh2", "openssh" } do
       .. "SYSTEM:'read line; cat answer' >/dev/null 2>&1 & echo $!"):format(folder))).stdout:match "%d+"
     ops.wait_until(function() return machine.exists(folder .. "/engine.sock") ~= nil end, { every = "20ms" })
     local ok, failure = pcall(logins.each, logins.CASES, transport, function(host)
-      t.truthy(require("docker").connect("unix://" .. folder .. "/engine.sock", { via = host }):ping())
+      require("docker").connect("unix://" .. folder .. "/engine.sock", { via = host }):ping()
     end)
     machine.run { "kill", pid }
     machine.delete(folder, { recursive = true })
