@@ -125,7 +125,10 @@ local function api_server(cluster, report)
     k8s.contexts { kubeconfig = cluster.options.kubeconfig },
     function(one) return one.name == wanted or not wanted and one.current end)[1]
   local address = context and (context.server or ""):match("^https://([^/]+)")
-  if not address then return report:not_seen("the certificate of the API server", cluster.name) end
+  if not address then
+    -- kubernetes.api says why a cluster cannot be queried.
+    return report:not_seen("the certificate of the API server", cluster.name, cluster.failure and false)
+  end
   certificates.probe(report,
     { { owner = "the API server", addresses = { address:find(":%d+$") and address or address .. ":443" },
       subjects = { "certificate:" .. cluster.name } } },

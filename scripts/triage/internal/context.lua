@@ -60,7 +60,8 @@ function context.add_changes(site, roots)
       local reason = type(lines) == "string" and lines or lines.code == "deadline.exceeded" and "timeout"
       lines, unseen = {}, { reason or lines.message }
     end
-    lines[#lines + 1] = unseen[1] and "not seen: " .. unseen[1]
+    -- Without any line, the reader would conclude that nothing has changed.
+    lines[1] = lines[1] or unseen[1] and "not seen: " .. unseen[1]
     one.finding.changes = lines[1] and data.list(list.map(lines, reports.line)) or nil
   end)
 end

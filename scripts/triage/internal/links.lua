@@ -12,7 +12,7 @@ local links = {}
 
 ---@class triage.Links
 ---@field site triage.Site
----@field hosts table<string, triage.Host>
+---@field hosts table<string, triage.Host?>
 ---@field on table<string, triage.Finding[]>  by host, in the order of the stages
 ---@field entry_of table<triage.Finding, triage.Entry>
 ---@field entries triage.Entry[]

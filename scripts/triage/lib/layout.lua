@@ -17,6 +17,8 @@ local MAX_NAME = 16
 local MAX_NAMES_LISTED = 4
 -- The cause is what the reader needs, so its effects are kept short.
 local MAX_EFFECT_EVIDENCE, MAX_PARTS = 2, 3
+-- The latest ones, such as an edit and the restart after it. The JSON has more.
+local MAX_CHANGES = 2
 
 --- Appends a text, broken at blanks.
 ---@param lines string[]
@@ -136,7 +138,10 @@ local function append_details(lines, block, margin, shown)
       add_once(commands, part.command)
     end
   end
-  for _, change in ipairs(finding.changes or {}) do append(lines, margin .. "  changed: ", margin .. "    ", change) end
+  local changes = finding.changes or {}
+  for index = math.max(#changes - MAX_CHANGES + 1, 1), #changes do
+    append(lines, margin .. "  changed: ", margin .. "    ", changes[index])
+  end
   for _, command in ipairs(commands) do lines[#lines + 1] = margin .. "  next: " .. command end
 end
 

@@ -16,9 +16,12 @@ return function(request)
   for _, option in ipairs(LISTS) do
     local value, names = request.options[option[1]], {}
     if value then
-      for name in (value .. ","):gmatch("(.-),") do names[#names + 1] = name end
+      local quoted = {}
+      for name in (value .. ","):gmatch("(.-),") do
+        names[#names + 1], quoted[#quoted + 1] = name, native.lua_string(name)
+      end
       options[option[2]] = names
-      fields[#fields + 1] = ("%s = { %s }"):format(option[2], table.concat(text.map(names, native.lua_string), ", "))
+      fields[#fields + 1] = ("%s = { %s }"):format(option[2], table.concat(quoted, ", "))
     end
   end
   local ok, failure = pcall(native.globals.require("triage.lib.run").print, options)
