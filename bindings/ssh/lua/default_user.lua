@@ -16,6 +16,7 @@ local OPTIONS_AT = { read = 2, run = 2, read_file = 2, stat = 2, exists = 2, lis
 ---@param method function
 ---@param position integer
 ---@param self any
+---@param ... any
 ---@return any ...
 local function call_as(user, method, position, self, ...)
   local arguments, options = { ... }, {}

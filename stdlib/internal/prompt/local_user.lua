@@ -27,8 +27,10 @@ end
 ---@param user string?
 ---@return table  the module `local`, or a table like it
 return function(user)
-  local machine, own = native.globals.require("local"), user and native.surroundings(true).user
-  if user == own or not user then return machine end
+  local machine = native.globals.require("local")
+  if not user then return machine end
+  local own = native.surroundings(true).user
+  if user == own then return machine end
   local place = { read = commands_as(own, user, machine.read), run = commands_as(own, user, machine.run) }
   for _, name in ipairs(FILE_FUNCTIONS) do
     place[name] = function()
