@@ -21,6 +21,8 @@ end
 ---@return triage.WebRoute[]
 local function new_routes() return { { path = "/", upstreams = {} } } end
 
+---@param server triage.WebServer
+---@param lines string[][]
 function others.apache(server, lines)
   local main = { names = {}, routes = new_routes(), error_log = "/var/log/apache2/error.log" }
   local hosts, listens, current, location = {}, {}, main, nil
@@ -78,6 +80,9 @@ local function add_usual_ports(server, host, names)
   end
 end
 
+---@param server triage.WebServer
+---@param lines string[][]
+---@param host triage.Host
 function others.caddy(server, lines, host)
   local routes = new_routes()
   for _, words in ipairs(lines) do
@@ -99,18 +104,27 @@ function others.caddy(server, lines, host)
   add_usual_ports(server, host, {})
 end
 
+---@param server triage.WebServer
+---@param lines string[][]
+---@param host triage.Host
 function others.traefik(server, lines, host)
   local names = {}
   for _, words in ipairs(lines) do names[#names + 1] = addresses.name { words[2] } end
   add_usual_ports(server, host, names)
 end
 
+---@param server triage.WebServer
+---@param _ string[][]
+---@param host triage.Host
 function others.lighttpd(server, _, host)
   add_usual_ports(server, host, {})
   for _, site in ipairs(server.sites) do site.routes = new_routes() end
 end
 
 --- Only `-a` has HTTP. Its other port is for its command line.
+---@param server triage.WebServer
+---@param lines string[][]
+---@param host triage.Host
 function others.varnishd(server, lines, host)
   for _, words in ipairs(lines[1] and lines or { { "listen", ":80" } }) do
     local address, port = addresses.split((words[2] or ""):gsub("^[%w_]+=", ""):match("^[^,]*"))
