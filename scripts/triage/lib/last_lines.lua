@@ -17,6 +17,13 @@ local CAUSES = { { "no space left", "disk" }, { "read-only file system", "disk" 
 -- Words of a line about a connection that has failed.
 local UNREACHED = { "connect", "refused", "timed out", "unreachable", "no route", "dial " }
 
+--- Removes USER:PASSWORD before an "@", which would pass for HOST:PORT if the password begins with a digit.
+---@param line string
+---@return string
+function last_lines.without_logins(line)
+  return (line:gsub("%f[%w_.-][%w_.-]+:%d[^%s\"']*@", "@"))
+end
+
 --- The address or socket that a line fails to reach, in the forms of Go, Python, Java, libpq and MySQL's clients.
 ---@param line string
 ---@return string?
@@ -45,7 +52,7 @@ local function need_in(line)
   end
   for _, word in ipairs(UNREACHED) do
     if text:find(word, 1, true) and not text:find("connected") and not text:find("ready for") then
-      return peer_in(line)
+      return peer_in(last_lines.without_logins(line))
     end
   end
 end

@@ -42,6 +42,15 @@ shows 'No such file'
 shows '--since takes a duration, such as 10m or 2h'
 shows 'Unknown option --tail'
 
+date -u '+%F %T written in UTC' >utc.log
+mkfifo pipe.log
+on_terminal repl <<END
+:logs local $PWD/utc.log --since 1h
+:logs local $PWD/pipe.log --grep x
+END
+shows 'written in UTC'
+shows 'pipe.log is not a regular file'
+
 truncate -s 10G huge.log
 printf '\nthe needle\n' >>huge.log
 on_terminal repl <<<":logs local $PWD/huge.log --grep needle"

@@ -122,6 +122,11 @@ t.test("a reboot and a crash loop are one line each, and the jobs of timers are 
     "app.service restarted automatically at least 30 times" })
 end)
 
+each_toolset("releases are found where a searched directory is a link", function(root)
+  sh(root, "rmdir srv; mkdir -p data/srv/shop; ln -s data/srv srv; ln -s v2 data/srv/shop/current")
+  t.equal(texts(read(root)), { "/data/srv/shop/current switched to v2" })
+end)
+
 t.test("a program that hangs is stopped, and its part is not seen", function()
   local root = new_root()
   sh(root, "mkdir etc")

@@ -130,9 +130,10 @@ t.test("a stack trace is one entry, in a file and in a container", function()
   end
 end)
 
-t.test("each awk reads the usual forms of a time, in the host's zone", function()
+t.test("each awk reads the usual forms of a time, in the zone of the host or of the program", function()
   local forms = { { "%Y/%m/%d %T" }, { "%b %e %T web1 app[7]:" }, { "[%a %b %d %T.123456 %Y]" }, { "[%d-%b-%Y %T]" },
     { "7:M %d %b %Y %T.123" }, { "E%m%d %T.123456" }, { "%y%m%d %k:%M:%S" }, { "%FT%T.123Z", 0 }, { "%F %T", 0 },
+    { "%F %T", 9 * HOUR }, { "[%d-%b-%Y %T America/New_York]", -5 * HOUR }, { "%F %T.123 CET", HOUR },
     { "%FT%T-07:00", -7 * HOUR }, { "[%d/%b/%Y:%T +0100]", HOUR }, { '{"a":"b","time":"%FT%TZ","msg":', 0 } }
   for _, awk in ipairs { "mawk", "gawk", "busybox" } do
     local program = machine.read({ "sh", "-c", 'command -v "$0"', awk }, { accept = "any" }).stdout:match("%S+")
@@ -164,4 +165,12 @@ t.test("a server's text and a file's name stay text", function()
   local _, problem = verdict(read(folder_of { [name .. ".log"] = log_of {
     { "\27[31mERROR\27[0m timed out \27[2J\0\255\rend " .. ("x"):rep(20000), 11, 0 } } })[name])
   t.equal(problem.evidence, { "ERROR timed out \\x1b[2J\\xff end ..." })
+end)
+
+t.test("a listed path on a network mount is not even looked up", function()
+  local folder = folder_of { ["a.log"] = "text\n" }
+  local listed = { folder .. "/*.log", folder .. "/gone.log" }
+  local argv, program = script { recent = 1800, repeats = 5, budget = 120, remote = { folder }, files = listed }
+  local _, remarks = host_logs.parse(machine.read(argv, { stdin = program, timeout = "3m" }).stdout)
+  t.equal({ remarks.remote, remarks.missing }, { listed })
 end)

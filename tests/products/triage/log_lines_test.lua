@@ -61,6 +61,7 @@ t.test("a line needs the servers that it names, but not its client", function()
     ["Can't connect to local server through socket '/run/mysqld/mysqld.sock'"] = { "socket:/run/mysqld/mysqld.sock" },
     ["OSError: [Errno 28] No space left on device: '/srv/spool/7'"] = { "file:/srv/spool/7" },
     ["open /srv/spool/7: permission denied"] = {},
+    ["cannot connect to mysql://app:12345xyz@db:3306/shop"] = { "address:db:3306" },
     ["accept4() failed (24: Too many open files)"] = { "resource:descriptors" },
     ["ERROR main.go:71 failed at 10:00:00"] = {},
     [haproxy("www shop/web1", 502)] = {},
@@ -72,10 +73,13 @@ end)
 t.test("secrets are masked", function()
   for _, text in ipairs { "ERROR mysql://app:hunter2@db/shop", "ERROR password=hunter2", '{"token":"hunter2"}',
     "ERROR Authorization: Bearer hunter2", "ERROR CREATE USER a IDENTIFIED BY 'hunter2'",
+    "ERROR mysql://app:hunter?2@db/shop",
     nginx("error", REFUSED, nil, "/a?sig=hunter2"), "ERROR " .. ("x"):rep(1377) .. " db://app:hunter2-and-more@db" } do
     t.truthy(not lines.shown(text):find("hunter"), text)
   end
   local crashed = {}
   require("triage.lib.last_lines").add(crashed, { "cannot open mysql://app:hunter2@db/shop" })
   t.equal(crashed.evidence, { "cannot open mysql://app:***@db/shop" })
+  require("triage.lib.last_lines").add(crashed, { "cannot connect as app:123456@db:3306" })
+  t.equal(crashed.needs, { "address:db:3306" })
 end)

@@ -67,7 +67,7 @@ done
 
 remote=$(awk '$3 ~ /^(nfs4?|cifs|smb3|ceph|glusterfs|lustre|gpfs|beegfs|9p|afs|virtiofs|ocfs2|gfs2|autofs|fuse.*)$/ {
   gsub(/\\040/, " ", $2); print ":" $2 "/:" }' "$root/proc/self/mounts" 2>/dev/null)
-# Runs $1 for the directory $2, or for its entries if a remote mount is below it.
+# Runs $1 for the directory $2, or for its entries if a remote mount is below it. -e would follow a link into one.
 on_local() {
   above=$2
   while [ -n "$above" ]; do
@@ -76,7 +76,7 @@ on_local() {
   done
   case $remote in
     *":$2/"*) for entry in "$2"/*; do on_local "$1" "$entry"; done ;;
-    *) [ ! -e "$2" ] && [ ! -h "$2" ] || "$1" "$2" ;;
+    *) [ ! -h "$2" ] && [ ! -e "$2" ] || "$1" "$2" ;;
   esac
 }
 # No path contains "//". So a line without it continues a name that has a line break.
@@ -96,7 +96,13 @@ releases() {
       -o -name '*.yml' -o -name '*.yaml' -o -name '*.properties' \) -cmin -$minutes -exec stat -c "$file" {} +
 }
 { on_local configuration "$root/etc"; on_local configuration "$root/usr/local/etc"; } | one_line_each | newest
-for directory; do on_local releases "$root$directory"; done | one_line_each | newest
+# find does not enter a directory that is a link, such as /srv -> /data/srv.
+with_target() {
+  releases "$1"
+  [ "$1" = "$root$directory" ] && target=$(readlink "$1") || return 0
+  case $target in /?*) on_local releases "${target%/}" ;; [!/]*) on_local releases "${1%/*}/${target%/}" ;; esac
+}
+for directory; do on_local with_target "$root$directory"; done | one_line_each | sort -u | newest
 
 if [ -d "$root/run/systemd/system" ]; then
   bounded services systemctl show -p FinishTimestampMonotonic | awk -F= '{ print "booted", $2 }'

@@ -43,8 +43,10 @@ end
 local function of_host(host, age)
   local report = reports.new("changes", host.name)
   local failure = attempt(survey.read, host, report)
-  if not host.reachable then return {}, {}, failure or report.findings[1].text end
-  return host_changes.read(host, age)
+  if not host.reachable then return {}, {}, failure or report.findings[#report.findings].text end
+  local found, unseen, problem = host_changes.read(host, age)
+  unseen[#unseen + 1] = host.sudo_remedy and ("what needs root, because sudo has failed (%s)"):format(host.sudo_remedy)
+  return found, unseen, problem
 end
 
 ---@param cluster triage.Cluster
@@ -66,13 +68,15 @@ end
 --- Reads the changes of a site. Changes nothing, and prints nothing.
 ---@param selection string?
 ---@param age number  the period, in seconds before now
+---@param wants_root boolean?  read as root on all hosts
 ---@return triage.Timeline
-function timeline.read(selection, age)
+function timeline.read(selection, age, wants_root)
   local site = { hosts = hosts.select(selection), selection = selection }
   site.has_inventory = site.hosts[1].entry ~= nil
   local result = { since = utc(os.time() - age), not_seen = data.list {}, unknown = data.list {}, hosts = #site.hosts }
   local sent, sources, all = runs.read(age), {}, {}
   for _, host in ipairs(site.hosts) do
+    host.wants_root = wants_root
     sources[#sources + 1] = { name = host.name, read = of_host, subject = host, runs = runs.on_host(sent, host) }
   end
   for _, cluster in ipairs(clusters.of(site)) do

@@ -79,7 +79,7 @@ function host_logs.parse(output)
       table.insert(by_writer[writer].entries, { text = text, priority = tonumber(priority), counts = counts })
     else
       remarks[kind] = remarks[kind] or {}
-      table.insert(remarks[kind], rest)
+      if not list.contains(remarks[kind], rest) then table.insert(remarks[kind], rest) end
     end
   end
   for _, line in ipairs(remarks.started or {}) do
@@ -130,7 +130,10 @@ end
 ---@return nil
 function host_logs.check(host, report)
   local remote = {}
-  for _, line in ipairs(host.survey.lines.mount) do remote[#remote + 1] = line:match("^(/%S+) .* 1$") end
+  for _, line in ipairs(host.survey.lines.mount) do
+    local path = line:match("^(/%S+) .* 1$")
+    remote[#remote + 1] = path and path:gsub("\\040", " ")
+  end
   local argv, program = script { recent = settings.recent, budget = settings.timeout * 0.6, remote = remote,
     repeats = settings.logs.repeats, has_journal = host.survey.has.systemd == true, files = host_logs.listed(host) }
   local result = host:read(argv, { stdin = program, max_output = "8MiB" })

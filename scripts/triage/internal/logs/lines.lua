@@ -139,9 +139,9 @@ function lines.needs(text)
   end
   if status_of(text) and not text:find("[Ee]rr") then return needs end
   -- These name the client and its request.
-  text = text:gsub('request: "[^"]*"', ""):gsub(', host: "[^"]*"', ""):gsub("referr?er: %S*", "")
-    :gsub("%f[%w]client:? %S+", ""):gsub("%f[%w]from %d%S+", ""):gsub("remote[_%a]*\"?[=: ]+%S+", "")
-    :gsub("[%d.]+:%d+%->", "")
+  text = last_lines.without_logins(text):gsub('request: "[^"]*"', ""):gsub(', host: "[^"]*"', "")
+    :gsub("referr?er: %S*", ""):gsub("%f[%w]client:? %S+", ""):gsub("%f[%w]from %d%S+", "")
+    :gsub("remote[_%a]*\"?[=: ]+%S+", ""):gsub("[%d.]+:%d+%->", "")
   for path in text:gmatch("%f[%w/]unix:/*(/[^%s:\"'|,)]+)") do add("socket:" .. path) end
   for path in text:gmatch("[%s\"'(=](/[%w_./-]+%.socke?t?)%f[^%w_/]") do add("socket:" .. path) end
   for address, port in text:gmatch("%f[%w.](%d+%.%d+%.%d+%.%d+):(%d+)") do add_address(address, port) end
@@ -169,7 +169,9 @@ function lines.shown(text)
   if #text > 1400 then text = text:sub(1, 1400):gsub("[^%s,]*$", "...", 1) end
   text = text:gsub("^%[?%d%d%d%d[-/]%d%d[-/]%d%d[T ]+[%d:.,]+[Z+%d:-]*%]? +", "")
     :gsub("^%[%u%l%l %u%l%l [%d :.]+%] ", ""):gsub(" %d+#%d+: %*%d+ ", " "):gsub(", client: [^,]*, server: [^,]*", "")
-    :gsub(', host: ".*', ""):gsub("(/[^%s\"?]*)%?[^%s\"]+", "%1?...")
+    :gsub(', host: ".*', "")
+  -- A "?" before an "@" may be part of a password, whose beginning must not remain.
+  text = text:gsub("(://[^%s/:]*:)[^%s/]*%?[^%s/]*@", "%1***@"):gsub("(/[^%s\"?]*)%?[^%s\"]+", "%1?...")
   return ops.secret.mask(text)
 end
 

@@ -192,11 +192,11 @@ local FILES = [=[
   command = command " 2>/dev/null | tr -d '\\000' | cut -b 1-1500"
   while ((command | getline line) > 0) if (!is_cut || i++) text[++n] = line
   close(command)
+  if (upto == 0 && !n && is_late()) print "late", path
   if (upto < 0) n--
   if (is_dated == "") {
     for (i = n; i > 0 && i > n - 300 && !time; i--) time = time_of(text[i])
-    # Some programs write UTC without saying so. The time of the file's last change shows it.
-    if (time && time + zone > changed - 60 && time + zone < changed + 60) zone = 0
+    if (time) adopt_zone(text[i + 1], changed)
     is_dated = time > 0
     if (!is_dated) print "undated"
   }
@@ -330,16 +330,22 @@ program=$(cat) recent=$1 budget=$2 systemd=$3 repeats=$5 awk=awk timeout=0 IFS='
 shift 5
 command -v mawk >/dev/null && awk=mawk
 timeout -s KILL 9 true 2>/dev/null && timeout=1
+is_remote() {
+  for mount in $REMOTE; do case $1 in "$mount"/*) return 0 ;; esac; done
+  return 1
+}
 for pattern; do
+  is_remote "$pattern" && echo "remote $pattern" && continue
   for file in $pattern; do [ -e "$file" ] && LISTED=$LISTED$IFS$file || echo "missing $file"; done
 done
-for folder in nginx apache2 httpd mysql mariadb php-fpm postgresql redis; do
-  [ -d /var/log/$folder ] && [ ! -x /var/log/$folder ] && echo "closed /var/log/$folder"
-done
-for file in /var/log/nginx/*error*log /var/log/apache2/*error*log /var/log/httpd/*error*log /var/log/mysql/error.log \
-  /var/log/mysql/*.err /var/log/mysqld.log /var/log/mariadb/mariadb.log /var/log/php*fpm.log /var/log/php*/*error*log \
-  /var/log/haproxy.log /var/log/postgresql/*.log /var/log/redis/*.log; do
-  [ -e "$file" ] && USUAL=$USUAL$IFS$file
+for pattern in 'nginx/*error*log' 'apache2/*error*log' 'httpd/*error*log' mysql/error.log 'mysql/*.err' mysqld.log \
+  mariadb/mariadb.log 'php*fpm.log' 'php-fpm/*error*log' 'php*/*error*log' haproxy.log 'postgresql/*.log' 'redis/*.log'
+do
+  folder=/var/log/${pattern%/*}
+  is_remote /var/log/ && echo "remote /var/log" && break
+  is_remote "$folder/" && echo "remote $folder" && continue
+  case $pattern in */*) [ -d "$folder" ] && [ ! -x "$folder" ] && echo "closed $folder" ;; esac
+  for file in /var/log/$pattern; do [ -e "$file" ] && USUAL=$USUAL$IFS$file; done
 done
 exec $awk -v recent="$recent" -v budget="$budget" -v has_systemd="$systemd" -v has_timeout=$timeout \
   -v repeats="$repeats" -v date="$(date '+%s %Y %z')" "$program"]=]

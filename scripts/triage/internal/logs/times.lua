@@ -40,4 +40,13 @@ return [=[
   if (match(rest, /^ ?[-+][01][0-9]:?[0-5][05]/)) return n - offset_of(substr(rest, 1, RLENGTH))
   return rest ~ /^(Z| UTC| GMT)/ ? n : n - zone
 }
+# A program may write UTC or its own zone. Corrects `zone` by the last dated line of a file and the file's last change.
+# A line that seems older than that may really be so, unless it names a zone.
+ function adopt_zone(line, changed,   skew, rounded) {
+  skew = time_of(line) - changed
+  rounded = int((skew + 93600 + 450) / 900) * 900 - 93600
+  if (skew < -93600 || skew > 93600 || skew - rounded >= 60 || rounded - skew >= 60) return
+  if (rounded > 0 || rounded == -zone ||
+      substr(line, 1, 60) ~ /:[0-9][0-9]([.][0-9]+)? ([A-Z][a-z]+\/[A-Z]|[A-Z][A-Z]?[DES]T[^A-Za-z])/) zone += rounded
+}
 ]=]

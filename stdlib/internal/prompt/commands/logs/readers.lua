@@ -37,11 +37,16 @@ END { finish(); if (found < count && read >= most) print "cut" }']=]
 
 -- The arguments: the file, the filter, the most lines, the bytes to search, the age of the oldest line or 0, a program.
 -- The first line of the output says what was found out about the file. A line without a time has that of the last one.
-local FILE = [=[size=$(tail -c 1 "$1" >/dev/null && stat -L -c %s "$1") || exit
-tail -c "$4" "$1" | tr -d '\000' | FILTER=$2 LC_ALL=C awk -v count="$3" -v is_cut=$((size > $4)) -v since="$5" \
-  -v date="$(date '+%s %Y %z')" "$6"]=]
+local FILE = [=[[ -f "$1" ] || [ ! -e "$1" ] || { echo "$1 is not a regular file" >&2; exit 1; }
+size=$(tail -c 1 "$1" >/dev/null && stat -L -c %s "$1") || exit
+last=$(tail -c 16384 "$1" | tr -d '\000') changed=$(stat -L -c %Y "$1")
+tail -c "$4" "$1" | tr -d '\000' | FILTER=$2 LAST=$last LC_ALL=C awk -v count="$3" -v is_cut=$((size > $4)) \
+  -v since="$5" -v changed="$changed" -v date="$(date '+%s %Y %z')" "$6"]=]
 local FILE_PROGRAM = [=[
-BEGIN { split(date, today, " "); now = today[1]; this_year = today[2]; zone = offset_of(today[3]) }
+BEGIN {
+  split(date, today, " "); now = today[1]; this_year = today[2]; zone = offset_of(today[3])
+  for (i = split(ENVIRON["LAST"], last, "\n"); i > 0; i--) if (time_of(last[i])) { adopt_zone(last[i], changed); break }
+}
 is_cut && NR == 1 { next }
 since && (own = time_of($0)) { time = own; if (time < now - since) is_cut = 0 }
 (!since || time >= now - since) && tolower($0) ~ ENVIRON["FILTER"] { kept[found++ % count] = substr($0, 1, 16384) }

@@ -3,10 +3,11 @@ local data, list, machine, t = require "data", require "ops.list", require "loca
 local catalogue, machines = require "products.triage.catalogue", require "products.triage.lab.nodes.machines"
 
 t.test("a package, a restart and a container are listed, and a login without rights sees its gaps", function()
-  local function timeline(user)
+  local function timeline(user, option)
     local site = machines.site(user, "timeout = '60s'")
     local result = data.from_json(machine.read({ catalogue.OPSHOST, "run", "--observe-only", "--scripts", site.scripts,
-      "-i", site.options.inventory, "triage.changes", "dk1", "--since", "5m", "--json" }, { timeout = "3m" }).stdout)
+      "-i", site.options.inventory, "triage.changes", "dk1", "--since", "5m", "--json", option },
+      { timeout = "3m" }).stdout)
     local function texts(entries) return table.concat(list.map(entries, function(one) return one.text end), "\n") end
     return texts(result.changes), texts(result.not_seen)
   end
@@ -24,6 +25,9 @@ t.test("a package, a restart and a container are listed, and a login without rig
     t.equal(unseen, "")
     unseen = select(2, timeline(os.getenv("LAB_NODES_SSH_USER")))
     t.truthy(unseen:find("containers (", 1, true) and unseen:find("in the journal (", 1, true), unseen)
+    listed, unseen = timeline(os.getenv("LAB_NODES_SSH_USER"), "--sudo")
+    t.truthy(listed:find("container changed created", 1, true), listed)
+    t.equal(unseen, "")
   end)
   machines.sh("dk1", "docker rm changed; systemctl stop triage-changed")
   assert(ok, failure)
