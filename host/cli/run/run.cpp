@@ -58,7 +58,9 @@ void refuse_ignored_options(const std::string& name, const std::string& text, co
   const auto instead = habit_of_option("--dry-run");
   for (const auto& word : words) {
     const auto option = word.substr(0, word.find('='));
-    if ((option == "--sudo" || option == "--sudo-user") && !may_take_arguments(text)) {
+    // A script may have an option of that name, and read it from ops.args.
+    const bool is_sudo = (option == "--sudo" || option == "--sudo-user") && text.find("args") == std::string::npos;
+    if (is_sudo && !may_take_arguments(text)) {
       throw Error("usage.option", name + " takes no arguments, so it would ignore " + word +
                                       "; put the option before the name of the script");
     }
