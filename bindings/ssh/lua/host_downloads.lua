@@ -89,7 +89,10 @@ function host_downloads.getter(names, from, to, given)
   end
   return function(host, name)
     local path = root and prepared_path(root .. "/" .. directories[name], from) or to
-    local result = host:get(from, path, options)
+    if root then downloads.of_groups[path] = to end
+    local ok, result = native.pcall(host.get, host, from, path, options)
+    if root then downloads.of_groups[path] = nil end
+    if not ok then error(result, 0) end
     if not native.is_unknown(result) and type(result) == "table" then rawset(result, "path", path) end
     return result
   end

@@ -7,6 +7,9 @@ local with_local_reads = native.internal("with_local_reads")
 local downloads = {
   --- True once a procedure has opened its journal.
   has_journal = false,
+  --- While the `get` of a group runs: the local path of each host -> the directory that the script has named.
+  ---@type table<string, string?>
+  of_groups = {},
 }
 
 --- The destinations whose content only the run will have, by absolute path.

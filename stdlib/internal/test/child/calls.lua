@@ -6,6 +6,7 @@ local context = native.internal("test/seam/context")
 local default_timeout = native.internal("default_timeout")
 local describe = native.internal("test/seam/describe")
 local functions = native.internal("test/seam/functions")
+local group_downloads = native.internal("test/child/group_downloads")
 local link = native.internal("test/child/link")
 local script_line = native.internal("test/position")
 
@@ -130,7 +131,7 @@ return function(info)
     call.own, call.outer = here.own, here.outer and here.outer()
     call.guard, call.in_check = call.change and here.guard, native.is_read_only() or nil
     call.for_diff, call.is_comparison = here.for_diff, here.is_comparison
-    call.is_notification = here.is_notification
+    call.is_notification, call.group_args = here.is_notification, group_downloads(call)
     call.for_grace = info.qualified == "Container:inspect" and is_for_grace() or nil
     local state, count = prepare(info, self, arguments, call), select("#", ...)
     local given = { ... }

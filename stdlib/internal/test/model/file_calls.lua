@@ -145,11 +145,10 @@ calls.put = function(host, from, path, options)
   return { size = #source.content, sha256 = native.sha256(source.content), duration = 0 }
 end
 
-calls.get = function(host, path, to, options)
+-- The model does not see how the `get` of a group creates its directories.
+calls.get = function(host, path, to, options, is_of_group)
   local node = existing(host, path, "file")
   local here = host.site.hosts["local"] or error('Host:get needs a model of this machine; add site:host("local")', 0)
-  -- The `get` of a group writes DIRECTORY/HOST/PATH. The model does not see how it creates the directories.
-  local is_of_group = path:find("^/") ~= nil and #to > #path and to:sub(-#path) == path
   calls.write_file(here, to, node.content, { mode = (options or {}).mode or node.mode, parents = is_of_group })
   return { size = #node.content, sha256 = native.sha256(node.content), duration = 0 }
 end

@@ -209,6 +209,7 @@ function model.answer(host, call, run, get)
       return { stdout = script(context, unpack(arguments[1], first)) }
     end
     if arguments[1] == "" then error({ refusal = "usage.argument", message = "the path is empty" }, 0) end
+    if call.group_args and method == "get" then arguments[4], arguments.n = true, 4 end
     if method == "delete_path" then file_calls.stat(host, arguments[1], { follow = false }) end
     return declared_fields(file_calls[method](host, unpack(arguments, 1, arguments.n)),
       declared_in(call.module)[call.call].result)

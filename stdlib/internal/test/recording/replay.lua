@@ -89,16 +89,8 @@ end
 --- In older recordings, the `get` of a group has DIRECTORY itself instead of DIRECTORY/HOST/PATH.
 ---@param call test.Call
 function Replay:match_shared_download(call)
-  local arguments = keys.arguments(call)
-  local from, to = arguments[1], arguments[2]
-  if type(from) ~= "string" or type(to) ~= "string" then return end
-  local tail = "/" .. from:match("^/*(.-)/*$")
-  local directory = to:sub(-#tail) == tail and to:sub(1, -#tail - 1):match("^(.+)/[^/]+$")
-  for _, older in ipairs(directory and { directory, directory .. "/" } or {}) do
-    arguments[2] = older
-    local key, times = keys.of(call, arguments, self.header.epoch)
-    if self.by_key[key] then call.replay_key, call.times = key, times end
-  end
+  local key, times = keys.of(call, keys.arguments(stubs.as_named(call)), self.header.epoch)
+  if self.by_key[key] then call.replay_key, call.times = key, times end
 end
 
 --- The recorded calls with the same key. A secret that the script has as a constant matches its placeholder.
@@ -106,7 +98,7 @@ end
 ---@return table[]
 function Replay:entries(call)
   if not call.replay_key then call.replay_key, call.times = keys.of(call, keys.arguments(call), self.header.epoch) end
-  if call.call == "Host:get" and not self.by_key[call.replay_key] then self:match_shared_download(call) end
+  if call.group_args and not self.by_key[call.replay_key] then self:match_shared_download(call) end
   local key = call.replay_key
   for _, masked in ipairs(self.by_key[key] and {} or self.masked) do
     if not self.by_key[key] and key:find(masked.pattern) then self.by_key[key] = self.by_key[masked.key] end

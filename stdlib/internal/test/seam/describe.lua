@@ -17,6 +17,7 @@ local type = type
 ---@field in_group boolean?
 ---@field change boolean?
 ---@field branch string? of a change
+---@field group_args any[]? in the `get` of a group: `args` with the local path that the script has named
 ---@field [string] any
 
 local describe = {}

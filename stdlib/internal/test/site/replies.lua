@@ -182,6 +182,7 @@ find = function(site, call, before)
     stub.is_spent, site.test.used[stub.at] = stub.once, true
     return evaluate(site, call, stub.answer, "the answer at " .. stub.at, position)
   end
+  if call.call == "ssh.make_local_directory" then return {} end
   if stubs.method(call) == "ask_tracked" then return ask_tracked(site, call) end
   local reply = call.own and read_own_file(site, call)
   if reply then return reply end

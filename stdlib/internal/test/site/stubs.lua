@@ -38,6 +38,11 @@ function stubs.arguments(call)
   return { n = #call.args, unpack(arguments, 1, #call.args) }
 end
 
+--- The call with its `group_args`.
+---@param call test.Call
+---@return test.Call
+function stubs.as_named(call) return setmetatable({ args = call.group_args }, { __index = call }) end
+
 ---@param call test.Call
 ---@return string
 function stubs.method(call) return call.call:match("[%w_]+$") end
@@ -72,6 +77,16 @@ local function fits(wanted, given)
   return true
 end
 
+---@param stub test.Stub
+---@param given table
+---@return boolean
+local function takes(stub, given)
+  for i = 1, stub.arguments.n do
+    if not fits(stub.arguments[i], given[i]) then return false end
+  end
+  return true
+end
+
 --- The latest stub that matches.
 ---@param list test.Stub[]
 ---@param call test.Call
@@ -84,9 +99,9 @@ function stubs.find(list, call, before)
     local stub = list[position]
     if stub.method == method and not stub.is_spent and stubs.names(stub.name, call) then
       given = given or stubs.arguments(call)
-      local i = 1
-      while i <= stub.arguments.n and fits(stub.arguments[i], given[i]) do i = i + 1 end
-      if i > stub.arguments.n then return stub, position end
+      if takes(stub, given) or call.group_args and takes(stub, stubs.arguments(stubs.as_named(call))) then
+        return stub, position
+      end
     end
   end
   return nil
