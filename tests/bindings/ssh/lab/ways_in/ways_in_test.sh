@@ -5,13 +5,19 @@ source "$OPSHOST_SOURCE/tests/support/cli.sh"
 
 sockets=$(mktemp -d /tmp/ways-in.XXXXXX)
 agent=
-trap 'ssh -F config -O exit code 2>/dev/null || :; [[ -z $agent ]] || kill "$agent"; rm -r "$sockets"' EXIT
+talker=
+trap 'ssh -F config -O exit code 2>/dev/null || :; kill $agent $talker || :; rm -r "$sockets"' EXIT
 echo "* $(cut -d ' ' -f 1,2 "$LAB_SSH_KEYS/host_ed25519.pub")" >known
 cat >config <<END
 Host proxied*
   ProxyCommand socat - TCP:127.9.0.1:%p
 Host talking
   ProxyCommand sh talking.sh %p
+Host talking-*
+  HostName 127.9.0.1
+  Port 12291
+Host talking-behind
+  ProxyJump 127.9.0.2
 Host ending
   ProxyCommand sh -c 'echo; echo starting; echo no SSH-agent there'
 Host endless
@@ -74,9 +80,12 @@ refused() {
 }
 has_ended() { [[ $(ps -o stat= -p "$1") != [^Z]* ]]; }
 
+socat -d -d TCP-LISTEN:12291,bind=127.9.0.1,reuseaddr,fork "EXEC:sh talking.sh $LAB_SSH_PORT" 2>talker.log &
+talker=$!
+wait_until grep -q listening talker.log
 for transport in libssh2 openssh; do
   gets_in proxied "$transport" keyonly
-  gets_in talking "$transport" keyonly
+  for host in talking talking-server talking-behind; do gets_in "$host" "$transport" keyonly; done
   refused "no SSH-agent there" ending "$transport"
   refused "no session for failing" failing "$transport"
   refused "which a shell or the program would interpret" 'named;x' "$transport"
