@@ -12,7 +12,8 @@ module.error("inventory.not_chosen", "a script needs the hosts of an inventory, 
 module.error("inventory.not_trusted", "the inventory is world-writable, so anybody could redirect connections",
   "chmod o-w the file")
 module.error("inventory.refused", "a call for a database host would reach another server, because of a `mysql_host` "
-  .. "that the host inherits", "set mysql_host=127.0.0.1 for the database hosts")
+  .. "that the host inherits",
+  "set mysql_host=127.0.0.1 for the database hosts; with -i ansible.cfg, set opshost_mysql_host instead")
 module.error("inventory.script", "an inventory script failed, timed out or printed no JSON",
   "run the script by hand and repair it")
 module.error("inventory.vault", "a file or value of ansible-vault cannot be decrypted",

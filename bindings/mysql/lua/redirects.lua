@@ -3,6 +3,7 @@
 local native = ...
 
 local chosen = native.internal("inventory/chosen")
+local inventory_host = native.internal("inventory/connect_options")
 local refused_variables = native.internal("inventory/refused_variables")
 local route = native.internal("mysql/route")
 
@@ -83,6 +84,27 @@ local function is_at(host, address)
     or not address:find("^[%d.]+$") and (address:match("^[^.]*") == name or name:match("^[^.]*") == address)
 end
 
+---@param host table
+---@return number
+local function port_of(host)
+  return tonumber(rawget(host.vars, inventory_host.variable_for(host, "mysql_port"))) or 3306
+end
+
+--- True if each member has a port of its own at the shared address, as with containers or forwarded ports.
+---@param host table
+---@param sharers table[]  the other hosts that lead to this address
+---@return boolean
+local function has_own_port(host, sharers)
+  local has_others = false
+  for _, other in ipairs(sharers) do
+    if is_member(other, host) then
+      if port_of(other) == port_of(host) then return false end
+      has_others = true
+    end
+  end
+  return has_others
+end
+
 --- nil: the connection reaches the host's own server, as far as the inventory shows.
 ---@param host table  an InventoryHost with `mysql_via`
 ---@param address any  its `mysql_host`
@@ -93,20 +115,23 @@ function redirects.find(host, address, via)
   local target = is_own_everywhere(address) and via or address
   if is_at(host, target) then return nil end
   local hosts, inventory = site_of(host)
-  local own, server, is_shared = nil, nil, false
-  local variable = native.internal("inventory/connect_options").variable_for(host, "mysql_host")
+  local own, server, is_shared, sharers = nil, nil, false, {}
+  local variable = inventory_host.variable_for(host, "mysql_host")
   for _, other in ipairs(hosts) do
     if other.name == host.name or not own and other.address == host.address then own = other end
     if is_at(other, target) and (not server or other.address == target) then server = other end
-    is_shared = is_shared or other.address ~= host.address and rawget(other.vars, variable) == address
+    local shares = other.address ~= host.address and rawget(other.vars, variable) == address
+    if shares or is_at(other, target) then sharers[#sharers + 1] = other end
+    is_shared = is_shared or shares
   end
   if server and server.address == host.address or not server and not is_shared then return nil end
+  if has_own_port(own or host, sharers) then return nil end
   local source = inventory and own
     and native.hidden("ops.inventory")["Inventory:sources"](inventory, own.name).variables[variable]
   local redirect = { server = server and server.name or target, through = via }
   if (source and source.is_inherited or not source and is_shared) and is_member(own or host, server) then
-    redirect.problem = ("%s inherits mysql_host=%s%s, so its connection leads to %s, and not to its own server"):format(
-      host.name, address, source and (" from %s:%d"):format(source.file, source.line) or "", redirect.server)
+    redirect.problem = ("%s inherits %s=%s%s, so its connection leads to %s, and not to its own server"):format(
+      host.name, variable, address, source and (" from %s:%d"):format(source.file, source.line) or "", redirect.server)
   end
   return redirect
 end
@@ -138,8 +163,10 @@ local has_warned = {}
 ---@param redirect mysql.Redirect
 function redirects.guard(db, host, redirect)
   if not redirect.problem then return end
-  local cure = ("Set mysql_host=%s for the database hosts; if %s is meant, set mysql_host on %s itself"):format(
-    redirect.through == host.name and "127.0.0.1" or "{{ ansible_host }}", redirect.server, host.name)
+  -- A new mysql_host would also change what the roles of an Ansible project configure.
+  local variable = rawget(host, "project") and "opshost_mysql_host" or "mysql_host"
+  local cure = ("Set %s=%s for the database hosts; if %s is meant, set %s on %s itself"):format(variable,
+    redirect.through == host.name and "127.0.0.1" or "{{ ansible_host }}", redirect.server, variable, host.name)
   native.refuse_subject(subject_of(db), ("%s; the change was not sent. %s"):format(redirect.problem, cure))
   mistakes[db] = ("%s. %s"):format(redirect.problem, cure)
   if has_warned[host.name] then return end

@@ -56,4 +56,14 @@ done
 site db db1 'db2 mysql_host=10.0.0.1' mysql_host=10.0.0.1
 plans db2 "$change"
 reaches "a mysql_host of the host itself" 10.0.0.1
+site db 'db1 mysql_port=3307' db2 mysql_host=127.0.0.1 mysql_via=web1
+plans db2 "$change"
+reaches "a port for each member at one address" 127.0.0.1
+site db 'db1 mysql_port=3306' 'db2 mysql_port=3306' mysql_host=127.0.0.1 mysql_via=web1
+plans db2 "$change"
+is_refused "the same port for all"
+site db db1 db2 mysql_host=10.0.0.1
+printf '[defaults]\ninventory = hosts.ini\n' >ansible.cfg
+run eval -i ansible.cfg 'local mysql = require "mysql"; mysql.topology { db2 = mysql.connect "db2" }'
+mentions "Set opshost_mysql_host=127.0.0.1 for the database hosts"
 finish

@@ -1,6 +1,8 @@
 -- Lets typed SQL log in with ~/.my.cnf, as the mysql client does. Scripts do not: another person may resume their runs.
 local native = ...
 
+local inventory_host = native.internal("inventory/connect_options")
+
 local require = native.globals.require
 
 local OPTION_FILE = "~/.my.cnf"
@@ -9,7 +11,8 @@ local OPTION_FILE = "~/.my.cnf"
 ---@return boolean
 local function has_credentials(entry)
   if type(entry) ~= "table" then return false end
-  for _, name in ipairs { "mysql_password", "mysql_defaults_file", "mysql_login_path" } do
+  for _, setting in ipairs { "mysql_password", "mysql_defaults_file", "mysql_login_path" } do
+    local name = inventory_host.variable_for(entry, setting)
     if rawget(entry.vars, name) ~= nil or (entry.refused or {})[name] then return true end
   end
   return false
@@ -26,7 +29,7 @@ return function(entry, db)
   end
   if require("ops").try(function() return db:query("SELECT 1") end, { "mysql.access" }) then return db end
   db:close()
-  local options = native.internal("inventory/connect_options").options_of(entry)
+  local options = inventory_host.options_of(entry)
   options.defaults_file = OPTION_FILE
   return require("mysql").connect(options)
 end
