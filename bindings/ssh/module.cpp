@@ -305,6 +305,7 @@ void declare(Module& module) {
   module.observe("look_up", look_up, {{"options", "which host"}}, "Resolve a host's address", Hidden{});
   module.observe("setting_files", setting_files, {{"hosts", "which hosts"}}, "List ssh_config and known_hosts",
                  Hidden{});
+  module.observe("configured_route", configured_route, {{"options", "which host"}}, "Apply ssh_config", Hidden{});
   module.observe("ask_tracked", ask_tracked, {{"note", "the journal's"}, {"options", "timeout and interval"}},
                  "Read the result of a command whose end was missed", Hidden{});
   module.observe("forget_tracked", forget_tracked, {{"note", "the journal's"}}, "Delete a command's state on the host",

@@ -96,7 +96,7 @@ void Inventory::add_files(const std::vector<VariableFile>& files) {
       note_content(text, file.is_vault);
       const auto before = variables.variables.size();
       const auto problems = variables.problems.size();
-      read_variables(model_.sources(), variables, std::move(text), file.path);
+      read_variables(model_, variables, std::move(text), file.path);
       if (file.is_vault && variables.problems.size() > problems)
         variables.problems.back() = without_vault_text(variables.problems.back(), file.path);
       for (auto& added : std::span(variables.variables).subspan(before)) {

@@ -22,6 +22,6 @@ void read_ini(Model& model);
 
 /// Reads a file of group_vars/ or host_vars/ and appends its variables. Problems of the file are stored, and raised
 /// when its variables are needed.
-void read_variables(Sources& sources, FileVariables& variables, std::string text, const std::string& file);
+void read_variables(Model& model, FileVariables& variables, std::string text, const std::string& file);
 
 }  // namespace opshost::data::inventory

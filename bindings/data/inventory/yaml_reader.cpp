@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <charconv>
 
 #include "bindings/data/inventory/readers.hpp"
 #include "bindings/data/inventory/ssh_arguments.hpp"
@@ -42,11 +43,49 @@ Value scalar_of_ansible(const yaml::Tree& tree, const Node& node) {
   return !value || is_power || node.text.starts_with("0o") ? Value(node.text) : *value;
 }
 
-std::vector<Variable> variables_of(const yaml::Tree& tree, const Node& map, std::size_t base) {
+std::optional<std::int64_t> digits_value(std::string digits, int base) {
+  std::erase(digits, '_');
+  std::int64_t number = 0;
+  const char* end = digits.data() + digits.size();
+  const auto read = std::from_chars(digits.data(), end, number, base);
+  return read.ec == std::errc{} && read.ptr == end && !digits.starts_with('-') ? std::optional(number) : std::nullopt;
+}
+
+/// An integer of YAML 1.1 without its sign: 0644, 0b11, 0xff, 1_000, or 1:30 in base 60.
+std::optional<std::int64_t> old_integer(const std::string& text) {
+  constexpr std::int64_t kLargestMinutes = std::int64_t{1} << 56U;
+  if (text.empty() || text.front() < '0' || text.front() > '9') return std::nullopt;
+  if (text.starts_with("0b") || text.starts_with("0x")) return digits_value(text.substr(2), text[1] == 'b' ? 2 : 16);
+  if (text.front() == '0') return digits_value(text, 8);
+  std::size_t colon = text.find(':');
+  auto number = digits_value(text.substr(0, colon), 10);
+  while (number && colon != std::string::npos) {
+    const std::size_t begin = colon + 1;
+    colon = text.find(':', begin);
+    const std::string part = text.substr(begin, colon - begin);
+    const auto seconds =
+        part.size() <= 2 && part.find('_') == std::string::npos ? digits_value(part, 10) : std::nullopt;
+    if (!seconds || *seconds >= 60 || *number > kLargestMinutes) return std::nullopt;
+    number = (*number * 60) + *seconds;
+  }
+  return number;
+}
+
+/// In a project, a template must print the number that Ansible prints. Elsewhere 0644 stays a text.
+Value scalar_of_project(const yaml::Tree& tree, const Node& node) {
+  if (node.style != yaml::Style::plain || !node.tag.empty()) return scalar_of_ansible(tree, node);
+  const bool is_negative = node.text.starts_with('-');
+  const auto number = old_integer(node.text.substr(is_negative || node.text.starts_with('+') ? 1 : 0));
+  if (!number) return scalar_of_ansible(tree, node);
+  return is_negative ? -*number : *number;
+}
+
+std::vector<Variable> variables_of(const Model& model, const yaml::Tree& tree, const Node& map, std::size_t base) {
+  yaml::ScalarValue& scalar = model.project() == nullptr ? scalar_of_ansible : scalar_of_project;
   std::vector<Variable> list;
   if (std::any_of(map.entries.begin(), map.entries.end(),
                   [](const yaml::Entry& entry) { return yaml::is_merge(*entry.first); })) {
-    const Value expanded = yaml::to_value(tree, map, scalar_of_ansible);
+    const Value expanded = yaml::to_value(tree, map, scalar);
     for (const auto& [name, value] : *expanded.get_if<ValueMap>()) {
       list.push_back({.name = name, .value = value, .offset = base + map.begin});
     }
@@ -54,8 +93,7 @@ std::vector<Variable> variables_of(const yaml::Tree& tree, const Node& map, std:
   }
   list.reserve(map.entries.size());
   for (const auto& [name, value] : map.entries) {
-    list.push_back(
-        {.name = name->text, .value = yaml::to_value(tree, *value, scalar_of_ansible), .offset = base + name->begin});
+    list.push_back({.name = name->text, .value = yaml::to_value(tree, *value, scalar), .offset = base + name->begin});
   }
   return list;
 }
@@ -118,7 +156,7 @@ class YamlReader {
       if (number == Model::npos) continue;
       if (body->kind != NodeKind::map)
         fail(*body, "the variables of the host " + in_quotes(name->text) + " must be a map");
-      for (const auto& field : variables_of(tree_, *body, 0)) model_.set_host_variable(number, field);
+      for (const auto& field : variables_of(model_, tree_, *body, 0)) model_.set_host_variable(number, field);
     }
   }
 
@@ -133,9 +171,9 @@ class YamlReader {
   std::size_t group(const Node& name, const Node& body, std::size_t depth) {
     if (depth > kDeepestText) fail(name, "groups nest deeper than " + std::to_string(kDeepestText) + " levels");
     const std::size_t number = model_.group(name.text, name.begin);
-    // A child without a body may be mistyped, so it has to be defined elsewhere.
+    // A child without a body may be mistyped, so it has to be defined elsewhere. Ansible takes it as empty.
     if (is_nothing(body)) {
-      if (depth == 0) model_.define_group(number, name.begin);
+      if (depth == 0 || model_.project() != nullptr) model_.define_group(number, name.begin);
       return number;
     }
     if (body.kind != NodeKind::map) fail(body, "the group " + in_quotes(name.text) + " must be a map");
@@ -174,7 +212,7 @@ class YamlReader {
     const auto added = model_.add_hosts(number, name.text, name.begin);
     if (is_nothing(body)) return;
     if (body.kind != NodeKind::map) fail(body, "the variables of the host " + in_quotes(name.text) + " must be a map");
-    for (const auto& field : variables_of(tree_, body, 0)) {
+    for (const auto& field : variables_of(model_, tree_, body, 0)) {
       for (const std::size_t one : added) model_.set_host_variable(one, field);
     }
   }
@@ -194,7 +232,7 @@ class YamlReader {
 
   void variables(std::size_t number, const Node& map) {
     if (map.kind != NodeKind::map) fail(map, "vars must be a map");
-    for (auto& variable : variables_of(tree_, map, 0)) model_.set_variable(number, std::move(variable));
+    for (auto& variable : variables_of(model_, tree_, map, 0)) model_.set_variable(number, std::move(variable));
   }
 
   Model& model_;
@@ -221,14 +259,14 @@ std::set<std::string>& unsafe_templates() {
 }
 
 void read_yaml(Model& model, const std::string& file) {
-  const yaml::Tree tree(model.text(), file);
+  const yaml::Tree tree(model.text(), file, model.project() != nullptr);
   YamlReader(model, tree).run();
 }
 
-void read_variables(Sources& sources, FileVariables& variables, std::string text, const std::string& file) {
-  const std::size_t base = sources.add(std::move(text), file);
+void read_variables(Model& model, FileVariables& variables, std::string text, const std::string& file) {
+  const std::size_t base = model.sources().add(std::move(text), file);
   try {
-    const yaml::Tree tree(sources.text_at(base), file);
+    const yaml::Tree tree(model.sources().text_at(base), file, model.project() != nullptr);
     const auto& documents = tree.documents();
     if (documents.size() > 1)
       tree.fail("data.syntax", *documents[1], "a second document begins here; Ansible reads one");
@@ -236,7 +274,7 @@ void read_variables(Sources& sources, FileVariables& variables, std::string text
     if (documents.empty() || is_nothing(*documents.front())) return;
     const Node& map = *documents.front();
     if (map.kind != NodeKind::map) tree.fail("inventory.syntax", map, "a variable file must be a map: NAME: VALUE");
-    for (auto& variable : variables_of(tree, map, base)) variables.variables.push_back(std::move(variable));
+    for (auto& variable : variables_of(model, tree, map, base)) variables.variables.push_back(std::move(variable));
   } catch (const Error& error) {
     variables.problems.push_back(error);
   }

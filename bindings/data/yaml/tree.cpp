@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <map>
 #include <memory>
+#include <unordered_map>
 #include <unordered_set>
 
 #include "bindings/data/limits.hpp"
@@ -275,7 +276,7 @@ class Parser {
       node.end = std::max(node.end, last_end_);
     }
     last_end_ = std::max(last_end_, node.end);
-    if (node.kind == NodeKind::map && !tree_.allows_duplicates_) check_names(node);
+    if (node.kind == NodeKind::map) tree_.allows_duplicates_ ? drop_duplicates(node) : check_names(node);
     if (!open.anchor.empty()) anchors_[open.anchor] = &node;
     add(node);
   }
@@ -296,6 +297,21 @@ class Parser {
       around.node->entries.emplace_back(around.name, &node);
       around.name = nullptr;
     }
+  }
+
+  /// As in PyYAML, a name keeps its first position and gets its last definition.
+  static void drop_duplicates(Node& map) {
+    std::unordered_map<std::string_view, std::size_t> positions;
+    std::vector<Entry> kept;
+    for (const Entry& entry : map.entries) {
+      const auto [known, is_new] = positions.try_emplace(entry.first->text, kept.size());
+      if (is_new || is_merge(*entry.first)) {
+        kept.push_back(entry);
+      } else {
+        kept[known->second] = entry;
+      }
+    }
+    map.entries = std::move(kept);
   }
 
   void check_names(const Node& map) {

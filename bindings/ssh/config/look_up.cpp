@@ -3,6 +3,7 @@
 #include "bindings/net/failure.hpp"
 #include "bindings/net/resolver.hpp"
 #include "bindings/ssh/auth/local_files.hpp"
+#include "bindings/ssh/config/reader.hpp"
 #include "bindings/ssh/host.hpp"
 #include "bindings/ssh/transport/connection.hpp"
 #include "host/runtime/fiber/blocking.hpp"
@@ -30,6 +31,41 @@ Awaitable<void> look_up_first(Call& call, std::shared_ptr<Connection> connection
   if (failed) throw Error(*failed);
 }
 
+/// ClientConfig has no places, so this repeats the passes of read_client_config.
+ValueMap route_places(const ConfigRequest& request, const ThisMachine& machine, const std::string& canonical) {
+  ConfigReader reader(request, machine);
+  reader.read_files();
+  ValueMap places;
+  const auto note = [&](const char* keyword) {
+    if (const ConfigSetting* setting = reader.first(keyword)) places.emplace_back(keyword, setting->place);
+  };
+  note("hostname");
+  const ConfigSetting* canonicalizes = reader.first("canonicalizehostname");
+  const bool has_last_pass = reader.wants_last_pass() || (canonicalizes != nullptr && canonicalizes->word() != "no");
+  reader.set_host(canonical);
+  if (has_last_pass) reader.read_files();
+  for (const char* keyword : {"port", "user", "proxyjump", "proxycommand"}) note(keyword);
+  if (const auto keys = reader.added("identityfile"); !keys.empty()) places.emplace_back("identityfile", keys[0].place);
+  return places;
+}
+
+Value route_in_config(const ConfigRequest& request) {
+  const ThisMachine machine = this_machine(true, kConnectTimeout);
+  const ClientConfig config = read_client_config(request, machine);
+  ValueList jumps;
+  for (const JumpHop& hop : config.jumps) {
+    jumps.emplace_back((hop.user ? *hop.user + "@" : "") + hop.host +
+                       (hop.port ? ":" + std::to_string(*hop.port) : ""));
+  }
+  return ValueMap{{"host", config.host},
+                  {"port", static_cast<std::int64_t>(config.port.value_or(22))},
+                  {"user", config.user.value_or(machine.user)},
+                  {"keys", ValueList(config.identity_files.begin(), config.identity_files.end())},
+                  {"jumps", std::move(jumps)},
+                  {"proxy", config.proxy_command ? Value(config.proxy_command->text) : Value()},
+                  {"places", route_places(request, machine, config.host)}};
+}
+
 }  // namespace
 
 Awaitable<void> look_up(Call& call, HostKeysOptions options) {
@@ -47,6 +83,17 @@ Awaitable<std::vector<std::string>> setting_files(Call& call, std::vector<HostKe
   };
   auto files = co_await call.blocking().run(call, std::move(find));
   co_return files;
+}
+
+Awaitable<Value> configured_route(Call& call, HostKeysOptions options) {
+  ConfigRequest request{.host = std::move(options.host),
+                        .user = std::move(options.user),
+                        .port = options.port,
+                        .options = std::move(options.options),
+                        .file = std::move(options.config)};
+  auto find = [request = std::move(request)] { return route_in_config(request); };
+  auto route = co_await call.blocking().run(call, std::move(find));
+  co_return route;
 }
 
 }  // namespace opshost::ssh

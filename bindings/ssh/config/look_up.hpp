@@ -11,4 +11,8 @@ Awaitable<void> look_up(Call& call, HostKeysOptions options);
 /// The files of this machine that decide how these hosts are reached: see LocalFiles::add_setting_files.
 Awaitable<std::vector<std::string>> setting_files(Call& call, std::vector<HostKeysOptions> hosts);
 
+/// What ssh_config decides for a host: {host, port, user, keys, jumps, proxy, places}. `places` has the line that set
+/// a keyword, by its name in lower case. Reads no key, and connects to nothing. Throws Error("ssh.config").
+Awaitable<Value> configured_route(Call& call, HostKeysOptions options);
+
 }  // namespace opshost::ssh

@@ -15,6 +15,7 @@ inventory_host.bindings.ssh = {
 }
 
 local function check_ssh(host)
+  refused_variables.check_login(host)
   for _, name in ipairs { "ansible_connection", "ansible_ssh_args", "ansible_ssh_common_args",
     "ansible_ssh_extra_args" } do refused_variables.check(host, name) end
 end
@@ -61,6 +62,11 @@ local function ssh_options(host, given)
   options.user_of_inventory = user
   options.as_user_method = given.as_user_method or become.method(host, given, user and true or false)
   return options
+end
+
+--- The options without secrets and jump hosts, for `opshost inventory`.
+function inventory_host.bindings.ssh.shown_options(host)
+  return ssh_options(host, { password = false, passphrase = false, as_user_password = false, via = false })
 end
 
 -- Applies a given known_hosts file to all jump hosts, too.

@@ -61,6 +61,15 @@ return {
     arguments = "RUN", required_arguments = 1,
   },
   {
+    name = "inventory", after = "repl", summary = "show how each host would be reached, and which file says so",
+    arguments = "[HOSTS]",
+    options = {
+      { name = "--vars", doc = "also show the variables, with secrets masked" }, { name = "--json", doc = "as JSON" },
+      { name = "--inventory", shared = true }, { name = "--limit", shared = true },
+      { name = "--vault-password-file", shared = true }, { name = "--project", shared = true },
+    },
+  },
+  {
     name = "check", after = "repl", summary = "find errors in scripts, directories and site.lua",
     arguments = "SCRIPT...", required_arguments = 1,
     options = {

@@ -8,7 +8,8 @@ return function()
   return text.map(native.chosen_inventory() and native.internal("inventory/chosen").hosts() or {}, function(host)
     local groups = text.append({}, host.groups or {})
     table.sort(groups)
-    return text.join(" ", host.name, host.address and ("(%s)"):format(text.join(":", host.address, host.port)),
+    local port = rawget(host, "port")
+    return text.join(" ", host.name, host.address and ("(%s)"):format(text.join(":", host.address, port)),
       groups[1] and "in " .. table.concat(groups, ", "))
   end)
 end

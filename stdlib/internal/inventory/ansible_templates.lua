@@ -1,6 +1,8 @@
 -- Keeps the templates in an inventory's variables, which only Ansible fills in, from being sent to a server as text.
 local native = ...
 
+local unrendered = native.internal("inventory/unrendered")
+
 local templates = {}
 
 -- Whole texts: true for one with a template from an inventory, false for one that is allowed to stay as it is.
@@ -43,7 +45,9 @@ function templates.refuse_in_changes(owner)
   for name, value in next, owner.vars do
     each_template(value, function(template, text)
       texts[text] = texts[text] ~= false
-      native.refuse_template(template, ("the variable %s of %s"):format(name, owner.name))
+      local why = unrendered.explain(owner.name, name)
+      native.refuse_template(template,
+        "the variable " .. name .. " of " .. owner.name .. (why and " (" .. why .. ")" or ""))
     end)
   end
 end

@@ -60,6 +60,10 @@ local function selected()
   return known
 end
 
+--- The names of the selected hosts in the inventory's file.
+---@return string[]
+function chosen.names() return selected().names end
+
 --- The hosts that do not come from the inventory's file: those of a shard or a resumed run.
 ---@return table[]?
 local function stored()

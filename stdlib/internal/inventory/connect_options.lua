@@ -76,9 +76,9 @@ local function value_of(host, name)
   local computed = refused_variables.check(host, name, native.is_secret_name(name) and "secret" or "reveal")
   if computed ~= nil then return computed end
   if type(value) ~= "string" or not value:find("{{", 1, true) then return value end
-  raw_error(native.new_error("inventory.template", name .. " of the host " .. native.describe(host.name) .. " is "
-    .. native.describe(value) .. ", a template that only Ansible can render; write the value",
-    { target = host.name }), 0)
+  raw_error(native.internal("inventory/unrendered").error(host.name, name) or native.new_error("inventory.template",
+    name .. " of the host " .. native.describe(host.name) .. " is " .. native.describe(value)
+    .. ", a template that only Ansible can render; write the value", { target = host.name }), 0)
 end
 
 -- Typed answers, by their place in the inventory; nil outside of ask_once.

@@ -3,7 +3,9 @@ local native = ...
 
 local Variables = native.internal("template/variables")
 local ansible_templates = native.internal("inventory/ansible_templates")
+local compile = native.internal("template/compile")
 local names = native.internal("names")
+local project_paths = native.internal("inventory/project_paths")
 local values = native.internal("template/values")
 local vault = native.internal("inventory/vault")
 
@@ -29,10 +31,12 @@ local hidden = native.hidden("ops.inventory")
 ---@class inventory.Reads
 ---@field variables table<string, true> also those that it does not have
 ---@field has_host_name boolean?
+---@field has_file boolean?  the file of the inventory that names it
 ---@field has_group_names boolean?
 
---- What becomes of a secret: "detect" ends the evaluation; "reveal" uses a vault value as it is.
----@alias inventory.Mode "detect"|"secret"|"reveal"
+--- What becomes of a secret: "detect" ends the evaluation; "reveal" uses a vault value as it is. "mask" is like
+--- "detect" for all that inventory/masking.lua hides, and takes the text of a template instead of a variable's name.
+---@alias inventory.Mode "detect"|"secret"|"reveal"|"mask"
 
 ---@class inventory.Evaluation
 ---@field inventory table
@@ -43,6 +47,32 @@ local Evaluation = {}
 Evaluation.__index = Evaluation
 
 local FOUND_SECRET = {}
+local PATHS = names.sorted(project_paths)
+
+--- The value with a placeholder for each secret. A template that uses a placeholder has a secret result.
+---@param value any
+---@param name string
+---@return any
+local function masked(value, name)
+  local masking, secret = native.internal("inventory/masking"), native.hidden_text("masked", name)
+  return masking.copy(value, name, secret, function(text) return masking.text(text) == text and text or secret end)
+end
+
+--- Only a template that uses a plain-text password fails, and not one that uses the port beside it.
+---@param value any
+---@param name string  the nearest one above it
+---@return any
+local function without_passwords(value, name)
+  if type(value) ~= "table" then
+    local is_plain = native.is_secret_field(name, value) and not ansible_templates.note(value)
+    return is_plain and Variables.PLAIN_PASSWORD or value
+  end
+  local copy = {}
+  for key, element in pairs(value) do
+    copy[key] = without_passwords(element, type(key) == "string" and key ~= "__ansible_unsafe" and key or name)
+  end
+  return next(copy) and copy or value
+end
 
 --- A copy of a written value without its vault marks.
 ---@param value any
@@ -73,13 +103,20 @@ function Evaluation:opened(value, what, is_vault)
   return type(value) == "string" and text or value
 end
 
+--- Variables with Ansible's prefix that only an inventory sets.
+local IS_SETTING = { ansible_port = true, ansible_user = true, ansible_private_key_file = true }
+
 --- Facts, and the content of a locked vault, are unknown. The filter `default` must not hide that.
 ---@param written inventory.Written
 ---@param name string
----@return boolean
-local function may_exist(written, name)
-  return name ~= "lookup" and written.is_partial or name:find("^ansible_") ~= nil and name ~= "ansible_port"
-    and name ~= "ansible_user" and not name:find("^ansible_ssh_")
+local function refuse_unknown(written, name)
+  if name:find("^ansible_") and not IS_SETTING[name] and not name:find("^ansible_ssh_")
+    and not name:find("^ansible_become") then
+    values.fail("value", "%s is a fact or a variable of a running Ansible, which opshost does not have", name)
+  end
+  if name ~= "lookup" and written.is_partial then
+    values.fail("value", "%s may be in a locked vault; give its password with --vault-password-file", name)
+  end
 end
 
 ---@param host string
@@ -88,11 +125,11 @@ end
 function Evaluation:read(host, name)
   local written, what = self.written(host), ("%s of %q"):format(name, host)
   local value = written.vars[name]
-  if written.plain_secrets[name] then values.fail("value", "%s is a plain-text password", what) end
-  if value == nil and may_exist(written, name) then values.fail("value", "it needs a fact or a locked vault") end
+  if value == nil then refuse_unknown(written, name) end
+  if written.plain_secrets[name] and self.mode ~= "mask" then value = without_passwords(value, name) end
   local is_reference = type(value) == "string" and value ~= "" and native.is_secret_name(name)
     and not native.is_secret_field(name, value)
-  if not is_reference then return self:opened(value, what) end
+  if not is_reference then return self:opened(self.mode == "mask" and masked(value, name) or value, what) end
   if self.mode ~= "secret" then error(FOUND_SECRET, 0) end
   return native.globals.require("ops.secret").from(value)
 end
@@ -126,6 +163,12 @@ function Evaluation:variables(host, reads)
       local name = host_name()
       return self:opened(not written.project and written.vars.address or written.vars.ansible_ssh_host,
         "the address") or name
+    end)
+  end
+  for _, name in ipairs(written.project and PATHS or {}) do
+    values.put(dict, name, function()
+      reads.has_file = true
+      return project_paths[name](written)
     end)
   end
   values.put(dict, "group_names", function()
@@ -192,15 +235,18 @@ end
 ---@param spells boolean?  see template.Rendering
 ---@return any, string?
 local function compute(source, host, name, mode, reads, spells)
-  local rendering = { line = 1, expands_all = false, secrets = {}, spells = spells }
+  local rendering = { line = 1, expands_all = false, secrets = {}, spells = spells, is_shown = mode == "mask" }
   local self = setmetatable({ inventory = source.inventory, written = source.written, mode = mode,
     rendering = rendering },
     Evaluation)
   local ok, result = pcall(function()
-    return to_lua(self:variables(host, reads):scope()[name],
-      mode == "secret" and ("%s of %s"):format(name, host) or nil)
+    local variables = self:variables(host, reads)
+    if mode == "mask" then return to_lua(compile.variable(name)(variables:scope())) end
+    return to_lua(variables:scope()[name], mode == "secret" and ("%s of %s"):format(name, host) or nil)
   end)
-  if result == FOUND_SECRET or ok and mode ~= "secret" and rendering.is_secret then return nil, "secret" end
+  if result == FOUND_SECRET or rendering.is_secret and (ok and mode ~= "secret" or mode == "mask") then
+    return nil, "secret"
+  end
   if ok then
     ansible_templates.allow(result)
     local other = rendering.has_spellings and not spells and compute(source, host, name, mode, reads, true)
@@ -209,7 +255,11 @@ local function compute(source, host, name, mode, reads, spells)
   if type(result) == "string" and result:find("stack overflow", 1, true) then return nil, "it refers to itself" end
   local is_locked = native.is_error(result) and result.code == "inventory.encrypted"
   if is_locked or type(result) == "table" and rawget(result, "template_code") then
-    return nil, (result.message:gsub("has no item .*", "lacks an item"))
+    -- The key may be a secret, and the advice is for scripts.
+    local problem = result.message
+    if rendering.is_secret or mode == "reveal" then problem = problem:gsub("has no item .*", "lacks an item") end
+    if problem:match("^in the variable (.-): ") == name then problem = problem:match("^.-: (.*)") end
+    return nil, (problem:gsub("; compute the value in Lua.*", ""))
   end
   error(result, 0)
 end

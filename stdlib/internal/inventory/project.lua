@@ -184,20 +184,26 @@ end
 ---@param path string
 ---@param content string
 ---@param is_script boolean
+---@return boolean  false: Ansible skips the file
 function Project:check_source(path, content, is_script)
   local is_yaml = path:find("%.ya?ml$") or path:find("%.json$")
-  local plugin = not is_script and is_yaml and ("\n" .. content):match("\nplugin:[ \t]*['\"]?([%w_.]+)")
+  local plugin = not is_script and ("\n" .. content):match("\nplugin:[ \t]*['\"]?([%w_.]+)")
+  local enabled = self.config:get(settings.INVENTORY_PLUGINS)
+  local plugins = text.map(Config.list(enabled), short_name)
+  if plugin and not is_yaml and not text.find(plugins, short_name(plugin)) then
+    self:note("%s is skipped, as in Ansible: enable_plugins lacks its plugin %s", path, native.describe(plugin))
+    return false
+  end
   if plugin or path:find("%.toml$") then
     text.fail("inventory.syntax", "%s needs Ansible's inventory plugin %s, which opshost cannot run; %s", path,
       native.describe(plugin or "toml"), self:export_advice())
   end
-  local enabled = self.config:get(settings.INVENTORY_PLUGINS)
-  local plugins = text.map(Config.list(enabled), short_name)
   local is_enabled = text.find(plugins, is_script and "script" or is_yaml and "yaml" or "ini")
     or not is_script and not path:find("%.[^/]*$") and text.find(plugins, "yaml")
   if enabled and not is_enabled then
     self:note("%s is read, although %s lacks the plugin for it", path, Config.shown(enabled))
   end
+  return true
 end
 
 --- The argument `project` of parse_all.

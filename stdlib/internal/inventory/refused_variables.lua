@@ -3,6 +3,7 @@
 local native = ...
 
 local ansible_templates = native.internal("inventory/ansible_templates")
+local unrendered = native.internal("inventory/unrendered")
 
 local raw_error = error
 
@@ -16,15 +17,29 @@ function refused_variables.check(host, name, mode)
     native.globals.require("ops.inventory")
     return native.internal("inventory/variables").read(host, reason.variable, mode or "secret")
   end
+  -- Journals store the short form: a large project has many such variables.
+  if reason.is_bare then raw_error(unrendered.error(host.name, name, reason.message), 0) end
   raw_error(native.new_error(reason.code, reason.message, { target = host.name, detail = reason.detail }), 0)
+end
+
+--- Raises the reason if a field of the host's login has no value: `field`, or without it any of them.
+function refused_variables.check_login(host, field)
+  for name, reason in pairs(rawget(host, "refused") or {}) do
+    if reason.field and reason.field == (field or reason.field) then refused_variables.check(host, name) end
+  end
 end
 
 local function guarded(owner)
   local function ask(_, name) return refused_variables.check(owner, name) end
   -- `password` is a field of the host, not of its variables.
   local login = owner.project and "ansible_password" or "password"
-  if owner.refused[login] then
-    setmetatable(owner, { __index = function(_, field) return field == "password" and ask(owner, login) or nil end })
+  for name, reason in pairs(owner.refused) do
+    if name == login or reason.field then
+      setmetatable(owner, { __index = function(_, field)
+        refused_variables.check_login(owner, field)
+        return field == "password" and ask(owner, login) or nil
+      end })
+    end
   end
   setmetatable(owner.vars, { __index = ask })
 end
@@ -69,6 +84,7 @@ end
 
 --- Wraps the methods that return hosts and groups.
 function refused_variables.guard(methods)
+  local find = methods.find_host
   for _, name in ipairs { "hosts", "host", "find_host", "group" } do
     local method = methods[name]
     methods[name] = function(inventory, which, ...)
@@ -80,7 +96,7 @@ function refused_variables.guard(methods)
       local variables = native.internal("inventory/variables")
       ansible_templates.allow(refused_variables.unsafe_texts())
       for _, host in ipairs(name == "hosts" and inventory:names(which) or { which }) do
-        variables.fill(inventory, host)
+        variables.fill(inventory, host, find)
       end
       local result = method(inventory, which, ...)
       for _, host in ipairs(name == "hosts" and result or { result }) do variables.mark(inventory, host) end

@@ -19,17 +19,18 @@ local MOST_RESULTS = 16
 local function holds_for(result, written)
   local first = result.written
   if first.is_partial ~= written.is_partial then return false end
+  if result.reads.has_file and first.file ~= written.file then return false end
   for name in pairs(result.reads.variables) do
     if first.origins[name] ~= written.origins[name] then return false end
   end
   return not result.reads.has_group_names or table.concat(first.groups, " ") == table.concat(written.groups, " ")
 end
 
---- Like inventory/evaluation.lua. Callers must not modify the value, and a problem may name another host.
+--- Like inventory/evaluation.lua. Callers must not modify the value.
 ---@param source inventory.Source
 ---@param host string
 ---@param name string
----@param mode "detect"|"reveal"
+---@param mode "detect"|"reveal"|"mask"
 ---@return any, string?
 return function(source, host, name, mode)
   local written, results = source.written(host), source.results[mode][name] or {}

@@ -105,7 +105,7 @@ local function add_source(texts, path, format, project)
   end
   local text, is_vault = vault.open(machine.read_file(path), path)
   local is_script = vault.is_program(path, text)
-  if project then project:check_source(path, text, is_script) end
+  if project and not project:check_source(path, text, is_script) then return end
   if is_script then return add_script(texts, path, project and project.config.prefix .. ".") end
   if text:find("^#![^\n]*/") and text:find("_meta", 1, true) and not path:find("%.ya?ml$") then
     error(native.new_error("inventory.script", ("the inventory script %s is not executable; chmod +x it"):format(path)),

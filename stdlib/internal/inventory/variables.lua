@@ -6,6 +6,7 @@ local ansible_templates = native.internal("inventory/ansible_templates")
 local evaluate = native.internal("inventory/evaluation")
 local names = native.internal("names")
 local shared_result = native.internal("inventory/shared_results")
+local unrendered = native.internal("inventory/unrendered")
 
 local hidden = native.hidden("ops.inventory")
 
@@ -29,7 +30,14 @@ local function is_public(written, name)
   return name:find("^opshost_") ~= nil and (IS_PUBLIC[name] or IS_PUBLIC[name:gsub("^opshost_", "")]) == true
 end
 
----@alias inventory.Filled { secret: table<string, true?>, templates: table[] }
+--- The fields of a host that only a login over ssh needs, by the end of their variables' names.
+local LOGIN_FIELDS = { user = "user", port = "port", key = "key", file = "key", hosts = "known_hosts" }
+
+---@class inventory.Filled
+---@field secret table<string, true?>
+---@field templates table[]
+---@field problems table<string, string>  why a variable was not rendered
+---@field logins table<string, table>  entries of `refused` for those of them that set one of LOGIN_FIELDS
 
 ---@class inventory.State
 ---@field written table<string, inventory.Written>
@@ -60,7 +68,8 @@ end
 ---@param inventory table
 ---@return inventory.Source
 local function source_of(inventory)
-  states[inventory] = states[inventory] or { written = {}, filled = {}, results = { detect = {}, reveal = {} } }
+  states[inventory] = states[inventory]
+    or { written = {}, filled = {}, results = { detect = {}, reveal = {}, mask = {} } }
   local known = states[inventory].written
   return { inventory = inventory, results = states[inventory].results, written = function(host)
     if not known[host] then
@@ -71,6 +80,7 @@ local function source_of(inventory)
     return known[host]
   end }
 end
+variables.source_of = source_of
 
 --- True for a connection detail that seems to hold a password or a key. `key` is also a common name for an API key.
 ---@param name string
@@ -86,14 +96,34 @@ local function has_credential(name, value)
   return false
 end
 
+--- The inventory returns no host that has a template in a field. So a field of the login is emptied, and its error
+--- waits for a connection. Raises for the other fields, because every binding needs them.
+---@param inventory table
+---@param host string
+---@param filled inventory.Filled
+---@param find fun(inventory: table, host: string): table?
+local function defer_logins(inventory, host, filled, find)
+  local ok, failure = native.pcall(find, inventory, host)
+  if ok then return end
+  if native.is_stop(failure) or not native.is_error(failure) then error(failure, 0) end
+  local place, name = failure.message:match("^(.-)([%w_]+) of " .. native.describe(host):gsub("%p", "%%%0") .. " is ")
+  local explained = failure.code == "inventory.template" and name and unrendered.error(host, name, nil, place)
+  if not explained then return end
+  local field = LOGIN_FIELDS[name:match("%a*$")] or error(explained, 0)
+  filled.logins[name] = { code = explained.code, message = explained.message, field = field }
+  hidden["Inventory:fill"](inventory, host, { [name] = native.null })
+  defer_logins(inventory, host, filled, find)
+end
+
 --- Call it before the inventory returns this host. A template that cannot be rendered stays text.
 ---@param inventory table
 ---@param host any its name
-function variables.fill(inventory, host)
+---@param find fun(inventory: table, host: string): table?  the inventory's own find_host
+function variables.fill(inventory, host, find)
   local source = source_of(inventory)
   local written = type(host) == "string" and not states[inventory].filled[host] and source.written(host)
   if not written then return end
-  local filled, computed = { secret = {}, templates = {} }, {}
+  local filled, computed = { secret = {}, templates = {}, problems = {}, logins = {} }, {}
   for _, name in ipairs(names.sorted(written.vars)) do
     local has_template, has_mark = inspect(written.vars[name])
     if has_template or has_mark then
@@ -111,7 +141,7 @@ function variables.fill(inventory, host)
       if not is_shown and (problem == "secret" or value and native.is_secret_field(name, value)) then
         filled.secret[name], value = true, { __ansible_vault = "" }
       end
-      computed[name] = value
+      computed[name], filled.problems[name] = value, problem ~= "secret" and problem or nil
       if value ~= nil and not has_mark and not is_shown then
         table.insert(filled.templates, { variable = name, template = written.vars[name] })
       end
@@ -119,8 +149,40 @@ function variables.fill(inventory, host)
   end
   if next(computed) then hidden["Inventory:fill"](inventory, host, computed) end
   states[inventory].filled[host] = filled
+  unrendered.note(host, filled.problems)
   local via = written.project and "opshost_via" or "via"
-  variables.fill(inventory, computed[via] or written.vars[via])
+  variables.fill(inventory, computed[via] or written.vars[via], find)
+  for name in pairs(filled.problems) do
+    if is_public(written, name) then return defer_logins(inventory, host, filled, find) end
+  end
+end
+
+--- Gives the variables that were not rendered their reasons. In a project, reading one raises, as it does in Ansible.
+--- Elsewhere it stays text, and so do the settings of a connection, whose readers know templates.
+---@param host table
+---@param filled inventory.Filled
+---@return table[]  the templates that it has taken out of `vars`
+local function refuse_unrendered(host, filled)
+  local refused, taken = host.refused or {}, {}
+  for name, problem in pairs(filled.problems) do
+    local reason, template = refused[name], rawget(host.vars, name)
+    if filled.logins[name] then
+      refused[name], host[filled.logins[name].field] = filled.logins[name], nil
+    elseif reason and reason.code == "inventory.template" then
+      reason.message = unrendered.error(host.name, name, problem, reason.message:match("^(.-: )" .. name)).message
+    elseif host.project and template ~= nil and not (name:find("^ansible_") or name:find("^opshost_")) then
+      refused[name], host.vars[name] = { code = "inventory.template", message = problem, is_bare = true }, nil
+      taken[#taken + 1] = { variable = name, template = template }
+    end
+  end
+  for _, name in ipairs(PASSWORDS) do
+    local reason = refused[host.project and "ansible_password" or "password"]
+    local place = reason and reason.code == "inventory.template" and reason.message:match("^(.-: )" .. name .. " of ")
+    if place and filled.problems[name] then reason.message = unrendered.error(host.name, name, nil, place).message end
+  end
+  host.refused = next(refused) and refused or nil
+  table.sort(taken, function(one, other) return one.variable < other.variable end)
+  return taken
 end
 
 --- Marks the secret variables of a host that the inventory has returned, and of its jump hosts.
@@ -138,7 +200,9 @@ function variables.mark(inventory, host)
   for _, name in ipairs(PASSWORDS) do mark(host.project and "ansible_password" or "password", name) end
   if host.project then mark("ansible_password", "opshost_password") end
   -- ops.template renders these again, because its own variables override those of the host.
-  host.templates = filled.templates[1] and filled.templates or nil
+  local templates = refuse_unrendered(host, filled)
+  table.move(filled.templates, 1, #filled.templates, #templates + 1, templates)
+  host.templates = templates[1] and templates or nil
   variables.mark(inventory, host.via)
 end
 

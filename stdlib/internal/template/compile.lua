@@ -17,12 +17,12 @@ local function final_breaks(text) return #text - #unicode.rstrip(text, "\n") end
 ---@param text string
 ---@param syntax template.Syntax
 ---@param position template.Position
----@return template.Statement
+---@return fun(scope: template.Scope): string, any  also returns the last value that it has printed
 local function whole_text(text, syntax, position)
   local run = statements(Tokens.new(lex(text:sub(-1) == "\n" and text:sub(1, -2) or text, syntax, position), position))
   return function(scope)
-    local output = run(scope)
-    return output .. ("\n"):rep(final_breaks(text) - final_breaks(output))
+    local output, printed = run(scope)
+    return output .. ("\n"):rep(final_breaks(text) - final_breaks(output)), printed
   end
 end
 
@@ -43,7 +43,19 @@ function compile.file(text, position)
     syntax[name] = is_true
   end
   position.line = settings and 2 or 1
-  return whole_text(rest or text, syntax, position)
+  local run = whole_text(rest or text, syntax, position)
+  return function(scope) return (run(scope)) end
+end
+
+--- True if Python may read the text as a list or dict. It cannot read JSON's true, false and null.
+---@param text string
+---@return boolean
+local function looks_like_collection(text)
+  if not (text:find("^[%[{]%s*['\"%[%]{}]") or text:find("^%[[%d%s,]*%]%s*$")) then return false end
+  for word in text:gsub("\\.", ""):gsub("(['\"]).-%1", ""):gmatch("%a+") do
+    if word == "true" or word == "false" or word == "null" then return false end
+  end
+  return true
 end
 
 ---@param text string
@@ -60,10 +72,12 @@ local function variable(text)
   end
   local run = whole_text(text, syntax, position)
   return function(scope)
-    local output = run(scope)
+    local output, printed = run(scope)
+    local is_collection = values.kind(printed) == "list" or values.kind(printed) == "dict"
+    if is_collection and values.text(printed) == unicode.rstrip(output) then return printed end
     if output == "True" or output == "False" then return output == "True" end
     -- Whether such a text becomes a list or a dict depends on Ansible's version and settings.
-    if output:find("^[%[{]%s*['\"%[%]{}]") or output:find("^%[[%d%s,]*%]%s*$") then
+    if looks_like_collection(output) then
       values.fail("unsupported", "a list or dict that is built as text is not supported; write one {{ }} alone")
     end
     return output

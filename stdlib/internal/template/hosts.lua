@@ -4,6 +4,7 @@ local native = ...
 local Variables = native.internal("template/variables")
 local chosen_inventory = native.internal("inventory/chosen")
 local inventory_host = native.internal("inventory/connect_options")
+local project_paths = native.internal("inventory/project_paths")
 local refused_variables = native.internal("inventory/refused_variables")
 local values = native.internal("template/values")
 
@@ -30,8 +31,8 @@ end
 ---@param selected table<string, table>  the run's hosts; a resume has them from its journal
 local function add_host(variables, host, selected)
   local dict = variables.dict
-  variables:put_all(dict, { ansible_host = host.address, ansible_port = host.port, ansible_user = host.user,
-    inventory_hostname = host.name,
+  variables:put_all(dict, { ansible_host = host.address, ansible_port = rawget(host, "port"),
+    ansible_user = rawget(host, "user"), inventory_hostname = host.name,
     inventory_hostname_short = host.name:match("^[%d.]+$") or host.name:match("^[^.]*") }, "")
   variables:put_all(dict, host.vars, "")
   variables:take_forms(host)
@@ -52,6 +53,13 @@ local function add_host(variables, host, selected)
   for _, entry in ipairs(host.templates or {}) do
     local name = entry.variable
     if not native.is_secret_name(name) then variables:put(dict, name, name, function() return entry.template end) end
+  end
+  for _, name in ipairs(rawget(host, "project") and native.internal("names").sorted(project_paths) or {}) do
+    values.put(dict, name, function()
+      local written = native.internal("inventory/variables").source_of(inventory()).written(host.name)
+      return written and written.project and project_paths[name](written)
+        or values.undefined(("the variable %s is undefined"):format(name))
+    end)
   end
   values.put(dict, "group_names",
     values.sorted(values.map(host.groups, function(name) return name ~= "all" and name or nil end)))

@@ -12,7 +12,7 @@ local library = {}
 ---@type table<string, table<string, template.Callable>>
 local known = { filter = {}, test = {}, method = {}, ["function"] = {} }
 
-for _, part in ipairs { "collections", "json", "regex", "scalars", "strings", "tests", "yaml" } do
+for _, part in ipairs { "collections", "json", "random", "regex", "scalars", "strings", "tests", "yaml" } do
   for kind, definitions in pairs(native.internal("template/library/" .. part)) do
     for names, definition in pairs(definitions) do
       for name in names:gmatch("%S+") do known[kind][name] = signature(name, definition[1], definition[2]) end

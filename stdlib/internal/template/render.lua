@@ -142,6 +142,7 @@ return function(text, vars, options)
   if rendering.is_secret then
     problem.message = problem.message:gsub("has no item .*", "has no item ***")
       :gsub("the filter .* is not supported", "a filter is not supported")
+      :gsub("the lookup .* is not supported", "a lookup is not supported")
       :gsub("the test .* is not supported", "a test is not supported")
   end
   local place = options.file and options.file .. ":" or "line "

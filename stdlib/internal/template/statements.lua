@@ -9,6 +9,9 @@ local fail = values.fail
 
 ---@alias template.Statement fun(scope: template.Scope): string
 
+-- Keys in the template's own scope: that scope, and the value of the last {{ }}. No variable can have these names.
+local TOP_LEVEL, PRINTED = "top level", "last printed"
+
 --- Each reads its statement from after the keyword up to its last %}.
 ---@type table<string, fun(tokens: template.Tokens): template.Statement>
 local STATEMENTS = {}
@@ -42,6 +45,7 @@ local function statement(tokens)
     tokens:expect("}}")
     return function(scope)
       local value = expression(scope)
+      scope[TOP_LEVEL][PRINTED] = value
       return value == values.NONE and "" or values.text(value)
     end
   end
@@ -226,9 +230,6 @@ STATEMENTS.macro = function(tokens)
   end
 end
 
--- The key of the template's own scope. No variable can have this name.
-local TOP_LEVEL = "top level"
-
 -- Without `extends` a block is rendered where it is.
 STATEMENTS.block = function(tokens)
   local name, is_scoped = tokens:name(), tokens:accept("scoped")
@@ -242,11 +243,12 @@ STATEMENTS.block = function(tokens)
 end
 
 ---@param tokens template.Tokens
----@return template.Statement
+---@return fun(scope: template.Scope): string, any  also returns the last value that it has printed
 return function(tokens)
   local run = sequence(tokens, {})
   return function(scope)
     scope[TOP_LEVEL] = scope
-    return run(scope)
+    local output = run(scope)
+    return output, rawget(scope, PRINTED)
   end
 end

@@ -9,6 +9,7 @@ local values = native.internal("template/values")
 
 ---@class template.Rendering: template.Position
 ---@field is_secret boolean?
+---@field is_shown boolean?  for `opshost inventory`: a name that may be a secret's counts as one
 ---@field mask string?  replaces every secret
 ---@field expands_all boolean  templates are filled in all variables, not only in those of an inventory
 ---@field has_dicts boolean?  it has used a dict of the script with several entries
@@ -28,6 +29,9 @@ local values = native.internal("template/values")
 ---@field ordered (template.Variables|fun(): template.Variables)?  the same with `keeps_order`, for their own templates
 local Variables = {}
 Variables.__index = Variables
+
+--- Replaces a password that an inventory has as plain text. A result with it would be stored in journals.
+Variables.PLAIN_PASSWORD = {}
 
 ---@param rendering template.Rendering
 ---@param keeps_order boolean?
@@ -71,10 +75,11 @@ end
 ---@return table
 function Variables:lookup()
   return { kind = "macro", call = signature("lookup", "plugin:string name:any", function(plugin, name)
-    if plugin ~= "env" and plugin ~= "ansible.builtin.env" then values.unsupported("a lookup other than env") end
+    if plugin ~= "env" and plugin ~= "ansible.builtin.env" then values.unsupported("the lookup " .. plugin) end
     name = values.text(name)
     local value = native.globals.os.getenv(name) or ""
-    if value == "" or not native.is_secret_name(name) then return value end
+    local is_secret = native.is_secret_name(name) or self.rendering.is_shown and native.secrecy_of_name(name) > 0
+    if value == "" or not is_secret then return value end
     self.rendering.is_secret = true
     return self.rendering.mask or value
   end) }
@@ -180,6 +185,10 @@ function Variables:converted(value, path)
   if kind == "boolean" then
     if self.spellings[path] then self.rendering.has_spellings = true end
     return self.rendering.spells and self.spellings[path] or value
+  end
+  if rawequal(value, Variables.PLAIN_PASSWORD) then
+    values.fail("value", "%s is a plain-text password; encrypt it with ansible-vault, or use a reference such as"
+      .. " env:NAME", path)
   end
   if kind == "table" then return self:collection(value, path) end
   if kind == "number" then

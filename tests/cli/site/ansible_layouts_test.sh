@@ -62,6 +62,36 @@ bash -c "$(sed -n 's/.*run `\(.*\)`.*/\1/p' "$TMPDIR/stderr")" 2>"$TMPDIR/ansibl
 matches "the command in the error replaces a plugin; the only directory of playbooks is found" \
   -i ansible.cfg -i inventory/.hosts.json
 
+enter yaml
+put ansible.cfg '[defaults]' 'inventory = hosts.yml'
+put hosts.yml 'all:' '  children:' '    nowhere_else:' '    web: { hosts: { old1: } }' '    web: { hosts: { web1: } }'
+put group_vars/all.yml 'twice: 1' 'twice: { a: 1, a: 2 }' 'quoted: "0644"' 'ports:' '- 22:22' '- 80:80' '- 1:2:3' '- 0:30' \
+  'numbers: [0644, 04, -010, 08, 0, 1_000, 0b11, 0x_ff, +5, 0o17, 1e3, 1.5, 1-2, 0x]'
+ask_ansible .
+matches "YAML 1.1's integers, a key twice, and an empty child group" -i ansible.cfg
+
+enter disabled_plugin
+put ansible.cfg '[defaults]' 'inventory = inventory'
+put inventory/hosts 'web1 role=front'
+put inventory/zones.config 'plugin: constructed'
+run eval -i ansible.cfg 'print(#require("ops.inventory").hosts())'
+prints 1
+holds "the file of a plugin that is not enabled is skipped with a warning" \
+  grep -qF 'inventory/zones.config is skipped, as in Ansible: enable_plugins lacks its plugin "constructed"' "$TMPDIR/stderr"
+ANSIBLE_INVENTORY_ENABLED=ini,constructed run eval -i ansible.cfg 'return 1'
+exits 1 "and is an error once it is enabled"
+
+enter paths
+put ansible.cfg '[defaults]' 'inventory = one/hosts, two/hosts'
+put one/hosts web1
+put two/hosts web2
+put group_vars/all.yml 'ansible_private_key_file: "{{ inventory_dir }}/key"' 'files: "{{ playbook_dir }}/files"'
+run eval -i ansible.cfg 'for _, host in ipairs(require("ops.inventory").hosts()) do
+  print(host.key, require("ops.template").render("{{ files }}", {}, { host = host.name }))
+end'
+exits 0 "templates know the directories of the project"
+prints "$(printf '%s\t%s\n' "$PWD"/{one/key,files,two/key,files})"
+
 enter vaults
 put ansible.cfg '[defaults]' 'inventory = hosts' 'vault_identity_list = gone@missing, dev@dev.txt, prod@keys-client.sh'
 put hosts web1

@@ -399,18 +399,19 @@ all:
     h2: {ansible_password: "{{ vault_x }}"}
     h3: {mysql_port: "{{ port }}"}
 ]])
-  t.raises("inventory.template", 'site:4:10: ansible_host of "h1" is "{{ ansible_hostname }}.example", a template '
-    .. "that only Ansible can render; write the value", function() site:hosts() end)
+  t.raises("inventory.template", 'site:4:10: ansible_host of "h1" cannot be evaluated: ansible_hostname is a fact or a'
+    .. " variable of a running Ansible, which opshost does not have; write the value into the inventory",
+    function() site:hosts() end)
   local h2, h3 = site:host("h2"), site:host("h3")
   t.equal({ h2.vars.greeting, h2.vars.ansible_become_password }, { "{{ hello }}", "{{ vault_x }}" })
-  local message = 'site:5:10: ansible_password of "h2" is a template that only Ansible can render; use a secret'
-    .. " reference: env:NAME, file:PATH, command:PROGRAM or input"
+  local message = 'site:5:10: ansible_password of "h2" cannot be evaluated: the variable vault_x is undefined; encrypt'
+    .. " the value with ansible-vault, or use a reference such as command:PROGRAM"
   t.raises("inventory.template", message, function() return h2.password end)
   t.raises("inventory.template", message, function() require("ssh").connect(h2) end)
   t.equal(tostring(require("ssh").connect({ host = h2, password = ops.secret.from("env:HOME") })), "<host h2>")
   t.raises("inventory.template",
-    'mysql_port of the host "h3" is "{{ port }}", a template that only Ansible can render; '
-    .. "write the value", function() require("mysql").connect(h3) end)
+    'mysql_port of "h3" cannot be evaluated: the variable port is undefined; write the value into the inventory',
+    function() require("mysql").connect(h3) end)
 end)
 
 test("what is encrypted is refused where a host needs it", function()
@@ -449,15 +450,15 @@ test("the arguments that Ansible gives ssh are followed", function()
   t.equal({ host.port, host.user, host.vars.ssh_config, host.vars.ssh_options }, { 2222, "deploy", "site/config" })
   _, host = options("'-p 2222 -l deploy'", "port=22 user=admin")
   t.equal({ host.port, host.user }, { 22, "admin" })
-  local function refused_way(arguments, problem, code)
+  local function refused_way(arguments, problem)
     _, host = options(arguments)
-    t.raises(code or "inventory.value", 'site:3:1: ansible_ssh_common_args of "h1": ' .. problem,
+    t.raises("inventory.value", 'site:3:1: ansible_ssh_common_args of "h1": ' .. problem,
       function() require("ssh").connect(host) end)
   end
   refused_way("'gw'", '"gw" is not an ssh option')
-  refused_way("'-o ProxyJump={{ bastion }}'",
-    '"ProxyJump={{bastion}}" is a template that only Ansible can render; write '
-    .. "the value", "inventory.template")
+  _, host = options("'-o ProxyJump={{ bastion }}'")
+  t.raises("inventory.template", 'site:3:1: ansible_ssh_common_args of "h1" cannot be evaluated: the variable bastion'
+    .. " is undefined; write the value into the inventory", function() require("ssh").connect(host) end)
   refused_way("'-W a:22'", "-W a:22 is not supported here; set the route with `via`, or in ~/.ssh/config")
   refused_way("'-p'", "missing value after -p")
   -- Who says the way in our words beside it is not asked for Ansible's.

@@ -61,7 +61,6 @@ std::string_view habit_of_command(std::string_view command) {
       {{"init", "create", "generate", "scaffold"}, "`opshost new NAME` creates a starter procedure"},
       {{"explain", "doc", "docs", "module"}, "`opshost help NAME` explains modules, functions and errors"},
       {{"validate", "lint"}, "`opshost check SCRIPT` looks for mistakes without running it"},
-      {{"inventory"}, "`run` and `plan` take `--inventory FILE`; `opshost help inventory` shows one"},
       {{"shell", "console"}, "`opshost repl` runs Lua interactively"},
       {{"exec", "ssh", "adhoc"}, "`opshost eval LUA` runs one line; `opshost help one-liners` has examples"},
   };

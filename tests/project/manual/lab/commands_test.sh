@@ -37,6 +37,7 @@ printf '[defaults]\ninventory = production\n' >ansible.cfg
 printf '[web]\nweb1\n' >production
 printf '[web]\nweb2\n' >staging
 guide <<'END'
+0 opshost inventory -i ansible.cfg
 0 opshost hosts read -i ansible.cfg @web -- uptime
 0 opshost hosts read -i ansible.cfg -i staging @web -- uptime
 END

@@ -27,6 +27,23 @@ test("braces in a variable stay text, unless expand is set", function()
     function() render("{{ a }}", { a = "{{ a }}" }, { expand = true }) end)
 end)
 
+test("random with a seed has the results of Python's random.Random", function()
+  local seeds = { "web1", "db-2.example.org", ("é"):rep(70), "", 7 }
+  t.equal(render("{% for seed in seeds %}{{ 59 | random(seed=seed) }} {% endfor %}", { seeds = seeds }),
+    "52 45 28 29 20 ")
+  t.equal(render("{{ 100 | random(10, 5, 'web1') }} {{ 'abcde' | list | random(seed='web1') }}"), "60 c")
+  t.raises("template.unsupported", nil, function() render("{{ 59 | random }}") end)
+  t.raises("template.value", "line 1: random has nothing to choose from",
+    function() render("{{ [] | random(seed=1) }}") end)
+end)
+
+test("a variable that only prints a list is that list, and JSON with true stays text", function()
+  local function expanded(text, a) return render(text, { a = a }, { expand = true }) end
+  t.equal(expanded("{{ a | sum }}", "{% set all = [1] %}{% set _ = all.append(2) %}{{ all }}\n"), "3")
+  t.equal(expanded("{{ a }}", '{"on": true, "n": {{ 1 }}}'), '{"on": true, "n": 1}')
+  t.raises("template.unsupported", nil, function() expanded("{{ a }}", '["true", {{ 1 }}]') end)
+end)
+
 test("the result is a secret only if the template has used one", function()
   local vars = { db = { user = "shop", password = ops.secret.hide("hunter2") } }
   t.equal(render("{{ db.user }}", vars), "shop")
@@ -73,7 +90,7 @@ test("an error names the file and the line", function()
     ["{% if 0 %}\n{% elif {}.a %}{% endif %}"] =
       { "undefined", "2: the dict has no item 'a'; define it, or use the filter default" },
     ["{% if 0 %}\n{{ 1 | ipaddr }}{% endif %}"] = { "unsupported", "2: the filter ipaddr" .. in_lua },
-    ["{{ lookup('file', 'a') }}"] = { "unsupported", "1: a lookup other than env" .. in_lua },
+    ["{{ lookup('file', 'a') }}"] = { "unsupported", "1: the lookup file" .. in_lua },
     ["{{ '7' | int(base=8) }}"] = { "unsupported", "1: the argument base of int" .. in_lua },
     ["{{ 'ä' | upper }}"] = { "unsupported", "1: changing or ignoring the case of letters outside ASCII" .. in_lua },
     ["{{ 2 ** 60 }}"] = { "unsupported", "1: arithmetic with integers from 2^53 on" .. in_lua },
