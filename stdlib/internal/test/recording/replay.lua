@@ -14,6 +14,7 @@ local values = native.internal("test/values")
 ---@field header table
 ---@field changes table[] recorded, in the order in which they ended
 ---@field by_key table<string, table[]>
+---@field survey any[]? the command of triage's first survey
 ---@field masked table[] keys with the placeholder of a secret, as patterns
 ---@field applied table<table, true>
 ---@field sent { call: test.Call, entry: table?, is_edited: boolean }[] the changes of the last run or plan
@@ -34,6 +35,14 @@ local SLACK = 1
 
 local loaded = {}
 
+--- Each triage begins with the survey of scripts/triage/lib/survey_script.lua, whose two programs grow with its checks.
+---@param argv any
+---@return boolean
+local function is_survey(argv)
+  return type(argv) == "table" and argv[4] == "opshost-triage" and #argv == 6
+    and tostring(argv[3]):find("program=$1 percent=$2", 1, true) ~= nil
+end
+
 ---@param path string
 ---@return table
 local function load(path)
@@ -42,6 +51,7 @@ local function load(path)
   for i, entry in ipairs(calls) do
     local key, times = keys.of(entry, entry.args, header.epoch)
     entry.times = times
+    recording.survey = recording.survey or is_survey(entry.args[1]) and entry.args[1] or nil
     if not recording.by_key[key] and key:find("hidden%d%d") then
       table.insert(recording.masked, { key = key, pattern = keys.pattern(key) })
     end
@@ -93,12 +103,21 @@ function Replay:match_shared_download(call)
   if self.by_key[key] then call.replay_key, call.times = key, times end
 end
 
+--- An older survey has fewer kinds of lines, which triage accepts.
+---@param call test.Call
+function Replay:match_older_survey(call)
+  local arguments = keys.arguments(call)
+  arguments[1][3], arguments[1][5] = self.survey[3], self.survey[5]
+  call.replay_key, call.times = keys.of(call, arguments, self.header.epoch)
+end
+
 --- The recorded calls with the same key. A secret that the script has as a constant matches its placeholder.
 ---@param call test.Call
 ---@return table[]
 function Replay:entries(call)
   if not call.replay_key then call.replay_key, call.times = keys.of(call, keys.arguments(call), self.header.epoch) end
   if call.group_args and not self.by_key[call.replay_key] then self:match_shared_download(call) end
+  if self.survey and is_survey(call.args[1]) and not self.by_key[call.replay_key] then self:match_older_survey(call) end
   local key = call.replay_key
   for _, masked in ipairs(self.by_key[key] and {} or self.masked) do
     if not self.by_key[key] and key:find(masked.pattern) then self.by_key[key] = self.by_key[masked.key] end

@@ -53,6 +53,15 @@ local function is_added_sabre_read(call)
   return call.call == "Object:read" and tostring(call.args[1]):find("/namespaces/default-sabre-server/", 1, true) ~= nil
 end
 
+--- True for triage's commands for logs, web servers and changes, which older recordings and stubs lack.
+---@param call test.Call
+---@return boolean
+local function is_added_triage_command(call)
+  local name = type(call.args[1]) == "table" and call.args[1][4]
+  return name == "opshost-changes" or name == "opshost-triage"
+    and (call.at:find("^scripts/triage/internal/logs/") or call.at:find("^scripts/triage/internal/web/servers")) ~= nil
+end
+
 --- The call in one line, with its place.
 ---@param call test.Call
 ---@return string
@@ -220,6 +229,11 @@ find = function(site, call, before)
   -- Nor do they know that the procedures of scripts/zookeeper read the count of digest mismatches.
   if call.call == "zk.ask" and call.args[2] == "mntr" then
     return { error = { code = "zk.word_refused", message = "the test has no answer for this check" } }
+  end
+  if is_added_triage_command(call) then return evaluate(site, call, { stdout = "end\n" }, "the default answer") end
+  -- Triage skips a container or a pod that is gone.
+  if call.at:find("^scripts/triage/internal/%l+/containers%.lua") then
+    return { error = { code = call.module .. ".not_found", message = "the test has no answer" } }
   end
   if call.for_grace then return { result = {} } end
   error(missing_stub(site, call)
