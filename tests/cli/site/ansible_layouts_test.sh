@@ -79,7 +79,7 @@ prints 1
 holds "the file of a plugin that is not enabled is skipped with a warning" \
   grep -qF 'inventory/zones.config is skipped, as in Ansible: enable_plugins lacks its plugin "constructed"' "$TMPDIR/stderr"
 ANSIBLE_INVENTORY_ENABLED=ini,constructed run eval -i ansible.cfg 'return 1'
-exits 1 "and is an error once it is enabled"
+exits 2 "and is an error once it is enabled"
 
 enter paths
 put ansible.cfg '[defaults]' 'inventory = one/hosts, two/hosts'
