@@ -74,6 +74,7 @@ t.test("secrets are masked", function()
   for _, text in ipairs { "ERROR mysql://app:hunter2@db/shop", "ERROR password=hunter2", '{"token":"hunter2"}',
     "ERROR Authorization: Bearer hunter2", "ERROR CREATE USER a IDENTIFIED BY 'hunter2'",
     "ERROR mysql://app:hunter?2@db/shop",
+    "PHP Fatal error: PDOException in a.php:3\\nStack trace:\\n#0 a.php(3): PDO->__construct('db', 'app', 'hunter2')",
     nginx("error", REFUSED, nil, "/a?sig=hunter2"), "ERROR " .. ("x"):rep(1377) .. " db://app:hunter2-and-more@db" } do
     t.truthy(not lines.shown(text):find("hunter"), text)
   end

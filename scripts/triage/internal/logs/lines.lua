@@ -170,6 +170,8 @@ function lines.shown(text)
   text = text:gsub("^%[?%d%d%d%d[-/]%d%d[-/]%d%d[T ]+[%d:.,]+[Z+%d:-]*%]? +", "")
     :gsub("^%[%u%l%l %u%l%l [%d :.]+%] ", ""):gsub(" %d+#%d+: %*%d+ ", " "):gsub(", client: [^,]*, server: [^,]*", "")
     :gsub(', host: ".*', "")
+  -- Web servers log PHP's stack trace in one line. It has the arguments of calls, such as the password for PDO.
+  text = text:gsub("(%S)%s*Stack trace:.*", "%1"):gsub("\\n$", "")
   -- A "?" before an "@" may be part of a password, whose beginning must not remain.
   text = text:gsub("(://[^%s/:]*:)[^%s/]*%?[^%s/]*@", "%1***@"):gsub("(/[^%s\"?]*)%?[^%s\"]+", "%1?...")
   return ops.secret.mask(text)
