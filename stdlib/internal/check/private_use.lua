@@ -5,7 +5,8 @@ local private = native.internal("library/private")
 local registry = native.internal("library/registry")
 local tokens = native.internal("source/tokens")
 
---- True for a file in the library's own directory. shared/ belongs to all libraries beside it.
+--- True for a file in the library's own directory. shared/ belongs to all libraries beside it, and the built-in
+--- libraries to opshost's stdlib, which is upgraded with them.
 ---@param path string  absolute
 ---@param module string
 ---@return boolean
@@ -15,9 +16,10 @@ local function is_inside(path, module)
     local folder = path:sub(1, slash --[[@as integer]])
     local is_of_shared = library == "shared" and native.path_exists(folder .. module:gsub("%.", "/") .. ".lua")
       and (directory == library or native.path_exists(folder .. directory .. "/library.lua"))
-    if is_of_shared or directory == library and native.path_exists(folder .. library .. "/library.lua") then
-      return true
-    end
+    local is_of_stdlib = directory == "stdlib"
+      and native.path_exists(folder .. "scripts/" .. module:gsub("%.", "/") .. ".lua")
+    if is_of_shared or is_of_stdlib then return true end
+    if directory == library and native.path_exists(folder .. library .. "/library.lua") then return true end
   end
   return false
 end

@@ -86,7 +86,7 @@ finds "disk usage of hosts" '-- df'
 finds "list containers" ':containers()'
 finds "restart a container and wait until it runs" ':wait_running()'
 finds "rows of a query as a table and as JSON" ':query('
-finds "sudo" as_user
+finds "run a command with sudo" as_user
 finds "jump host" 'via ='
 finds "change a line in a config file" ':edit('
 finds "why did my container stop" ':status()'
