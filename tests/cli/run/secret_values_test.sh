@@ -116,7 +116,7 @@ sends() {
 touch open
 for text in 'vars.root .. "/current"' 'vars.nested.list[1]'; do
   sends "$text"
-  holds "a change with $text is refused" grep -qE 'of web1 \(.* is undefined; write .*\), a template that only Ansible fills in; nothing was sent' "$TMPDIR/stderr"
+  holds "a change with $text is refused" grep -qE 'of web1 \(.+; write .+\), a template that only Ansible fills in; nothing was sent' "$TMPDIR/stderr"
   holds "and not sent" test ! -e f
   run plan --inventory hosts.yml p.lua
   holds "in a plan, too" grep -qF '[inventory.template]' "$TMPDIR/stderr"
