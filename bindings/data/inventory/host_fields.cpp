@@ -219,6 +219,8 @@ void Resolver::take_ssh_arguments(InventoryHost& host, const Variables& variable
   const auto own = host.vars.find(ssh_variable(host, "options"));
   const bool is_single = own != host.vars.end() && !own->second.is_null() && own->second.get_if<ValueList>() == nullptr;
   if (is_single) own->second = ValueList{own->second};
+  const std::string config = ssh_variable(host, "config");
+  const bool has_own_config = host.vars.contains(config);
   for (const std::string_view name : kSshArguments) {
     const auto found = variables.find(name);
     if (found == variables.end() || found->second.variable->value.is_null()) continue;
@@ -236,9 +238,8 @@ void Resolver::take_ssh_arguments(InventoryHost& host, const Variables& variable
     const SshArguments read = read_ssh_arguments(*text);
     if (!read.problem.empty()) refuse_for("inventory.value", read.problem);
     const AnsibleProject* project = model_.project();
-    if (!read.config.empty())
-      host.vars.try_emplace(ssh_variable(host, "config"),
-                            project == nullptr ? read.config : path_in(*project, read.config));
+    if (!read.config.empty() && !has_own_config)
+      host.vars[config] = project == nullptr ? read.config : path_in(*project, read.config);
     for (const SshOption& option : read.options) {
       if (is_settled(host, option)) {
         if (name != kSshArguments.front() || says_the_same(host, option)) continue;

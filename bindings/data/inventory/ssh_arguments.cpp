@@ -103,7 +103,7 @@ class ArgumentReader {
     if (flag.option == nullptr) {
       result_.problem = name + " " + value + " is not supported here; set the route with `via`, or in ~/.ssh/config";
     } else if (flag.letter == 'F') {
-      if (result_.config.empty()) result_.config = value;
+      result_.config = value;  // unlike with -o, the last one wins
     } else if (flag.letter == 'o') {
       add_option(value);
     } else if (*flag.option != '\0') {
