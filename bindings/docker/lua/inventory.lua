@@ -29,7 +29,8 @@ inventory_host.bindings.docker = {
   variables = { "endpoint", "tls", "cert_path", "ca_file", "cert_file", "key_file" },
   -- Without an endpoint, use the host's local socket, through ssh.
   behind_ssh = function(host)
-    return type(host) ~= "table" or host.vars.docker_endpoint == nil and not inventory_host.is_this_machine(host)
+    return type(host) ~= "table" or host.vars[inventory_host.variable_for(host, "docker_endpoint")] == nil
+      and not inventory_host.is_this_machine(host)
   end,
   look = function(host, connection)
     if connection then return look_through(connection) end

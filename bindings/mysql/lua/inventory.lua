@@ -79,7 +79,8 @@ local function mysql_options(host, given)
     add_route(options, host, given, via)
     return options
   end
-  if not via and rawget(host.vars, "mysql_socket") and not has_credentials(options, given) and not has_warned then
+  local has_socket = inventory_host.raw_value(host, "mysql_socket")
+  if not via and has_socket and not has_credentials(options, given) and not has_warned then
     has_warned = true
     native.warn(("mysql_socket of %s has no effect without a route; add mysql_via=ssh to use it"):format(host.name))
   end

@@ -120,7 +120,7 @@ function redirects.find(host, address, via)
   for _, other in ipairs(hosts) do
     if other.name == host.name or not own and other.address == host.address then own = other end
     if is_at(other, target) and (not server or other.address == target) then server = other end
-    local shares = other.address ~= host.address and rawget(other.vars, variable) == address
+    local shares = other.address ~= host.address and inventory_host.raw_value(other, "mysql_host") == address
     if shares or is_at(other, target) then sharers[#sharers + 1] = other end
     is_shared = is_shared or shares
   end

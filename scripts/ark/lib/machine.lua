@@ -1,6 +1,7 @@
 -- One machine of the site: services through ssh, containers through its own engine. Trap: a connection to Docker's
 -- socket starts Docker. So systemd is asked first whether Docker runs.
 local answers = require "ark.lib.answers"
+local connection_vars = require "shared.internal.connection_vars"
 local docker = require "docker"
 local ops = require "ops"
 local service = require "ops.service"
@@ -16,7 +17,8 @@ Machine.__index = Machine
 function M.open(host, options)
   local timeout = options and options.may_be_down
   -- The guides use `sudo docker`. With a connection of its own, the engine cannot use up sshd's sessions for commands.
-  local is_behind_ssh = not host.vars.docker_endpoint and not (host.vars.ansible_connection or ""):find("local$")
+  local is_behind_ssh = not connection_vars(host).docker_endpoint
+    and not (host.vars.ansible_connection or ""):find("local$")
   local via = is_behind_ssh and ssh.connect { host = host, as_user = false, socket_user = site.docker.as_user } or nil
   return setmetatable({
     name = host.name, address = host.address, host = host, may_be_down = timeout ~= nil, handles = {},

@@ -41,13 +41,15 @@ end
 ---@return table
 local function with_plain_names(host)
   if not host.project then return host end
+  local original = host
   host = copy(host)
   for _, field in ipairs { "vars", "refused" } do
     local written, renamed = host[field] or {}, {}
     for name, value in pairs(written) do
       local is_of_site = name == "password" or name:find("^ssh_") and not name:find("^ssh_as_user")
         and name ~= "ssh_transport"
-      if not is_of_site and not list.contains(host.nulls or {}, "opshost_" .. name) then renamed[name] = value end
+      local is_overridden = has(original, "opshost_" .. name) or list.contains(host.nulls or {}, "opshost_" .. name)
+      if not is_of_site and not is_overridden then renamed[name] = value end
     end
     for name, value in pairs(written) do
       local own = name == "ansible_password" and "password" or name:match("^opshost_(.+)")

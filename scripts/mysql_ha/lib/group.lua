@@ -2,6 +2,7 @@
 local inventory, list, mysql, ops = require "ops.inventory", require "ops.list", require "mysql", require "ops"
 local param, ssh, zk = require("ops.procedure").param, require "ssh", require "zk"
 local boot, library = require "mysql_ha.lib.boot", require "mysql_ha.library"
+local connection_vars = require "shared.internal.connection_vars"
 local service, settings = require "shared.service", library.settings
 
 local DEFAULT = "@mysql"
@@ -120,14 +121,14 @@ function group.open(names, logins)
   return setmetatable({ names = names, servers = list.map(names, function(name)
     local login = logins and logins[name]
     local host = login and login.host or inventory.host(name)
-    local runner = service.choose(library, "mysql", host)
+    local runner, vars = service.choose(library, "mysql", host), connection_vars(host)
     return setmetatable({
       name = name, runner = runner, service = runner and runner.service, container = runner and runner.container,
       has_files = runner ~= nil and not runner.container, rules = rules_of(host),
-      route = host.vars.mysql_via == "ssh" and name or host.vars.mysql_via or nil,
+      route = vars.mysql_via == "ssh" and name or vars.mysql_via or nil,
       address = host.vars.mysql_replication_address or host.address,
-      port = tonumber(host.vars.mysql_replication_port or host.vars.mysql_port or 3306),
-      own_port = tonumber(host.vars.mysql_port or 3306),
+      port = tonumber(host.vars.mysql_replication_port or vars.mysql_port or 3306),
+      own_port = tonumber(vars.mysql_port or 3306),
       aliases = { [name] = true, [host.address] = true, [host.vars.mysql_replication_address or name] = true },
       db = login and login.db
         or mysql.connect { host = host, connect_timeout = settings.times.query, timeout = settings.times.statement },

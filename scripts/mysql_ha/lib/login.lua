@@ -1,5 +1,6 @@
 -- The replication account, and whether a replica could log in with it.
 local inventory, mysql, ops = require "ops.inventory", require "mysql", require "ops"
+local connection_vars = require "shared.internal.connection_vars"
 local secret, ssh = require "ops.secret", require "ssh"
 local settings = require("mysql_ha.library").settings
 
@@ -37,7 +38,7 @@ end
 ---@return boolean
 ---@return string seen
 function login.can_log_in(primary, replica, channel)
-  local account, vars = login.account(), inventory.host(primary.name).vars
+  local account, vars = login.account(), connection_vars(inventory.host(primary.name))
   if not settings.replication.check_login then return true, "not tried" end
   local has_tls, demand = channel and channel.tls, nil
   ---@param options table

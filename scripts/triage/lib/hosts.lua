@@ -1,5 +1,6 @@
 -- The hosts that triage checks, and how it reaches them.
 local inventory, list, ops = require "ops.inventory", require "ops.list", require "ops"
+local connection_vars = require "shared.internal.connection_vars"
 local machine, ssh = require "local", require "ssh"
 local settings = require("triage.library").settings
 
@@ -85,7 +86,7 @@ end
 ---@param entry ops.inventory.InventoryHost?
 ---@return triage.Host
 local function new(name, entry)
-  local vars = entry and entry.vars or {}
+  local vars = entry and connection_vars(entry) or {}
   local connection = rawget(vars, "ansible_connection")
   local is_local = not entry and name == "local" or connection == "local" or connection == "ansible.builtin.local"
   return setmetatable({ name = name, entry = entry, vars = vars, groups = entry and entry.groups or {},

@@ -1,6 +1,7 @@
 -- One member of an ensemble: how to query, start and stop it.
 local ops, service, ssh, zk = require "ops", require "shared.service", require "ssh", require "zk"
 local library, process = require "zookeeper.library", require "zookeeper.lib.process"
+local connection_vars = require "shared.internal.connection_vars"
 local secret, settings = require "ops.secret", library.settings
 
 local DEFAULT_PORT = 2181
@@ -192,7 +193,7 @@ function Member:ensure_stopped(ctx) self.control:ensure_stopped(ctx, settings.ti
 ---@param entry { address: string, via: any, vars: table }  of the inventory
 ---@return zookeeper.Member
 local function open(name, entry)
-  local vars = entry.vars
+  local vars = connection_vars(entry)
   local given_port = tonumber(vars.zookeeper_port or "") or settings.port ~= DEFAULT_PORT and settings.port or nil
   local member = setmetatable({ name = name, address = entry.address, is_behind_jump_host = entry.via ~= nil,
     port = given_port or DEFAULT_PORT, own_port = given_port or DEFAULT_PORT, given_port = given_port,

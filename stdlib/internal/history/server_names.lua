@@ -13,7 +13,8 @@ local function recorded_servers(run)
   local names = {}
   -- If the file of the hosts is damaged, the servers keep their addresses.
   for _, host in ipairs(ok and hosts or {}) do
-    local place = ("%s:%s"):format(host.address, tonumber(host.vars and host.vars.mysql_port) or MYSQL_PORT)
+    local port = host.vars and native.internal("inventory/connect_options").raw_value(host, "mysql_port")
+    local place = ("%s:%s"):format(host.address, tonumber(port) or MYSQL_PORT)
     names[place] = names[place] == nil and host.name
   end
   return names

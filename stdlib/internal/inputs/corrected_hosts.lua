@@ -44,6 +44,9 @@ local function describe(host)
     local kind = is_for_connection(name) and details or others
     kind[name] = native.json_text(value)
   end
+  for _, name in ipairs(host.nulls or {}) do
+    if name:find("^opshost_") and is_for_connection(name) then details[name] = "null" end
+  end
   for name in pairs(host.refused or {}) do
     local kind = is_for_connection(name) and details or others
     kind[name] = kind[name] or "***"
@@ -86,6 +89,7 @@ local function corrected(old, new)
   for _, field in ipairs(FIELDS) do host[field] = rawget(new, field) end
   host.vars = merged(old.vars, new.vars, tostring) or {}
   host.refused = merged(old.refused, new.refused, tostring)
+  host.nulls = merged(old.nulls, new.nulls, function(_, name) return name end)
   host.places = merged(old.places, new.places, function(_, name) return name end)
   host.templates = merged(old.templates, new.templates, function(_, entry) return entry.variable end)
   return host

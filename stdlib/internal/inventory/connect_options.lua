@@ -42,6 +42,12 @@ local function variable_for(host, name)
 end
 inventory_host.variable_for = variable_for
 
+--- The value of such a setting; nil also for one that is refused.
+---@param host table
+---@param name string
+---@return any
+function inventory_host.raw_value(host, name) return rawget(host.vars, variable_for(host, name)) end
+
 --- True if the host has a variable of the binding, which means that it runs such a server.
 function inventory_host.tells_of(host, binding)
   local entry = inventory_host.bindings[binding]

@@ -18,9 +18,10 @@ local hosts = {}
 --- Lets questions and reports use the inventory's name for the database server of this host.
 ---@param entry table a whole host of the inventory
 function hosts.name_server(entry)
-  local port, via = rawget(entry.vars, "mysql_port"), rawget(entry.vars, "mysql_via")
+  local raw_value = inventory_host.raw_value
+  local port, via = raw_value(entry, "mysql_port"), raw_value(entry, "mysql_via")
   -- Behind a route the server has another address, often 127.0.0.1. That must not get the name of another host.
-  local address = via and (rawget(entry.vars, "mysql_host") or (via == "ssh" or via == entry.name) and "127.0.0.1")
+  local address = via and (raw_value(entry, "mysql_host") or (via == "ssh" or via == entry.name) and "127.0.0.1")
   -- mysql_host may name the server of another host.
   if address and address ~= entry.address and not native.internal("mysql/route").is_loopback(tostring(address)) then
     return

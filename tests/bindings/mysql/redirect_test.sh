@@ -66,4 +66,7 @@ site db db1 db2 mysql_host=10.0.0.1
 printf '[defaults]\ninventory = hosts.ini\n' >ansible.cfg
 run eval -i ansible.cfg 'local mysql = require "mysql"; mysql.topology { db2 = mysql.connect "db2" }'
 mentions "Set opshost_mysql_host=127.0.0.1 for the database hosts"
+printf '%s\n' '[db:vars]' opshost_mysql_host=127.0.0.1 >>hosts.ini
+plans db2 "$change" -i ansible.cfg
+reaches "in a project, the advised variable" 127.0.0.1
 finish

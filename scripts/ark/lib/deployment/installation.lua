@@ -2,6 +2,7 @@
 -- the hosts as they are. Refuses what does not fit together.
 local base_scripts = require "ark.lib.deployment.base_scripts"
 local customer_database = require "ark.lib.deployment.customer_database"
+local connection_vars = require "shared.internal.connection_vars"
 local docker = require "docker"
 local earlier_places = require "ark.lib.deployment.earlier_places"
 local existing = require "ark.lib.deployment.existing"
@@ -73,7 +74,7 @@ local function connect(world)
   world.of = {}
   for _, host in ipairs(world.hosts) do
     local opened = machine.open(host)
-    if not host.vars.docker_endpoint then
+    if not connection_vars(host).docker_endpoint then
       -- A login has its groups from its beginning, and the account gets Docker's group on the way. So this is a
       -- connection of its own, which begins with its first use.
       opened.engine = docker.connect("unix:///var/run/docker.sock",

@@ -51,6 +51,16 @@ exits 0 "status in the new project"
 OTHER=wrong run run -i known.ini mysql_ha.discover db1 "${ADMIN[@]}"
 exits 0 "options replace those logins"
 
+mkdir ansible
+printf '%s\n' '[defaults]' 'inventory = hosts' 'remote_user = root' "private_key_file = $LAB_HA_DIR/key" >ansible/ansible.cfg
+printf '%s\n' 'second ansible_host=10.93.0.12' '[all:vars]' user=app mysql_user=app mysql_password=of-the-app \
+  opshost_mysql_user=admin opshost_mysql_password=env:LAB_HA_ADMIN_PASSWORD \
+  "opshost_known_hosts=$LAB_HA_DIR/known_hosts" >ansible/hosts
+run run -i ansible/ansible.cfg mysql_ha.discover second --ssh --write of-ansible
+exits 0 "with the logins of an Ansible project, and not those of its roles"
+same "they get the plain names" "mysql_password=env:LAB_HA_ADMIN_PASSWORD mysql_user=admin user=root" \
+  "$(grep -E '^(mysql_|user)' of-ansible/hosts.ini | xargs)"
+
 on_replica db2 'SET sql_log_bin = 0; INSERT INTO app.t VALUES (2)'
 run run mysql_ha.verify
 exits 2 "verify in that project"
