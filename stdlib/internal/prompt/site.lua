@@ -26,7 +26,8 @@ local function with_variables(host)
   return { name = host.name, groups = host.groups, vars = vars }
 end
 
---- "shop" for shop/ansible.cfg, and "shop/staging" with a further source; empty for other inventories.
+--- "shop" for shop/ansible.cfg and shop/ansible/ansible.cfg, and "shop/staging" with a further source; empty for other
+--- inventories.
 ---@return string
 local function name_of_project()
   local sources = native.internal("inventory/sources")
@@ -34,7 +35,8 @@ local function name_of_project()
     return sources.config_among(sources.split(chosen.file() or ""))
   end)
   if not config then return "" end
-  local name = native.absolute_path(config.file):match("([^/]*)/[^/]*$")
+  local directory = native.absolute_path(config.file):gsub("/[^/]*$", "")
+  local name = directory:match("([^/]+)/%.?[Aa]nsible$") or directory:match("[^/]*$")
   return paths[1] and name .. "/" .. paths[#paths]:gsub("/*$", ""):gsub("/hosts[^/]*$", ""):match("[^/]*$") or name
 end
 

@@ -100,6 +100,13 @@ shows "Nothing was written to session.lua: it exists already"
 
 # The site ------------------------------------------------------------------------------------------------------------
 
+mkdir -p shop/ansible
+printf '[defaults]\ninventory = hosts\n' >shop/ansible/ansible.cfg
+echo web1 >shop/ansible/hosts
+on_terminal repl -i shop/ansible/ansible.cfg <<<'1 + 1'
+exits 0 "an Ansible project has the name of its repository"
+shows 'shop> '
+
 cat >north.yml <<'END'
 all:
   vars: { opshost_site: north }
