@@ -18,6 +18,7 @@ local function check_ssh(host)
   refused_variables.check_login(host)
   for _, name in ipairs { "ansible_connection", "ansible_ssh_args", "ansible_ssh_common_args",
     "ansible_ssh_extra_args" } do refused_variables.check(host, name) end
+  if rawget(host, "project") then native.internal("inventory/relative_paths").check(host) end
 end
 
 -- A template or vault value that cannot be read is skipped, because the login may need no sudo. If sudo asks, its error

@@ -235,9 +235,18 @@ ValueMap take_on_hosts(journal::RunJournal& run, const InventoryChoice& given, b
                                          (may_correct ? advice : ""));
   }
   use_inventory(recorded);
-  if (recorded.file && text("sha256") && !journal::is_unchanged(*recorded.file, text("sha256").value_or(""))) {
-    log(Level::warn, "the inventory " + *recorded.file +
-                         " has changed since the run began; the run keeps its original hosts" + advice);
+  std::string changed;
+  const auto compare = [&changed](const std::string& file, const std::string& sha256) {
+    if (!sha256.empty() && !journal::is_unchanged(file, sha256)) changed += (changed.empty() ? "" : ",") + file;
+  };
+  if (recorded.file) compare(*recorded.file, text("sha256").value_or(""));
+  if (const auto* inventory = record.field("inventory")) {
+    for (const Value& file : list_in(inventory->field("project_files")))
+      compare(checkout.here(text_field(file, "file")), text_field(file, "sha256"));
+  }
+  if (!changed.empty()) {
+    log(Level::warn,
+        "the inventory " + changed + " has changed since the run began; the run keeps its original hosts" + advice);
   }
   return request;
 }

@@ -129,8 +129,13 @@ function chosen.record()
   local unsafe = refused_variables.unsafe_texts()
   local machine, file, count = native.globals.require("local"), chosen.absolute()
   local is_file = count == 1 and with_local_reads(machine.stat, path).type ~= "directory"
+  local of_project = {}
+  for _, source in ipairs(native.internal("inventory/sources").project_files[chosen.whole()] or {}) do
+    of_project[#of_project + 1] = source ~= path
+      and { file = native.absolute_path(source), sha256 = with_local_reads(machine.checksum, source) } or nil
+  end
   return { file = file, limit = limit, sha256 = is_file and with_local_reads(machine.checksum, path) or nil,
-    unsafe = unsafe[1] and unsafe or nil }, hosts
+    project_files = of_project[1] and of_project or nil, unsafe = unsafe[1] and unsafe or nil }, hosts
 end
 
 --- The inventory's file; nil if none was given, and in a shard of a fleet.

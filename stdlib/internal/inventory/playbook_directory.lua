@@ -30,6 +30,13 @@ local function has_playbook(prefix)
   return false
 end
 
+--- A submodule, whose .git is a file, belongs to the project.
+---@param prefix string
+---@return boolean
+local function is_other_project(prefix)
+  return files.info(prefix .. "ansible.cfg") ~= nil or (files.info(prefix .. ".git") or {}).type == "directory"
+end
+
 --- The directories below `prefix` that have both playbooks and variables.
 ---@param prefix string
 ---@param depth integer
@@ -39,7 +46,7 @@ local function candidates(prefix, depth, found)
   for _, entry in ipairs(files.list(prefix)) do
     local inner = prefix .. entry.name .. "/"
     if entry.type == "directory" and not SKIPPED[entry.name] and not entry.name:find("^%.")
-      and not files.info(inner .. "ansible.cfg") then
+      and not is_other_project(inner) then
       if variable_directories(inner)[1] and has_playbook(inner) then found[#found + 1] = inner end
       if depth < DEEPEST then candidates(inner, depth + 1, found) end
     end

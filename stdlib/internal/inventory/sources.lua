@@ -131,6 +131,10 @@ function sources.config_among(paths)
   return config, others
 end
 
+--- For the inventory of a project: its ansible.cfg and its files of hosts.
+---@type table<any, string[]?>
+sources.project_files = setmetatable({}, { __mode = "k" })
+
 --- Needs the permission to read local files.
 ---@param list string paths with commas between them
 ---@param format string
@@ -152,6 +156,11 @@ function sources.load(list, format)
     if files[1] then hidden["Inventory:add_files"](inventory, files) end
   end
   if project then
+    sources.project_files[inventory] = lists.append({ project.config.file }, lists.map(texts, function(text)
+      -- The output of a script has no file.
+      return text.is_vault ~= nil and text.file
+    end))
+    native.internal("inventory/relative_paths").note(project.config)
     project:check_group_names(inventory)
     unfollowed.in_project(inventory, project)
   else

@@ -270,6 +270,10 @@ function unfollowed.in_project(inventory, project)
           shown(inventory, host, name), name)
     end)
   end
+  lines[#lines + 1] = first(inventory, "ansible_ssh_executable", function(host, value)
+    return value ~= "ssh" and value ~= "/usr/bin/ssh" and shown(inventory, host, "ansible_ssh_executable")
+      .. " is not followed; put what that program adds into ssh_args or ~/.ssh/config"
+  end)
   if not lines[1] then return end
   warn(inventory, ("in the project of %s:\n  %s"):format(project.config.file, table.concat(lines, "\n  ")))
 end

@@ -91,8 +91,51 @@ show h.user -i hosts.cfg
 exits 0 "an inventory may still end in .cfg"
 prints released
 
+enter relative
+put hosts 'web1' "web2 ansible_ssh_common_args='-F first.cfg -F second.cfg'"
+put ansible.cfg '[defaults]' 'inventory = hosts' '[ssh_connection]' 'ssh_args = -F ssh.cfg -i keys/id'
+put ssh.cfg '# IdentityFile keys/old' 'IdentityFile ~/.ssh/id # not keys/id' 'ProxyCommand ssh -W %h:%p hosts'
+mkdir below
+# A handle logs in only at its first command.
+handle() { run eval "$@" 'require("ssh").connect "web1"'; }
+run eval -i ansible.cfg 'print(require("ops.inventory").host("web2").vars.opshost_ssh_config)'
+exits 0 "as in ssh, the last -F wins"
+prints second.cfg
+cd below
+handle -i ../ansible.cfg
+exits 0 "ssh settings without relative paths work in any directory"
+for line in 'IdentityFile keys/%h' 'ProxyCommand ssh -F ssh.cfg -W %h:%p gw' 'Match exec "./hosts %h"'; do
+  put ../ssh.cfg 'Host other' "  $line"
+  handle -i ../ansible.cfg
+  holds "refused elsewhere: $line" grep -qF "${line%% *} of ../ssh.cfg has the relative path" "$TMPDIR/stderr"
+done
+ANSIBLE_SSH_ARGS='-o ProxyCommand="ssh -Fssh.cfg -W %h:%p gw"' handle -i ../ansible.cfg
+holds "also in ssh arguments" grep -qF 'ProxyCommand of the host "web1" has the relative path ssh.cfg, which ssh looks up in the working directory; run opshost in ../, or write an absolute path' "$TMPDIR/stderr"
+cd ..
+ANSIBLE_SSH_ARGS='-o ProxyCommand="ssh -Fssh.cfg -W %h:%p gw"' handle -i ansible.cfg
+exits 0 "in the project's directory they work"
+
+enter libraries
+put hosts '[mysql]' 'db1 ansible_host=127.0.0.1'
+put ansible.cfg '[defaults]' 'inventory = hosts'
+put group_vars/all.yml 'mysql_port: 1111' 'opshost_mysql_port: 2222' 'mysql_via: role' 'opshost_mysql_via:'
+run eval -i ansible.cfg 'local server = require("mysql_ha.lib.group").open({ "db1" }).servers[1]
+  print(server.port, server.own_port, server.route)'
+exits 0 "a library sees the variables of the connection"
+prints $'2222\t2222\tnil'
+
+procedure 'ctx:step("gate", { run = function() machine.run { "test", "-e", "open" } end })'
+run run -i ansible.cfg p.lua
+run resume last --in-doubt retry
+holds "a resume is quiet about an unchanged project" test -z "$(grep 'has changed since' "$TMPDIR/stderr")"
+echo db2 >>hosts
+touch open
+run resume last --in-doubt retry
+exits 0 "a resume after a change of the hosts file"
+holds "warns of it" grep -qF "the inventory $PWD/hosts has changed since the run began" "$TMPDIR/stderr"
+
 enter warnings
-put inventory/hosts 'web1 via=gw' gw
+put inventory/hosts 'web1 via=gw' 'gw ansible_ssh_executable=tsh'
 put inventory/old.ini old1
 put ansible.cfg '[defaults]' 'inventory = inventory' '[ssh_connection]' 'ssh_executable = tsh'
 put site.yml '- hosts: all'
@@ -109,6 +152,7 @@ HH:MM:SS warning: in the project of ansible.cfg:
     the vars plugin vars_plugins/cmdb.py is not run; run \`ansible-inventory --list --playbook-dir . >.hosts.json\` (it writes vault files as plain text), then use -i ansible.cfg -i .hosts.json
     inventory/old.ini is skipped, as before Ansible 2.19; inventory_ignore_extensions in ansible.cfg decides this for all versions
     via of web1 (inventory/hosts:1) belongs to the site here, and does not change the login; for that, name it opshost_via
+    ansible_ssh_executable of gw (inventory/hosts:2) is not followed; put what that program adds into ssh_args or ~/.ssh/config
   $HIDE
 END
 
@@ -154,6 +198,15 @@ put group_vars/other.yml 'workers: 32'
 put ansible.cfg '[defaults]' 'forks = 50' '[ssh_connection]' 'ssh_args = -C -o ControlMaster=auto -o ControlPersist=60s'
 show h.user -i inventory/hosts
 exits 0 "no warning where Ansible does the same"
+says_nothing
+
+enter neighbour
+put hosts web1
+put clone/site.yml '- hosts: all'
+put clone/group_vars/all.yml 'workers: 32'
+mkdir clone/.git
+show h.user -i hosts
+exits 0 "no warning about another repository below the working directory"
 says_nothing
 
 finish
