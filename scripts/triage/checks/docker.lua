@@ -160,7 +160,9 @@ local function check_container(engine, summary, now, report)
     subjects = subjects_of(summary, details), needs = { state.OOMKilled and "resource:memory" or nil },
     evidence = { state.OOMKilled and limit > 0 and "its memory limit is " .. format.size(limit) or nil },
     next = state.Paused and { change = { "docker", "unpause", summary.name } } or { container_logs = summary.name } }
-  if text:find(" has restarted ") and exits_cleanly(engine, summary, state) then
+  -- A server that is down serves nothing, whatever its exit code. One that detaches itself ends with 0.
+  local is_closed = state.Restarting and problem.subjects[#problem.subjects]:find("^port:")
+  if text:find(" has restarted ") and not is_closed and exits_cleanly(engine, summary, state) then
     is_note, problem.text = true, ("container %s exits with 0, and has restarted %s"):format(summary.name,
       format.count(details.RestartCount, "time"))
   end

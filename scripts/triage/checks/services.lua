@@ -66,7 +66,8 @@ local function is_missed(unit, age, uptime)
   if unit.Type == "oneshot" or (unit.TriggeredBy or ""):find("%.timer") or unit.Id:find("%.scope$") then
     return false
   end
-  return age < DAY or unit.UnitFileState == "enabled" and uptime - age > BOOT
+  -- The unit of an init script is generated.
+  return age < DAY or (unit.UnitFileState == "enabled" or unit.UnitFileState == "generated") and uptime - age > BOOT
 end
 
 --- The text and the age of what is wrong with a unit, from its properties alone. `judge_restarts` completes a restart.

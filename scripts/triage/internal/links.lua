@@ -75,6 +75,22 @@ local function thing_of(self, finding)
   return list.filter(names, function(name) return name == main or not name:find("^mount:") end)
 end
 
+--- Whether both findings name what they have failed to reach, and have none of it in common.
+---@param a triage.Finding
+---@param b triage.Finding
+---@return boolean
+local function needs_differ(a, b)
+  ---@param need string
+  ---@return string
+  local function plain(need)
+    local address, port = subjects.split(need)
+    return address and subjects.is_loopback(address) and "port:" .. port or subjects.canonical(need)
+  end
+  local own, other = list.map(a.needs or {}, plain), list.map(b.needs or {}, plain)
+  return own[1] ~= nil and other[1] ~= nil
+    and not list.filter(own, function(need) return list.contains(other, need) end)[1]
+end
+
 --- Whether `finding` only adds details to `leader`. Two bad states of a running server are two problems.
 ---@param self triage.Links
 ---@param finding triage.Finding
@@ -82,7 +98,8 @@ end
 ---@return boolean
 local function belongs_to(self, finding, leader)
   if finding.kind ~= leader.kind or finding.stage == "resource" or leader.stage == "resource" then return false end
-  if leader.harmless then return false end
+  -- An entry has one cause, and two upstreams of a proxy fail for different reasons.
+  if leader.harmless or leader.stage ~= "process" and needs_differ(finding, leader) then return false end
   local is_detail = leader.stage == "process" or is_log(finding) and (leader.stage == "symptom" or is_log(leader))
     or finding.stage == "symptom" and finding.check == leader.check
   return is_detail and (is_about(leader, thing_of(self, finding)) or is_about(finding, thing_of(self, leader)))
@@ -113,7 +130,7 @@ local function find(self, entry, host, matches)
   end
 end
 
---- A server that listens only on the loopback address is a problem as soon as another host needs it.
+--- A server that listens only on the loopback address is a problem if a problem of another host needs it.
 ---@param self triage.Links
 ---@param host triage.Host
 ---@param port string
@@ -128,7 +145,7 @@ local function loopback_only(self, host, port)
   local finding = list.filter(self.on[host.name] or {}, function(one) return one.text == text end)[1]
   if finding then return self.entry_of[finding] end
   finding = { kind = "problem", check = "host.network", host = host.name, stage = "state", text = text, evidence = {},
-    subjects = {}, needs = {}, next = { sh = { "ss", "-ltnp", "sport", "=", ":" .. port } } }
+    harmless = true, subjects = {}, needs = {}, next = { sh = { "ss", "-ltnp", "sport", "=", ":" .. port } } }
   self.on[host.name] = self.on[host.name] or {}
   table.insert(self.on[host.name], finding)
   return add_entry(self, finding)
@@ -153,7 +170,9 @@ local function supplier(self, entry, finding, need)
     or find(self, entry, name, function(other)
       -- The log of a server is no cause of its own symptoms.
       local is_own = host == own and is_about(finding, names)
-      return is_about(other, names) and not (is_own and is_log(other))
+      -- Triage's own requests accept any certificate.
+      local is_accepted = other.cause == "certificate" and finding.check:find("^web%..*urls$")
+      return is_about(other, names) and not (is_own and is_log(other)) and not is_accepted
     end)
   if cause or not host then return cause or nil end
   if not host.reachable then
@@ -192,7 +211,9 @@ local function cause_of(self, entry)
   local leader = entry.findings[1]
   local thing = leader.stage ~= "resource" and thing_of(self, leader) or {}
   local cause = find(self, entry, leader.host, function(other)
+    -- A certificate explains a failed connection, but not what a server does with one that it has accepted.
     return other.stage == "resource" and is_about(other, thing)
+      and (other.cause ~= "certificate" or leader.stage == "process")
   end)
   for _, finding in ipairs(entry.findings) do
     for _, need in ipairs(finding.needs or {}) do cause = cause or supplier(self, entry, finding, need) end

@@ -12,28 +12,19 @@ local verdict = {}
 ---@field hosts string[]  empty if it concerns no host
 ---@field remedy string?  how to allow it, such as "add --sudo"
 
---- Whether a finding harms nothing now, as far as its own check knows.
----@param finding triage.Finding
----@param new_since number
----@return boolean
-local function is_quiet(finding, new_since)
-  return finding.kind == "problem" and not finding.harms
-    and (finding.harmless or finding.since ~= nil and finding.since < new_since)
-end
-
 --- Moves the entries that are quiet with all their effects to the notes. A quiet cause of a problem stays.
 ---@param entries triage.Entry[]
 ---@param notes triage.Remark[]
----@param new_since number
 ---@return triage.Entry[]
-local function without_quiet(entries, notes, new_since)
+local function without_quiet(entries, notes)
   return list.filter(entries, function(entry)
-    entry.effects = without_quiet(entry.effects, notes, new_since)
-    if entry.effects[1] or list.filter(entry.findings, function(one) return not is_quiet(one, new_since) end)[1] then
+    entry.effects = without_quiet(entry.effects, notes)
+    if entry.effects[1] or list.filter(entry.findings, function(one) return not reports.is_quiet(one) end)[1] then
       return true
     end
-    local finding = entry.findings[1]
-    table.insert(notes, { host = finding.host, check = finding.check, text = finding.text })
+    for _, finding in ipairs(entry.findings) do
+      table.insert(notes, { host = finding.host, check = finding.check, text = finding.text })
+    end
     return false
   end)
 end
@@ -68,9 +59,15 @@ end
 
 ---@param result triage.Result
 ---@param hosts table<string, triage.Host>
-local function add_gaps(result, hosts)
-  local by_key = {}
+---@param findings triage.Finding[]
+local function add_gaps(result, hosts, findings)
+  local by_key, has_finding = {}, {}
+  for _, finding in ipairs(findings) do
+    has_finding[finding.host] = has_finding[finding.host] or not reports.is_quiet(finding)
+  end
   for _, unseen in ipairs(result.not_seen) do
+    -- The check that would explain it may be skipped.
+    if unseen.remedy == false and not has_finding[unseen.host] then unseen.remedy = nil end
     if unseen.remedy ~= false then
       unseen.remedy = remedy_of(unseen, hosts[unseen.host])
       local key = unseen.check .. " " .. (unseen.remedy or "")
@@ -127,13 +124,13 @@ function verdict.of(site, logins, checks, options)
       for _, finding in ipairs(report.findings) do table.insert(findings, finding) end
     end
   end
-  add_gaps(result, hosts)
+  add_gaps(result, hosts, findings)
   -- A host that does not answer is the reason why nothing has run on it.
   local has_silent = list.filter(site.hosts, function(host) return not host.reachable end)[1]
   local nothing = options.only and options.only[1] and not has_silent and judge_only(result, checks, options.only)
   if nothing and not findings[1] then findings[1] = nothing end
   context.resolve_names(site, findings)
-  local roots = without_quiet(links.arrange(site, findings, new_since), result.notes, new_since)
+  local roots = without_quiet(links.arrange(site, findings, new_since), result.notes)
   context.add_changes(site, roots)
   for _, root in ipairs(roots) do
     append(result, root, function(finding)

@@ -42,10 +42,12 @@ local function add_once(items, item)
   if not list.contains(items, item) then items[#items + 1] = item end
 end
 
---- A text without the numbers that differ between hosts with the same problem.
+--- A text without the numbers that differ between hosts with the same problem. The time that a certificate has left,
+--- and a lag, say how urgent it is.
 ---@param text string
 ---@return string
 local function pattern_of(text)
+  if text:find(" expires in ") or text:find(" behind") then return text end
   for _, unit in ipairs { "s", "min", "h", "days?", "times?", "lines?", "restarts?" } do
     text = text:gsub("%d+ " .. unit .. "%f[%A]", "#")
   end
@@ -70,8 +72,8 @@ local function append_remarks(lines, title, remarks)
   end
 end
 
---- Merges equal findings of several hosts. Causes are equal only if their last evidence is, because one unit can fail
---- for different reasons.
+--- Merges equal findings of several hosts. Causes are equal only if their needs and their last evidence are, because
+--- one unit can fail for different reasons.
 ---@param findings triage.Finding[]
 ---@return triage.Block[] roots
 ---@return triage.Block[] all
@@ -79,7 +81,8 @@ local function blocks_of(findings)
   local top, all, by_id, by_key = { effects = {} }, {}, {}, {}
   for _, finding in ipairs(findings) do
     local whole, above = by_id[finding.part_of], by_id[finding.effect_of] or top
-    local reason = not whole and above == top and (finding.evidence[#finding.evidence] or ""):gsub("%d+", "") or ""
+    local reason = not whole and above == top
+      and (finding.evidence[#finding.evidence] or ""):gsub("%d+", "") .. table.concat(finding.needs or {}, " ") or ""
     local key = table.concat({ tostring(whole or above), finding.kind, pattern_of(finding.text), reason }, "\n")
     local block = by_key[key]
     if whole then
@@ -167,8 +170,13 @@ end
 ---@param all triage.Block[]
 ---@return string
 local function summary_line(result, roots, all)
-  local problems = #list.filter(roots, function(block) return block.finding.kind == "problem" end)
-  local effects = #all - #roots
+  local problems, effects = 0, #all - #roots
+  for _, root in ipairs(roots) do
+    -- A host that does not answer is only unknown, so the failures that it explains are the problems.
+    local below = root.finding.kind ~= "problem"
+      and #list.filter(root.effects, function(block) return block.finding.kind == "problem" end)
+    problems, effects = problems + (below or 1), effects - (below or 0)
+  end
   local found = count(problems, "problem") .. (effects > 0 and " with " .. count(effects, "effect") or "")
     .. (result.unknown > 0 and (", %d unknown"):format(result.unknown) or "")
   if result.healthy then found = result.complete == false and "incomplete, with 0 problems" or "no problem found" end

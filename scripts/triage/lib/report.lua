@@ -1,4 +1,5 @@
 -- What a check reports to, and the bounds of what it reports.
+local settings = require("triage.library").settings
 
 --- The next command. Give one of sh, change, sql, logs, container_logs, lua and run. The values are plain text:
 --- lib/commands.lua adds the quotes for the prompt or for a shell.
@@ -107,16 +108,29 @@ local function names_of(names)
   return kept
 end
 
+--- Whether a finding harms nothing now, as far as its own check knows.
+---@param finding triage.Finding
+---@return boolean
+function report.is_quiet(finding)
+  return finding.kind == "problem" and not finding.harms
+    and (finding.harmless or finding.since ~= nil and finding.since < os.time() - settings.recent)
+end
+
+--- Drops a finding above the limit: a quiet one if there is one, so that old failed jobs cannot hide a problem.
+---@param self triage.Report
+local function drop_one(self)
+  local dropped = #self.findings
+  for index, finding in ipairs(self.findings) do dropped = report.is_quiet(finding) and index or dropped end
+  table.remove(self.findings, dropped)
+  self.omitted = self.omitted + 1
+end
+
 ---@param self triage.Report
 ---@param kind "problem"|"unknown"
 ---@param problem triage.Problem
 local function add(self, kind, problem)
   if type(problem) ~= "table" or type(problem.text) ~= "string" or not STAGES[problem.stage or "state"] then
     error("a finding needs `text`, and its `stage` is resource, process, state or symptom", 3)
-  end
-  if #self.findings >= MAX_FINDINGS then
-    self.omitted = self.omitted + 1
-    return
   end
   local evidence = {}
   for index, line in ipairs(problem.evidence or {}) do
@@ -127,6 +141,7 @@ local function add(self, kind, problem)
     cause = problem.cause, because = problem.because, subjects = names_of(problem.subjects),
     needs = names_of(problem.needs), since = problem.since and math.floor(problem.since), harms = problem.harms,
     harmless = problem.harmless, may_serve = problem.may_serve }
+  if #self.findings > MAX_FINDINGS then drop_one(self) end
 end
 
 --- Reports something that is wrong.

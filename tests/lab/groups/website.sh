@@ -53,6 +53,7 @@ install_on() {
 reset_on() { DOCKER_TIMEOUT=120 on_machine "$1" /opt/lab/website/reset "${WEBSITE_ROLE[$1]}"; }
 
 reset_website() {
+  on_machine node1 systemctl start mariadb
   on_machine node1 mariadb <"$LAB_SOURCE/website/database.sql"
   on_each reset_on || die "the web site could not be reset on every machine"
   # HAProxy would log the web servers that are not ready yet.

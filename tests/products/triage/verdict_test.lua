@@ -113,6 +113,53 @@ web2  port 80 answers 502
 2 problems with 1 effect]])
 end)
 
+t.test("two upstreams of one proxy keep their own causes, and its certificate explains neither", function()
+  t.equal(printed { errors("web1", { "port:8000" }), errors("web1", { "socket:/run/b.sock" }),
+    unit("web1", "a", { may_serve = { "port:8000" } }),
+    { "web1", "tls.servers", "expired", stage = "resource", cause = "certificate", subjects = { "port:80" } } }, [[
+web1  a failed
+      so probably: port 80 answers 502
+      port 80 answers 502
+      expired
+3 problems with 1 effect]])
+end)
+
+t.test("hosts are not merged if they need different servers, or if their certificates end on different days", function()
+  local function expires(where, days) return { where, "tls.servers", ("it expires in %d days"):format(days) } end
+  local text = printed { unit("web1", "app", { needs = { "address:10.9.0.1:25" } }), expires("web1", 13),
+    unit("web2", "app", { needs = { "address:10.9.0.2:25" } }), expires("web2", 2) }
+  t.equal(text:match("[^\n]*$"), "4 problems")
+end)
+
+t.test("an old job that needed a port on the loopback address makes no problem", function()
+  local _, result = printed { unit("web1", "job", { since = NOW - 9e4, needs = { "address:db1:6379" } }) }
+  t.equal({ result.healthy, #result.notes }, { true, 2 })
+end)
+
+t.test("many old findings of a check do not push out the one that harms", function()
+  local report = reports.new("services.units", "web1")
+  for number = 1, 25 do report:problem { text = "job " .. number, since = NOW - 9e4 } end
+  report:problem { text = "nginx is down", since = NOW - 1e5, harms = true }
+  t.equal(list.map(verdict.of(SITE, {}, { report }, {}).findings, function(one) return one.text end),
+    { "nginx is down" })
+end)
+
+t.test("what a skipped check would have explained is a gap", function()
+  local report = reports.new("mysql.locks", "db1")
+  report:not_seen("the sessions of MySQL, because it cannot be queried", nil, false)
+  t.equal(verdict.of(SITE, {}, { report }, {}).complete, false)
+end)
+
+t.test("a failure that a silent host explains counts as a problem", function()
+  local site = { hosts = { SITE.hosts[1], { name = "db9", address = "10.0.0.9", listeners = {}, ports = {} } } }
+  local login, web = reports.new("ssh", "db9"), reports.new("web.requests", "web1")
+  login:unknown { text = "no answer" }
+  web:problem { text = "502", stage = "symptom", needs = { "address:10.0.0.9:80" } }
+  local result = verdict.of(site, { login }, { web }, {})
+  result.seconds = 0
+  t.equal({ result.findings[2].follows, layout.text(result):match("\n([^\n;]*);") }, { "ssh", "1 problem, 1 unknown" })
+end)
+
 t.test("findings that need each other are all printed", function()
   local _, result = printed { errors("web1", { "address:web2:80" }), errors("web2", { "address:web1:80" }) }
   t.equal(result.problems, 2)

@@ -1,5 +1,6 @@
 -- The four-letter commands of a ZooKeeper server, which its checks share. "wchc" and "wchp" are never sent, because
 -- they can stall a server that has many watches.
+local addresses, list = require "triage.internal.web.addresses", require "ops.list"
 local ops, ssh, zk = require "ops", require "ssh", require "zk"
 local settings = require("triage.library").settings
 
@@ -55,7 +56,19 @@ function server.of(host)
     local port, has_tls = server.port(host), host.vars.zk_tls or host.vars.zk_ca_file or host.vars.zk_cert_file
     local seen = { via = host.entry and host.entry.via and ssh.connect(host.entry.via),
       target = has_tls and host.entry or (host.address:find(":") and "[%s]:%d" or "%s:%d"):format(host.address, port) }
-    seen.srvr, seen.failure = server.ask(seen, "srvr")
+    -- Without an inventory the name may be an alias of ssh, which DNS does not know or gives to another machine.
+    local listener = not host.entry and host.ssh
+      and list.filter(host.listeners, function(one) return one.port == port end)[1]
+    if listener then
+      local own = addresses.split(addresses.join(listener.address, port))
+      local tunnel = { target = addresses.join(own or "127.0.0.1", port), via = host.ssh }
+      tunnel.srvr, tunnel.failure = server.ask(tunnel, "srvr")
+      -- sshd may forbid tunnels.
+      if tunnel.srvr or tunnel.failure.code ~= "zk.unreachable" and not tunnel.failure.code:find("^ssh") then
+        seen = tunnel
+      end
+    end
+    if not (seen.srvr or seen.failure) then seen.srvr, seen.failure = server.ask(seen, "srvr") end
     -- A firewall or clientPortAddress often admits only the host itself.
     if seen.failure and seen.failure.code == "zk.unreachable" and host.ports[port] and host.ssh and not has_tls then
       local tunnel = { target = "127.0.0.1:" .. port, via = host.ssh }

@@ -90,7 +90,7 @@ local function routes_of(http, server)
       if key and path:find("^/[%w._~/-]*$") and not all(location, "internal")[1] then
         if not by_pass[key] then passes[#passes + 1] = key end
         if not by_pass[key] or #path < #by_pass[key].path then
-          by_pass[key] = { path = path, upstreams = upstreams_of(http, pass) }
+          by_pass[key] = { path = path, target = pass:sub(#key + 1), upstreams = upstreams_of(http, pass) }
         end
       elseif path:find("^[@~]") then
         fallback = fallback or pass

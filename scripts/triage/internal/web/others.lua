@@ -9,12 +9,13 @@ local USUAL_PORTS = { 80, 443, 8080, 8443 }
 ---@param routes triage.WebRoute[]  the first one is "/"
 ---@param path string
 ---@param upstream string?
-local function add_route(routes, path, upstream)
+---@param target string?
+local function add_route(routes, path, upstream, target)
   local is_known = list.filter(routes, function(route) return route.upstreams[1] == upstream end)[1]
   if path == "/" then
     routes[1].upstreams = { upstream }
   elseif upstream and not is_known and path:find("^/[%w._~/-]*$") then
-    routes[#routes + 1] = { path = path, upstreams = { upstream } }
+    routes[#routes + 1] = { path = path, target = target, upstreams = { upstream } }
   end
 end
 
@@ -44,7 +45,7 @@ function others.apache(server, lines)
     elseif keyword == "proxypass" then
       local target = location and value or words[3] or "!"
       if not target:find("^ws") and target ~= "!" then
-        add_route(current.routes, location or value, addresses.upstream(target) or "")
+        add_route(current.routes, location or value, addresses.upstream(target) or "", target:match("://[^/]*(/.*)"))
       end
     end
   end

@@ -5,6 +5,7 @@ local others, script = require "triage.internal.web.others", require "triage.int
 --- A path, and where the server passes its requests.
 ---@class triage.WebRoute
 ---@field path string
+---@field target string?  the path at the upstream, if the server replaces it
 ---@field upstreams string[]  as `needs` of a finding
 ---@field backend triage.HaproxyProxy?
 ---@field may_lack_backend boolean?  no backend is known to take the request, so 503 is the normal answer

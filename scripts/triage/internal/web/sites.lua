@@ -23,6 +23,10 @@ local servers, settings = require "triage.internal.web.servers", require("triage
 
 local MOST_REQUESTS, MOST_REPEATS = 30, 4
 local ERROR_WORDS = { "error", "exception", "fatal", "panic", "fail", "denied", "refused" }
+-- Hooks and scripts often act on a GET.
+local ACTIONS = { "hook", "cron", "deploy", "purge", "flush", "clear", "reset", "restart", "reload", "reboot",
+  "shutdown", "delete", "remove", "trigger", "logout", "install", "update", "upgrade", "migrate", "backup", "sync",
+  "%f[%a]run%f[%A]", "%f[%a]start%f[%A]", "%f[%a]stop%f[%A]", "%f[%a]send%f[%A]", "%.php", "%.cgi", "%.sh$" }
 local ADVICE = "list a URL in triage_urls"
 
 ---@param all triage.WebServer[]
@@ -62,14 +66,23 @@ local function name_at_upstream(route, own, site, known)
   return nil
 end
 
+--- Whether the path of a route, here or at its upstream, names an action rather than an application.
+---@param route triage.WebRoute
+---@return boolean
+local function may_act(route)
+  local paths = ("%s %s"):format(route.target or "", route.path):lower()
+  return route.path ~= "/" and list.filter(ACTIONS, function(word) return paths:find(word) ~= nil end)[1] ~= nil
+end
+
 --- The requests for a host. Each port comes first, then each upstream, then the other names. A request through a
 --- balancer reaches one of its servers, so it is repeated.
 ---@param all triage.WebServer[]
 ---@param whole triage.Site
 ---@return triage.SiteRequest[] chosen
 ---@return integer omitted  how many URLs get no request
+---@return string[] actions  the URLs that get none, because it may change something
 local function plan(all, whole)
-  local wanted, is_covered, peers, began = {}, {}, {}, ops.now()
+  local wanted, is_covered, peers, actions, began = {}, {}, {}, {}, ops.now()
   for _, server in ipairs(all) do
     for _, site in ipairs(server.sites) do
       -- Varnish knows no names, and its backend is usually a web server of the same host.
@@ -84,7 +97,10 @@ local function plan(all, whole)
             host_header = site.host_header, route = route,
             rank = turn > 1 and 4 or not is_covered[site.port] and 1 or is_covered[upstream] and 3 or 2 }
           request.url, request.index = requests.url(request), #wanted
-          if not format.matches(settings.web.ignore, request.url) then
+          local is_wanted = not format.matches(settings.web.ignore, request.url)
+          if is_wanted and may_act(route) then
+            actions[#actions + 1] = not list.contains(actions, request.url) and request.url or nil
+          elseif is_wanted then
             wanted[#wanted + 1], is_covered[site.port], is_covered[upstream] = request, true, true
           end
         end
@@ -94,7 +110,7 @@ local function plan(all, whole)
   table.sort(wanted, function(a, b) return a.rank < b.rank or a.rank == b.rank and a.index < b.index end)
   local omitted = list.filter({ unpack(wanted, MOST_REQUESTS + 1, math.min(#wanted, 5000)) },
     function(request) return request.rank < 4 end)
-  return { unpack(wanted, 1, math.min(#wanted, MOST_REQUESTS)) }, #omitted
+  return { unpack(wanted, 1, math.min(#wanted, MOST_REQUESTS)) }, #omitted, actions
 end
 
 --- The last line that the server has logged for a request. nginx names the request, and Apache only the upstream.
@@ -243,13 +259,18 @@ end
 return function(host, report, site)
   local all = servers.of(host)
   report_gaps(host, all, report)
-  local chosen, omitted = plan(all, site)
+  local chosen, omitted, actions = plan(all, site)
+  if actions[1] then
+    report:not_seen(("%s%s, because a GET there may start an action"):format(actions[1],
+      actions[2] and " and " .. format.count(#actions - 1, "more URL") or ""), nil, "list the URL in web.ignore")
+  end
   if omitted > 0 then
     report:not_seen(("%s of its web servers, because a host gets at most %d requests"):format(
       format.count(omitted, "further URL"), MOST_REQUESTS))
   end
   if not chosen[1] then return end
   local answers, logged = requests.send(function(argv) return host:read(argv) end, chosen)
+  report.has_checked = list.filter(answers, function(answer) return answer.status ~= nil end)[1] ~= nil
   local failures, by_key, sent, is_doubted = {}, {}, {}, {}
   for index, request in ipairs(chosen) do
     local answer, line = answers[index], line_for(request, logged[request.error_log] or {})

@@ -86,6 +86,8 @@ time.sleep(600)]])
   container("worker", "--restart always", "sh -c 'echo QUEUE is not set; exit 1'", {
     name = "a container lacks a variable, and restarts", quick = true,
     says = "^container worker has restarted %d+ time.*\nQUEUE is not set" }),
+  container("proxy", "--restart always --publish 8099:80", "true", { name = "a server detaches itself, and ends with 0",
+    says = "^container proxy has restarted" }),
   container("import", "--memory 16m --memory-swap 16m", "sh -c 'sleep 1; x=x; while :; do x=$x$x; done'", {
     name = "a container exceeds its memory limit",
     says = "^container import was killed for lack of memory .*its memory limit is 16 MiB" }),

@@ -62,6 +62,15 @@ t.test("hosts without curl and with BusyBox give the same result", function()
   end
 end)
 
+t.test("a location that names an action gets no request", function()
+  nginx([[server { listen 8000; access_log /run/actions.log; location / { return 204; }
+    location /purge { proxy_pass http://127.0.0.1:9001; }
+    location /go { proxy_pass http://127.0.0.1:9002/hooks/deploy; } }]])
+  local result = site.triage(WEB)
+  t.equal(site.sh("node2", "cut -d' ' -f7 /run/actions.log; rm /run/actions.log"), "/\n")
+  site.assert_has(result.not_seen, "8000/purge and 1 more URL, because a GET there may start an action")
+end)
+
 t.test("a rate limit is no outage, and a port that was not loaded is a problem", function()
   nginx([[limit_req_zone $server_port zone=slow:1m rate=1r/m;
     server { listen 8000; limit_req zone=slow; location / { proxy_pass http://shop; } }]])

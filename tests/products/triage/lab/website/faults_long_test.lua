@@ -18,7 +18,6 @@ for _, case in ipairs {
     local result = site.triage()
     site.assert_has(result.findings, unpack(case, 3))
     t.equal(result.findings[1].host, case[2])
-    if case[1] == "database-stopped" then site.sh("node1", "systemctl start mariadb") end
   end)
 end
 
