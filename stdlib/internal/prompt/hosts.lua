@@ -52,14 +52,21 @@ function hosts.select(selection)
   return found
 end
 
+--- The default user on a host that is this machine; nil: the user of opshost.
+---@param host prompt.Host
+---@return string?
+function hosts.local_user(host)
+  local user = native.chosen_sudo() or type(host.entry) == "table" and require("ssh").default_user(host.entry)
+  return user and user ~= native.surroundings(true).user and user or nil
+end
+
 --- Where the commands of a host run.
 ---@param host prompt.Host
 ---@return any place the module `local`, or a handle of ssh.connect
 function hosts.place(host)
   if not host.is_local then return require("ssh").connect(host.entry) end
-  local is_listed = type(host.entry) == "table"
-  return native.internal("prompt/local_user")(native.chosen_sudo()
-    or is_listed and require("ssh").default_user(host.entry) or nil)
+  local user = hosts.local_user(host)
+  return user and native.internal("prompt/local_user")(user) or require("local")
 end
 
 --- What a host offers besides its ssh calls.

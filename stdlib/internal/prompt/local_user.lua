@@ -17,20 +17,21 @@ local function commands_as(own, user, run)
     if options.as_user == nil then options.as_user = user end
     local wanted = options.as_user ~= own and options.as_user or nil
     options.as_user = own == "root" and wanted or nil
-    if own == "root" or not wanted or type(command) ~= "table" then return run(command, options) end
+    if own == "root" or not wanted then return run(command, options) end
+    if type(command) ~= "table" then
+      text.fail("usage.command", 'on this machine only a list of words can run as %s; write { "sh", "-c", LINE }',
+        wanted)
+    end
     local argv = { "sudo", "-n", "-u", wanted }
     argv[#argv + 1] = next(options.env or {}) and "--preserve-env=" .. table.concat(text.keys(options.env), ",") or nil
     return run(text.append(text.append(argv, { "--" }), command), options)
   end
 end
 
----@param user string?
----@return table  the module `local`, or a table like it
+---@param user string  not the user of opshost
+---@return table  like the module `local`
 return function(user)
-  local machine = native.globals.require("local")
-  if not user then return machine end
-  local own = native.surroundings(true).user
-  if user == own then return machine end
+  local machine, own = native.globals.require("local"), native.surroundings(true).user
   local place = { read = commands_as(own, user, machine.read), run = commands_as(own, user, machine.run) }
   for _, name in ipairs(FILE_FUNCTIONS) do
     place[name] = function()

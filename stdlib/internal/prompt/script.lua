@@ -113,10 +113,11 @@ return function(lines, variables, modules)
   local keeps_last, body, used = #text.map(lines, uses_last_value) > 0, {}, {}
   local printer = variables.ops and 'require("ops").print' or "ops.print"
   for i, line in ipairs(lines) do
-    local real = not line.failed and real_calls.source(native.prompt_source(typed_text(line)), function(name)
-      return names.used[name]
-    end)
-    local source = real and without_secrets(real)
+    local real, user
+    if not line.failed then
+      real, user = real_calls.source(native.prompt_source(typed_text(line)), function(name) return names.used[name] end)
+    end
+    local source = real and not user and without_secrets(real)
     if source then
       local list = tokens.list(source)
       local counts = count_names(list)
@@ -128,7 +129,8 @@ return function(lines, variables, modules)
       local declaration = new == table.concat(declarable(list, counts), ", ") and "local " or "local " .. new .. "\n"
       body[i] = (new == "" and "" or declaration) .. printing(source, line.values or 0, printer, keeps_last) .. "\n"
     else
-      local why = real and "it has a secret" or "a script cannot start another one; use opshost run"
+      local why = user and ("it ran on this machine as %s; use the module `local` with as_user"):format(user)
+        or real and "it has a secret" or "a script cannot start another one; use opshost run"
       body[i] = ("-- %s:\n--   %s\n"):format(line.failed and "failed" or "left out, because " .. why,
         (native.redact_lua(typed_text(line)):gsub("\n", "\n--   ")))
     end

@@ -41,11 +41,13 @@ end
 
 ---@param request prompt.Request
 ---@param verb string
----@param is_local boolean
+---@param results prompt.Result[]
 ---@return string
-local function script_of(request, verb, is_local)
-  local options = text.join(", ", 'accept = "any"',
-    request.options["-u"] and "as_user = " .. native.lua_string(request.options["-u"]),
+local function script_of(request, verb, results)
+  local is_local = not results[2] and results[1].host.is_local
+  -- The module `local` has no default user.
+  local user = request.options["-u"] or is_local and not results[1].error and hosts.local_user(results[1].host)
+  local options = text.join(", ", 'accept = "any"', user and "as_user = " .. native.lua_string(user),
     request.options["-t"] and "timeout = " .. native.lua_string(request.options["-t"]))
   local target = is_local and 'require("local").'
     or ('require("ssh").hosts(%s):'):format(native.lua_string(request.hosts))
@@ -89,5 +91,5 @@ return function(request)
     return screen.text(answer, { width = terminal.width, color = terminal.color, is_part = true })
   end))
   local failures = text.map(results, function(result) return result.error or result.value.exit_code ~= 0 end)
-  return { failed = failures[1] ~= nil, script = script_of(request, verb, not selected[2] and selected[1].is_local) }
+  return { failed = failures[1] ~= nil, script = script_of(request, verb, results) }
 end

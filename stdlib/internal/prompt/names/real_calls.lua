@@ -12,13 +12,17 @@ local real_calls = {}
 ---@param name string Lua source of a host's name
 ---@param service string? "mysql"
 ---@return string
+---@return string? user  the host is this machine, and the prompt works there as this user, unlike the module `local`
 function real_calls.connect(name, service)
   local literal = name:match('^"([^"\\]*)"$') or name:match("^'([^'\\]*)'$")
   if literal and literal:find("^@") then return ('require("ssh").hosts(%s)'):format(name) end
   if service and service ~= "keepalived" then return ('require("%s").connect(%s)'):format(service, name) end
   local entry = literal and native.internal("inventory/selection").find(literal)
-  local place = entry and hosts.of(entry).is_local and 'require("local")' or ('require("ssh").connect(%s)'):format(name)
-  return service and ('require("keepalived").node(%s)'):format(place) or place
+  local host = entry and hosts.of(entry)
+  local is_local = host and host.is_local
+  local place = is_local and 'require("local")' or ('require("ssh").connect(%s)'):format(name)
+  return service and ('require("keepalived").node(%s)'):format(place) or place,
+    is_local and hosts.local_user(host --[[@as prompt.Host]]) or nil
 end
 
 --- The name of the host in `host[NAME]` or `host.NAME`, and the index of the last token.
@@ -42,6 +46,7 @@ end
 ---@param first integer
 ---@param kind string
 ---@return string|false|nil, integer
+---@return string? user  see `connect`
 local function replacement(source, list, first, kind)
   local name, last = native.lua_string((kind == "group" and "@" or "") .. list[first].text), first
   if kind == "library" then
@@ -54,11 +59,12 @@ local function replacement(source, list, first, kind)
   if kind == "hosts" then name, last = indexed_name(source, list, first) end
   if not name then return nil, first end
   local service = tag(list, last + 1) == "." and list[last + 2] and list[last + 2].text
-  if service and hosts.SERVICES[service] then return real_calls.connect(name, service), last + 2 end
-  local call = real_calls.connect(name)
+  if not hosts.SERVICES[service] then service = nil end
+  local call, user = real_calls.connect(name, service)
+  if service then return call, last + 2, user end
   -- The functions of `local` are not methods.
-  if call == 'require("local")' and tag(list, last + 1) == ":" then return call .. ".", last + 1 end
-  return call, last
+  if call == 'require("local")' and tag(list, last + 1) == ":" then return call .. ".", last + 1, user end
+  return call, last, user
 end
 
 --- The names that the source declares itself: parameters, locals and loop variables.
@@ -77,20 +83,22 @@ end
 ---@param source string
 ---@param kind_of fun(name: string): string? as names.kind
 ---@return string? source nil: it starts a script or a procedure of a library
+---@return string? user the source uses this machine as another user, and the result does not
 function real_calls.source(source, kind_of)
   local list, result, copied, i = tokens.list(source), "", 0, 1
-  local declared = declared_in(list)
+  local declared, other_user = declared_in(list), nil
   while list[i] do
     local token, last = list[i], i
     local is_variable = token.tag == "<name>" and tag(list, i - 1) ~= "." and tag(list, i - 1) ~= ":"
       and tag(list, i + 1) ~= "=" and not declared[token.text]
-    local kind, call = is_variable and kind_of(token.text), nil
-    if kind then call, last = replacement(source, list, i, kind) end
+    local kind, call, user = is_variable and kind_of(token.text), nil, nil
+    if kind then call, last, user = replacement(source, list, i, kind) end
+    other_user = other_user or user
     if call == false then return nil end
     if call then result, copied = result .. source:sub(copied + 1, token.at - 1) .. call, list[last].last end
     i = last + 1
   end
-  return result .. source:sub(copied + 1)
+  return result .. source:sub(copied + 1), other_user
 end
 
 return real_calls
