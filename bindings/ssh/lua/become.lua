@@ -102,8 +102,9 @@ local function with_program_and_flags(host, method)
     return nil, problem_text(host, exe --[[@as string]], "the method needs a program with the name " .. method)
   end
   local has_su = (" " .. whole .. " "):find("[ /]su ") ~= nil
-  -- -H is Ansible's default.
-  if not flags then return method == "sudo" and not has_su and whole .. " -H" or whole end
+  -- -H is Ansible's default. Outside a project it would give triage a second login beside the host's other handles.
+  local sets_home = method == "sudo" and not has_su and rawget(host, "project") ~= nil
+  if not flags then return sets_home and whole .. " -H" or whole end
   whole, problem = switch_method.read(whole .. " " .. tostring(value_of(host, flags)))
   return whole, problem and problem_text(host, flags, problem)
 end
@@ -132,7 +133,7 @@ function become.method(host, options, is_used)
   if is_known then
     if not follows then return plain end
     local whole, why = with_program_and_flags(host, method)
-    if whole then return whole end
+    if whole then return whole ~= "sudo" and whole or nil end
     problem = why --[[@as string]]
   end
   local advice = "; set ssh_as_user_method to sudo, su or doas"

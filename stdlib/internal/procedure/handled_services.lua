@@ -213,12 +213,16 @@ end
 --- The handler's `run` has the handle as an upvalue, so the replay has opened it, and it is not collected.
 ---@param handler procedure.Handler
 ---@param name string
+---@param as_user string?  as recorded. Without one, a handle with a default user would stop the service as that user.
 ---@return any
-local function find_place(handler, name)
+local function find_place(handler, name, as_user)
   if name == "local" then return native.globals.require("local") end
-  for host in pairs(connections) do
-    if name_of(host) == name then return host end
+  local other
+  for host, options in pairs(connections) do
+    if name_of(host) == name and options.as_user == as_user then return host end
+    if name_of(host) == name then other = host end
   end
+  if other then return other end
   error(native.new_error("procedure.refused", ('the handler "%s" has started a service on %s, but the rollback has no'
     .. " connection to stop it. Call ssh.connect outside of `run`, or give the handler `running` and `stop`")
     :format(handler.path, name)), 0)
@@ -238,7 +242,7 @@ function services.stopper(handler)
     local stop = native.globals.require("ops.service").stop
     for _, service in ipairs(started) do
       waiting.try(function()
-        stop(find_place(handler, service.place), service.name, { as_user = service.as_user })
+        stop(find_place(handler, service.place, service.as_user), service.name, { as_user = service.as_user })
       end, { "service.not_found" })
     end
   end

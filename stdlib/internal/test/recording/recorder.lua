@@ -251,6 +251,7 @@ end
 local function write(path)
   local options = native.internal("procedure/run").options or {}
   header.mode, header.yes = native.is_plan() and "plan" or "run", options.yes
+  header.sudo = native.chosen_sudo()
   for question, answer in pairs(type(options.answers) == "table" and options.answers or {}) do
     if type(answer) ~= "string" or not header.answers[question] then header.answers[question] = answer end
   end

@@ -58,6 +58,7 @@ local function declare_commands(module, class)
   }
   module.record("RunOptions", "How to run or plan a procedure. Paths start at the test's folder", {
     { "inventory", "string", "--inventory" }, { "limit", "string", "--limit" }, { "scripts", "string", "--scripts" },
+    { "sudo_user", "string", '--sudo-user; "root" is --sudo. Default: that of the recording' },
     unpack(shared) })
   module.record("ResumeOptions", "How to continue the last run. Its `yes`, `answers` and `env` still apply", {
     { "reopened", '"retry"|"skip"|"stop"', "--reopened" }, { "in_try", '"retry"|"skip"|"stop"', "--in-try" },

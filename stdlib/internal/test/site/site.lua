@@ -112,6 +112,7 @@ function Site:command_line(command, procedure, options)
     for _, folder in ipairs(native.surroundings(true).script_folders) do add("scripts", folder) end
     -- A test must not depend on the team's inventory.
     add("project", "none")
+    add("sudo_user", options.sudo_user or recorded.sudo)
   end
   for name, value in pairs(options.env or {}) do self.env[name] = value end
   if options.yes ~= nil then self.answers.yes = options.yes end

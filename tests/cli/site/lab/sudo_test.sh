@@ -82,6 +82,12 @@ exits 0 "a rollback"
 same "the old file" old "$(cat "$files/conf")"
 holds "the undo ran as root" test ! -e "$files/last"
 
+run run --sudo --record deploy.rec deploy.lua
+exits 0 "a recording"
+echo 'require("ops.test").test("x", function(site) site:replay "deploy.rec" site:run "deploy.lua" end)' >deploy_test.lua
+run test deploy_test.lua
+exits 0 "its replay has the option"
+
 cat >own.lua <<'LUA'
 local procedure = require "ops.procedure"
 return procedure.define { summary = "x", api = 2, uses = { ssh = "observe" },
@@ -129,5 +135,9 @@ mon mon
 ansible_become of the host "odd" is "maybe": write true or false
 ansible_become_flags of the host "flag" is "-b": "-b" is not supported after sudo; set ssh_as_user_method to sudo, su or doas
 ansible_become_method of the host "pbrun" is "pbrun", which is not supported; set ssh_as_user_method to sudo, su or doas'
+run eval -i become.ini 'local ssh, port = require "ssh", { "printenv", "SSH_CLIENT" }
+  local plain, following = ssh.connect "off", ssh.connect { host = "off", follow_become = true }
+  print(plain:read(port).stdout == following:read(port).stdout)'
+prints true
 same "other inventories do not follow them" keyonly "$(users -i become.ini on)"
 finish
