@@ -58,8 +58,8 @@ local function replacement(source, list, first, kind)
   end
   if kind == "hosts" then name, last = indexed_name(source, list, first) end
   if not name then return nil, first end
-  local service = tag(list, last + 1) == "." and list[last + 2] and list[last + 2].text
-  if not hosts.SERVICES[service] then service = nil end
+  local field = tag(list, last + 1) == "." and list[last + 2] and list[last + 2].text or ""
+  local service = hosts.SERVICES[field] and field or nil
   local call, user = real_calls.connect(name, service)
   if service then return call, last + 2, user end
   -- The functions of `local` are not methods.
