@@ -16,6 +16,8 @@ module.error("inventory.refused", "a call for a database host would reach anothe
   "set mysql_host=127.0.0.1 for the database hosts; with -i ansible.cfg, set opshost_mysql_host instead")
 module.error("inventory.script", "an inventory script failed, timed out or printed no JSON",
   "run the script by hand and repair it")
+module.error("inventory.plugin", "a source of an Ansible project needs an inventory plugin, which only Ansible can run",
+  "export the hosts with the command in the message; see `opshost help ansible-projects`")
 module.error("inventory.vault", "a file or value of ansible-vault cannot be decrypted",
   "try the password file with `ansible-vault view`")
 
@@ -26,7 +28,7 @@ module.record("LoadOptions", "How to read an inventory file", {
 local LOAD_RAISES = {
   "inventory.not_trusted", "inventory.syntax", "inventory.circle", "inventory.unknown_group", "inventory.value",
   "inventory.encrypted", "data.syntax", "data.duplicate_key", "data.limit", "local.not_found", "local.permission",
-  "local.wrong_type", "local.system", "local.too_large", "inventory.script", "inventory.vault",
+  "local.wrong_type", "local.system", "local.too_large", "inventory.script", "inventory.vault", "inventory.plugin",
 }
 local HOSTS_RAISES = { "inventory.not_chosen", "inventory.limit", "inventory.unknown_host", "inventory.template",
   unpack(LOAD_RAISES) }

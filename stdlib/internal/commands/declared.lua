@@ -67,6 +67,7 @@ return {
       { name = "--vars", doc = "also show the variables, with secrets masked" }, { name = "--json", doc = "as JSON" },
       { name = "--inventory", shared = true }, { name = "--limit", shared = true },
       { name = "--vault-password-file", shared = true }, { name = "--project", shared = true },
+      { name = "--sudo", shared = true }, { name = "--sudo-user", shared = true },
     },
   },
   {

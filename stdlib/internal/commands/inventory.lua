@@ -42,6 +42,15 @@ local function entries_json(entries)
   end), ",") .. "}"
 end
 
+--- JSON allows C1 controls and the marks that reorder a line, but a terminal obeys them.
+---@param json string
+---@return string
+local function without_controls(json)
+  return (json:gsub("\194([\128-\159])", function(last) return ("\\u%04x"):format(last:byte()) end)
+    :gsub("\226\128([\168-\174])", function(last) return ("\\u20%02x"):format(last:byte() - 128) end)
+    :gsub("\226\129([\166-\169])", function(last) return ("\\u20%02x"):format(last:byte() - 64) end))
+end
+
 ---@param host inventory.ShownHost
 ---@return string
 local function host_json(host)
@@ -77,7 +86,7 @@ return function(arguments, options)
     local host = shown_host(inventory, name, options.vars)
     failed = failed + (host.problem and 1 or 0)
     if options.json then
-      write((i == 1 and "[" or ",") .. host_json(host) .. (i == #names and "]\n" or ""))
+      write((i == 1 and "[" or ",") .. without_controls(host_json(host)) .. (i == #names and "]\n" or ""))
     elseif options.vars then
       write((i == 1 and "" or "\n") .. page.host(host))
     else

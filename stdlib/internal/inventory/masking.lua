@@ -32,10 +32,24 @@ local function is_secret(value, name)
   return #text >= SHORTEST_KEY and not is_public and not is_reference(value)
 end
 
+--- Secrets that native.redact does not know. Each follows the first capture, and ends before the second.
+local PLACES = {
+  "(https?://)[^/@:%s]+(@)",
+  "(%w://[^/@:%s]+:)%d*[^%d/@%s][^@%s]*(@)", -- a password with a slash, but no port
+  "(%w:)[^%s@:]+(@tcp%()", "(%w:)[^%s@:]+(@unix%()", -- the DSN of Go's MySQL driver
+  "(proxy%-?auth[= ]+['\"]?[^%s:]+:)[^%s,]+(,?)",
+  "(://hooks%.slack%.com/%a+/)%S+(%s?)", "(/api/webhooks/)%S+(%s?)",
+}
+
 --- The text without the passwords and tokens in its URLs, assignments and keys.
 ---@param text string
 ---@return string
-function masking.text(text) return (native.redact(text):gsub("(https?://)[^/@:%s]+@", "%1***@")) end
+function masking.text(text)
+  text = native.redact(text)
+  if not text:find(":", 1, true) then return text end
+  for _, place in ipairs(PLACES) do text = text:gsub(place, "%1***%2") end
+  return text
+end
 
 --- Copies a value as it is written.
 ---@param value any
@@ -55,6 +69,9 @@ function masking.copy(value, name, secret, convert)
   for key, element in pairs(value) do
     -- As in { name: DB_PASSWORD, value: ... }.
     local own = key == "value" and (value.name or value.key) or key
+    -- As in { "--password", ... }.
+    local before = type(key) == "number" and value[key - 1]
+    if type(before) == "string" then own = before:match("^%-%-([%w_-]+)$") end
     local is_stronger = type(own) == "string" and levels[own] > levels[name]
     copy[key] = masking.copy(element, is_stronger and own or name, secret, convert)
   end

@@ -195,7 +195,7 @@ function Project:check_source(path, content, is_script)
     return false
   end
   if plugin or path:find("%.toml$") then
-    text.fail("inventory.syntax", "%s needs Ansible's inventory plugin %s, which opshost cannot run; %s", path,
+    text.fail("inventory.plugin", "%s needs Ansible's inventory plugin %s, which opshost cannot run; %s", path,
       native.describe(plugin or "toml"), self:export_advice())
   end
   local is_enabled = text.find(plugins, is_script and "script" or is_yaml and "yaml" or "ini")

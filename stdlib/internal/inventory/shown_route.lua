@@ -4,6 +4,7 @@ local native = ...
 local inventory_host = native.internal("inventory/connect_options")
 local masking = native.internal("inventory/masking")
 local refused_variables = native.internal("inventory/refused_variables")
+local shared_result = native.internal("inventory/shared_results")
 local text = native.internal("front/text")
 
 ---@class inventory.ShownSetting
@@ -18,6 +19,8 @@ local text = native.internal("front/text")
 ---@field host table  an InventoryHost
 ---@field sources { variables: table<string, inventory.Place?>, fields: table<string, string?> }
 ---@field settings inventory.ShownSetting[]
+---@field source inventory.Source
+---@field written fun(name: string): any  a variable as the inventory has it
 local Route = {}
 Route.__index = Route
 
@@ -70,6 +73,23 @@ function Route:option(keyword, place)
   end
 end
 
+--- Only the program of a command that a vault or a template may have put a secret into: no pattern finds it there.
+---@param command string
+---@return string
+function Route:masked_proxy(command)
+  local name = self.host.name
+  for _, variable in ipairs(SSH_ARGUMENTS) do
+    variable = inventory_host.variable_for(self.host, variable)
+    local value = self.source.written(name).vars[variable]
+    local written = value and native.json_text(value) or ""
+    if (written:find("{[{%%]") or written:find('"__[%a_]*vault'))
+      and select(2, shared_result(self.source, name, "{{ " .. variable .. " | string }}", "mask")) == "secret" then
+      return (command:match("^[%w_./~-]+ ") or "") .. masking.MASK
+    end
+  end
+  return command
+end
+
 ---@param route table  of configured_route
 function Route:add_jumps(route)
   local names, hop = {}, self.host.via
@@ -77,11 +97,14 @@ function Route:add_jumps(route)
     table.insert(names, 1, hop.name)
     hop = hop.via
   end
-  if names[1] then return self:add("jump_host", table.concat(names, ", "), self:field("via")) end
+  if names[1] then
+    self:add("jump_host", table.concat(names, ", "), self:field("via"))
+    return
+  end
   local keyword = route.places.proxycommand and "proxycommand" or "proxyjump"
   local place = route.places[keyword] and self:option(keyword, route.places[keyword])
   self:add("jump_host", route.jumps[1] and table.concat(route.jumps, ", "), place)
-  self:add("proxy", route.proxy ~= native.null and route.proxy, place)
+  self:add("proxy", route.proxy ~= native.null and self:masked_proxy(route.proxy), place)
 end
 
 --- Raises if the login cannot use the password.
@@ -92,16 +115,24 @@ function Route:add_password()
   self:add("password", reason and masking.MASK or rawget(host, "password"), self:field("password"))
 end
 
+---@param user string?
+---@param family string  sudo, su or doas
+---@return inventory.Place?
+function Route:sudo_place(user, family)
+  return native.chosen_sudo() and { file = "--sudo" } or self:variable("ssh_as_user")
+    or user ~= "root" and self:variable("ansible_" .. family .. "_user", "ansible_become_user")
+    or self:variable("ansible_become")
+end
+
 ---@param options table  of ssh.connect
 function Route:add_sudo(options)
   local user, method = options.user_of_inventory, options.as_user_method
   local family = method and (method:match("^%S*doas") or method:match("^%S*su%f[%W]") or ""):match("%a+$") or "sudo"
-  local of_ansible = user and self:variable("ansible_" .. family .. "_user", "ansible_become_user")
-  self:add("sudo_user", user, native.chosen_sudo() and { file = "--sudo" } or self:variable("ssh_as_user")
-    or user ~= "root" and of_ansible or self:variable("ansible_become"))
-  self:add("sudo_method", method or user and "sudo", self:variable("ssh_as_user_method") or self.host.project
+  self:add("sudo_user", user, self:sudo_place(user, family))
+  local place = self:variable("ssh_as_user_method") or self.host.project
     and self:variable("ansible_" .. family .. "_exe", "ansible_become_exe", "ansible_" .. family .. "_flags",
-      "ansible_become_flags") or self:variable("ansible_become_method"))
+      "ansible_become_flags") or self:variable("ansible_become_method")
+  self:add("sudo_method", (user or place) and (method or "sudo"), place)
 end
 
 function Route:add_ssh()
@@ -154,9 +185,11 @@ return function(inventory, host, sources)
   native.globals.require("ssh")
   local route = setmetatable({ host = host, sources = sources, settings = {}, written = function(name)
     return native.hidden("ops.inventory")["Inventory:written_value"](inventory, host.name, name)
-  end }, Route)
+  end, source = native.internal("inventory/variables").source_of(inventory) }, Route)
   if inventory_host.is_this_machine(host) then
     route:add("address", "this machine", route:variable("ansible_connection"))
+    local user = native.globals.require("ssh").default_user(host)
+    route:add("sudo_user", user, route:sudo_place(user, "sudo"))
   else
     route:add_ssh()
   end

@@ -153,7 +153,10 @@ function variables.fill(inventory, host, find)
   local via = written.project and "opshost_via" or "via"
   variables.fill(inventory, computed[via] or written.vars[via], find)
   for name in pairs(filled.problems) do
-    if is_public(written, name) then return defer_logins(inventory, host, filled, find) end
+    if is_public(written, name) then
+      defer_logins(inventory, host, filled, find)
+      break
+    end
   end
 end
 

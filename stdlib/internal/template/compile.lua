@@ -4,6 +4,7 @@ local native = ...
 local Tokens = native.internal("template/tokens")
 local expressions = native.internal("template/expressions")
 local lex = native.internal("template/lexer")
+local literal = native.internal("template/literal")
 local statements = native.internal("template/statements")
 local unicode = native.internal("template/unicode")
 local values = native.internal("template/values")
@@ -47,15 +48,19 @@ function compile.file(text, position)
   return function(scope) return (run(scope)) end
 end
 
---- True if Python may read the text as a list or dict. It cannot read JSON's true, false and null.
+--- Ansible does not convert the text of these filters, if a variable prints nothing else.
+local KEEPS_TEXT = { string = true, to_json = true, to_nice_json = true, to_yaml = true, to_nice_yaml = true }
+
+--- Whether some {{ }} of the template, and whether each of them, ends with such a filter.
 ---@param text string
----@return boolean
-local function looks_like_collection(text)
-  if not (text:find("^[%[{]%s*['\"%[%]{}]") or text:find("^%[[%d%s,]*%]%s*$")) then return false end
-  for word in text:gsub("\\.", ""):gsub("(['\"]).-%1", ""):gmatch("%a+") do
-    if word == "true" or word == "false" or word == "null" then return false end
+---@return boolean, boolean
+local function text_filters(text)
+  local has_some, has_all = false, true
+  for tag in text:gmatch("{{.-}}+") do
+    local keeps = KEEPS_TEXT[tag:gsub("%b()", ""):match("|%s*[%w_.]-([%w_]+)%s*%-?}}+$")] == true
+    has_some, has_all = has_some or keeps, has_all and keeps
   end
-  return true
+  return has_some, has_some and has_all
 end
 
 ---@param text string
@@ -76,9 +81,17 @@ local function variable(text)
     local is_collection = values.kind(printed) == "list" or values.kind(printed) == "dict"
     if is_collection and values.text(printed) == unicode.rstrip(output) then return printed end
     if output == "True" or output == "False" then return output == "True" end
-    -- Whether such a text becomes a list or a dict depends on Ansible's version and settings.
-    if looks_like_collection(output) then
-      values.fail("unsupported", "a list or dict that is built as text is not supported; write one {{ }} alone")
+    -- "{{" begins a template for another program, which a raw block has kept.
+    if not output:find("^[%[{]") or output:find("^{{") then return output end
+    local may_keep, keeps = false, false
+    if type(printed) == "string" and unicode.rstrip(printed, "\n") == unicode.rstrip(output, "\n") then
+      may_keep, keeps = text_filters(text)
+    end
+    if keeps then return output end
+    local collection = not may_keep and literal(output)
+    if collection then return collection end
+    if output:find("^[%[{]%s*['\"%[%]{}]") or output:find("^%[[%d%s,]*%]%s*$") then
+      values.fail("unsupported", "a list or dict that is built as this text is not supported; write one {{ }} alone")
     end
     return output
   end

@@ -57,6 +57,7 @@ return function(text)
   local state = { unpack(START) }
   text = text .. "\128" .. ("\0"):rep((111 - #text) % 128) .. bytes_of(("%032x"):format(#text * 8))
   for at = 1, #text, 128 do compress(state, text:sub(at, at + 127)) end
-  for i, word in ipairs(state) do state[i] = bytes_of(bit.tohex(word)) end
-  return table.concat(state)
+  local digest = {}
+  for i, word in ipairs(state) do digest[i] = bytes_of(bit.tohex(word)) end
+  return table.concat(digest)
 end

@@ -89,10 +89,10 @@ offers "resume last --reopened s" skip stop
 offers "resume last --in-try r" retry
 offers "run stop.lua --as" --as-planned
 offers "run stop.lua --as-planned " :files
-offers "plan stop.lua --s" --save
+offers "plan stop.lua --s" --sudo --sudo-user --save
 offers "run nosuch.lua --"
 offers "run ./touches.lua --" :files
-offers "run ./secrets.lua --s" --size --shards
+offers "run ./secrets.lua --s" --size --sudo --sudo-user --shards
 offers "run stop.lua --js" --json
 holds "a file that is only looked at does nothing" test ! -e touched
 offers "help exit-" exit-codes

@@ -91,6 +91,13 @@ run eval -i ansible.cfg 'for _, host in ipairs(require("ops.inventory").hosts())
 end'
 exits 0 "templates know the directories of the project"
 prints "$(printf '%s\t%s\n' "$PWD"/{one/key,files,two/key,files})"
+put group_vars/all.yml 'python: "{{ ansible_playbook_python }}"'
+put bin/ansible-playbook '#!/opt/venv/bin/python3.11'
+PATH=$PWD/bin:$PATH run eval -i ansible.cfg 'print(require("ops.inventory").host("web1").vars.python)'
+prints /opt/venv/bin/python3.11
+put bin/ansible-playbook '#!/bin/sh'
+PATH=$PWD/bin:$PATH run eval -i ansible.cfg 'print(require("ops.inventory").host("web1").vars.python)'
+exits 2 "the Python behind a wrapper is not guessed"
 
 enter vaults
 put ansible.cfg '[defaults]' 'inventory = hosts' 'vault_identity_list = gone@missing, dev@dev.txt, prod@keys-client.sh'

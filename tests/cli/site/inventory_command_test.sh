@@ -114,7 +114,7 @@ app1  @app
   key          the agent's keys, ~/.ssh/id_*  default
   transport    libssh2                        default
   sudo user    root                           ansible.cfg:5
-  sudo method  sudo                           default
+  sudo method  sudo -H                        default
 
 2 hosts with a problem
   app2: inventory/hosts.yml:4:13: ansible_user of "app2" cannot be evaluated: the lookup pipe is not supported; write the value into the inventory: `ansible app2 -m debug -a var=ansible_user` prints it
@@ -132,7 +132,7 @@ app1  @app
   key          the agent's keys, ~/.ssh/id_*  default
   transport    libssh2                        default
   sudo user    root                           ansible.cfg:5
-  sudo method  sudo                           default
+  sudo method  sudo -H                        default
   variables from ansible.cfg
     ansible_become: true
     ansible_user: "deploy"
@@ -173,6 +173,8 @@ gossip_key: hunter2-gossip
 by_reference: { password: "env:DB_PASSWORD" }
 database: { port: 5432, password: hunter2-nested, url: "pg://app:hunter2-url@db/shop", next: "{{ database.port + 1 }}" }
 environment_list: [{ name: SMTP_PASSWORD, value: hunter2-pair }, { name: TZ, value: UTC }]
+forms: ["root:hunter2-dsn@tcp(db)/shop", "amqp://app:a/hunter2@mq", "https://hooks.slack.com/services/T0/hunter2",
+  "ncat --proxy-auth me:hunter2 %h", "https://git:8443/a@b", --password, hunter2-argv, --verbose]
 passwords: { alice: hunter2-alice }
 repository: https://hunter2-login@git.example.org/shop.git
 encoded: ["{{ api_token_v2 | b64encode }}", "{{ database.url | b64encode }}", "{{ sealed | upper }}", "{{ net }}"]
@@ -193,6 +195,7 @@ database {"next":5433,"password":"***","port":5432,"url":"pg://app:***@db/shop"}
 db_password "***"
 encoded ["***","***","***","10.0.0.0/24"]
 environment_list [{"name":"SMTP_PASSWORD","value":"***"},{"name":"TZ","value":"UTC"}]
+forms ["root:***@tcp(db)/shop","amqp://app:***@mq","https://hooks.slack.com/services/***","ncat --proxy-auth me:*** %h","https://git:8443/a@b","--password","***","--verbose"]
 from_environment "***"
 gossip_key "***"
 missing_item "***"
@@ -207,6 +210,21 @@ for given in "" --vault-password-file=../password; do
   DEPLOY_TOKEN_2=hunter2-env run inventory -i ansible.cfg app1 --vars ${given:+"$given"}
   same "the text has no secret" "" "$(cat "$TMPDIR/stdout" "$TMPDIR/stderr" | grep -i -e hunter2 -e aHVudGVy)"
 done
+
+cat >inventory/more.yml <<'END'
+other:
+  hosts:
+    proxied: { ansible_ssh_common_args: "-o ProxyCommand='tunnel {{ sealed }} %h'", note: "a\u009b31m\u202e\u2066" }
+    here: { ansible_connection: local }
+END
+ANSIBLE_BECOME=no run inventory -i ansible.cfg proxied --vars --json --vault-password-file=../password
+same "a vault value in a proxy command; no method without sudo" '["tunnel ***",null]' \
+  "$(field '.[0].settings | [.proxy.value, .sudo_method]')"
+holds "JSON escapes what a terminal would obey" grep -qF '"a\u009b31m\u202e\u2066"' "$TMPDIR/stdout"
+run inventory -i ansible.cfg here --json
+same "sudo on this machine" '{"value":"root","source":"ansible.cfg","line":5}' "$(field '.[0].settings.sudo_user')"
+run inventory -i ansible.cfg app1 --json --sudo-user app
+same "the option wins" '{"value":"app","source":"--sudo"}' "$(field '.[0].settings.sudo_user')"
 
 echo 'beside: "{{ database.port }}"' >>group_vars/all/vars.yml
 run eval -i ansible.cfg 'print(require("ops.inventory").host("app1").vars.beside)'

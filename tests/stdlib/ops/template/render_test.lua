@@ -37,11 +37,24 @@ test("random with a seed has the results of Python's random.Random", function()
     function() render("{{ [] | random(seed=1) }}") end)
 end)
 
-test("a variable that only prints a list is that list, and JSON with true stays text", function()
+test("a variable that prints a list or dict is that value, as in ansible-core 2.14", function()
   local function expanded(text, a) return render(text, { a = a }, { expand = true }) end
   t.equal(expanded("{{ a | sum }}", "{% set all = [1] %}{% set _ = all.append(2) %}{{ all }}\n"), "3")
-  t.equal(expanded("{{ a }}", '{"on": true, "n": {{ 1 }}}'), '{"on": true, "n": 1}')
-  t.raises("template.unsupported", nil, function() expanded("{{ a }}", '["true", {{ 1 }}]') end)
+  for text, expected in pairs {
+    ['{"on": true, "n": {{ 1 }}}'] = "{'on': True, 'n': 1}",
+    ['["true", {{ 1 }}]'] = "['true', 1]",
+    ['[{% for i in [1, 2] %}{"a": -{{ i }}, "b": null},{% endfor %}]\n'] =
+      "[{'a': -1, 'b': None}, {'a': -2, 'b': None}]",
+    ['{"a": {{ [1] | to_json }}}'] = "{'a': [1]}",
+    ["{{ [true] | to_json }}\n"] = "[true]\n",
+    ["{% raw %}{{ .Status }}{% endraw %}"] = "{{ .Status }}",
+    ["[{{ 'web' }}]"] = "[web]",
+    ["[{{ '::1' }}]:80"] = "[::1]:80",
+  } do t.equal(expanded("{{ a }}", text), expected) end
+  for _, text in ipairs { '{"a", {{ 1 }}}', '["a\n{{ 1 }}"]', '["a"][{{ 0 }}]',
+    "{% if 1 %}{{ [1] | to_json }}{% else %}{{ 2 }}{% endif %}" } do
+    t.raises("template.unsupported", nil, function() expanded("{{ a }}", text) end)
+  end
 end)
 
 test("the result is a secret only if the template has used one", function()
