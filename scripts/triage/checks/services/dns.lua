@@ -7,10 +7,11 @@ local settings = require("triage.library").settings
 local FAILURES = "Temporary failure in name resolution|Temporary failure resolving|UnknownHostException"
   .. "|Could not resolve host|lookup [^ ]+ on [^ ]+:53:|EAI_AGAIN|could not be resolved"
 
--- $1 is the pattern, and $2 the age of the oldest line in seconds.
-local LOG = [[lines=$(journalctl -q --system --no-pager -n 1000 -o short-iso --since "-$2 s" 2>/dev/null)
+-- $1 is the pattern, and $2 the age of the oldest line in seconds. Without --reverse, systemd 252 gives the first
+-- lines of the period instead of the last.
+local LOG = [[lines=$(journalctl -q --system --no-pager --reverse -n 1000 -o short-iso --since "-$2 s" 2>/dev/null)
 [ -n "$lines" ] || journalctl -q --system --no-pager -n 1 2>/dev/null | grep -q . || exit 3
-printf '%s\n' "$lines" | grep -E "$1" | tail -n 1]]
+printf '%s\n' "$lines" | grep -E "$1" | head -n 1]]
 
 -- Sends each name server a query for the root's SOA record. Any answer counts, also a refusal.
 -- The stub of systemd-resolved always answers, so its own name servers are queried.
