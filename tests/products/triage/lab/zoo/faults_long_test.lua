@@ -7,6 +7,7 @@ local site = lab.site()
 catalogue.declare(t.test, site, lab.faults, false)
 
 t.test("a host that is given by name gets the checks of ZooKeeper", function()
+  site:await {}
   local home = machine.temp()
   machine.mkdir(home .. "/.ssh")
   machine.write_file(home .. "/.ssh/config", ("Host zoo\n HostName %s\n User root\n IdentityFile %s\n"
