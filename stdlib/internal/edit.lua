@@ -12,8 +12,7 @@ end
 
 -- Whose permissions to use: only hosts have these options. Nothing without them, so that plans show no argument.
 local function access(options)
-  if options.as_user == nil then return nil end
-  return { as_user = options.as_user, as_user_password = options.as_user_password }
+  if options.as_user ~= nil then return { as_user = options.as_user, as_user_password = options.as_user_password } end
 end
 
 -- Copies the mode, and the owner where the place reports it.
