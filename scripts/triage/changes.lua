@@ -1,4 +1,4 @@
--- opshost run triage.changes [HOSTS] [OPTIONS]: one timeline of what has changed on a site.
+-- opshost run triage.changes [HOSTS] [--since AGE] [--sudo] [--json]: one timeline of what has changed on a site.
 -- Exit code 2: a host or a cluster has not answered. Changes nothing. Without an inventory: this machine.
 local data, ops = require "data", require "ops"
 local timeline = require "triage.internal.changes.timeline"

@@ -118,6 +118,9 @@ function default_user.declare(module)
     returns = "string?",
     returns_doc = "nil: the login",
     doc = "The user of calls without `as_user`: that of ssh.connect, of --sudo, or of the inventory",
+    example = [[
+local ssh = require "ssh"
+print(ssh.default_user(ssh.connect { host = "web1", as_user = "root" }))]],
     run = function(host, options)
       if connections[host] then return connections[host].as_user end
       if not native.internal("inventory/connect_options").is_host(host) then

@@ -167,9 +167,10 @@ return {
   applies = function(host)
     return has_mysql(host) or ports_of(host)[1] ~= nil or web.run_on(host) or host.vars.triage_urls ~= nil
   end,
+  without_hosts = has_clusters,
   checks = {
     { name = "tls.servers", host = servers },
-    { name = "tls.kubernetes", site = of_clusters, applies = no_host, without_hosts = has_clusters },
+    { name = "tls.kubernetes", site = of_clusters, applies = no_host },
     { name = "tls.urls", site = of_urls, applies = no_host, without_hosts = urls.are_listed },
   },
 }
