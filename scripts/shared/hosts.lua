@@ -35,7 +35,7 @@ local function collect()
   local targets, entries = {}, {}
   for index, host in ipairs(chosen_hosts()) do
     targets[index] = host.vars and { name = host.name, host = host } or host
-    targets[index].known_hosts = options.known_hosts
+    targets[index].known_hosts, targets[index].as_user = options.known_hosts, host.vars and options.as_user
   end
   if not targets[1] then error(("%q selects no host"):format(selection), 0) end
   local argv = #command == 1 and command[1]:find("[^%w_./-]") and { "sh", "-c", command[1] } or command

@@ -10,6 +10,8 @@ local changes = {}
 local MAX_LINES = 4
 -- In seconds: how long before a start a change counts, and how long after it, because both times are rounded.
 local BEFORE, AFTER = 3600, 3
+-- Changes within so many seconds are probably parts of one operation.
+local LATER = 60
 -- The periods that are read. Most problems are recent, and the short period costs a host much less.
 local DAY, MONTH = 86400 + BEFORE, 31 * 86400
 
@@ -29,17 +31,44 @@ local function read(host, age)
   return { changes = found, unseen = unseen, runs = all }
 end
 
+---@param some triage.Change[]
+---@return triage.Change[]  in the order of `last`
+local function merged(some)
+  local result = merge.of_host(some)
+  for _, change in ipairs(result) do change.last = change.last or change.time end
+  table.sort(result, function(a, b) return a.last < b.last or a.last == b.last and a.text < b.text end)
+  return result
+end
+
+--- The changes that are named after the problem, and one other if it is clearly later. Without the former, all count.
+---@param near triage.Change[]
+---@param names string[]
+---@return triage.Change[]
+local function preferred(near, names)
+  local own, others = {}, {}
+  for _, change in ipairs(near) do
+    local is_own = list.filter(names, function(name)
+      return change.name:find((name:find("^%w") and "%f[%w]" or "") .. name:gsub("%p", "%%%0")) ~= nil
+    end)[1]
+    if is_own or not change.is_vague then table.insert(is_own and own or others, change) end
+  end
+  if not own[1] then return merged(others[1] and others or near) end
+  own, others = merged(own), merged(others)
+  local latest = others[#others]
+  own[#own + 1] = latest and latest.last > own[#own].last + LATER and latest or nil
+  return own
+end
+
 --- The lines of `before` for these changes.
 ---@param all triage.Change[]
 ---@param since number?
+---@param names string[]?
 ---@return string[]
-function changes.lines(all, since)
+function changes.lines(all, since, names)
   local start = since or os.time()
-  local near = merge.of_host(list.filter(all, function(change)
+  local near = preferred(list.filter(all, function(change)
     return not change.is_effect and change.time >= start - BEFORE and change.time <= start + AFTER
-  end))
-  for _, change in ipairs(near) do change.last = change.last or change.time end
-  table.sort(near, function(a, b) return a.last < b.last or a.last == b.last and a.text < b.text end)
+  end), names or {})
   local lines = {}
   for index = math.max(#near - MAX_LINES + 1, 1), #near do
     local change = near[index]
@@ -58,14 +87,15 @@ end
 --- a day ago needs a second command. A host that fails or hangs raises no error. Nothing is changed.
 ---@param host triage.Host  one without a survey has no lines
 ---@param since number?  the start, in seconds since 1970 on this machine's clock. nil: unknown, so the last hour counts
+---@param names string[]?  words and paths of the problem, such as "nginx". Changes with such a name are preferred
 ---@return string[] lines  at most 4, oldest first, safe to print: "06:41:07 UTC, 12 s before: /etc/app.conf changed"
 ---@return string[] unseen  what could not be read, and how to allow it. With these, no lines do not mean "no change"
-function changes.before(host, since)
+function changes.before(host, since, names)
   local needed = os.time() - (since or os.time()) + BEFORE
   if not host.reachable or needed > MONTH then return {}, {} end
   local age = needed <= DAY and DAY or MONTH
   local result = host:once("changes " .. age, function() return read(host, age) end)
-  return changes.lines(result.changes, since), list.map(result.unseen, reports.line)
+  return changes.lines(result.changes, since, names), list.map(result.unseen, reports.line)
 end
 
 return changes

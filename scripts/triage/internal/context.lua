@@ -38,8 +38,36 @@ function context.resolve_names(site, findings)
   end)
 end
 
---- Gives the first causes the field `changes`. A cause without a start takes that of its earliest effect; if requests
---- fail since an unknown time, the latest changes count.
+-- The servers whose files are not named after their unit.
+local DIRECTORIES = { mariadb = "mysql", mysqld = "mysql", httpd = "apache", sshd = "ssh" }
+
+--- What the changes of a cause would be named after: the units and containers of its host that it is about or needs,
+--- and the paths in its evidence. A cause without any, such as DNS, takes those of its first effect.
+---@param host triage.Host
+---@param root triage.Entry
+---@return string[]
+local function names_of(host, root)
+  local names = {}
+  for _, finding in ipairs(links.flat(root)) do
+    local counts = finding.host == host.name and not names[1]
+    for _, field in ipairs(counts and { "subjects", "needs" } or {}) do
+      for _, subject in ipairs(finding[field] or {}) do
+        for _, owner in ipairs(subjects.with_owners(host, subject)) do
+          local word = owner:match("^unit:(%a%a+)") or owner:match("^container:(.+)")
+          names[#names + 1] = word
+          names[#names + 1] = DIRECTORIES[word]
+        end
+      end
+    end
+  end
+  local evidence = table.concat(root.findings[1].evidence, " ")
+  for path in evidence:gmatch("/[%w_.-]+/[%w_./-]*%w") do names[#names + 1] = path end
+  return names
+end
+
+--- Gives the first causes the field `changes`. A cause without a start takes that of its nearest effect, because
+--- the log of a proxy also has earlier incidents. If requests fail since an unknown time, the latest changes count.
+--- Errors that have stopped get none, unless they lead.
 ---@param site triage.Site
 ---@param roots triage.Entry[]
 function context.add_changes(site, roots)
@@ -47,14 +75,17 @@ function context.add_changes(site, roots)
   for _, root in ipairs(roots) do
     local finding, since, harms = root.findings[1], nil, false
     for _, one in ipairs(links.flat(root)) do
-      since, harms = one.since and math.min(since or math.huge, one.since) or since, harms or one.harms == true
+      since, harms = since or not one.has_stopped and one.since or nil, harms or one.harms == true
     end
-    local host = (since or harms) and #chosen < MAX_EXPLAINED and reachable(site, finding.host)
-    if host then chosen[#chosen + 1] = { finding = finding, host = host, since = finding.since or since } end
+    local is_past = finding.has_stopped and root ~= roots[1]
+    since = finding.since or since
+    local host = (since or harms) and not is_past and #chosen < MAX_EXPLAINED and reachable(site, finding.host)
+    chosen[#chosen + 1] = host and { finding = finding, host = host, since = since, names = names_of(host, root) }
+      or nil
   end
   ops.each(chosen, { parallel = MAX_EXPLAINED }, function(one)
     local ok, lines, unseen = pcall(ops.deadline, settings.timeout / 2, function()
-      return require("triage.internal.changes").before(one.host, one.since)
+      return require("triage.internal.changes").before(one.host, one.since, one.names)
     end)
     if not ok then
       local reason = type(lines) == "string" and lines or lines.code == "deadline.exceeded" and "timeout"

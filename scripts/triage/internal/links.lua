@@ -18,6 +18,8 @@ local links = {}
 ---@field entries triage.Entry[]
 
 local STAGES = { resource = 1, process = 2, state = 3, symptom = 4 }
+-- In seconds. Starts are rounded, and a balancer notices a failure only after some checks.
+local SLACK = 10
 
 ---@param finding triage.Finding
 ---@return boolean
@@ -91,6 +93,30 @@ local function needs_differ(a, b)
     and not list.filter(own, function(need) return list.contains(other, need) end)[1]
 end
 
+--- Whether a logged error had stopped before another finding began. Logs are read again after a request has failed, so
+--- an error that is still overdue then was not caused by that request.
+---@param logged triage.Finding
+---@param other triage.Finding
+---@return boolean
+local function stopped_before(logged, other)
+  if not logged.has_stopped then return false end
+  if other.since then return other.since > logged.last_seen + SLACK end
+  return other.check:find("^web%.") ~= nil
+end
+
+--- Whether the times and the evidence allow that one finding explains another. The start of a process or a resource
+--- may be that of its latest failure, so earlier errors can be its effects.
+---@param cause triage.Finding
+---@param effect triage.Finding
+---@return boolean
+local function may_explain(cause, effect)
+  if stopped_before(cause, effect) or STAGES[cause.stage] > STAGES.process and stopped_before(effect, cause) then
+    return false
+  end
+  local text = cause.explains and table.concat(effect.evidence, "\n"):lower()
+  return not text or list.filter(cause.explains, function(words) return text:find(words, 1, true) ~= nil end)[1] ~= nil
+end
+
 --- Whether `finding` only adds details to `leader`. Two bad states of a running server are two problems.
 ---@param self triage.Links
 ---@param finding triage.Finding
@@ -100,6 +126,7 @@ local function belongs_to(self, finding, leader)
   if finding.kind ~= leader.kind or finding.stage == "resource" or leader.stage == "resource" then return false end
   -- An entry has one cause, and two upstreams of a proxy fail for different reasons.
   if leader.harmless or leader.stage ~= "process" and needs_differ(finding, leader) then return false end
+  if not may_explain(leader, finding) then return false end
   local is_detail = leader.stage == "process" or is_log(finding) and (leader.stage == "symptom" or is_log(leader))
     or finding.stage == "symptom" and finding.check == leader.check
   return is_detail and (is_about(leader, thing_of(self, finding)) or is_about(finding, thing_of(self, leader)))
@@ -123,14 +150,15 @@ end
 local function find(self, entry, host, matches)
   for _, finding in ipairs(self.on[host] or {}) do
     -- A resource without a `cause` is a warning, such as a certificate that expires next week.
-    local above = (finding.stage ~= "resource" or finding.cause) and matches(finding) and self.entry_of[finding] or nil
+    local above = (finding.stage ~= "resource" or finding.cause) and matches(finding)
+      and may_explain(finding, entry.findings[1]) and self.entry_of[finding] or nil
     local candidate = above
     while above and above ~= entry do above = above.cause end
     if candidate and not above then return candidate end
   end
 end
 
---- A server that listens only on the loopback address is a problem if a problem of another host needs it.
+--- A server that listens only on the loopback address is a problem if a problem needs it at another address.
 ---@param self triage.Links
 ---@param host triage.Host
 ---@param port string
@@ -140,12 +168,13 @@ local function loopback_only(self, host, port)
   if not bound[1] or list.filter(bound, function(one) return not subjects.is_loopback(one.address) end)[1] then
     return nil
   end
-  local text = ("%s listens on port %s only at %s, but another host connects to it"):format(
+  local text = ("%s listens on port %s only at %s, but a client uses another address"):format(
     bound[1].unit or bound[1].process or "the server", port, bound[1].address)
   local finding = list.filter(self.on[host.name] or {}, function(one) return one.text == text end)[1]
   if finding then return self.entry_of[finding] end
-  finding = { kind = "problem", check = "host.network", host = host.name, stage = "state", text = text, evidence = {},
-    harmless = true, subjects = {}, needs = {}, next = { sh = { "ss", "-ltnp", "sport", "=", ":" .. port } } }
+  finding = { kind = "problem", check = "host.network", host = host.name, stage = "resource", text = text,
+    subjects = { "binding:" .. port, bound[1].unit and "unit:" .. bound[1].unit }, evidence = {}, needs = {},
+    harmless = true, next = { sh = { "ss", "-ltnp", "sport", "=", ":" .. port } } }
   self.on[host.name] = self.on[host.name] or {}
   table.insert(self.on[host.name], finding)
   return add_entry(self, finding)
@@ -166,7 +195,8 @@ local function supplier(self, entry, finding, need)
   end
   host, port = host or own, need:match("^port:(%d+)")
   local name, names = host and host.name or finding.host, subjects.with_owners(host, need)
-  local cause = port and host and host ~= own and not finding.harmless and loopback_only(self, host, port)
+  local is_outer = host ~= own or address and address:find("^[1-9][%d.]+$") and not subjects.is_loopback(address)
+  local cause = port and host and is_outer and not finding.harmless and loopback_only(self, host, port)
     or find(self, entry, name, function(other)
       -- The log of a server is no cause of its own symptoms.
       local is_own = host == own and is_about(finding, names)
@@ -237,15 +267,17 @@ end
 ---@param new_since number
 ---@return number[]
 local function urgency(root, new_since)
-  local is_problem, fails, newest = false, false, nil
+  local is_problem, fails, newest, has_stopped = false, false, nil, true
   for _, finding in ipairs(links.flat(root)) do
     is_problem = is_problem or finding.kind == "problem"
+    has_stopped = has_stopped and finding.has_stopped == true
     fails = fails or finding.harms == true and finding.stage == "symptom"
     newest = finding.since and math.max(newest or 0, finding.since) or newest
   end
   local is_old = not fails and newest ~= nil and newest < new_since
-  return { is_problem and 0 or 1, is_old and 2 or (fails or newest) and 0 or 1, is_old and -newest or 0,
-    fails and (root.effects[1] or root.findings[2]) and 0 or 1, STAGES[root.findings[1].stage] }
+  return { is_problem and 0 or 1, is_old and 2 or has_stopped and 0.5 or (fails or newest) and 0 or 1,
+    is_old and -newest or 0, fails and (root.effects[1] or root.findings[2]) and 0 or 1,
+    STAGES[root.findings[1].stage] }
 end
 
 --- The entries that have no cause, the most urgent first. It may add a finding, or a line of evidence.

@@ -13,7 +13,7 @@ local listeners = {}
 --- An address of /proc/net/tcp or tcp6, which have words of 32 bits in little-endian order.
 ---@param hex string
 ---@return string
-local function address_of(hex)
+function listeners.address_of(hex)
   local bytes = hex:gsub("(..)(..)(..)(..)", "%4%3%2%1"):gsub("^" .. ("0"):rep(20) .. "FFFF", "")
   if #bytes == 8 then
     return (bytes:gsub("..", function(byte) return "." .. tonumber(byte, 16) end):sub(2))
@@ -34,7 +34,8 @@ function listeners.parse(lines)
     local inode, place = line:match("^(%d+) (.+)")
     local hex, port = (place or ""):match("^(%x+):(%x+)$")
     if inode then
-      all[#all + 1] = hex and { address = address_of(hex), port = tonumber(port, 16) } or { socket = place }
+      all[#all + 1] = hex and { address = listeners.address_of(hex), port = tonumber(port, 16) }
+        or { socket = place }
       by_inode[inode] = all[#all]
     end
   end

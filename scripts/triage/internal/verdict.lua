@@ -40,6 +40,7 @@ local function append(result, entry, command_of)
     finding.id, finding.follows, finding.command = #result.findings, above and above.check, command_of(finding)
     finding[finding == leader and "effect_of" or "part_of"] = above and above.id
     finding.next, finding.because, finding.may_serve, finding.harmless = nil, nil, nil, nil
+    finding.client, finding.explains = nil, nil
     for _, field in ipairs { "evidence", "subjects", "needs" } do finding[field] = data.list(finding[field] or {}) end
     local counter = finding.kind == "problem" and "problems" or "unknown"
     result[counter] = result[counter] + 1
@@ -129,6 +130,7 @@ function verdict.of(site, logins, checks, options)
   local has_silent = list.filter(site.hosts, function(host) return not host.reachable end)[1]
   local nothing = options.only and options.only[1] and not has_silent and judge_only(result, checks, options.only)
   if nothing and not findings[1] then findings[1] = nothing end
+  require "triage.internal.clients"(site, findings)
   context.resolve_names(site, findings)
   local roots = without_quiet(links.arrange(site, findings, new_since), result.notes)
   context.add_changes(site, roots)

@@ -8,6 +8,7 @@
 ---@field host? fun(host: triage.Host, report: triage.Report)  called for each host of the area
 ---@field site? fun(hosts: triage.Host[], report: triage.Report, site: triage.Site)  called once, with all of them
 ---@field without_hosts? fun(site: triage.Site): boolean  instead of that of the area
+---@field after_requests? boolean  `host` runs again if a request has failed, to see what the requests have caused
 
 ---@class triage.Area
 ---@field name string

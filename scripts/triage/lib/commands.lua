@@ -62,7 +62,7 @@ local function field_of(host, way, field)
     or user and ("ssh.connect{host = %q, as_user = %q}"):format(host, user) or ("ssh.connect(%q)"):format(host)
   if field == "mysql" and way.mysql then
     return ('mysql.connect{%ssocket = %q, user = "root"}'):format(
-      way.is_local and "" or ('via = ssh.connect(%q), socket_user = "root", '):format(host), way.mysql.path)
+      way.is_local and "" or ('via = %s, socket_user = "root", '):format(place), way.mysql.path)
   end
   if field == "keepalived" and (way.address or user) then return ("keepalived.node(%s)"):format(place) end
   if not way.address then return variable(host) .. "." .. field end

@@ -110,7 +110,8 @@ end
 ---@param block triage.Block
 ---@param margin string
 ---@param shown string[]  the evidence of its causes, which is not repeated
-local function append_details(lines, block, margin, shown)
+---@param printed table<string, true?>  the changes and commands of all earlier blocks, which are not repeated
+local function append_details(lines, block, margin, shown, printed)
   local finding, known = block.finding, #shown
   ---@param evidence string[]
   ---@param most integer
@@ -143,9 +144,13 @@ local function append_details(lines, block, margin, shown)
   end
   local changes = finding.changes or {}
   for index = math.max(#changes - MAX_CHANGES + 1, 1), #changes do
-    append(lines, margin .. "  changed: ", margin .. "    ", changes[index])
+    local key = finding.host .. " " .. changes[index]:gsub(" UTC, [^:]*", "", 1)
+    if not printed[key] then append(lines, margin .. "  changed: ", margin .. "    ", changes[index]) end
+    printed[key] = true
   end
-  for _, command in ipairs(commands) do lines[#lines + 1] = margin .. "  next: " .. command end
+  for _, command in ipairs(commands) do
+    lines[#lines + 1], printed[command] = not printed[command] and margin .. "  next: " .. command or nil, true
+  end
 end
 
 --- What was not checked, and how to allow it.
@@ -187,7 +192,7 @@ end
 ---@param result triage.Result
 ---@return string
 function layout.text(result)
-  local lines, width, previous = {}, 0, nil
+  local lines, printed, width, previous = {}, {}, 0, nil
   local roots, all = blocks_of(result.findings)
   for _, block in ipairs(all) do
     if #name_of(block) <= MAX_NAME then width = math.max(width, #name_of(block)) end
@@ -200,7 +205,7 @@ function layout.text(result)
     if #name > width then lines[#lines + 1], name = name, "" end
     append(lines, name .. margin:sub(#name + 1), margin .. "    ", (finding.follows and "so probably: " or "")
       .. (finding.kind == "unknown" and "unknown: " or "") .. finding.text)
-    append_details(lines, block, margin, shown)
+    append_details(lines, block, margin, shown, printed)
     previous = name_of(block)
     for _, effect in ipairs(block.effects) do append_block(effect, { unpack(shown) }) end
   end

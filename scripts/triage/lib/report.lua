@@ -31,6 +31,10 @@ local settings = require("triage.library").settings
 ---@field needs? string[]  what it has failed to reach or use: "address:10.0.0.5:3306", or a subject of the same host
 ---@field since? number  its start, in seconds since 1970 on this machine's clock; nil: unknown
 ---@field harms? boolean  true: requests fail now, so it is a problem however old it is
+---@field last_seen? number  of a logged error: the time of its last line, as for `since`
+---@field has_stopped? boolean  true: further lines are overdue, so it explains nothing that began after `last_seen`
+---@field client? triage.Client  a unit whose servers count as `needs`, although their addresses are not known
+---@field explains? string[]  it is the cause only of findings whose evidence has one of these phrases, in lower case
 ---@field harmless? boolean  true: it is a note, unless it explains a problem
 ---@field may_serve? string[]  of a unit that is down: the ports and sockets that it probably serves when it runs
 ---@field cause? string  a name for the `because` of other problems, such as "disk", "memory" or "descriptors"
@@ -64,6 +68,7 @@ local settings = require("triage.library").settings
 ---@field unseen triage.Remark[]
 ---@field notes triage.Remark[]
 ---@field has_checked boolean?  a check sets it if it has done part of its work, although something was not seen
+---@field waited number?  for a check that runs again: the seconds since its first run began
 ---@field omitted integer  the findings above MAX_FINDINGS
 local Report = {}
 Report.__index = Report
@@ -140,7 +145,8 @@ local function add(self, kind, problem)
     text = report.line(problem.text), stage = problem.stage or "state", evidence = evidence, next = problem.next,
     cause = problem.cause, because = problem.because, subjects = names_of(problem.subjects),
     needs = names_of(problem.needs), since = problem.since and math.floor(problem.since), harms = problem.harms,
-    harmless = problem.harmless, may_serve = problem.may_serve }
+    harmless = problem.harmless, may_serve = problem.may_serve, last_seen = problem.last_seen,
+    has_stopped = problem.has_stopped, client = problem.client, explains = problem.explains }
   if #self.findings > MAX_FINDINGS then drop_one(self) end
 end
 

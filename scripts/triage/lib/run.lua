@@ -97,7 +97,7 @@ local function require_known(areas, names, where)
   end
 end
 
----@alias triage.Job { report: triage.Report, run: function, subject: any }
+---@alias triage.Job { report: triage.Report, run: function, subject: any, after_requests: boolean? }
 
 --- The checks to run: one list for the whole site, and one for each host.
 ---@param site triage.Site
@@ -116,7 +116,8 @@ local function jobs_of(site, areas, only)
       local chosen = list.filter(members, function(host) return not is_named(skipped[host], check.name) end)
       if check.applies then chosen = list.filter(chosen, check.applies) end
       for _, host in ipairs(check.host and chosen or {}) do
-        table.insert(of_host[host], { report = reports.new(check.name, host.name), run = check.host, subject = host })
+        table.insert(of_host[host], { report = reports.new(check.name, host.name), run = check.host, subject = host,
+          after_requests = check.after_requests })
       end
       local without_hosts = check.without_hosts or area.without_hosts
       if check.site and (chosen[1] or without_hosts and without_hosts(site)) then
@@ -127,6 +128,36 @@ local function jobs_of(site, areas, only)
   local result = list.map(site.hosts, function(host) return of_host[host] end)
   table.insert(result, 1, of_site)
   return result
+end
+
+--- Reads logs again after a request has failed: on its host, and where they had a problem. A slow failure is logged
+--- only now, and an error that the requests have not repeated is not their cause.
+---@param groups triage.Job[][]
+---@param site triage.Site
+---@param began number  when the checks began
+local function repeat_logs(groups, site, began)
+  local has_failed, chosen = {}, {}
+  for _, jobs in ipairs(groups) do
+    for _, job in ipairs(jobs) do
+      for _, finding in ipairs(job.report.check:find("^web%.") and job.report.findings or {}) do
+        has_failed[finding.host] = has_failed[finding.host] or finding.harms
+      end
+    end
+  end
+  for _, jobs in ipairs(next(has_failed) and groups or {}) do
+    for _, job in ipairs(jobs) do
+      local first = job.report.findings[1]
+      local is_worthwhile = first and first.kind == "problem" or not first and has_failed[job.report.host]
+      chosen[#chosen + 1] = job.after_requests and is_worthwhile and job or nil
+    end
+  end
+  ops.each(chosen, { parallel = library.settings.parallel }, function(job)
+    local report = reports.new(job.report.check, job.report.host)
+    report.waited = ops.now() - began
+    attempt(report, job.run, job.subject, site)
+    local is_unknown = list.filter(report.findings, function(one) return one.kind == "unknown" end)[1]
+    if not is_unknown and #report.unseen <= #job.report.unseen then job.report = report end
+  end)
 end
 
 ---@param options triage.Options
@@ -158,11 +189,12 @@ function run.check(options)
 
   local all = list.map(site.hosts, function(host) return reports.new(host.is_local and "sh" or "ssh", host.name) end)
   ops.each(site.hosts, { parallel = parallel }, function(host, index) attempt(all[index], survey.read, host, site) end)
-  local groups = jobs_of(site, areas, options.only)
+  local groups, began = jobs_of(site, areas, options.only), ops.now()
   -- All checks of a host run at once. In turn, a host that hangs would delay the result by one timeout for each check.
   ops.each(groups, { parallel = parallel + 1 }, function(jobs)
     ops.each(jobs, { parallel = #jobs + 1 }, function(job) attempt(job.report, job.run, job.subject, site) end)
   end)
+  repeat_logs(groups, site, began)
   local checks = {}
   for _, jobs in ipairs(groups) do
     for _, job in ipairs(jobs) do checks[#checks + 1] = job.report end

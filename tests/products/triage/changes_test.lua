@@ -72,8 +72,8 @@ each_toolset("files are found by their change time, and their names stay text", 
     touch etc/ld.so.cache.swp~ "etc/a
 link 1 current"; ln -s ../available/shop etc/shop]])
   local found, _, output = read(root)
-  t.equal(sorted(found), { "/etc/a\\nlink 1 current changed", "/etc/app.conf got a new mode or owner, or was replaced: "
-    .. "now 0640 " .. sh(root, "stat -c %U:%G ."):match("%S+"), "/etc/shop (a link) was set" })
+  t.equal(sorted(found), { "/etc/a\\nlink 1 current changed", "/etc/app.conf was touched (times, mode, owner, or an "
+    .. "old copy): now 0640 " .. sh(root, "stat -c %U:%G ."):match("%S+"), "/etc/shop (a link) was set" })
   t.equal(output:find("hunter2"), nil)
 end)
 
@@ -159,6 +159,20 @@ t.test("a problem gets the changes of the hour before it, on our clock, from one
     { { os.date("!%H:%M:%S", since - 12) .. " UTC, 12 s before: /etc/\\x1b-12.conf changed" },
       { "services, because the host has no systemd" } })
   t.equal({ #changes.before(host, nil), commands }, { 2, 1 })
+end)
+
+t.test("a problem prefers the changes of its own service, and a touched file comes last", function()
+  local function shown(names, ...)
+    local all = list.map({ ... }, function(one)
+      return { time = NOW - one[2], kind = "file", verb = "changed", name = one[1], text = one[1], is_vague = one[3] }
+    end)
+    return table.concat(list.map(changes.lines(all, NOW, names), function(line) return line:match("%S+$") end), " ")
+  end
+  local own, touched = { "/etc/shop/shop.env", 300 }, { "/etc/nginx/a", 2, true }
+  t.equal(shown({ "shop" }, own, { "/etc/workshop", 290 }, touched), "/etc/shop/shop.env")
+  t.equal(shown({ "shop" }, own, { "/etc/motd", 30 }, { "/etc/hosts", 9 }), "/etc/shop/shop.env /etc/hosts")
+  t.equal({ shown({}, own, touched), shown({}, touched), shown({ "nginx" }, own, touched) },
+    { "/etc/shop/shop.env", "/etc/nginx/a", "/etc/nginx/a" })
 end)
 
 t.test("the command lists a run of opshost, and fails for a host that it cannot read", function()

@@ -91,6 +91,53 @@ t.test("only what is new or much more frequent, and has not ended, is a problem"
   t.truthy(math.abs(os.time() - 5 * HOUR - problem.since) < 10 * MINUTE)
 end)
 
+--- The findings and notes for logs of one unit, each a list of { TEXT, OLDEST AGE, NEWEST AGE, COUNT }.
+local function judged(waited, ...)
+  local report = reports.new("logs.host", "web1")
+  report.waited = waited
+  findings.report(list.map({ ... }, function(series)
+    return { name = "a.service", subjects = { "unit:a.service" }, spans = { { oldest = DAY, newest = 0 } },
+      entries = list.map(series, function(one)
+        return { text = one[1], priority = 6, counts = { { oldest = one[2], newest = one[3], count = one[4] } } }
+      end) }
+  end), report)
+  return list.map(report.findings, function(one) return table.concat({ one.text, unpack(one.evidence) }, " | ") end),
+    report
+end
+
+t.test("an error that continues comes before one that has stopped, which says when it was last seen", function()
+  local found, report = judged(0, { { REFUSED, 70, 60, 90 }, { ODD, 9, 1, 20 } })
+  t.equal({ found, report.findings[1].needs },
+    { { "a.service logs a new error, 20 times in the last 10 s | " .. ODD }, {} })
+  t.equal(report.notes[1].text, "a.service logged a burst of errors, 90 times, last 60 s ago: " .. REFUSED)
+  t.equal(judged(0, { { REFUSED, 70, 60, 90 }, { ODD, 69, 1, 20 } })[1]:match("| and .*"),
+    "| and 90 times, last 60 s ago: " .. REFUSED)
+  t.equal(judged(0, { { REFUSED, 40, 30, 90 } }),
+    { "a.service logged a new error, 90 times, last 30 s ago | " .. REFUSED })
+  t.equal(select(2, judged(25, { { REFUSED, 40, 30, 90 } })).findings[1].has_stopped, nil)
+end)
+
+t.test("a rate limit is no problem, but explains the 503 of the same time", function()
+  local limit = '[error] 4#4: *7 limiting requests, excess: 2.9 by zone "a"'
+  local access = '10.0.0.1 - - [01/Mar/2026:10:00:00 +0000] "GET / HTTP/1.1" 503 1 "-" "curl"'
+  t.equal(judged(0, { { limit, 9, 1, 20 } }), {})
+  t.equal(judged(0, { { limit, 9, 1, 20 } }, { { access, 9, 1, 20 } }), { "a.service answers 503 because of its own "
+    .. 'limit, 20 times in the last 10 s | [error] limiting requests, excess: 2.9 by zone "a"' })
+  t.equal(judged(0, { { limit, 99, 90, 20 } }, { { access, 9, 1, 20 } })[1]:match("| (.*)"), access)
+  t.equal(#judged(0, { { REFUSED, 70, 60, 90 } }, { { access, 9, 1, 20 } }), 2)
+end)
+
+t.test("the requests of triage are no evidence", function()
+  local function haproxy(client)
+    return client .. ':4711 [01/Mar/2026:10:00:00.120] www a/b 0/0/0/1/1 500 9 - - ---- 1/1/0/0/0 0/0 "GET / HTTP/1.1"'
+  end
+  local logs = read(folder_of { ["a.log"] = log_of { { '"GET / HTTP/1.1" 500 1 "-" "opshost-triage"', 20, 0 } },
+    ["b.log"] = log_of { { "lb haproxy[7]: " .. haproxy "192.0.2.1", 20, 2 },
+      { "lb haproxy[7]: " .. haproxy "127.0.0.1", 0 } } })
+  t.equal(logs.a, nil)
+  t.truthy(logs.b.entries[1].text:find("192.0.2.1", 1, true))
+end)
+
 t.test("the rotated files are the earlier period", function()
   local now = log_of { { REFUSED, 10 * MINUTE, 0, 10 } }
   local folder = folder_of { ["usual.log"] = now, ["usual.log.1"] = log_of { { REFUSED, 26 * HOUR, 610, 10 } },

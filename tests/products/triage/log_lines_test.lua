@@ -70,6 +70,19 @@ t.test("a line needs the servers that it names, but not its client", function()
   end
 end)
 
+t.test("an error of MySQL is recognised without an address", function()
+  for _, text in ipairs { "pymysql.err.OperationalError: (1040, 'Too many connections')",
+    "django.db.utils.OperationalError: (1205, 'Lock wait timeout exceeded')", "Error 1040 (08004): Too many",
+    "PDOException: SQLSTATE[HY000] [1040] Too many connections", "Error: ER_CON_COUNT_ERROR: Too many connections",
+    "SQLSTATE[HY000]: General error: 1467 Failed to read auto-increment value" } do
+    t.equal({ text, lines.client(text, "a") }, { text, { unit = "a", of_mysql = true } })
+  end
+  t.equal(lines.client("[CRITICAL] WORKER TIMEOUT (pid:7)", "a"), { unit = "a" })
+  for _, text in ipairs { "KeyError: 'id'", "Can't connect to MySQL server on 'db1'", "SQLSTATE[08006] [7] FATAL" } do
+    t.equal(lines.client(text, "a"), nil)
+  end
+end)
+
 t.test("secrets are masked", function()
   for _, text in ipairs { "ERROR mysql://app:hunter2@db/shop", "ERROR password=hunter2", '{"token":"hunter2"}',
     "ERROR Authorization: Bearer hunter2", "ERROR CREATE USER a IDENTIFIED BY 'hunter2'",

@@ -24,8 +24,8 @@ local SITE = { hosts = { host("web1", "10.0.0.1", { server(80, "nginx.service"),
   host("db1", "10.0.0.3", { server(6379, "redis.service", "127.0.0.1") }) } }
 
 --- The text for findings, each given as { HOST, CHECK, TEXT, FIELD = VALUE }.
-local function printed(findings)
-  local result = verdict.of(SITE, {}, list.map(findings, function(finding)
+local function printed(findings, site)
+  local result = verdict.of(site or SITE, {}, list.map(findings, function(finding)
     local report = reports.new(finding[2], finding[1])
     finding.text = finding[3]
     report:problem(finding)
@@ -105,7 +105,7 @@ end)
 
 t.test("a needed port that is closed, or open only to its own host, is named", function()
   t.equal(printed { errors("web1", { "address:db1:6379" }), errors("web2", { "address:127.0.0.1:8000" }) }, [[
-db1   redis.service listens on port 6379 only at 127.0.0.1, but another host connects to it
+db1   redis.service listens on port 6379 only at 127.0.0.1, but a client uses another address
         next: opshost hosts read db1 -- ss -ltnp sport = :6379
 web1  so probably: port 80 answers 502
 web2  port 80 answers 502
@@ -172,6 +172,60 @@ t.test("a cause shows the changes before its start, and a failure there does not
   function changes.before() error("no find", 0) end
   t.equal(failed(), "web1  app failed\n        changed: not seen: no find\n1 problem")
   changes.before = no_changes
+end)
+
+local function logged(where, name, fields)
+  fields[1], fields[2], fields[3] = where, "logs.host", name .. " logs errors"
+  fields.subjects, fields.harms = { ("unit:%s.service"):format(name) }, true
+  return fields
+end
+
+t.test("an error that had stopped before a failure began is not its cause, and comes last", function()
+  local function stopped()
+    return logged("web1", "nginx", { since = NOW - 90, last_seen = NOW - 60, has_stopped = true })
+  end
+  local earlier = errors("web2", { "address:web1:80" })
+  earlier.since = NOW - 80
+  t.equal(printed { stopped(), errors("web2", { "address:web1:80" }) },
+    "web2  port 80 answers 502\nweb1  nginx logs errors\n2 problems")
+  t.equal(printed { stopped(), earlier },
+    "web1  nginx logs errors\nweb2  so probably: port 80 answers 502\n1 problem with 1 effect")
+  t.equal(printed { stopped(), logged("web2", "app", { since = NOW - 9 }) },
+    "web2  app logs errors\nweb1  nginx logs errors\n2 problems")
+end)
+
+t.test("a client without an address follows the database that it uses", function()
+  local mysql, answer = { address = "::", port = 3306, unit = "mariadb.service", pid = 9, process = "mariadbd" }, nil
+  local site = { hosts = { host("web1", "10.0.0.1", {}), host("db1", "10.0.0.3", { mysql }),
+    host("db2", "10.0.0.4", { mysql }) } }
+  site.hosts[1].evidence = function() return answer end
+  local function follows(output, of_mysql, explains)
+    answer = output
+    local _, result = printed({ { "db1", "mysql.locks", "locked", subjects = { "port:3306" }, harms = true,
+      explains = explains }, logged("web1", "app", { client = { unit = "app.service", of_mysql = of_mysql },
+      evidence = { "Out of range value" } }) }, site)
+    return result.findings[2].follows ~= nil
+  end
+  t.equal({ follows "peer 0300000A:0CEA\n", follows "peer 0300000A:0050\n", follows "peer 0400000A:0CEA\n" },
+    { true, false, false })
+  t.equal({ follows("name db1\n", true), follows("name db2\n", true), follows("", true) }, { true, false, false })
+  t.equal({ follows("name db1\n", true, { "out of range" }), follows("name db1\n", true, { "duplicate" }) },
+    { true, false })
+  site.hosts[3] = nil
+  t.equal({ follows("", true), follows("name -\n", true), follows "" }, { true, false, false })
+end)
+
+t.test("a server on the loopback address explains a client of its own host that uses the outer address", function()
+  local _, result = printed { logged("db1", "app", { needs = { "address:10.0.0.3:6379" } }) }
+  t.equal(result.findings[2].follows, "host.network")
+end)
+
+t.test("a change and a command are printed once", function()
+  function changes.before(_, since) return { ("10:00:00 UTC, %d s before: /etc/app"):format(NOW - since) }, {} end
+  local text = printed { unit("web1", "a", { since = NOW - 7, next = { sh = { "df" } } }),
+    unit("web1", "b", { since = NOW - 9, next = { sh = { "df" } } }) }
+  changes.before = no_changes
+  t.equal(text:match("next: .*"), "next: opshost hosts read web1 -- df\n      b failed\n2 problems")
 end)
 
 t.test("the last lines of a log name what it needs", function()

@@ -80,10 +80,15 @@ function limits.tasks(host, report)
         evidence = { refused ~= "0" and "the kernel has refused " .. format.count(refused + 0, "fork") or nil } }
     end
   end
+  -- The processes of a service share one command, which continues all of them.
+  local commands = {}
   for _, line in ipairs(lines.stopped) do
     local pid, name = line:match("^(%d+) (.*)")
-    report:problem { stage = "process", cause = "stopped " .. name, next = { change = { "kill", "-CONT", pid } },
-      subjects = subjects.of_process(host, pid), text = ("%s (pid %s) is stopped by a signal"):format(name, pid) }
+    local own = subjects.of_process(host, pid)
+    commands[own[1]] = commands[own[1]] or { "kill", "-CONT" }
+    table.insert(commands[own[1]], pid)
+    report:problem { stage = "process", cause = "stopped " .. name, next = { change = commands[own[1]] },
+      subjects = own, text = ("%s (pid %s) is stopped by a signal"):format(name, pid) }
   end
 end
 

@@ -5,6 +5,8 @@ local server, limits = require "triage.checks.mysql.server", require("triage.lib
 local BITS = { tinyint = 8, smallint = 16, mediumint = 24, int = 32, bigint = 64 }
 -- Each suspect costs the server one more query of information_schema.
 local MAX_SUSPECTS = 50
+-- What a client logs for an insert into such a table. The server works for all other statements.
+local FAILED_INSERT = { "out of range", "duplicate entry", "auto-increment" }
 
 local OWN_TABLES = "FROM information_schema.TABLES "
   .. "WHERE TABLE_SCHEMA NOT IN ('information_schema', 'performance_schema', 'sys')"
@@ -30,9 +32,11 @@ end
 
 ---@param db mysql.Database
 ---@param report triage.Report
----@param is_root boolean  the account sees all tables
+---@param host triage.Host
 ---@return nil
-local function read(db, report, is_root)
+local function read(db, report, host)
+  -- Only root is known to see all tables.
+  local is_root = host.mysql_socket ~= nil
   -- Reading the counters opens each table, which can overload a server with many tables. Counting opens none.
   local count = db:query("SELECT COUNT(*) AS n " .. OWN_TABLES)[1].n
   if count == 0 and not is_root then
@@ -53,7 +57,8 @@ local function read(db, report, is_root)
       local quoted = ("`%s`.`%s`"):format((suspect.db:gsub("`", "``")), (suspect.name:gsub("`", "``")))
       -- MySQL keeps the counter at the largest value, and MariaDB moves it one further.
       report:problem { stage = "resource", next = { sql = "SHOW CREATE TABLE " .. quoted },
-        subjects = { ("table:%s.%s"):format(suspect.db, suspect.name) },
+        subjects = { ("table:%s.%s"):format(suspect.db, suspect.name), unpack(server.subjects(host)) },
+        cause = next >= largest and "auto_increment" or nil, explains = FAILED_INSERT,
         text = ("%s.%s %s"):format(suspect.db, suspect.name, next >= largest
           and "has no AUTO_INCREMENT values left, so inserts fail"
           or ("has used %d%% of its AUTO_INCREMENT values"):format(next / largest * 100)),
@@ -71,7 +76,7 @@ return function(seen, report, host)
   if seen.values.read_only ~= "OFF" then return end
   if seen.is_crowded then return report:not_seen("AUTO_INCREMENT counters, because MySQL has few connections left") end
   local _, failure = ops.try(function()
-    return ops.deadline(server.patience(), read, seen.db, report, host.mysql_socket ~= nil)
+    return ops.deadline(server.patience(), read, seen.db, report, host)
   end, { "deadline.exceeded", "mysql.timeout" })
   if failure then report:not_seen("AUTO_INCREMENT counters, because the server took too long to list them") end
 end

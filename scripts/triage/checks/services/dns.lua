@@ -7,6 +7,11 @@ local settings = require("triage.library").settings
 local FAILURES = "Temporary failure in name resolution|Temporary failure resolving|UnknownHostException"
   .. "|Could not resolve host|lookup [^ ]+ on [^ ]+:53:|EAI_AGAIN|could not be resolved"
 
+-- Where such a line has the name.
+local NAMES = { "server on '([%w._-]+)'", "host='([%w._-]+)'", 'host name "([%w._-]+)"', "resolving '([%w._-]+)'",
+  "UnknownHostException: ([%w._-]+)", "resolve host:? ([%w._-]+)", "lookup ([%w._-]+) on ", "EAI_AGAIN ([%w._-]+)",
+  "getaddrinfo for ([%w._-]+)", "([%w._-]+) could not be resolved" }
+
 -- $1 is the pattern, and $2 the age of the oldest line in seconds. Without --reverse, systemd 252 gives the first
 -- lines of the period instead of the last.
 local LOG = [[lines=$(journalctl -q --system --no-pager --reverse -n 1000 -o short-iso --since "-$2 s" 2>/dev/null)
@@ -49,9 +54,13 @@ return function(host, report)
   if servers[1] and not silent[1] then
     return report:note("a service has logged a failed DNS lookup, but the name servers answer now")
   end
+  local name
+  for _, form in ipairs(NAMES) do name = name or line:match(form) end
+  -- The host may never have needed DNS, and then the new name is the fault.
+  local start = name and name .. " does not resolve, and " or "DNS fails: "
   report:problem { stage = "resource", cause = "dns", subjects = { "resource:dns" }, evidence = { line },
     next = { sh = { "cat", "/etc/resolv.conf" } },
-    text = not servers[1] and "DNS fails: it has no name server"
-      or (#silent == #servers and "DNS fails: no name server answers (%s)" or "a name server does not answer (%s)")
+    text = not servers[1] and start .. "the host has no name server"
+      or (#silent == #servers and start .. "no name server answers (%s)" or "a name server does not answer (%s)")
       :format(table.concat(silent, ", ")) }
 end

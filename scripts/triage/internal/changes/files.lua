@@ -42,11 +42,14 @@ local is_noise = matcher(NOISE)
 ---@param file triage.FileStatus
 ---@param entry_changes table<string, true?>  "SECOND DIRECTORY" for each changed entry of a directory
 ---@return string?  nil: the change of an entry explains that of this directory
+---@return boolean? is_vague
 local function what_happened(file, entry_changes)
   local type = math.floor(file.mode / 4096)
   if file.changed - file.modified > AT_ONCE and type ~= 10 then
-    return ("%s got a new mode or owner, or was %s: now %04o %s"):format(file.path,
-      type == 4 and "moved" or "replaced", file.mode % 4096, file.owner)
+    -- chmod, chown, mv and `touch -d` leave the same times.
+    return ("%s was touched (%s): now %04o %s"):format(file.path,
+      type == 4 and "times, mode, owner or name" or "times, mode, owner, or an old copy", file.mode % 4096,
+      file.owner), true
   end
   if type ~= 4 then return file.path .. (type == 10 and " (a link) was set" or " changed") end
   for second = file.changed - AT_ONCE, file.changed + AT_ONCE do
@@ -74,9 +77,11 @@ function files.changed(lines, ignored)
     end
   end
   for _, file in ipairs(all) do
-    local text = not is_noise(file.path) and not is_ignored(file.path) and what_happened(file, entry_changes)
-    found[#found + 1] = text and { time = file.changed, kind = "file", name = file.path, verb = "changed", text = text }
-      or nil
+    if not is_noise(file.path) and not is_ignored(file.path) then
+      local text, is_vague = what_happened(file, entry_changes)
+      found[#found + 1] = text and { time = file.changed, kind = "file", name = file.path, verb = "changed",
+        text = text, is_vague = is_vague }
+    end
   end
   return found
 end

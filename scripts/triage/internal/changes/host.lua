@@ -16,6 +16,7 @@ local services = require "triage.internal.changes.services"
 ---@field text string  may contain any bytes of a server
 ---@field details string[]?  the changes that it stands for
 ---@field is_effect boolean?  a crash or an automatic restart, which no person or tool has asked for
+---@field is_vague boolean?  only the status of a file is known to have changed, which may mean nothing
 ---@field has_earlier boolean?  its unit has more events than were read
 ---@field host string?
 ---@field hosts string[]?

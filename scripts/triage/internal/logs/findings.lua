@@ -1,4 +1,5 @@
 -- Turns the error lines of one writer, such as a unit or a container, into one problem or one note.
+local list = require "ops.list"
 local format, settings = require "triage.lib.format", require("triage.library").settings
 local lines, trend = require "triage.internal.logs.lines", require "triage.internal.logs.trend"
 
@@ -27,8 +28,11 @@ local findings = {}
 ---@field counts triage.LogCount[]
 ---@field trend triage.Trend
 ---@field is_problem boolean
+---@field is_behind boolean?  it has stopped, while another pattern of its log has continued
 
 local SHOWN = 3
+-- Lines that are at most so many seconds apart belong to the same moment.
+local MOMENT = 10
 
 ---@param log triage.Log
 ---@return triage.LogPattern[]
@@ -68,25 +72,57 @@ local function judge(pattern, log)
   return is_frequent and not found.has_ended, not found.has_ended and (is_flood or pattern.is_failure and is_frequent)
 end
 
---- "50 times in 40 s".
+--- Whether a pattern had missed four of its usual lines at this age. Unlike `has_ended`, it may still be a problem.
+---@param found triage.Trend
+---@param age number
+---@return boolean
+local function had_stopped(found, age)
+  local pause = (found.oldest - found.newest) / found.count
+  -- The gap between two bursts says nothing about the pace within the last one.
+  if found.burst >= settings.logs.repeats then pause = math.min(pause, 60 / found.burst) end
+  return found.newest - age > math.max(MOMENT, 4 * pause)
+end
+
+--- "50 times in the last 40 s".
 ---@param found triage.Trend
 ---@param log triage.Log
+---@param has_stopped boolean?
 ---@return string
-local function amount(found, log)
+local function amount(found, log, has_stopped)
   local times = (found.is_sampled and "at least " or "") .. format.count(found.count, "time")
   if log.is_undated then return times .. " in its last lines" end
-  if found.has_ended then return ("%s, last %s ago"):format(times, format.age(found.newest)) end
+  if has_stopped then return ("%s, last %s ago"):format(times, format.age(found.newest)) end
   return ("%s in the last %s"):format(times, format.age(found.oldest + 1))
 end
 
 local VERBS = { new = "logs a new error", more = "logs an error much more often than before",
   again = "logs an error again", unknown = "keeps logging an error", old = "has logged an error for more than a day" }
 
---- The patterns of a log that are new, or much more frequent than before.
+--- A pattern that had stopped before a later one began is another incident, and has ended.
+---@param shown triage.LogPattern[]
+local function compare_times(shown)
+  local problems = list.filter(shown, function(pattern) return pattern.is_problem end)
+  for _, pattern in ipairs(problems) do
+    for _, other in ipairs(problems) do
+      if had_stopped(pattern.trend, other.trend.newest) then
+        pattern.is_behind = true
+        if pattern.trend.newest > other.trend.oldest + MOMENT then
+          pattern.is_problem, pattern.trend.has_ended = false, true
+        end
+      end
+    end
+  end
+end
+
+--- A line of an access log says that a request has failed. Any other line may say why.
+---@param pattern triage.LogPattern
+---@return boolean
+local function gives_reason(pattern) return lines.pattern(pattern.text) ~= "status 5xx" end
+
+--- The patterns of a log that are new, or much more frequent than before. The most telling one is the first.
 ---@param log triage.Log
----@return triage.Problem?
----@return string? note  instead of a problem
-local function finding_of(log)
+---@return triage.LogPattern[]
+local function shown_of(log)
   local shown = {}
   for _, pattern in ipairs(format.matches(settings.logs.ignore, log.name) and {} or patterns_of(log)) do
     local least = settings.logs.repeats * (pattern.is_failure and 1 or 2)
@@ -97,11 +133,11 @@ local function finding_of(log)
     end
     shown[#shown + 1] = is_shown and pattern or nil
   end
+  compare_times(shown)
   ---@param pattern triage.LogPattern
   ---@return integer
   local function rank(pattern)
-    -- A line of an access log says that a request has failed. Any other line may say why.
-    return (pattern.is_problem and 4 or 0) + (lines.pattern(pattern.text) ~= "status 5xx" and 2 or 0)
+    return (pattern.is_problem and 8 or 0) + (pattern.is_behind and 0 or 4) + (gives_reason(pattern) and 2 or 0)
       + (pattern.is_failure and 1 or 0)
   end
   table.sort(shown, function(a, b)
@@ -109,23 +145,61 @@ local function finding_of(log)
     if a.trend.count ~= b.trend.count then return a.trend.count > b.trend.count end
     return a.text < b.text
   end)
-  local main = shown[1]
-  if not main then return end
-  local found, place = main.trend, log.file and log.file ~= log.name and " in " .. log.file or ""
-  local text = ("%s %s%s, %s"):format(log.name, found.has_ended and "logged a burst of errors" or VERBS[found.kind],
-    place, amount(found, log))
-  if not main.is_problem then return nil, ("%s: %s"):format(text, lines.shown(main.text)) end
-  local problem = { host = log.host, text = text, subjects = log.subjects, next = log.next, evidence = {}, needs = {},
-    stage = rank(main) < 6 and "symptom" or "state",
-    since = found.is_start_known and not log.is_undated and os.time() - found.oldest or nil }
+  return shown
+end
+
+---@param pattern triage.LogPattern
+---@param log triage.Log
+---@param has_stopped boolean?
+---@return string
+local function text_of(pattern, log, has_stopped)
+  local found, place = pattern.trend, log.file and log.file ~= log.name and " in " .. log.file or ""
+  local verb = found.has_ended and "logged a burst of errors"
+    or has_stopped and VERBS[found.kind]:gsub("^logs", "logged"):gsub("^keeps", "kept") or VERBS[found.kind]
+  return ("%s %s%s, %s"):format(log.name, verb, place, amount(found, log, has_stopped or found.has_ended))
+end
+
+---@param shown triage.LogPattern[]  the first one is a problem
+---@param log triage.Log
+---@param waited number  seconds since triage has sent its requests
+---@return triage.Problem
+local function problem_of(shown, log, waited)
+  local found = shown[1].trend
+  local has_stopped = not log.is_undated and had_stopped(found, waited) or nil
+  local problem = { host = log.host, text = text_of(shown[1], log, has_stopped), subjects = log.subjects,
+    next = log.next, evidence = {}, needs = {}, stage = gives_reason(shown[1]) and "state" or "symptom",
+    since = found.is_start_known and not log.is_undated and os.time() - found.oldest or nil,
+    last_seen = not log.is_undated and os.time() - found.newest or nil, has_stopped = has_stopped,
+    client = lines.client(shown[1].text, (log.subjects[1] or ""):match("^unit:(.*)")) }
   for index, pattern in ipairs(shown) do
     if index > SHOWN or not pattern.is_problem then break end
     problem.harms = problem.harms or pattern.is_failure or pattern.trend.rate >= 1 or nil
-    table.insert(problem.evidence, (index > 1 and ("and %s: "):format(format.count(pattern.trend.count, "time")) or "")
-      .. lines.shown(pattern.text))
+    local times = pattern.is_behind and amount(pattern.trend, log, true) or format.count(pattern.trend.count, "time")
+    table.insert(problem.evidence, (index > 1 and ("and %s: "):format(times) or "") .. lines.shown(pattern.text))
     for _, need in ipairs(lines.needs(pattern.text)) do table.insert(problem.needs, need) end
   end
   return problem
+end
+
+--- A server's own limit is no problem by itself, but it explains the 503 that the server has logged at the same time.
+---@param problem triage.Problem  of an access log
+---@param main triage.LogPattern
+---@param logs triage.Log[]
+---@return boolean is_explained
+local function add_limit(problem, main, logs)
+  for _, log in ipairs(main.text:find(" 503 ") and logs or {}) do
+    for _, entry in ipairs(log.subjects[1] == problem.subjects[1] and log.entries or {}) do
+      local found = lines.is_limit(entry.text) and trend.of(entry.counts, log.spans, settings.recent, 1)
+      if found and found.kind ~= "old" and math.abs(found.newest - main.newest) <= MOMENT then
+        problem.text = ("%s %s 503 because of its own limit, %s"):format(log.name,
+          problem.has_stopped and "answered" or "answers", amount(found, log, problem.has_stopped))
+        problem.since = found.is_start_known and os.time() - found.oldest or nil
+        problem.stage, problem.evidence[1], problem.next = "state", lines.shown(entry.text), log.next
+        return true
+      end
+    end
+  end
+  return false
 end
 
 --- Reports each log that has something new. An access log is left out if another log of its unit gives a reason.
@@ -134,14 +208,21 @@ end
 function findings.report(logs, report)
   local problems, reasons = {}, {}
   for _, log in ipairs(logs) do
-    local problem, note = finding_of(log)
-    if note then report:note(note, log.host) end
+    local shown = shown_of(log)
+    local problem = shown[1] and shown[1].is_problem and problem_of(shown, log, report.waited or 0) or nil
+    local noted = not problem and shown[1]
+      or list.filter(shown, function(pattern) return pattern.is_behind and not pattern.is_problem end)[1]
+    if noted then report:note(("%s: %s"):format(text_of(noted, log), lines.shown(noted.text)), log.host) end
     problems[#problems + 1] = problem
-    if problem and problem.stage == "state" then reasons[log.name] = problem end
+    if problem and (problem.stage == "state" or add_limit(problem, shown[1], logs)) then reasons[log.name] = problem end
   end
   for _, problem in ipairs(problems) do
     local reason = problem.stage == "symptom" and reasons[(problem.subjects[1] or ""):match("^unit:(.*)")]
-    if reason then reason.harms = true else report:problem(problem) end
+    if reason and not (reason.has_stopped and reason.last_seen + MOMENT < (problem.last_seen or 0)) then
+      reason.harms = true
+    else
+      report:problem(problem)
+    end
   end
 end
 

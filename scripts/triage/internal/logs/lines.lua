@@ -35,6 +35,10 @@ local OF_CLIENTS = { "directory index ", "access forbidden by rule", "client den
   "[ufw ", "reading communication packets", "closed normally without authentication", "could not be resolved: name",
   "authentication failed from", "org.freedesktop.login1", "@'localhost' (using password: no)" }
 
+-- How the client libraries of Python, PHP, Java, Go, Ruby and Node.js report an error of MySQL.
+local OF_MYSQL = { "mysql", "mariadb", "%lerror%)?:? %(%d%d%d%d, ", "sqlstate%[%w+%]:? [%a ]*[:%[] ?[1-4]%d%d%d%f[%D]",
+  "error %d%d%d%d %(%w%w%w%w%w%)", "%f[%w_]er_%l[%l_]+:" }
+
 --- A regular expression for awk. It matches the lower case of each line that `weight` may count.
 lines.CANDIDATES = "err|fail|fatal|panic|exception|cannot|unable|denied|refused|timeout|emerg|alert|crit|severe"
   .. '|^[ef][0-9][0-9][0-9][0-9] |[ =:"]50[0234]([ ,"}]|$)|"level":[56]0|' .. table.concat(FAILURES, "|"):gsub("/", ".")
@@ -77,6 +81,7 @@ end
 ---@return "failure"|"error"|nil
 function lines.weight(text, priority)
   local status, level = status_of(text), level_of(text)
+  if text:find("opshost-triage", 1, true) then return nil end
   -- HAProxy answers 503 if no backend is for the request's host, and then names the frontend twice.
   if status and status:find("^50[0234]") then return not text:find(" (%S-)~? %1/<NOSRV>") and "failure" or nil end
   if status and not (level and level <= 3) then return nil end
@@ -159,6 +164,26 @@ function lines.needs(text)
     if need:find("^file:") or need:find("^resource:") then add(need) end
   end
   return needs
+end
+
+--- Whether a server has refused a request because of a rate or connection limit.
+---@param text string
+---@return boolean
+function lines.is_limit(text)
+  return (text:find("%d limiting requests, excess") or text:find("%d limiting connections by")) ~= nil
+end
+
+--- The `client` of a finding, for a line that blames a server without giving its address.
+---@param text string
+---@param unit string?  its writer
+---@return triage.Client?
+function lines.client(text, unit)
+  if not unit or lines.needs(text)[1] then return nil end
+  local lower = text:lower():gsub(', request: ".*', "")
+  for _, form in ipairs(OF_MYSQL) do
+    if lower:find(form) then return { unit = unit, of_mysql = true } end
+  end
+  return has_any(lower, { "timeout", "timed out" }) and { unit = unit } or nil
 end
 
 --- A line as evidence: without its time, the client's part and secrets.

@@ -29,7 +29,8 @@ local COUNTING = [=[
   }
   fflush()
 }
- function add(name, age, priority, text,   key, k, slot) {
+ function add(name, age, priority, text,   key, k, slot, is_local) {
+  if (text ~ /opshost-triage/) return
   if (text ~ /HTTP\/[0-9.]+\\?" [0-9][0-9][0-9] |\/[-+0-9]+\/[-+0-9]+\/[-+0-9]+ [0-9][0-9][0-9] /) {
     if (text !~ /(" |\/[-+0-9]+ )50[0234] /) return
     key = "5xx" (text ~ /NOSRV/)
@@ -46,10 +47,12 @@ local COUNTING = [=[
   if (!(key in number_of) && keys >= 400) key = substr(key, 1, length(name) + 24)
   if (!(key in number_of)) {
     if (keys >= 800) { if (age <= recent && !said_crowded++) print "crowded"; return }
-    k = number_of[key] = ++keys; writer[k] = name; severity[k] = priority; slots[k] = ""; last[k] = age
+    k = number_of[key] = ++keys; writer[k] = name; severity[k] = priority; slots[k] = ""; last[k] = 1e12
   }
   k = number_of[key]
-  if (age <= last[k]) { last[k] = age; example[k] = text }
+  # Without a user agent, a request from the host itself may be that of triage. A visitor's is the better example.
+  is_local = text ~ /(^|: )(127\.0\.0\.1|::1):[0-9]+ \[|, client: (127\.0\.0\.1|::1),/
+  if (age + is_local * recent <= last[k]) { last[k] = age + is_local * recent; example[k] = text }
   if (age <= recent && ++lately[name] >= repeats) is_suspect = 1
   slot = age - age % (age < 600 ? 10 : age < 7200 ? 60 : age < 172800 ? 300 : 3600)
   if (!count[k, slot]++) { slots[k] = slots[k] " " slot; oldest[k, slot] = newest[k, slot] = age }

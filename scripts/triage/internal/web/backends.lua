@@ -24,16 +24,19 @@ end
 local function problem_of(server, backend, down)
   local is_out = backend.state ~= nil and backend.state.status == "DOWN"
   local evidence, needs, age = {}, {}, math.huge
+  local is_chosen = #list.filter(down, is_deliberate) == #backend.states
   for index, state in ipairs(down) do
     local place = state.upstream and (" (%s)"):format(state.upstream:gsub("^address:", ""):gsub("^(%a+):", "%1 "))
     evidence[index] = ("%s%s is %s for %s%s"):format(state.name, place or "", state.status, format.age(state.age or 0),
       state.reason ~= "" and ": " .. state.reason or "")
-    needs[#needs + 1], age = state.upstream, math.min(age, state.age or math.huge)
+    needs[#needs + 1] = not is_deliberate(state) and state.upstream or nil
+    age = math.min(age, state.age or math.huge)
   end
   local names = table.concat(list.map(down, function(state) return state.name end), ", ", 1, math.min(#down, 5))
   return { stage = "symptom", evidence = evidence, needs = needs, harms = is_out or nil,
     since = age < math.huge and os.time() - age or nil, subjects = { "backend:" .. backend.name },
-    text = is_out and ("HAProxy has no server left in the backend %s"):format(backend.name)
+    text = is_out and ("HAProxy has no server left in the backend %s%s"):format(backend.name,
+        is_chosen and ": all were disabled or drained" or "")
       or ("HAProxy has lost %d of %s in the backend %s: %s"):format(#down, format.count(#backend.states, "server"),
         backend.name, names),
     next = { logs = server.unit or "haproxy.service" } }
@@ -49,6 +52,8 @@ local function judge(server, backend, report)
     local is_down = state.status:find("^DOWN") or is_out and state.status:find("^MAINT")
     if format.matches(settings.web.ignore, name) then
       is_down = false
+    elseif is_deliberate(state) and is_out and backend.is_used then
+      is_down = true
     elseif is_deliberate(state) then
       is_down = false
       report:note(("HAProxy's server %s is in %s"):format(name, state.status))

@@ -2,6 +2,7 @@
 local list, ops = require "ops.list", require "ops"
 local addresses, requests = require "triage.internal.web.addresses", require "triage.internal.web.requests"
 local format, last_lines = require "triage.lib.format", require "triage.lib.last_lines"
+local log_lines = require "triage.internal.logs.lines"
 local servers, settings = require "triage.internal.web.servers", require("triage.library").settings
 
 ---@class triage.SiteRequest: triage.WebRequest
@@ -167,10 +168,11 @@ end
 --- The last error that the upstream's unit has just logged. An application's 500 leaves nothing in the proxy's log.
 ---@param host triage.Host
 ---@param unit string
+---@param began number  when the requests were sent. An earlier error may be of another incident
 ---@return string[]
-local function just_logged(host, unit)
+local function just_logged(host, unit, began)
   local output = host:evidence { "journalctl", "-q", "--no-pager", "--reverse", "-n", "50", "-o", "cat",
-    ("--since=-%ds"):format(requests.limit() * 2), "--unit=" .. unit }
+    ("--since=-%ds"):format(math.ceil(ops.now() - began) + 2), "--unit=" .. unit }
   for line in output:gmatch("[^\n]+") do
     local text = line:find("^%S") and line:lower() or ""
     if list.filter(ERROR_WORDS, function(word) return text:find(word, 1, true) ~= nil end)[1] then
@@ -201,8 +203,9 @@ end
 ---@param host triage.Host
 ---@param failure triage.WebFailure
 ---@param sent integer  how many requests its first URL has got
+---@param began number
 ---@return triage.Problem
-local function problem_of(host, failure, sent)
+local function problem_of(host, failure, sent, began)
   local request, line = failure.first, failure.line
   -- Without its scheme, the name of a group of upstreams is no address.
   local logged_upstream = addresses.upstream((line or ""):match(', upstream: "%w+://([^"]*)"') or "")
@@ -212,13 +215,20 @@ local function problem_of(host, failure, sent)
       failure.count < sent and (" (%d of %d requests)"):format(failure.count, sent) or "",
       failure.urls[2] and " and " .. format.count(#failure.urls - 1, "more URL") or "") }
   local unit = add_upstream(host, problem)
-  problem.needs[#problem.needs + 1] = request.route.backend and "backend:" .. request.route.backend.name
+  local backend = request.route.backend
+  if backend then
+    -- A backend without any server has passed the request to none of them.
+    local is_out = backend.state and backend.state.status == "DOWN"
+    table.insert(problem.needs, is_out and 1 or #problem.needs + 1, "backend:" .. backend.name)
+  end
   problem.subjects[#problem.subjects + 1] = request.server.unit and "unit:" .. request.server.unit
   local message = line and line:gsub("^%S+ %S+ %[%a+%] %d+#%d+: %*?%d* ?", ""):gsub("^%b[] %b[] %b[] ", "")
     :gsub("%[client %S+%] ", ""):gsub(", client: .*", ""):gsub(", referer: .*", "")
-  last_lines.add(problem, message and { ops.secret.mask(message) }
-    or unit and failure.answer.status and just_logged(host, unit) or {})
-  problem.next = line and { sh = { "tail", "-n", "20", request.error_log } } or unit and { logs = unit }
+  local logged = message and { ops.secret.mask(message) } or unit and just_logged(host, unit, began) or {}
+  last_lines.add(problem, logged)
+  problem.client = logged[1] and log_lines.client(logged[1], unit)
+    or unit and not logged[1] and failure.answer.failure == "hang" and { unit = unit } or nil
+  problem.next = line and { sh = { "tail", "-n", "50", request.error_log } } or unit and { logs = unit }
     or { sh = requests.command(request) }
   return problem
 end
@@ -269,6 +279,7 @@ return function(host, report, site)
       format.count(omitted, "further URL"), MOST_REQUESTS))
   end
   if not chosen[1] then return end
+  local began = ops.now()
   local answers, logged = requests.send(function(argv) return host:read(argv) end, chosen)
   report.has_checked = list.filter(answers, function(answer) return answer.status ~= nil end)[1] ~= nil
   local failures, by_key, sent, is_doubted = {}, {}, {}, {}
@@ -287,14 +298,14 @@ return function(host, report, site)
       local failure = by_key[key] or { first = request, answer = answer, urls = {}, subjects = {}, count = 0 }
       if not by_key[key] then by_key[key], failures[#failures + 1] = failure, failure end
       failure.line, failure.count = failure.line or line, failure.count + (request.url == failure.first.url and 1 or 0)
-      for field, value in pairs { urls = request.url, subjects = "port:" .. request.port } do
-        if not list.contains(failure[field], value) then table.insert(failure[field], value) end
+      for known, value in pairs { [failure.urls] = request.url, [failure.subjects] = "port:" .. request.port } do
+        if not list.contains(known, value) then table.insert(known, value) end
       end
     end
   end
   local problems = {}
   ops.each(failures, {}, function(failure, index)
-    problems[index] = problem_of(host, failure, sent[failure.first.url])
+    problems[index] = problem_of(host, failure, sent[failure.first.url], began)
   end)
   for _, problem in ipairs(problems) do report:problem(problem) end
 end

@@ -21,6 +21,30 @@ for _, case in ipairs {
   end)
 end
 
+-- The host, the fault, its repair, and the first finding.
+for _, case in ipairs {
+  { "dk1", "echo 'disable server shop/node1; disable server shop/node2' | socat - /run/haproxy/admin.sock",
+    "echo 'enable server shop/node1; enable server shop/node2' | socat - /run/haproxy/admin.sock",
+    "HAProxy has no server left in the backend shop: all were disabled or drained" },
+  { "node1", "mariadb -e 'ALTER TABLE shop.visits MODIFY id INT AUTO_INCREMENT; "
+    .. "INSERT INTO shop.visits (id, path) VALUES (2147483647, 0)'",
+    "mariadb -e 'TRUNCATE shop.visits; ALTER TABLE shop.visits MODIFY id BIGINT AUTO_INCREMENT'",
+    "shop.visits has no AUTO_INCREMENT values left, so inserts fail" },
+} do
+  t.test("all failed requests follow from: " .. case[4], function()
+    site.lab("mend", "website")
+    site.sh(case[1], case[2])
+    local findings = site.triage().findings
+    site.sh(case[1], case[3])
+    t.equal(findings[1].text, case[4])
+    for _, finding in ipairs(findings) do
+      local root = finding
+      while root.effect_of or root.part_of do root = findings[root.effect_of or root.part_of] end
+      if finding.check == "web.requests" then t.equal(root.text, case[4]) end
+    end
+  end)
+end
+
 t.test("the repaired site has no problem", function()
   site.lab("mend", "website")
   t.equal(site.lines(site.triage().findings), {})
