@@ -58,7 +58,8 @@ function login.can_log_in(primary, replica, channel)
   end
   local rows, failure = ops.try(function()
     return (replica.runner or replica.route) and ops.try(function()
-      local via = replica.runner and replica:host() or ssh.connect { host = replica.route, as_user = false }
+      local via = replica.runner and replica:host()
+        or ssh.connect { host = replica.route, as_user = false --[[@as any]] }
       return grants { host = primary.address, port = primary.port, via = via }
     end, { "ssh.*", "mysql.unreachable" }) or grants { host = inventory.host(primary.name) }
   end, { "mysql.*" })

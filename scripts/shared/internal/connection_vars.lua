@@ -2,7 +2,7 @@
 -- `mysql_port` of the site's roles, also if it is null.
 
 --- Returns `host.vars` itself if nothing is overridden.
----@param host { vars: table, project: string?, refused: table?, nulls: string[]? }  of the inventory
+---@param host { vars: table, project?: string, refused?: table, nulls?: string[] }  of the inventory
 ---@return table<string, any>
 return function(host)
   local vars, own = host.vars, {}

@@ -124,7 +124,7 @@ local function report_finding(finding, member, facts, report)
   end
   local socket = member and member.host.mysql_socket
   -- The procedures of mysql_ha take their login only from the inventory.
-  if socket and problem.next.run then
+  if member and socket and problem.next.run then
     table.insert(problem.evidence, ("to use `opshost run %s`, add mysql_via=ssh mysql_user=root mysql_socket=%s to "
       .. "the inventory"):format(table.concat(problem.next.run, " "), socket.path))
     problem.next = problem.stage == "process" and { logs = server.unit(member.host) }

@@ -87,7 +87,7 @@ local function routes_of(http, server)
     for _, location in ipairs(blocks(block, "location")) do
       local path, pass = location.words[location.words[2] == "^~" and 3 or 2] or "", pass_of(location.lines)
       local key = pass and (pass:match("^%w+://unix:[^:]*") or pass:match("^%w+://[^/]*") or pass)
-      if key and path:find("^/[%w._~/-]*$") and not all(location, "internal")[1] then
+      if pass and key and path:find("^/[%w._~/-]*$") and not all(location, "internal")[1] then
         if not by_pass[key] then passes[#passes + 1] = key end
         if not by_pass[key] or #path < #by_pass[key].path then
           by_pass[key] = { path = path, target = pass:sub(#key + 1), upstreams = upstreams_of(http, pass) }

@@ -71,7 +71,7 @@ end
 local function add_usual_ports(server, host, names)
   for _, listener in ipairs(host.listeners) do
     local port = listener.port
-    if listener.process == server.process and list.contains(USUAL_PORTS, port) and not server.ports[port] then
+    if port and listener.process == server.process and list.contains(USUAL_PORTS, port) and not server.ports[port] then
       server.ports[port] = true
       for index = 1, math.max(#names, 1) do
         table.insert(server.sites, { port = port, tls = port % 1000 == 443, name = names[index],

@@ -11,6 +11,7 @@ return function(request)
   if request.rest ~= "" then request.usage("Separate hosts with commas") end
   local is_default = request.hosts == "local" and not native.chosen_inventory()
   local hosts = not is_default and request.hosts or nil
+  ---@type table<string, any>
   local options = { hosts = hosts, sudo = request.options["--sudo"], prompt = true }
   local fields = { ("hosts = %s"):format(hosts and native.lua_string(hosts)), options.sudo and "sudo = true" }
   for _, option in ipairs(LISTS) do
