@@ -142,13 +142,13 @@ void Resolver::check_files(const InventoryHost& host, const FileVariables& files
                            in_quotes(host.name) + "; give its password with --vault-password-file");
 }
 
-const Variable& Resolver::combined(const Variable* earlier, const Variable& later) const {
+const Variable* Resolver::combined(const Variable* earlier, const Variable* later) const {
   if (earlier == nullptr) return later;
-  if (const auto known = merged_.find({earlier, &later}); known != merged_.end()) return known->second;
-  auto value = model_.merged(earlier->value, later.value);
+  if (const auto known = merged_.find({earlier, later}); known != merged_.end()) return &known->second;
+  auto value = model_.merged(earlier->value, later->value);
   if (!value) return later;
-  Variable both{.name = later.name, .value = *std::move(value), .offset = later.offset, .merge = merged_.size() + 1};
-  return merged_.emplace(std::pair(earlier, &later), std::move(both)).first->second;
+  Variable both{.name = later->name, .value = *std::move(value), .offset = later->offset, .merge = merged_.size() + 1};
+  return &merged_.emplace(std::pair(earlier, later), std::move(both)).first->second;
 }
 
 Resolver::Variables Resolver::variables_of(const Host& host, const Inherited& common) const {
@@ -156,7 +156,7 @@ Resolver::Variables Resolver::variables_of(const Host& host, const Inherited& co
   std::size_t rank = 0;
   const auto take = [&](const Variable& variable, bool is_inherited) {
     Ranked& entry = last[variable.name];
-    entry = {.variable = &combined(entry.variable, variable), .rank = ++rank, .is_inherited = is_inherited};
+    entry = {.variable = combined(entry.variable, &variable), .rank = ++rank, .is_inherited = is_inherited};
   };
   for (const Variable* variable : common.variables) take(*variable, true);
   for (const auto& variable : host.variables) take(variable, false);

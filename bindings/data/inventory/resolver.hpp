@@ -55,7 +55,7 @@ class Resolver {
   void add_with_parents(std::size_t group, std::vector<std::size_t>& around) const;
   static void add_files(const FileVariables* files, Inherited& common);
   void check_files(const InventoryHost& host, const FileVariables& files) const;
-  const Variable& combined(const Variable* earlier, const Variable& later) const;
+  const Variable* combined(const Variable* earlier, const Variable* later) const;
   Variables variables_of(const Host& host, const Inherited& common) const;
   InventoryHost resolve(std::size_t number, Way& way, std::size_t& hops);
 

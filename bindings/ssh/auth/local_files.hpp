@@ -45,16 +45,16 @@ struct Plan {
   std::vector<Identity> identities;
   std::vector<std::string> unusable_keys;  ///< "/root/.ssh/id_rsa: ...", for default keys that cannot be used
   std::string agent;                       ///< path of its socket; empty: none
-  bool only_identities = false;            ///< applies to the agent's keys too
   std::vector<std::string> methods;        ///< of the login, in the order to try
+  bool only_identities = false;            ///< applies to the agent's keys too
   bool prefers_questions = false;
   std::vector<JumpHop> jumps;
   std::optional<ConfigText> proxy;  ///< the ProxyCommand, with its tokens expanded
-  bool uses_openssh = false;        ///< then it reads keys and agent itself
+  std::vector<SentVariable> environment;
+  bool uses_openssh = false;  ///< then it reads keys and agent itself
   bool has_control_path = false;
   bool forwards_agent = false;
   bool forks_after_login = false;
-  std::vector<SentVariable> environment;
   /// For the OpenSSH client, which takes "~" from /etc/passwd and not from $HOME:
   bool has_other_home = false;             ///< the two differ
   std::optional<std::string> config_file;  ///< `config`, with "~" expanded
