@@ -59,7 +59,7 @@ function login.can_log_in(primary, replica, channel)
   local rows, failure = ops.try(function()
     return (replica.runner or replica.route) and ops.try(function()
       local via = replica.runner and replica:host()
-        or ssh.connect { host = replica.route, as_user = false --[[@as any]] }
+        or ssh.connect { host = replica.route, as_user = false }
       return grants { host = primary.address, port = primary.port, via = via }
     end, { "ssh.*", "mysql.unreachable" }) or grants { host = inventory.host(primary.name) }
   end, { "mysql.*" })

@@ -106,9 +106,12 @@ function Stub:data(type)
   for _, choice in ipairs(type.choices) do self:comment('| "' .. choice .. '"') end
   for _, field in ipairs(type.fields) do
     local is_optional = field.type.kind == "optional" or is_argument and not field.required
+    -- ssh's Lua part takes `as_user = false` before C++ checks the options.
+    local takes_false = is_argument and field.name == "as_user" and self.catalog:class(type):find("^ssh%.")
     self:annotate("@field " .. field.name .. (is_optional and "?" or ""), types.required(field.type),
       field.replaced_by and "old: use " .. field.replaced_by
-      or types.with_rules(field.doc, is_argument and field.default_text and "default " .. field.default_text))
+      or types.with_rules(field.doc, is_argument and field.default_text and "default " .. field.default_text),
+      takes_false and "|false" or nil)
   end
   -- The server accepts unknown keys in a table constructor, unless their value cannot have this type. It would then
   -- also accept reading them, so results do not get it.

@@ -44,7 +44,7 @@ function M.is_chosen(ctx, p)
   local path = p.folder .. "/" .. settings.installer
   local exists = ctx:fact("has the vendor's installer", function()
     local host = site_access.host(ctx, inventory.hosts(), p.target)
-    return ssh.connect { host = host, as_user = false --[[@as any]] }:exists(path) ~= nil
+    return ssh.connect { host = host, as_user = false }:exists(path) ~= nil
   end, { if_unrecorded = false })
   local is_vendors = exists and ctx:choose("installer", {
     text = ("%s has Ark's own installer, %s. Run it yourself while opshost checks each step (vendor), or let opshost "

@@ -23,7 +23,7 @@ function M.obstacle(job)
       .. "`XA COMMIT` or `XA ROLLBACK` and that id"):format(job.target.name, job.own_xa)
   end
   local routed = job.donor.route and job.target.route and job.donor.route
-  local client = (routed and ssh.connect { host = routed, as_user = false --[[@as any]] }
+  local client = (routed and ssh.connect { host = routed, as_user = false }
     :read({ "sh", "-c", CLIENT_VERSION }, { accept = "any" })
     or machine.read({ "sh", "-c", CLIENT_VERSION }, { accept = "any" })).stdout
   local is_mariadb = job.donor:is_mariadb()
