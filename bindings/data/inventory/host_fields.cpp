@@ -269,7 +269,7 @@ void Resolver::describe_variables(const Group& group, InventoryGroup& described)
   std::map<std::string_view, const Variable*> last;
   const auto add = [&](const Variable& variable) {
     const Variable*& known = last[variable.name];
-    known = &combined(known, variable);
+    known = combined(known, &variable);
     take(*known);
   };
   for (const auto& variable : group.variables) add(variable);
