@@ -148,7 +148,7 @@ test("an ssh:// endpoint reaches the engine that the docker command reaches", fu
   local function reached(connect, env)
     env.DOCKER_CONFIG = folder
     local line = 'local docker = require "docker"; print((' .. connect .. "):info().ID)"
-    return machine.run({ os.getenv("OPSHOST"), "eval", line }, { env = env }).stdout
+    return machine.run({ lab.opshost(), "eval", line }, { env = env }).stdout
   end
   local config = ("Host alias\n  HostName 127.9.0.4\n  Port %s\n  User %s\nHost 127.9.0.4 alias\n  IdentityFile %s\n"
     .. "  UserKnownHostsFile %s\n"):format(port, user, os.getenv("LAB_SSH_KEY"), os.getenv("LAB_SSH_KNOWN_HOSTS"))
@@ -156,7 +156,10 @@ test("an ssh:// endpoint reaches the engine that the docker command reaches", fu
     .. "docker_endpoint=ssh://127.9.0.5%s\n"):format(port, user, os.getenv("LAB_SSH_KEY"),
     os.getenv("LAB_SSH_KNOWN_HOSTS"), lab.socket))
   local inventory = { OPSHOST_INVENTORY = folder .. "/hosts.ini" }
-  machine.run({ "docker", "--config", folder, "context", "create", "far", "--docker", "host=" .. endpoint })
+  machine.run({ "docker", "--config", folder, "context", "create", "far", "--docker", "host=ssh://h" })
+  -- Docker's client 20.10 refuses the path of a socket, which newer ones store like this.
+  machine.edit(machine.list(folder .. "/contexts/meta")[1].path .. "/meta.json",
+    function(text) return (text:gsub("ssh://h", { ["ssh://h"] = endpoint })) end)
   with_socket_mode("0666", function()
     ssh_lab.with_config(config, function()
       t.equal(docker.connect(endpoint):info().ID .. "\n", id)

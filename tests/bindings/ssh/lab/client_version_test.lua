@@ -5,6 +5,7 @@ local own = require "bindings.ssh.lab.own_server"
 local t = require "testing"
 local test = t.test
 
+local OPSHOST = ("/proc/%s/exe"):format(machine.read_file("/proc/self/stat"):match("^%d+"))
 local old_client = lab.env "LAB_DIR" .. "/artefacts/suite-bullseye-ssh/run/ssh"
 local is_old = machine.exists(old_client) ~= nil
 
@@ -18,7 +19,7 @@ io.write(ok and result.stdout or result.code .. " " .. result.message)]]
 local function log_in(host_key)
   local folder = machine.temp()
   if is_old then machine.run { "ln", "-s", old_client, folder .. "/ssh" } end
-  return machine.run({ lab.env "OPSHOST", "eval", LOG_IN:format(own.PORT, host_key) },
+  return machine.run({ OPSHOST, "eval", LOG_IN:format(own.PORT, host_key) },
     { cwd = folder, env = { PATH = folder .. ":" .. lab.env "PATH" } }).stdout
 end
 

@@ -5,6 +5,7 @@ local own = require "bindings.ssh.lab.own_server"
 local t = require "testing"
 local test = t.test
 
+local OPSHOST = ("/proc/%s/exe"):format(machine.read_file("/proc/self/stat"):match("^%d+"))
 local SHOW = "env | grep -E '^(APP_|LC_|LANG=|OTHER=)' | sort"
 local SENT = "APP_A=two words\nAPP_B=\nAPP_C=set\nAPP_SENT=x=y\n"
 local SCRIPT = [[local options = { host = "h", config = "config", transport = require("ops").args[1] }
@@ -21,7 +22,7 @@ test("both transports and the user's master send the variables that ssh sends, e
       "SendEnv LC_* APP_GONE APP_C", "SendEnv -APP_G* APP_S*", "" }, "\n"))
     local here = { cwd = folder, env = { SHOW = SHOW, APP_SENT = "x=y", APP_GONE = "1", APP_C = "sent",
       LC_TIME = "C" } }
-    local function show(transport) return machine.run({ lab.env "OPSHOST", "run", "show.lua", transport }, here) end
+    local function show(transport) return machine.run({ OPSHOST, "run", "show.lua", transport }, here) end
     local by_ssh = machine.run({ "ssh", "-F", "config", "h", SHOW }, here).stdout
     t.equal((by_ssh:gsub("L[%u_]+=.-\n", "")), SENT)
     for _, transport in ipairs { "libssh2", "openssh" } do
