@@ -20,6 +20,7 @@ stands_for 'opshost bundle' "opshost bundle --program $OPSHOST"
 not_run fleets '--on k8s:' "needs Kubernetes with a node that runs pods; tests/cli/fleet/lab tests these options there"
 not_run plan '(one at a time)' "it is a part of a page, not a program; tests/cli/plan tests the order of pages"
 not_run failures 'Or roll back with' "it is a message; tests/cli/failures compares such messages"
+not_run triage-web 'answers 502' "it is a finding; tests/products/triage/lab/website tests such findings"
 
 not_run one-liners ':blockers()' "needs an inventory of databases; tests/cli/repl/lab/site tests it"
 not_run one-liners 'opshost sql' "needs an inventory of databases; tests/cli/repl/lab/site tests it"
@@ -45,6 +46,8 @@ systemctl_got web1 "root reload nginx"
 systemctl_got web2 "root reload nginx"
 
 log_in_as admin
+run_line sudo 'id -un'
+shows '(^| )root$'
 one_liner as_user
 systemctl_got web1 "root reload nginx"
 log_in_as root

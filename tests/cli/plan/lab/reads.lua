@@ -19,7 +19,7 @@ call("local", machine, file_reads(".", { "temp" }, { "port_answers", "127.0.0.1"
 call("http", http, { { "get", url, direct }, { "head", url, direct }, { "get_json", url, direct },
   { "chunks", url, direct }, { "answers", url, direct }, { "query", url, { proxy = "none", json = { a = 1 } } } })
 
-local host = call("ssh", ssh, { { "connect", login }, { "hosts", { login } },
+local host = call("ssh", ssh, { { "connect", login }, { "hosts", { login } }, { "default_user", ssh.connect(login) },
   { "host_keys", { host = login.host, port = login.port, known_hosts = "no_known_hosts" } },
   { "folded", ssh.hosts({ login }):read { "true" } } }).connect
 local of_host = call("Host", host, file_reads(folder, { "alive" }, { "job", "reads" },
