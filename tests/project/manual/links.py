@@ -72,7 +72,7 @@ def command_problems(page):
     for line in command_lines(page):
         line = re.split(r" (?:#|--|&&|\|) ", re.sub(r"'[^']*'", "", line))[0]
         usage = output(line.split()[0], "--help")
-        shipped = re.match(r"(?:run|plan|preflight)\b.*? ((?:ark|etcd|hotdb|mysql_ha|tianqing|zookeeper)\.[\w.]+)", line)
+        shipped = re.match(r"(?:run|plan|preflight)\b.*? ((?:ark|etcd|hotdb|mysql_ha|tianqing|triage|zookeeper)\.[\w.]+)", line)
         if not usage:
             yield f"unknown command: opshost {line}"
             continue
