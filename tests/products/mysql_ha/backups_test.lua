@@ -1,6 +1,7 @@
 -- The routes from backups through archived logs, on simulated clusters that keep their own record of what each server
 -- has; and the stops that an operator can type.
 local history, stop = require "mysql_ha.internal.backups.history", require "mysql_ha.internal.backups.stop"
+local states = require "mysql_ha.internal.backups.states"
 local list, mysql, t = require "ops.list", require "mysql", require "testing"
 
 local function copy(items, count) return { unpack(items, 1, count or #items) } end
@@ -54,7 +55,7 @@ local function simulate(is_mariadb, seed)
   local function archive(server)
     local applied = is_mariadb and gtids_of(server.items, "stream") or ""
     for _, log in ipairs(server.unarchived) do
-      history.settle(catalog, log, history.seeded(applied, logged(server)))
+      history.settle(catalog, log, states.seeded(applied, logged(server)))
       catalog.logs[#catalog.logs + 1] = log
     end
     server.unarchived = {}
@@ -130,7 +131,7 @@ local function check_route(catalog, truth, backup, state, server, wanted, place)
   for _, piece in ipairs(pieces or {}) do
     for i = truth[piece.log].first, #truth[piece.log].items do
       local one = truth[piece.log].items[i]
-      if history.has(piece.runs, one.origin, one.number) then items[#items + 1] = one end
+      if states.has(piece.runs, one.origin, one.number) then items[#items + 1] = one end
     end
   end
   place = ("%s, from %s to %s"):format(place, backup.gtids, state)
@@ -160,7 +161,7 @@ for product, is_mariadb in pairs { MariaDB = true, MySQL = false } do
         for i, log in ipairs(catalog.logs) do
           local items, first = truth[log].items, truth[log].first
           local count = first - 1 + (seed + i) % (#items - first + 1)
-          check(backup, history.state_after(log.before, runs_of { unpack(items, first, count) }), log.server,
+          check(backup, states.after(log.before, runs_of { unpack(items, first, count) }), log.server,
             copy(items, count))
         end
       end

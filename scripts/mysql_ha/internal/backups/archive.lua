@@ -1,6 +1,7 @@
 -- Copies the binary logs that the repository lacks. Every part can be repeated, and two calls can run at once.
 local list, machine, mysql, ops = require "ops.list", require "local", require "mysql", require "ops"
 local encryption, history = require "mysql_ha.internal.backups.encryption", require "mysql_ha.internal.backups.history"
+local states = require "mysql_ha.internal.backups.states"
 local repositories = require "mysql_ha.internal.backups.repository"
 local scanner, sets = require "mysql_ha.internal.backups.scanner", require "mysql_ha.lib.salvage.sets"
 local shape, transactions = require "mysql_ha.lib.checks.shape", require "mysql_ha.lib.transactions"
@@ -22,9 +23,9 @@ local function logged(server)
 end
 
 ---@param server mysql_ha.Server
----@return string  see history.seeded
+---@return string  see states.seeded
 local function seeded(server)
-  return server:is_mariadb() and history.seeded(server:value "@@GLOBAL.gtid_slave_pos", logged(server)) or ""
+  return server:is_mariadb() and states.seeded(server:value "@@GLOBAL.gtid_slave_pos", logged(server)) or ""
 end
 
 --- The backup that the archive has to continue: the oldest one that leads to its end, or is newer than that.
@@ -34,7 +35,7 @@ local function anchor_of(catalog)
   local tip = catalog.tip
   for _, backup in ipairs(catalog.backups) do
     if not tip or history.route(catalog, backup, tip.gtids, tip.server)
-      or backup.finished >= tip.time and history.is_beyond(backup.gtids, tip.gtids) then
+      or backup.finished >= tip.time and states.is_beyond(backup.gtids, tip.gtids) then
       return backup
     end
   end
@@ -76,7 +77,7 @@ local function lacking_logs(server, catalog)
     local start = before == "" and first and first:gsub("%d+%-(%d+)$", function(number)
       return ("0-%d"):format(number - 1)
     end) or before
-    found.connects = (start ~= "" or not server:is_mariadb()) and (not history.is_beyond(start, anchor.gtids)
+    found.connects = (start ~= "" or not server:is_mariadb()) and (not states.is_beyond(start, anchor.gtids)
       or history.route(catalog, anchor, start, server.name) ~= nil)
     if found.connects then break end
   end
@@ -112,7 +113,7 @@ local function has_gone_back(server, tip)
   local executed = server:executed()
   local own = transactions.divide(tip.gtids,
     { [tostring(server:value(server:is_mariadb() and "@@server_id" or "@@server_uuid"))] = true })
-  return history.is_beyond(own, executed)
+  return states.is_beyond(own, executed)
 end
 
 ---@param repository mysql_ha.Repository
@@ -160,7 +161,7 @@ local function collect(repository, catalog, server, result, role)
   ---@param is_certain boolean?
   local function advance(gtids, time, is_certain)
     local tip = catalog.tip
-    if is_certain or role ~= "other" and (not tip or history.is_beyond(gtids, tip.gtids)) then
+    if is_certain or role ~= "other" and (not tip or states.is_beyond(gtids, tip.gtids)) then
       time = math.max(time, tip and tip.time or 0)
       catalog.tip = { gtids = gtids, time = time, server = server.name, recoverable = tip and tip.recoverable }
       if not is_certain then repository:write("archive.json", catalog.tip) end
@@ -233,8 +234,8 @@ end
 local function newest_member(survey)
   local best = survey.primary and survey.by_name[survey.primary]
   for _, member in ipairs(not best and survey.members or {}) do
-    if member.reachable and member.executed and (not best or history.is_beyond(member.executed, best.executed)
-      and not history.is_beyond(best.executed, member.executed)) then
+    if member.reachable and member.executed and (not best or states.is_beyond(member.executed, best.executed)
+      and not states.is_beyond(best.executed, member.executed)) then
       best = member
     end
   end
@@ -267,7 +268,7 @@ function archive.run(repository, group, catalog, survey)
   collect(repository, catalog, source, result, survey.primary and "primary" or "newest")
   -- A seeded MariaDB knows only the number of its seed, which an abandoned history may have too. The others know more.
   local first = catalog.logs[known + 1]
-  local is_seeded = first and first.is_first and history.is_beyond(first.before, anchor.gtids)
+  local is_seeded = first and first.is_first and states.is_beyond(first.before, anchor.gtids)
   ---@param backup mysql_ha.Backup
   ---@return boolean
   local function leads_to_tip(backup)

@@ -5,13 +5,9 @@
 -- history never pass through a later state, and neither file names nor times take part.
 local list, mysql = require "ops.list", require "mysql"
 local sets, transactions = require "mysql_ha.lib.salvage.sets", require "mysql_ha.lib.transactions"
-
----@class mysql_ha.Run  Transactions of one origin with consecutive numbers.
----@field origin string  as in mysql_ha.Ranges
----@field first integer
----@field last integer
----@field began integer?  the start of the first one, in seconds since 1970
----@field latest integer?  the highest time of all
+local states = require "mysql_ha.internal.backups.states"
+local UNKNOWN, clip, highest, is_after = states.UNKNOWN, states.clip, states.highest, states.is_after
+local is_same_position, positions = states.is_same_position, states.positions
 
 ---@class mysql_ha.Piece
 ---@field log mysql_ha.ArchivedLog
@@ -26,128 +22,16 @@ local sets, transactions = require "mysql_ha.lib.salvage.sets", require "mysql_h
 
 local history = {}
 
---- No MariaDB has the server_id 0. It stands for the unknown author of what a server has from its seed.
-local UNKNOWN = "0"
-
---- The last GTID of each domain of MariaDB. Empty for MySQL.
----@param gtids string
----@return table<string, { number: number, authors: table<string, boolean> }>
-local function positions(gtids)
-  local found = {}
-  for domain, author, digits in (gtids:find(":", 1, true) and "" or gtids):gmatch("(%d+)%-(%d+)%-(%d+)") do
-    local number, top = tonumber(digits), found[domain]
-    if not top or number > top.number then found[domain] = { number = number, authors = {} } end
-    local authors = found[domain].number == number and found[domain].authors or {}
-    authors[UNKNOWN] = nil
-    if author ~= UNKNOWN or not next(authors) then authors[author] = true end
-  end
-  return found
-end
-
----@param a { number: number, authors: table<string, boolean> }?
----@param b { number: number, authors: table<string, boolean> }
----@return boolean
-local function is_same_position(a, b)
-  if not a or a.number ~= b.number then return false end
-  for author in pairs(a.authors) do
-    if b.authors[author] or b.authors[UNKNOWN] or author == UNKNOWN then return true end
-  end
-  return false
-end
-
---- Parsing is slow, and a repository has thousands of logs.
----@type table<string, table<string, number>>
-local highest = setmetatable({}, { __index = function(known, gtids)
-  local found = {}
-  for origin, ranges in pairs(sets.parse(gtids)) do
-    local key = sets.domain(origin) or origin
-    found[key] = math.max(found[key] or 0, ranges[#ranges].last)
-  end
-  known[gtids] = found
-  return found
-end })
-
---- Whether all transactions of a log have higher numbers than those of a state.
----@param log mysql_ha.ArchivedLog
----@param gtids string
----@return boolean
-local function is_after(log, gtids)
-  for _, run in ipairs(log.runs) do
-    if run.first <= (highest[gtids][sets.domain(run.origin) or run.origin] or 0) then return false end
-  end
-  return log.runs[1] ~= nil
-end
-
---- Whether a state has transactions with higher numbers than all of `other`, or for MySQL any that it lacks.
----@param gtids string
----@param other string
----@return boolean
-function history.is_beyond(gtids, other) return not transactions.reaches(other, gtids) end
-
---- The state after some transactions.
----@param before string
----@param runs mysql_ha.Run[]
----@return string
-function history.state_after(before, runs)
-  local set = {}
-  for _, run in ipairs(runs) do sets.add(set, run.origin, run.first, run.last) end
-  return mysql.gtid_union(before, sets.text(set))
-end
-
---- The part of some runs that is in a state, or that is not.
----@param runs mysql_ha.Run[]
----@param gtids string
----@param is_inside boolean
----@param by_domain boolean?  true: of MariaDB's GTIDs only the numbers count
----@return mysql_ha.Run[]
-local function clip(runs, gtids, is_inside, by_domain)
-  local found, set, tops = {}, sets.parse(gtids), positions(gtids)
-  ---@param run mysql_ha.Run
-  ---@param first number
-  ---@param last number
-  local function add(run, first, last)
-    first, last = math.max(first, run.first), math.min(last, run.last)
-    if first > last then return end
-    found[#found + 1] = { origin = run.origin, first = first, last = last, began = run.began, latest = run.latest }
-  end
-  for _, run in ipairs(runs) do
-    local domain, ranges, next_outside = sets.domain(run.origin), set[run.origin] or {}, 0
-    if domain then
-      local seeded = by_domain and tops[domain] and tops[domain].number
-        or (set[domain .. "-" .. UNKNOWN] or { { last = 0 } })[1].last
-      ranges = { { first = 0, last = math.max(seeded, ranges[1] and ranges[1].last or 0) } }
-    end
-    for _, range in ipairs(ranges) do
-      if is_inside then add(run, range.first, range.last) else add(run, next_outside, range.first - 1) end
-      next_outside = range.last + 1
-    end
-    if not is_inside then add(run, next_outside, math.huge) end
-  end
-  return found
-end
-
---- The GTIDs of the domains that a state of MariaDB lacks: a server has those from its seed, and no log lists them.
----@param gtids string
----@param logged string
----@return string
-function history.seeded(gtids, logged)
-  local tops, found = positions(logged), {}
-  for domain, top in pairs(positions(gtids)) do
-    if not tops[domain] then found[#found + 1] = ("%s-%s-%d"):format(domain, next(top.authors), top.number) end
-  end
-  return table.concat(found, ",")
-end
-
 --- Completes the description of a log from what its server says about its two ends.
 ---@param catalog mysql_ha.Catalog
 ---@param log mysql_ha.ArchivedLog  with all runs of the file
----@param seeded string  see history.seeded
+---@param seeded string  see states.seeded
 ---@return mysql_ha.ArchivedLog[]  earlier logs of its server, completed with what this one shows of the seed
 function history.settle(catalog, log, seeded)
   local listed, changed = log.before, {}
   -- After a crash the file may end in a part of a transaction.
   log.runs = clip(log.runs, log.after, true)
-  if history.is_beyond(log.after, history.state_after(log.before, log.runs)) then
+  if states.is_beyond(log.after, states.after(log.before, log.runs)) then
     log.flaw = log.flaw or "it lacks transactions that its server has, or is damaged"
   end
   local tops, is_begun = positions(log.before), {}
@@ -161,12 +45,12 @@ function history.settle(catalog, log, seeded)
     if domain then tops[domain], is_begun[domain] = { number = math.max(top, run.last), authors = {} }, true end
   end
   log.before, log.after = mysql.gtid_union(log.before, seeded), mysql.gtid_union(log.after, seeded)
-  local later, unlisted = log, history.seeded(log.before, listed)
+  local later, unlisted = log, states.seeded(log.before, listed)
   for i = unlisted ~= "" and #catalog.logs or 0, 1, -1 do
     local earlier = catalog.logs[i]
     if earlier.server == log.server then
-      local more = history.seeded(unlisted, earlier.after)
-      if later.is_first or more == "" or history.is_beyond(later.before, mysql.gtid_union(earlier.after, more)) then
+      local more = states.seeded(unlisted, earlier.after)
+      if later.is_first or more == "" or states.is_beyond(later.before, mysql.gtid_union(earlier.after, more)) then
         break
       end
       earlier.before, earlier.after = mysql.gtid_union(earlier.before, more), mysql.gtid_union(earlier.after, more)
@@ -176,17 +60,6 @@ function history.settle(catalog, log, seeded)
   return changed
 end
 
----@param runs mysql_ha.Run[]
----@param origin string
----@param number number
----@return boolean
-function history.has(runs, origin, number)
-  for _, run in ipairs(runs) do
-    if run.origin == origin and run.first <= number and number <= run.last then return true end
-  end
-  return false
-end
-
 --- Whether a log passes through a state. What the backup has does not count.
 ---@param log mysql_ha.ArchivedLog
 ---@param runs mysql_ha.Run[]  those of the log that are in the state
@@ -194,9 +67,9 @@ end
 ---@param base string  the GTIDs of the backup
 ---@return boolean
 local function passes(log, runs, state, base)
-  local reached = history.state_after(log.before, runs)
-  if history.is_beyond(reached, mysql.gtid_union(state, base)) then return false end
-  if state:find(":", 1, true) then return not history.is_beyond(state, mysql.gtid_union(reached, base)) end
+  local reached = states.after(log.before, runs)
+  if states.is_beyond(reached, mysql.gtid_union(state, base)) then return false end
+  if state:find(":", 1, true) then return not states.is_beyond(state, mysql.gtid_union(reached, base)) end
   local tops = positions(reached)
   for domain, top in pairs(positions(state)) do
     if top.number > transactions.last_in(base, domain) and not is_same_position(tops[domain], top) then return false end
@@ -270,7 +143,7 @@ end
 local function begins_at(catalog, runs, start, base)
   local tops = positions(start)
   for domain, top in pairs(positions(base)) do
-    local is_passed = is_same_position(tops[domain], top) or history.has(runs, domain .. "-" .. next(top.authors),
+    local is_passed = is_same_position(tops[domain], top) or states.has(runs, domain .. "-" .. next(top.authors),
       top.number)
     -- A seeded server does not know the domains that were last used before its seed.
     local is_used = tops[domain] ~= nil
@@ -336,7 +209,7 @@ end
 ---@return string?  without a route: the state that no archived log reaches; nil if the backup is not in its history
 function history.route(catalog, backup, goal, server)
   local base, state, backwards, passed, crossings, ending = backup.gtids, goal, {}, {}, { goal }, {}
-  if base:find(":", 1, true) and history.is_beyond(base, goal) then return nil, nil end
+  if base:find(":", 1, true) and states.is_beyond(base, goal) then return nil, nil end
   for _, log in ipairs(catalog.logs) do ending[log.server .. " " .. log.after] = log end
   while true do
     local log = ending[(server or "") .. " " .. state]
@@ -344,7 +217,7 @@ function history.route(catalog, backup, goal, server)
     local is_whole = runs
     if not is_whole then
       state = with_authors(catalog, state, backup, backwards[1] and backwards[#backwards].log.closed or math.huge)
-      if not history.is_beyond(state, base) then break end
+      if not states.is_beyond(state, base) then break end
       log, runs = log_through({ log }, state, base, server)
     end
     if not log then
@@ -360,7 +233,7 @@ function history.route(catalog, backup, goal, server)
   for origin, digits in (base:find(":", 1, true) and "" or table.concat(crossings, ",")):gmatch("(%d+%-%d+)%-(%d+)") do
     local domain, number = sets.domain(origin), tonumber(digits) or 0
     if domain and origin ~= domain .. "-" .. UNKNOWN and number > transactions.last_in(base, domain)
-      and not history.has(passed, origin, number) then
+      and not states.has(passed, origin, number) then
       return nil, ("%s-%s"):format(origin, digits)
     end
   end
@@ -377,7 +250,7 @@ function history.result(backup, pieces)
   local gtids, last = backup.gtids, {}
   for gtid, domain in gtids:gmatch("((%d+)%-%d+%-%d+)") do last[domain] = gtid end
   for _, piece in ipairs(pieces) do
-    gtids = history.state_after(gtids, piece.runs)
+    gtids = states.after(gtids, piece.runs)
     for _, run in ipairs(piece.runs) do last[sets.domain(run.origin) or ""] = ("%s-%d"):format(run.origin, run.last) end
   end
   if not backup.is_mariadb then return gtids end
@@ -392,7 +265,7 @@ end
 ---@return mysql_ha.Tip?
 function history.tip(catalog)
   local tip, newest = catalog.tip, catalog.backups[#catalog.backups]
-  if newest and (not tip or newest.finished >= tip.time and history.is_beyond(newest.gtids, tip.gtids)) then
+  if newest and (not tip or newest.finished >= tip.time and states.is_beyond(newest.gtids, tip.gtids)) then
     return { gtids = newest.gtids, time = newest.finished + 1, server = newest.server }
   end
   return tip

@@ -1,6 +1,7 @@
 -- Where a recovery stops: turns a GTID or a time into one state of the cluster, and finds a backup that leads to it.
 local list, mysql = require "ops.list", require "mysql"
 local history, scanner = require "mysql_ha.internal.backups.history", require "mysql_ha.internal.backups.scanner"
+local states = require "mysql_ha.internal.backups.states"
 
 local stop = {}
 
@@ -63,7 +64,7 @@ end
 ---@return mysql_ha.ArchivedLog[]
 local function logs_with(catalog, wanted)
   return list.filter(catalog.logs, function(log)
-    return not log.flaw and history.has(log.runs, wanted.gtid.origin, wanted.gtid.number)
+    return not log.flaw and states.has(log.runs, wanted.gtid.origin, wanted.gtid.number)
   end)
 end
 
@@ -86,11 +87,11 @@ function stop.window_text(window) return stop.time_text(window.from) .. " to " .
 ---@param wanted mysql_ha.Stop
 ---@param windows mysql_ha.Window[]
 ---@return table[]
-local function states_of(repository, catalog, wanted, windows)
+local function goals_of(repository, catalog, wanted, windows)
   ---@param found mysql_ha.FoundStop
   ---@return table
   local function before(found)
-    return { state = history.state_after(found.log.before, found.runs), server = found.log.server, found = found }
+    return { state = states.after(found.log.before, found.runs), server = found.log.server, found = found }
   end
   if wanted.gtid then
     return list.map(logs_with(catalog, wanted), function(log)
@@ -119,17 +120,17 @@ end
 ---@return string?  why there is none
 function stop.resolve(repository, catalog, wanted, name)
   local windows, lacking = history.windows(catalog), nil
-  local states = states_of(repository, catalog, wanted, windows)
+  local goals = goals_of(repository, catalog, wanted, windows)
   for i = #catalog.backups, 1, -1 do
     local backup = catalog.backups[i]
-    for _, goal in ipairs((name or backup.name) == backup.name and states or {}) do
+    for _, goal in ipairs((name or backup.name) == backup.name and goals or {}) do
       local pieces, unreached = history.route(catalog, backup, goal.state, goal.server)
       goal.backup, lacking = backup, lacking or unreached
       if pieces then return goal, nil end
     end
   end
   local cause = lacking and ("the archive has a gap: no usable log leads to %s"):format(lacking)
-    or states[1] and (name and "the backup " .. name .. " is not" or "no backup is") .. " from before that point"
+    or goals[1] and (name and "the backup " .. name .. " is not" or "no backup is") .. " from before that point"
     or wanted.gtid and ("no usable log of the archive has %s"):format(wanted.gtid.text)
     or ("%s is before the oldest backup, in a gap, or after the end of the archive"):format(stop.time_text(wanted.time))
   return nil, ("%s. %s can recover to: %s"):format(cause, repository.name,
