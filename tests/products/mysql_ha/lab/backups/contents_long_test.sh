@@ -122,4 +122,4 @@ search() {
   wait_until answers db3
 }
 
-run_cases "unusual_transactions times search" "$@"
+run_cases unusual_transactions times search

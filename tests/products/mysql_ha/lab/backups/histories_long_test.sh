@@ -137,4 +137,4 @@ reused_gtids() {
   same "the logs" "$stored" "$(ls "$REPOSITORY/logs")"
 }
 
-run_cases "needed_logs torn_log abandoned_history seeded_domain reused_gtids" "$@"
+run_cases needed_logs torn_log abandoned_history seeded_domain reused_gtids

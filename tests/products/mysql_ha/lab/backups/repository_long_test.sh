@@ -108,4 +108,4 @@ encrypted() {
   "$LAB_COMMAND" mend
 }
 
-run_cases "gap_and_damage retention myisam encrypted" "$@"
+run_cases gap_and_damage retention myisam encrypted

@@ -86,9 +86,14 @@ crash() { on "$1" sh -c 'kill -KILL "$(cat /run/mysqld/mysqld.pid)"'; }
 
 # run_cases FUNCTION...: or those that the test's arguments name.
 ONLY=("$@")
+before_each_case() { :; }
 run_cases() {
   local case
   ((${#ONLY[@]} == 0)) || set -- "${ONLY[@]}"
-  for case; do echo "== $case, at $SECONDS s" && "$case"; done
+  for case; do
+    echo "== $case, at $SECONDS s"
+    before_each_case
+    "$case"
+  done
   finish
 }

@@ -35,13 +35,4 @@ has_one_log() {
 purge() { sql "$1" 'FLUSH LOCAL BINARY LOGS' && wait_until has_one_log "$1"; }
 answers() { sql "$1" 'DO 1' 2>/dev/null; }
 
-# run_cases "ALL CASES" [CASE...]
-run_cases() {
-  local name names=${*:2}
-  for name in ${names:-$1}; do
-    echo "== $name, after $SECONDS s"
-    new_cluster
-    "$name"
-  done
-  finish
-}
+before_each_case() { new_cluster; }
