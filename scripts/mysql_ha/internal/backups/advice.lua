@@ -77,6 +77,8 @@ function advice.afterwards(job, primary)
     dump .. " --skip-triggers " .. what,
     ("  on %s: %s -e %s && %s --binary-mode --database=%s <%s"):format(primary, client,
       quoted("CREATE DATABASE " .. identifier(side)), client, quoted(side), file),
+    ("A dump changes a few values, such as a FLOAT with more than 6 digits; %s keeps the exact ones. Before clients "
+      .. "write to the copy, CHECKSUM TABLE on both servers shows whether it is exact."):format(spare),
   } do
     lines[#lines + 1] = line
   end

@@ -105,4 +105,24 @@ copy_back() {
   holds "its trigger is back" wait_until has_counts db2 "3 2 4"
 }
 
-run_cases refusals stopped without_data without_login other_options copy_back
+checksum() { sql "$1" "CHECKSUM TABLE $2" | cut -f 2; }
+# The run says that CHECKSUM TABLE shows whether a copy is exact.
+rounded_copy() {
+  local value
+  for value in 116.5 116.40739; do
+    backed_up
+    sql db1 "CREATE TABLE app.place (id INT PRIMARY KEY, longitude FLOAT, name TEXT); INSERT INTO app.place VALUES (1, $value, 'a')"
+    recover --before "$(commit db1 'DROP TABLE app.place')"
+    exits 0 "a recovery before a DROP"
+    holds "it warns of FLOAT" grep -q 'FLOAT with more than 6 digits.*CHECKSUM TABLE' "$TMPDIR/stdout" "$TMPDIR/stderr"
+    dump_for_db1 dump
+    follow db1 "database=app <"
+    if [[ $value == 116.5 ]]; then
+      same "the checksum of an exact copy" "$(checksum db3 app.place)" "$(checksum db1 app.place)"
+    else
+      holds "a rounded copy has another checksum" test "$(checksum db3 app.place)" != "$(checksum db1 app.place)"
+    fi
+  done
+}
+
+run_cases refusals stopped without_data without_login other_options copy_back rounded_copy
