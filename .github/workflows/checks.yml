@@ -32,3 +32,5 @@ jobs:
       - run: make ${{ matrix.target }}
         env:
           LINT_SINCE: ${{ github.event.pull_request.base.sha }} # empty for a push
+      - if: matrix.target == 'test' # it has tried only a sample of the cases of its most expensive tests
+        run: tools/run-tests release:exhaustive
