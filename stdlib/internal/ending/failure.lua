@@ -25,6 +25,7 @@ local text = native.internal("front/text")
 local failure = {}
 
 local MOST_NAMED, MOST_CHANGES = 20, 5
+local LONGEST_CALL, KEPT_OF_CALL = 400, 80
 --- The questions that say no more than the error of their change (procedure/doubt.lua, procedure/continuation.lua).
 local PLAIN_DOUBTS = { '" did not finish, and what it sent', '" has a change that is not repeatable' }
 
@@ -187,6 +188,17 @@ local function state_of(change)
   return change.error and "failed" or "done"
 end
 
+--- A call with a whole script would push the error off the screen. Its arguments are at its end.
+---@param call string
+---@return string
+local function shortened(call)
+  if #call <= LONGEST_CALL then return call end
+  -- Neither end keeps a part of a UTF-8 character.
+  local head = call:sub(1, KEPT_OF_CALL):gsub("[\194-\244][\128-\191]*$", "")
+  local tail = call:sub(-KEPT_OF_CALL):gsub("^[\128-\191]+", "")
+  return ("%s <%d more bytes> %s"):format(head, #call - #head - #tail, tail)
+end
+
 --- The step, and those of its changes and their output that `said` lacks.
 ---@param run history.Run
 ---@param step table
@@ -205,6 +217,7 @@ local function step_lines(run, step, said, facts)
     local is_said = change == last and change.error and not change.description and not facts.is_verbose
       and (has(said, call) or has(said, "[" .. change.error.code .. "]")
         and (is_of_command(change.error.code) or has(said, "; statement: ")))
+    if not facts.is_verbose then call = shortened(call) end
     lines[#lines + 1] = not is_said and ("  %s: %s%s"):format(state_of(change), call,
       i <= step.earlier_changes and " (in an earlier attempt)" or "") or nil
   end

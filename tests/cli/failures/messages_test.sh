@@ -275,6 +275,16 @@ ctx:step("add an index", function() db:execute "CREATE INDEX by_day ON shop.ordr
 wait_until test -S "$SITE/mysql.sock"
 fails run deploy.lua --hosts web1
 
+situation "A step fails after a long script"
+deploy 'ctx:step("migrate", function()
+  host:run { "sh", "-c", (": 迁移订单表; "):rep(40) .. "echo \"$0 is locked\" >&2", "orders" }
+  ctx:fail("the table has not been migrated")
+end)'
+fails run deploy.lua --hosts web1
+rm -rf "$OPSHOST_STATE"
+run run --verbose deploy.lua --hosts web1
+same "the lines of the script with --verbose" 40 "$(grep -m 1 '^  done: ' "$TMPDIR/stderr" | grep -o 迁移订单表 | wc -l)"
+
 [[ ${SCREENS:-} != write ]] || cp "$TMPDIR/messages" "$here/messages.txt"
 same "the text" "$(cat "$here/messages.txt")" "$(cat "$TMPDIR/messages")"
 finish
