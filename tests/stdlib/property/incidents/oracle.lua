@@ -27,7 +27,9 @@ end
 
 --- The obstacles that a rollback has listed.
 function oracle.obstacles(report)
-  return type(report.error) == "table" and (report.error.detail or {}).obstacles or {}
+  local detail = type(report.error) == "table" and report.error.detail
+  -- JSON's null is no table, but is true.
+  return type(detail) == "table" and detail.obstacles or {}
 end
 
 local function first_change(result)

@@ -5,7 +5,7 @@ set -euo pipefail
 source "$OPSHOST_SOURCE/tests/products/mysql_ha/lab/backups/support.sh"
 
 backup() { ha backup --from db1; }
-manifests() { find "$REPOSITORY" -name manifest.json 2>/dev/null | wc -l; }
+manifests() { if [[ -d $REPOSITORY ]]; then find "$REPOSITORY" -name manifest.json | wc -l; else echo 0; fi; }
 leftovers() {
   local host
   for host in db1 db2 db3; do
@@ -164,9 +164,5 @@ END
 }
 
 new_cluster
-(($#)) || set -- cut_backups cut_recoveries cut_network full_disk closed_port used_port long_route sudo_login
-for case; do
-  use_repository "host = 'db2'"
-  "$case"
-done
-finish
+before_each_case() { use_repository "host = 'db2'"; }
+run_cases cut_backups cut_recoveries cut_network full_disk closed_port used_port long_route sudo_login
