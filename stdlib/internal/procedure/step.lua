@@ -100,6 +100,7 @@ end
 
 -- `by`: who skipped the step.
 local function finish(step, state, seen, value, by)
+  tracked.release_step(step.path)
   record_with("end", { path = step.path, state = state, seen = seen, by = by }, value)
   tracked.unended[step.path] = nil
   tell(step, state == "already" and "already done" or state)

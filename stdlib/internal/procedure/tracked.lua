@@ -23,7 +23,7 @@ tracked.command_stores = {}
 ---@type table<string, { step: table, failure: any, is_running: boolean? }?>
 tracked.unended = {}
 
---- The steps that this process has begun or continued, by path.
+--- The steps that this process has begun or continued, by path. A finished one stays only for an open command.
 ---@type table<string, table?>
 local known_steps = {}
 --- The ids of the commands that do not run any more, and whose hosts have no result.
@@ -168,6 +168,12 @@ end
 --- Call it for each step that may send a command.
 ---@param step table
 function tracked.note_step(step) known_steps[step.path] = step end
+
+--- Call it before a step is recorded as finished. A run may have 100,000 steps, and each one holds its functions.
+---@param path string
+function tracked.release_step(path)
+  if known_steps[path] and native.steps_with_open_commands(path)[1] ~= path then known_steps[path] = nil end
+end
 
 --- Queries all tracked commands and waits for running ones, within the step's timeout or `timeout`. Raises the error of
 --- a failed command, as the step's own run would have. True: the step's work is done, and only its goal must be

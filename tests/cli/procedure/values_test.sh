@@ -112,4 +112,19 @@ touch let
 run resume last
 exits 0 "resumed with that fact"
 holds "the keys are the same bytes" grep -qx '1 2' sizes
+
+rm -rf state
+procedure 'local captured = setmetatable({}, { __mode = "k" })
+for i = 1, 100 do
+  local own = {}
+  captured[own] = true
+  ctx:step("step " .. i, { run = function() own.has_run = true end })
+end
+collectgarbage()
+local count = 0
+for _ in pairs(captured) do count = count + 1 end
+print(count < 10 and "released" or count)'
+run run p.lua
+exits 0 "100 steps"
+same "what the functions of finished steps without an undo have captured" released "$(cat "$TMPDIR/stdout")"
 finish
