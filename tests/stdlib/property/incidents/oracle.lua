@@ -28,7 +28,7 @@ end
 --- The obstacles that a rollback has listed.
 function oracle.obstacles(report)
   local detail = type(report.error) == "table" and report.error.detail
-  -- JSON's null is no table, but is true.
+  -- An error without details has JSON's null there, which is a userdata value and not nil.
   return type(detail) == "table" and detail.obstacles or {}
 end
 
