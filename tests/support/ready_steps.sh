@@ -129,3 +129,13 @@ survives_every_kill() {
   resumed_until rolled_back --rollback
   same "the state" "$before" "$(picture)"
 }
+# rollback_survives_every_kill: the same after an undisturbed run, and without keeps_promises.
+rollback_survives_every_kill() {
+  afresh
+  before=$(picture)
+  long run p.lua
+  exits 0 "the run"
+  : >points
+  resumed_until rolled_back --rollback
+  same "the state after the rollback" "$before" "$(picture)"
+}

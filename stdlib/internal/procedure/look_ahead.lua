@@ -65,10 +65,10 @@ end
 ---@return table<string, true?>  the items that have an obstacle whose change is still in effect
 local function look(undos, scope_of)
   local blocked_items, unreachable = {}, {}
+  local lacks_earlier_effect = false
   for _, undo in ipairs(undos) do
     local record, item = native.step_state(undo.path), look_ahead.item_of(undo)
-    -- The command of an undo that was cut off may still be at work.
-    if (undo.options or {}).is_ready_step and not unreachable[item or ""] and (record or {}).state ~= "begun" then
+    if (undo.options or {}).is_ready_step and not unreachable[item or ""] then
       local findings, ok, failure = obstacles.watch(undo, frames.scoped, scope_of(undo), undo.options.undo, undo.value,
         undo.s)
       if not ok and native.is_stop(failure) and failure.code ~= "plan.unknown" then error(failure, 0) end
@@ -76,8 +76,17 @@ local function look(undos, scope_of)
       if not ok and native.is_error(failure) and NO_ANSWER[failure.code:match("[^.]*$")] then
         unreachable[item or ""] = true
       end
+      -- An interrupted undo is planned too, because later undos may need its effect. But its command may still be
+      -- running, and a half-restored state is no obstacle: the undo waits for the command, and then checks again.
+      local is_interrupted = record ~= nil and record.state == "begun"
+      if is_interrupted and (not ok or findings.met[1]) then
+        lacks_earlier_effect = true
+        obstacles.expected[findings.step] = true
+        findings.met = {}
+      end
       look_ahead.judge(findings)
       for _, obstacle in ipairs(findings.met) do
+        if lacks_earlier_effect then obstacle.is_uncertain = true end
         obstacles.expected[findings.step] = true
         forbids_keeping = forbids_keeping or findings.forbids_keeping
         if not text.find(ahead, obstacle.what, "what") then table.insert(ahead, obstacle) end
