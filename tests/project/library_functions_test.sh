@@ -32,7 +32,7 @@ broken() {
 }
 
 # The number guards against a list that misses most functions of its release.
-for entry in cf2f6ff:90 8b391838:500 2aae08a1:500 119ac101:500 f468e618:500; do
+for entry in cf2f6ff:90 8b391838:500 2aae08a1:500 119ac101:500 f468e618:500 bb1efc02:500; do
   release=${entry%:*} least=${entry#*:}
   mkdir "$release"
   if ! git -c safe.directory='*' -C "$OPSHOST_SOURCE" archive "$release:scripts" | tar -xC "$release"; then
