@@ -7,12 +7,25 @@
 #include <fstream>
 #include <iterator>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "bindings/local/files/files.hpp"
 #include "tests/bindings/local/support.hpp"
 
 namespace opshost::local::test {
+
+/// Gives the calling thread mounts that no other thread sees.
+inline bool enter_private_mounts() {
+  return unshare(CLONE_NEWNS) == 0 && mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) == 0;
+}
+
+/// False also for root in a default container or in a chroot.
+inline bool may_mount() {
+  bool is_allowed = false;
+  std::thread([&is_allowed] { is_allowed = enter_private_mounts(); }).join();
+  return is_allowed;
+}
 
 struct FileFixture : Fixture {
   TempFolder folder;
@@ -57,8 +70,7 @@ struct FileFixture : Fixture {
   /// The file thread alone sees a small file system at the path.
   void mount_for_file_thread(const std::string& path, unsigned long flags, const std::string& options) {
     const bool mounted = loop.run(loop.threads.run_file_work(call, [=] {
-      return unshare(CLONE_NEWNS) == 0 && mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) == 0 &&
-             mount("opshost-test", path.c_str(), "tmpfs", flags, options.c_str()) == 0;
+      return enter_private_mounts() && mount("opshost-test", path.c_str(), "tmpfs", flags, options.c_str()) == 0;
     }));
     REQUIRE(mounted);
   }

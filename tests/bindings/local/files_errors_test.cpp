@@ -138,7 +138,7 @@ TEST_CASE_FIXTURE(FileErrors, "a directory that is not empty takes more to delet
               in_quotes("here") + " is not empty: it has \"a\", \"b\"; recursive = true deletes it with its content");
 }
 
-TEST_CASE_FIXTURE(FileErrors, "delete stops before what is mounted" * doctest::skip(!is_root())) {
+TEST_CASE_FIXTURE(FileErrors, "delete stops before what is mounted" * doctest::skip(!may_mount())) {
   ::mkdir((folder / "tree").c_str(), 0755);
   ::mkdir((folder / "tree/disk space").c_str(), 0755);
   put("tree/file", "x");
@@ -173,7 +173,7 @@ TEST_CASE_FIXTURE(FileErrors, "what we may not" * doctest::skip(!is_root())) {
       "root may not look at " + in_quotes("closed/file") + " (" + in_quotes("closed") + " has mode 0700, " + owned);
 }
 
-TEST_CASE_FIXTURE(FileErrors, "a full file system keeps the old content" * doctest::skip(!is_root())) {
+TEST_CASE_FIXTURE(FileErrors, "a full file system keeps the old content" * doctest::skip(!may_mount())) {
   ::mkdir((folder / "small").c_str(), 0755);
   mount_for_file_thread(folder / "small", 0, "size=64k");
   write(folder / "small/file", "old");
@@ -185,7 +185,7 @@ TEST_CASE_FIXTURE(FileErrors, "a full file system keeps the old content" * docte
   CHECK(list(folder / "small") == std::vector<std::string>{"file"});
 }
 
-TEST_CASE_FIXTURE(FileErrors, "a read-only file system" * doctest::skip(!is_root())) {
+TEST_CASE_FIXTURE(FileErrors, "a read-only file system" * doctest::skip(!may_mount())) {
   ::mkdir((folder / "fixed").c_str(), 0755);
   mount_for_file_thread(folder / "fixed", MS_RDONLY, "size=64k");
   const std::string rest =
