@@ -13,5 +13,6 @@ ignore = {
 -- The Lua half of the host runs before the sandbox is closed.
 files["stdlib/internal"] = { std = "luajit" }
 files["tools/declarations"] = { std = "luajit" }
+files["tools/embed"] = { std = "luajit" }
 files["bindings/*/lua"] = { std = "luajit" }
 files["bindings/*/lua/init.lua"] = { std = "opshost" }

@@ -12,8 +12,8 @@ function(opshost_embedded_name out file)
 endfunction()
 
 # opshost_embed_lua(<target>): creates a library with the built-in Lua, its data files and the help topics;
-# host/runtime/lua/source/embedded.hpp reads them. It uses .incbin, so a changed Lua file needs only the assembler and a
-# link.
+# host/runtime/lua/source/embedded.hpp reads them. A changed Lua file needs only luajit, the assembler and a link.
+# The bytecode is the same for x86-64 and arm64, so a cross build uses this machine's luajit.
 function(opshost_embed_lua target)
   set(inputs "")
   set(names "")
@@ -33,35 +33,26 @@ function(opshost_embed_lua target)
   endforeach()
   list(SORT names COMPARE STRING)
 
-  set(assembly ".section .rodata\n")
-  set(symbols "")
-  set(entries "")
-  set(number 0)
+  set(lines "")
   foreach(name IN LISTS names)
-    set(symbol opshost_embedded_${number})
-    string(APPEND assembly ".global ${symbol}, ${symbol}_end\n${symbol}:\n.incbin \"${source_of_${name}}\"\n${symbol}_end:\n.byte 0\n")
-    string(APPEND symbols "extern const char ${symbol}[], ${symbol}_end[];\n")
-    string(APPEND entries "    {\"${name}\", {${symbol}, ${symbol}_end}},\n")
-    math(EXPR number "${number} + 1")
+    string(APPEND lines "${name}\t${source_of_${name}}\n")
   endforeach()
-  string(APPEND assembly ".section .note.GNU-stack,\"\",%progbits\n")
-
   set(folder "${CMAKE_CURRENT_BINARY_DIR}/${target}")
-  file(CONFIGURE OUTPUT "${folder}/bytes.S" CONTENT "${assembly}" @ONLY)
-  file(CONFIGURE OUTPUT "${folder}/table.cpp" @ONLY CONTENT
-"#include \"host/runtime/lua/source/embedded.hpp\"
-#include <array>
-extern \"C\" {
-${symbols}}
-namespace opshost {
-std::span<const EmbeddedFile> embedded_files() {
-  static const std::array<EmbeddedFile, ${number}> files{{
-${entries}  }};
-  return files;
-}
-}  // namespace opshost
-")
-  set_source_files_properties("${folder}/bytes.S" PROPERTIES OBJECT_DEPENDS "${inputs}")
-  add_library(${target} STATIC "${folder}/bytes.S" "${folder}/table.cpp")
-  target_link_libraries(${target} PUBLIC opshost_options)
+  file(CONFIGURE OUTPUT "${folder}/files.txt" CONTENT "@lines@" @ONLY)
+
+  find_program(LUAJIT luajit HINTS "${luajit_PREFIX}/bin" REQUIRED)
+  set(tool "${CMAKE_SOURCE_DIR}/tools/embed")
+  add_custom_command(OUTPUT "${folder}/blob" COMMENT "Compiling the built-in Lua" VERBATIM
+    COMMAND "${LUAJIT}" -E "${tool}/main.lua" "${folder}/files.txt" "${folder}/blob"
+    DEPENDS "${LUAJIT}" "${tool}/main.lua" "${tool}/bytecode.lua" "${folder}/files.txt" ${inputs})
+
+  file(CONFIGURE OUTPUT "${folder}/blob.S" @ONLY CONTENT [[
+.section .rodata
+.global opshost_embedded_blob
+opshost_embedded_blob:
+.incbin "@folder@/blob"
+.section .note.GNU-stack,"",%progbits
+]])
+  set_source_files_properties("${folder}/blob.S" PROPERTIES OBJECT_DEPENDS "${folder}/blob")
+  add_library(${target} STATIC "${folder}/blob.S")
 endfunction()

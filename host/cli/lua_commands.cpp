@@ -10,6 +10,7 @@
 #include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/lua/protect.hpp"
 #include "host/runtime/lua/sandbox/sandbox.hpp"
+#include "host/runtime/lua/source/embedded.hpp"
 #include "host/runtime/lua/source/manifests.hpp"
 #include "host/runtime/natives/declared.hpp"
 #include "host/runtime/natives/natives.hpp"
@@ -141,8 +142,8 @@ void add_lua_commands(std::vector<Command>& commands, const Modules& modules) {
   const std::unique_ptr<lua_State, void (*)(lua_State*)> state(luaL_newstate(), lua_close);
   // Without memory or random bytes. The commands that remain report the cause.
   if (!state) return;
-  const auto text = lua::embedded_text("internal/commands/declared.lua");
-  if (luaL_loadbuffer(state.get(), text.data(), text.size(), "=declared") != 0 || lua_pcall(state.get(), 0, 1, 0) != 0)
+  const auto file = embedded_file("internal/commands/declared.lua");
+  if (load_embedded(state.get(), file, "=[opshost] commands/declared") != 0 || lua_pcall(state.get(), 0, 1, 0) != 0)
     throw Error("internal.declaration", lua_tostring(state.get(), -1));
   consume_list(state.get(), [&](int index) {
     const auto before = std::ranges::find(commands, lua::field_text(state.get(), index, "after"), &Command::name);

@@ -44,7 +44,7 @@ Any program_facts() {
 
 Any embedded_below(const std::string& prefix) {
   ValueList files;
-  for (const auto& [path, text] : embedded_files()) {
+  for (const auto& [path, text, bytecode] : embedded_files()) {
     if (!path.starts_with(prefix)) continue;
     files.emplace_back(ValueMap{{"path", std::string(path.substr(prefix.size()))}, {"text", std::string(text)}});
   }

@@ -7,7 +7,7 @@
 #include "host/runtime/lua/integer_formats.hpp"
 #include "host/runtime/lua/protect.hpp"
 #include "host/runtime/lua/sandbox/sandbox.hpp"
-#include "host/runtime/lua/source/script_files.hpp"
+#include "host/runtime/lua/source/embedded.hpp"
 
 namespace opshost::lua {
 
@@ -21,8 +21,7 @@ void push_library(lua_State* state) {
   lua_rawget(state, LUA_REGISTRYINDEX);
   if (!lua_isnil(state, -1)) return;
   lua_pop(state, 1);
-  const auto text = embedded_text("internal/cdata.lua");
-  if (luaL_loadbuffer(state, text.data(), text.size(), "=[opshost] cdata") != 0) lua_error(state);
+  if (load_embedded(state, embedded_file("internal/cdata.lua"), "=[opshost] cdata") != 0) lua_error(state);
   push_natives(state);
   lua_pushcfunction(state, luaopen_ffi);
   lua_pushliteral(state, "ffi");

@@ -12,6 +12,7 @@
 #include "host/runtime/lua/protect.hpp"
 #include "host/runtime/lua/sandbox/sandbox.hpp"
 #include "host/runtime/lua/sandbox/string_functions.hpp"
+#include "host/runtime/lua/source/embedded.hpp"
 #include "host/runtime/lua/source/script_files.hpp"
 
 namespace opshost::lua {
@@ -90,8 +91,7 @@ void Vm::run_prelude(AddNatives add_natives) {
   push_null(state_);
   lua_setfield(state_, natives, "null");
 
-  const auto prelude = embedded_text("internal/prelude.lua");
-  if (luaL_loadbuffer(state_, prelude.data(), prelude.size(), "=[opshost] prelude") != 0) lua_error(state_);
+  if (load_embedded(state_, embedded_file("internal/prelude.lua"), "=[opshost] prelude") != 0) lua_error(state_);
   lua_pushvalue(state_, natives);
   lua_pushvalue(state_, globals);
   lua_call(state_, 2, 0);

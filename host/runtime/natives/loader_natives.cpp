@@ -8,6 +8,7 @@
 #include "host/runtime/lua/memory/c_stack.hpp"
 #include "host/runtime/lua/sandbox/globals.hpp"
 #include "host/runtime/lua/sandbox/sandbox.hpp"
+#include "host/runtime/lua/source/embedded.hpp"
 #include "host/runtime/lua/source/script_files.hpp"
 #include "host/runtime/lua/source/syntax_help.hpp"
 #include "host/runtime/lua/vm.hpp"
@@ -17,16 +18,14 @@ namespace opshost::lua {
 
 namespace {
 
-struct TextReader {
-  std::string_view text;
-};
-
-const char* next_part(lua_State*, void* reader, std::size_t* size) {
-  auto& part = *static_cast<TextReader*>(reader);
-  *size = part.text.size();
-  const char* data = part.text.data();
-  part.text = {};
-  return *size > 0 ? data : nullptr;
+/// Like luaL_loadbufferx. A user's file can have the name of a built-in script, so the text decides whether the
+/// built-in bytecode is used.
+int load_script(lua_State* state, std::string_view text, const char* chunk_name, const char* mode) {
+  if (const std::string_view name = chunk_name; name.starts_with("@scripts/")) {
+    const auto built_in = embedded_file(name.substr(1));
+    if (built_in.text == text) return load_embedded(state, built_in, chunk_name);
+  }
+  return luaL_loadbufferx(state, text.data(), text.size(), chunk_name, mode);
 }
 
 /// Replaces the syntax error on top of the stack by one with a hint and without secrets.
@@ -41,9 +40,8 @@ void explain_syntax(lua_State* state, std::string_view source) {
 int load(lua_State* state) {
   const auto text = view_at(state, 1);
   const char* chunk_name = luaL_checkstring(state, 2);
-  TextReader reader{text};
   const char* mode = Vm::of(state).options().unsafe_lua ? "bt" : "t";
-  if (lua_loadx(state, next_part, &reader, chunk_name, mode) == 0) return 1;
+  if (load_script(state, text, chunk_name, mode) == 0) return 1;
   explain_syntax(state, text);
   lua_pushnil(state);
   lua_insert(state, -2);
@@ -78,14 +76,14 @@ int push_script(lua_State* state, const ScriptSource& source) {
 
 /// Pushes a module of opshost: its C++ functions and those that the stdlib file of that name adds.
 int push_own_module(lua_State* state, const std::string& name) {
-  const auto text = embedded_text(stdlib_path(name));
+  const auto file = embedded_file(stdlib_path(name));
   lua_pushliteral(state, "binding");
-  if (text.empty()) {
+  if (file.text.empty()) {
     push_module(state, *ModuleList::of(state).find(name));
     return 2;
   }
   const std::string chunk_name = std::string(kInternalChunk) + " " + name;
-  if (luaL_loadbuffer(state, text.data(), text.size(), chunk_name.c_str()) != 0) lua_error(state);
+  if (load_embedded(state, file, chunk_name.c_str()) != 0) lua_error(state);
   push_natives(state);
   lua_call(state, 1, 1);
   if (lua_isnil(state, -1)) {
@@ -152,9 +150,9 @@ int internal(lua_State* state) {
   lua_pushfstring(state, "opshost/%s", name);
   lua_rawget(state, lua_upvalueindex(1));
   if (!lua_isnil(state, -1)) return 1;
-  const auto text = embedded_text(std::string("internal/") + name + ".lua");
+  const auto file = embedded_file(std::string("internal/") + name + ".lua");
   lua_pushfstring(state, "%s %s", kInternalChunk, name);
-  if (luaL_loadbuffer(state, text.data(), text.size(), lua_tostring(state, -1)) != 0) return lua_error(state);
+  if (load_embedded(state, file, lua_tostring(state, -1)) != 0) return lua_error(state);
   push_natives(state);
   lua_call(state, 1, 1);
   lua_pushfstring(state, "opshost/%s", name);
@@ -180,8 +178,7 @@ void add_loader_natives(lua_State* state) {
 }
 
 bool load_chunk(lua_State* state, const std::string& text, const std::string& chunk_name) {
-  TextReader reader{text};
-  if (lua_loadx(state, next_part, &reader, chunk_name.c_str(), "t") != 0) {
+  if (load_script(state, text, chunk_name.c_str(), "t") != 0) {
     explain_syntax(state, text);
     return false;
   }

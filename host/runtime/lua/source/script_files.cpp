@@ -200,13 +200,7 @@ std::vector<ScriptFolder>& project_folders() {
 
 }  // namespace
 
-std::string_view embedded_text(std::string_view path) {
-  const auto files = embedded_files();
-  const auto found =
-      std::lower_bound(files.begin(), files.end(), path,
-                       [](const EmbeddedFile& file, std::string_view wanted) { return file.path < wanted; });
-  return found != files.end() && found->path == path ? found->text : std::string_view();
-}
+std::string_view embedded_text(std::string_view path) { return embedded_file(path).text; }
 
 std::vector<std::string> stdlib_modules() {
   constexpr std::string_view kFolder = "stdlib/";
