@@ -4,8 +4,31 @@ set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g")
-set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG -D_FORTIFY_SOURCE=2 -fstack-protector-strong")
+set(CMAKE_CXX_FLAGS_RELEASE "-O1 -DNDEBUG -D_FORTIFY_SOURCE=2 -fstack-protector-strong")
 set(CMAKE_CXX_FLAGS_SANITIZE "-O1 -g1")
+
+# Most of our code runs once or waits for a server, and compiles a third faster with -O1. These sources get -O2: they
+# work on each byte, row or call, and `make bench` measures them.
+set(OPSHOST_HOT_SOURCES "^host/runtime/(base|declare|fiber|json|lua)/")
+function(opshost_optimise_fully source)
+  if(CMAKE_BUILD_TYPE STREQUAL Release)
+    # g++ 12 accepts a precompiled header of a lower optimisation level, and can then crash.
+    set_source_files_properties("${source}" PROPERTIES SKIP_PRECOMPILE_HEADERS ON
+      COMPILE_OPTIONS "-O2;$<$<CXX_COMPILER_ID:GNU>:-finline-functions-called-once>")
+  endif()
+endfunction()
+
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  # Inlining every function that has one caller makes huge functions, which are slow to compile.
+  add_compile_options($<$<CONFIG:Release,Sanitize>:-fno-inline-functions-called-once>)
+  # g++ spends a tenth of its time in its garbage collector. With this it first collects at 1 GiB.
+  cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
+  cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
+  math(EXPR mib_per_core "${memory_mib} / ${cores}")
+  if(mib_per_core GREATER 3000)
+    add_compile_options(--param=ggc-min-heapsize=524288)
+  endif()
+endif()
 
 find_program(CCACHE ccache)
 if(CCACHE)
@@ -96,21 +119,26 @@ function(opshost_precompile target)
 endfunction()
 
 # Unity build: compiles several sources as one file, because most of g++'s work is the same for each. The sources of a
-# group belong to one component: a binding, a folder of the runtime or of the command line. So adding a file leaves the
-# groups of other components unchanged. `module.cpp` files stay separate, because they are long and often edited.
-set(OPSHOST_UNITY_FILES 20)
+# group belong to one component: a binding, the command line, the hot part of the runtime, or its other part. So adding
+# a file leaves the groups of other components unchanged.
+set(OPSHOST_UNITY_FILES 45)
 function(opshost_unite target)
-  if(NOT OPSHOST_UNITY)
-    return()
-  endif()
-  set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
+  set_target_properties(${target} PROPERTIES UNITY_BUILD ${OPSHOST_UNITY} UNITY_BUILD_MODE GROUP)
   get_target_property(sources ${target} SOURCES)
-  list(FILTER sources EXCLUDE REGEX "/module\\.cpp$")
   set(components "")
   foreach(source IN LISTS sources)
     file(RELATIVE_PATH path "${CMAKE_SOURCE_DIR}" "${source}")
-    string(REGEX MATCH "^(tests/)?(bindings/[^/]+/|host/[^/]+/([^/]+/)?|[^/]+/)" component "${path}")
+    if(NOT OPSHOST_UNITY)
+      if(path MATCHES "${OPSHOST_HOT_SOURCES}")
+        opshost_optimise_fully("${source}")
+      endif()
+      continue()
+    endif()
+    string(REGEX MATCH "^(tests/)?(bindings/[^/]+/|host/[^/]+/|[^/]+/)" component "${path}")
     string(MAKE_C_IDENTIFIER "${component}" component)
+    if(path MATCHES "${OPSHOST_HOT_SOURCES}")
+      string(APPEND component hot_)
+    endif()
     list(APPEND components ${component})
     list(APPEND in_${component} "${source}")
   endforeach()
@@ -124,6 +152,11 @@ function(opshost_unite target)
       math(EXPR group "${index} * ${groups} / ${count}")
       math(EXPR index "${index} + 1")
       set_source_files_properties("${source}" PROPERTIES UNITY_GROUP "${component}${group}")
+      if(component MATCHES "_hot_$")
+        # On the generated file, because CMake takes a source with options of its own out of its group.
+        set(united "${CMAKE_CURRENT_BINARY_DIR}/CMakeFiles/${target}.dir/Unity/unity_${component}${group}_cxx.cxx")
+        opshost_optimise_fully("${united}")
+      endif()
     endforeach()
   endforeach()
 endfunction()

@@ -37,6 +37,8 @@ if(OPSHOST_TESTS)
   opshost_headers(doctest doctest/doctest.h)
 endif()
 target_link_libraries(opshost_boost INTERFACE Threads::Threads)
+# Otherwise each file compiles the scheduler and the reactor again. host/runtime/fiber/asio.cpp has them.
+target_compile_definitions(opshost_boost INTERFACE BOOST_ASIO_SEPARATE_COMPILATION)
 
 # Debian has no static spdlog, and from 13 on no static libfmt, so compile their headers for static builds.
 add_library(opshost_spdlog INTERFACE)

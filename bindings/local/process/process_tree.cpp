@@ -61,7 +61,7 @@ std::optional<ProcessEntry> find_process(pid_t pid) {
   const std::string path = "/proc/" + std::to_string(pid) + "/stat";
   const Descriptor file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
   std::array<char, 1024> buffer{};
-  const auto size = file ? read(file.get(), buffer.data(), buffer.size()) : -1;
+  const auto size = file ? ::read(file.get(), buffer.data(), buffer.size()) : -1;
   if (size <= 0) return std::nullopt;
   const std::string_view text(buffer.data(), static_cast<std::size_t>(size));
   const std::size_t open_at = text.find('(');

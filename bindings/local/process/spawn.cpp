@@ -217,7 +217,7 @@ Spawned spawn(SpawnRequest request) {
 
 std::optional<SpawnFailure> spawn_failure(const Descriptor& report) {
   SpawnFailure failure;
-  const auto size = read(report.get(), &failure, sizeof failure);
+  const auto size = ::read(report.get(), &failure, sizeof failure);
   if (size != static_cast<ssize_t>(sizeof failure)) return std::nullopt;
   return failure;
 }

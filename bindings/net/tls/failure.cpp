@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <boost/asio/ssl/error.hpp>
+#include <boost/asio/ssl/impl/error.ipp>  // once for all files (BOOST_ASIO_SEPARATE_COMPILATION)
 #include <string_view>
 
 #include "bindings/net/tls/context.hpp"

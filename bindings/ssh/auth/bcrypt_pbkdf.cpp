@@ -13,7 +13,7 @@ namespace opshost::ssh {
 
 namespace {
 
-constexpr std::size_t kBlock = 32;
+constexpr std::size_t kBcryptBlock = 32;
 constexpr int kExpansions = 64;
 
 std::string sha512(std::string_view bytes) {
@@ -34,7 +34,7 @@ std::string bcrypt_hash(std::string_view pass_digest, std::string_view salt_dige
     cipher.expand(pass_digest);
   }
   WireReader text("OxychromaticBlowfishSwatDynamite");
-  std::array<std::uint32_t, kBlock / 4> words{};
+  std::array<std::uint32_t, kBcryptBlock / 4> words{};
   for (auto& word : words) word = text.uint32();
   for (std::size_t i = 0; i < words.size(); i += 2) {
     for (int times = 0; times < kExpansions; ++times) cipher.encrypt(words[i], words[i + 1]);
@@ -51,7 +51,7 @@ std::string bcrypt_hash(std::string_view pass_digest, std::string_view salt_dige
 std::string bcrypt_pbkdf(std::string_view passphrase, std::string_view salt, std::uint32_t rounds, std::size_t size) {
   if (passphrase.empty() || salt.empty() || rounds == 0 || size == 0) throw std::invalid_argument("bcrypt_pbkdf");
   const std::string pass_digest = sha512(passphrase);
-  const std::size_t blocks = (size + kBlock - 1) / kBlock;
+  const std::size_t blocks = (size + kBcryptBlock - 1) / kBcryptBlock;
   std::string key(size, '\0');
   for (std::size_t block = 1; block <= blocks; ++block) {
     const std::string counter = WireWriter().uint32(static_cast<std::uint32_t>(block)).take();
@@ -59,10 +59,10 @@ std::string bcrypt_pbkdf(std::string_view passphrase, std::string_view salt, std
     std::string sum = round_hash;
     for (std::uint32_t round = 1; round < rounds; ++round) {
       round_hash = bcrypt_hash(pass_digest, sha512(round_hash));
-      for (std::size_t i = 0; i < kBlock; ++i) sum[i] = static_cast<char>(sum[i] ^ round_hash[i]);
+      for (std::size_t i = 0; i < kBcryptBlock; ++i) sum[i] = static_cast<char>(sum[i] ^ round_hash[i]);
     }
     // Distributes the key's bytes over the blocks in turn.
-    for (std::size_t i = 0; i < kBlock; ++i) {
+    for (std::size_t i = 0; i < kBcryptBlock; ++i) {
       const std::size_t to = i * blocks + (block - 1);
       if (to < size) key[to] = sum[i];
     }

@@ -214,7 +214,7 @@ void LocalProgram::watch(const std::shared_ptr<LocalProgram>& self) {
 // One read of a pipe's capacity, so that a program that writes without end cannot block the loop.
 bool LocalProgram::read_errors() {
   static thread_local std::array<char, 64U * 1024U> buffer;
-  const auto size = read(errors_.native_handle(), buffer.data(), buffer.size());
+  const auto size = ::read(errors_.native_handle(), buffer.data(), buffer.size());
   if (size <= 0) return size < 0 && (errno == EAGAIN || errno == EINTR);
   for (const char letter : std::string_view(buffer.data(), static_cast<std::size_t>(size))) {
     if (letter == '\n') {

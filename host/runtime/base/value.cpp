@@ -15,7 +15,7 @@ namespace {
 /// Limits the recursion; nobody reads deeper tables.
 constexpr int kMaxDepth = 32;
 /// What is shown of each further string once a description is long.
-constexpr std::size_t kShort = 80;
+constexpr std::size_t kShortString = 80;
 
 constexpr std::array<std::string_view, 22> kLuaKeywords{
     "and", "break", "do",  "else", "elseif", "end",    "false",  "for",  "function", "goto",  "if",
@@ -72,7 +72,8 @@ class Describer {
   void operator()(double value) { text_ += number_text(value); }
   void operator()(const std::string& value) {
     if (shown_ == LongString::beginning) {
-      append_beginning(text_, redact(value), text_.size() < max_string_ ? max_string_ : std::min(max_string_, kShort));
+      append_beginning(text_, redact(value),
+                       text_.size() < max_string_ ? max_string_ : std::min(max_string_, kShortString));
     } else if (value.size() > max_string_) {
       text_ += "<" + std::to_string(value.size()) + " bytes>";
     } else {

@@ -141,6 +141,9 @@ int push_raised_unknown(lua_State* state, const PlanUnknown& unknown) {
   return kRaise;
 }
 
+Callable::Callable() = default;
+Callable::~Callable() = default;
+
 void push_callable(lua_State* state, Callable& callable) {
   if (callable.waits) push_waits(state);
   lua_pushlightuserdata(state, &callable);

@@ -15,10 +15,11 @@ namespace opshost::lua {
 
 class Callable : public FunctionInfo {
  public:
-  Callable() = default;
+  // Not inline: the class of each declared function would compile them again.
+  Callable();
   Callable(const Callable&) = delete;
   Callable& operator=(const Callable&) = delete;
-  virtual ~Callable() = default;
+  virtual ~Callable();
 
   /// Runs the call: returns how many results were pushed, or kPark. Throws Error.
   virtual int call(lua_State* state) = 0;
@@ -137,22 +138,40 @@ const T* given(const std::optional<T>& param) {
 }
 
 /// Reserved field names: in any option record, `grace`, `timeout` and `repeatable` change how the host runs the call.
-template <class Params>
-Duration grace_of(const Params& params) {
+struct CallOptions {
   Duration grace{};
-  std::apply(
-      [&](const auto&... param) {
-        (
-            [&] {
-              if constexpr (requires { Duration(given(param)->grace); }) {
-                if (given(param) != nullptr) grace += given(param)->grace;
-              }
-            }(),
-            ...);
-      },
-      params);
-  return grace;
+  std::optional<Duration> timeout{};
+  bool repeatable = false;
+
+  template <class Param>
+  void add([[maybe_unused]] const Param* param) {
+    if constexpr (requires { Duration(param->grace); }) {
+      if (param != nullptr) grace += param->grace;
+    }
+    if constexpr (requires { std::optional<Duration>(param->timeout); }) {
+      if (param != nullptr && std::optional<Duration>(param->timeout)) timeout = param->timeout;
+    }
+    if constexpr (requires { bool(param->repeatable); }) {
+      if (param != nullptr && param->repeatable) repeatable = true;
+    }
+  }
+  /// The call's own timeout; without one, the default of the handle or the function, plus the grace.
+  [[nodiscard]] std::optional<Duration> limit(const FunctionInfo& info, std::optional<Duration> of_handle) const {
+    if (timeout) return timeout;
+    auto usual = of_handle ? of_handle : info.timeout;
+    if (usual) *usual += grace;
+    return usual;
+  }
+};
+
+// Index sequences instead of std::apply, which instantiates a dozen templates for each declared function.
+template <class Params, std::size_t... I>
+CallOptions call_options_of([[maybe_unused]] const Params& params, std::index_sequence<I...>) {
+  CallOptions options;  // NOLINT(misc-const-correctness): const only without parameters
+  (options.add(given(std::get<I>(params))), ...);
+  return options;
 }
+
 /// The handle's default timeout, for calls without their own.
 template <class Self>
 std::optional<Duration> default_timeout_of(const Self& self) {
@@ -161,40 +180,6 @@ std::optional<Duration> default_timeout_of(const Self& self) {
   } else {
     return std::nullopt;
   }
-}
-template <class Params>
-std::optional<Duration> timeout_of(const FunctionInfo& info, std::optional<Duration> handles, const Params& params) {
-  std::optional<Duration> timeout = handles ? handles : info.timeout;
-  if (timeout) *timeout += grace_of(params);
-  std::apply(
-      [&](const auto&... param) {
-        (
-            [&] {
-              if constexpr (requires { std::optional<Duration>(given(param)->timeout); }) {
-                if (given(param) == nullptr) return;
-                if (const std::optional<Duration> wanted = given(param)->timeout) timeout = wanted;
-              }
-            }(),
-            ...);
-      },
-      params);
-  return timeout;
-}
-template <class Params>
-bool repeatable_of(const FunctionInfo& info, const Params& params) {
-  bool repeatable = info.repeatable;
-  std::apply(
-      [&](const auto&... param) {
-        (
-            [&] {
-              if constexpr (requires { bool(given(param)->repeatable); }) {
-                repeatable = repeatable || (given(param) != nullptr && given(param)->repeatable);
-              }
-            }(),
-            ...);
-      },
-      params);
-  return repeatable;
 }
 
 /// True for the parameters of a function that runs a command: only its options have the field `shows_last_line`.
@@ -210,6 +195,7 @@ struct Target {
   using Self = typename Sig::Self;
   static constexpr bool is_method = !std::is_void_v<Self>;
   using SelfPointer = std::conditional_t<is_method, std::shared_ptr<Self>, std::monostate>;
+  using Indexes = std::make_index_sequence<std::tuple_size_v<typename Sig::Params>>;
 
   F function;
   SelfPointer self{};
@@ -219,25 +205,25 @@ struct Target {
   bool read(lua_State* state, const FunctionInfo& info) {
     const bool self_known = read_self(state, info);
     check_argument_count(state, info, lua_gettop(state) - (is_method ? 1 : 0));
-    return read_params(state, info, std::make_index_sequence<std::tuple_size_v<typename Sig::Params>>()) && self_known;
+    return read_params(state, info, Indexes()) && self_known;
   }
 
   template <class... MaybeCall>
   decltype(auto) operator()(MaybeCall&... call) {
-    return std::apply(
-        [&](auto&... param) -> decltype(auto) {
-          if constexpr (!is_method) {
-            return function(call..., std::move(param)...);
-          } else if constexpr (std::is_member_function_pointer_v<F>) {
-            return ((*self).*function)(call..., std::move(param)...);
-          } else {
-            return function.function(call..., std::move(self), std::move(param)...);
-          }
-        },
-        params);
+    return invoke(Indexes(), call...);
   }
 
  private:
+  template <std::size_t... I, class... MaybeCall>
+  decltype(auto) invoke(std::index_sequence<I...>, MaybeCall&... call) {
+    if constexpr (!is_method) {
+      return function(call..., std::move(std::get<I>(params))...);
+    } else if constexpr (std::is_member_function_pointer_v<F>) {
+      return ((*self).*function)(call..., std::move(std::get<I>(params))...);
+    } else {
+      return function.function(call..., std::move(self), std::move(std::get<I>(params))...);
+    }
+  }
   bool read_self([[maybe_unused]] lua_State* state, [[maybe_unused]] const FunctionInfo& info) {
     if constexpr (is_method) return read_one(state, info, 0, 1, self);
     return true;
@@ -287,7 +273,8 @@ class ImmediateCallable final : public Callable {
       return 0;
     } else {
       // If the result is a stream: the timeout of each step.
-      const auto step_timeout = timeout_of(*this, default_timeout_of(target.self), target.params);
+      const auto step_timeout =
+          call_options_of(target.params, typename Target<F>::Indexes()).limit(*this, default_timeout_of(target.self));
       PushResult<std::remove_cvref_t<Result>>::push(state, target(), *this, step_timeout);
       return 1;
     }
@@ -352,7 +339,8 @@ class WaitingCallable final : public Callable {
     const auto operation = std::make_shared<TypedOperation<F>>(context_of(state), *this, function_);
     const bool known = operation->target().read(state, *this);
     const auto& params = operation->target().params;
-    fill_intent(operation->intent(), state, *this, repeatable_of(*this, params));
+    const auto reserved = call_options_of(params, typename Target<F>::Indexes());
+    fill_intent(operation->intent(), state, *this, repeatable || reserved.repeatable);
     if (is_only_planned(state, *this, operation->intent())) {
       if (check && known && !mentions_unknown(state, operation->intent().arguments)) check(params);
       operation->begin_planned();
@@ -360,7 +348,7 @@ class WaitingCallable final : public Callable {
     }
     if (!known) return answer_with_unknown_argument(state, *this);
     const auto handles = default_timeout_of(operation->target().self);
-    auto limit = timeout_of(*this, handles, params);
+    auto limit = reserved.limit(*this, handles);
     // The intent keeps the options as the script gave them.
     if constexpr (kRunsCommand<typename Signature<F>::Params>) {
       auto& options = std::get<1>(operation->target().params);
@@ -371,7 +359,7 @@ class WaitingCallable final : public Callable {
       options.timeout = *limit;
       options.shows_last_line = shows_last_line(state, effect);
     }
-    operation->begin(limit, grace_of(params));
+    operation->begin(limit, reserved.grace);
     return kPark;
   }
 

@@ -14,10 +14,27 @@ void detail::apply(FunctionInfo& info, const Raises& raises) {
   for (const char* code : raises.codes) info.raises.emplace_back(code);
 }
 
-void detail::throw_immediate_change(const char* name) {
-  throw Error("internal.declaration", std::string(name) +
-                                          " is declared as a change but does not wait; a change waits for "
-                                          "its journal record, so it must return an Awaitable");
+std::shared_ptr<Callable> detail::adopt_callable(Callable* created, const Declaration& declaration) {
+  std::shared_ptr<Callable> callable(created);
+  if (declaration.waits) {
+    callable->timeout = kDefaultTimeout;
+  } else if (declaration.effect != Effect::observe) {
+    throw Error("internal.declaration", std::string(declaration.name) +
+                                            " is declared as a change but does not wait; a change waits for "
+                                            "its journal record, so it must return an Awaitable");
+  } else if (declaration.result->kind != Kind::stream) {
+    // Without waiting it cannot have asked a server. A stream can: it is read later.
+    callable->reach = Reach::nothing;
+  }
+  callable->name = declaration.name;
+  callable->doc = declaration.doc;
+  callable->effect = declaration.effect;
+  callable->waits = declaration.waits;
+  callable->result = declaration.result;
+  auto type = declaration.param_types.begin();
+  for (const auto& param : declaration.params)
+    callable->params.push_back({param.name, param.doc, type != declaration.param_types.end() ? *type++ : nullptr});
+  return callable;
 }
 
 Module::Module(std::string name, std::string summary) {

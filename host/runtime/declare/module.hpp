@@ -9,9 +9,11 @@
 //         .change("stop", &Container::stop, {{"options", "how"}}, "Stop it gracefully", Repeatable{});
 //     module.error("docker.not_found", "the engine has no container of that name", "look at engine:containers()");
 //   }
+#include <array>
 #include <functional>
 #include <initializer_list>
 #include <memory>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -80,8 +82,6 @@ struct Example {
 
 namespace detail {
 void apply(FunctionInfo& info, const Raises& raises);
-/// Throws Error("internal.declaration"): a change must return an Awaitable, because it waits for its journal record.
-[[noreturn]] void throw_immediate_change(const char* name);
 inline void apply(FunctionInfo& info, Repeatable) { info.repeatable = true; }
 inline void apply(FunctionInfo& info, Hidden) { info.hidden = true; }
 inline void apply(FunctionInfo& info, const Touches& touches) {
@@ -115,36 +115,36 @@ void apply_to(Callable& callable, const Checks<Check>& checks) {
 inline constexpr Duration kDefaultTimeout = std::chrono::seconds(60);
 
 template <class... P>
-std::vector<const Type*> types_of(std::type_identity<std::tuple<P...>>) {
+std::array<const Type*, sizeof...(P)> types_of(std::type_identity<std::tuple<P...>>) {
   return {&type_of<P>()...};
 }
+
+/// What a declaration says of a function, and what its C++ signature adds.
+struct Declaration {
+  Effect effect;
+  const char* name;
+  const char* doc;
+  std::initializer_list<Param> params;
+  std::span<const Type* const> param_types;
+  const Type* result;
+  bool waits;
+};
+
+/// The part of make_callable that is the same for all functions. Takes the ownership of `created`: std::make_shared
+/// would compile a control block for each signature. Throws Error("internal.declaration") for a change that does not
+/// return an Awaitable, because a change waits for its journal record.
+std::shared_ptr<Callable> adopt_callable(Callable* created, const Declaration& declaration);
 
 template <class F>
 std::shared_ptr<Callable> make_callable(Effect effect, const char* name, F function,
                                         std::initializer_list<Param> params, const char* doc) {
   using Sig = Signature<F>;
   using Awaited = AwaitedResult<typename Sig::Result>;
+  using Typed = std::conditional_t<Awaited::waits, WaitingCallable<F>, ImmediateCallable<F>>;
   static_assert(std::tuple_size_v<typename Sig::Params> < 8, "more parameters than a person can order: use a record");
-  std::shared_ptr<Callable> callable;
-  if constexpr (Awaited::waits) {
-    callable = std::make_shared<WaitingCallable<F>>(function);
-    callable->timeout = kDefaultTimeout;
-  } else {
-    if (effect != Effect::observe) throw_immediate_change(name);
-    callable = std::make_shared<ImmediateCallable<F>>(function);
-    // Without waiting it cannot have asked a server. A stream can: it is read later.
-    if (type_of<typename Awaited::type>().kind != Kind::stream) callable->reach = Reach::nothing;
-  }
-  callable->name = name;
-  callable->doc = doc;
-  callable->effect = effect;
-  callable->waits = Awaited::waits;
-  callable->result = &type_of<typename Awaited::type>();
+  const Type* result = &type_of<typename Awaited::type>();
   const auto types = types_of(std::type_identity<typename Sig::Params>{});
-  auto type = types.begin();
-  for (const auto& param : params)
-    callable->params.push_back({param.name, param.doc, type != types.end() ? *type++ : nullptr});
-  return callable;
+  return adopt_callable(new Typed(function), {effect, name, doc, params, types, result, Awaited::waits});
 }
 }  // namespace detail
 

@@ -41,6 +41,8 @@ struct Operation::PendingCallback {
 Operation::Operation(Context& context, const FunctionInfo& info)
     : Call(context.scheduler->io().get_executor(), *context.blocking), context_(context), info_(info) {}
 
+Operation::~Operation() = default;
+
 void Operation::begin(std::optional<Duration> timeout, Duration grace) {
   timeout_ = timeout;
   unwind_within_ = context_.unwind_within + grace;

@@ -18,6 +18,8 @@ inline constexpr int kRaise = -2;
 class Operation : public Call, public fiber::Waiter, public std::enable_shared_from_this<Operation> {
  public:
   Operation(Context& context, const FunctionInfo& info);
+  // Not inline: the class of each declared function would compile it again.
+  ~Operation() override;
 
   /// The call's description, to be filled before `begin`. It is filled in place: to move its ten strings costs a tenth
   /// of a call that waits.

@@ -125,6 +125,11 @@ std::string default_text(const T& value);
 
 namespace detail {
 std::string text_of_default(const Value& value);
+// No templates, because they would be compiled for each record and field, in each file that uses the record.
+Type named_type(Kind kind, const char* name, const char* doc);
+void add_field(Type& record, const char* name, const char* doc, const Type& type, const FieldTraits& traits,
+               const std::string& default_text);
+
 template <class T>
 Value scalar_default(const T& value) {
   if constexpr (std::is_same_v<T, Duration>) {
@@ -168,17 +173,11 @@ struct TypeOf<T, std::enable_if_t<Record<T>>> {
  private:
   static Type make() {
     const auto [name, doc] = opshost_record_info(static_cast<const T*>(nullptr));
-    Type type{.kind = Kind::record, .name = name, .doc = doc};
+    Type type = detail::named_type(Kind::record, name, doc);
     const T defaults{};
     opshost_record_fields(
         &defaults, [&]<class F>(const char* field, F T::* member, const char* field_doc, const FieldTraits& traits) {
-          const bool is_required = traits.rule == FieldRule::required;
-          type.fields.push_back({.name = field,
-                                 .doc = field_doc,
-                                 .type = &type_of<F>(),
-                                 .required = is_required,
-                                 .default_text = is_required ? std::string() : default_text(defaults.*member),
-                                 .replaced_by = traits.replaced_by});
+          detail::add_field(type, field, field_doc, type_of<F>(), traits, default_text(defaults.*member));
         });
     return type;
   }
@@ -194,7 +193,7 @@ struct TypeOf<T, std::enable_if_t<Enumeration<T>>> {
  private:
   static Type make() {
     const auto [name, doc] = opshost_enum_info(static_cast<const T*>(nullptr));
-    Type type{.kind = Kind::enumeration, .name = name, .doc = doc};
+    Type type = detail::named_type(Kind::enumeration, name, doc);
     opshost_enum_choices(static_cast<const T*>(nullptr),
                          [&](T, const char* choice) { type.choices.emplace_back(choice); });
     return type;

@@ -23,15 +23,6 @@ using Awaitable = boost::asio::awaitable<T>;
 
 /// Starts `work` in a later turn of the loop, never within this call. co_spawn alone does that in Boost 1.74; in 1.83
 /// it starts at once if it is called on the loop.
-template <class Executor>
-void begin_later(const Executor& executor, Awaitable<void> work) {
-#if BOOST_VERSION > 107400
-  asio::post(executor, [executor, work = std::move(work)]() mutable {
-    asio::co_spawn(executor, std::move(work), asio::detached);
-  });
-#else
-  asio::co_spawn(executor, std::move(work), asio::detached);
-#endif
-}
+void begin_later(const asio::any_io_executor& executor, Awaitable<void> work);
 
 }  // namespace opshost

@@ -83,7 +83,7 @@ void Askpass::remove() noexcept {
 
 std::optional<Askpass::Question> Askpass::next_question() {
   std::array<char, 4096> buffer{};
-  const auto size = read(questions_.get(), buffer.data(), buffer.size());
+  const auto size = ::read(questions_.get(), buffer.data(), buffer.size());
   if (size > 0) received_.append(buffer.data(), static_cast<std::size_t>(size));
   const std::size_t end = received_.find('\0');
   if (end == std::string::npos) return std::nullopt;

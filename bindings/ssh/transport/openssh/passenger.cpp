@@ -103,7 +103,8 @@ Awaitable<void> Passenger::read_output(std::shared_ptr<Passenger> self, std::siz
       co_await self->window_grew_.wait();
       continue;
     }
-    const auto size = read(output.native_handle(), buffer.data(), std::min<std::uint64_t>(self->window_, kLargestData));
+    const auto size =
+        ::read(output.native_handle(), buffer.data(), std::min<std::uint64_t>(self->window_, kLargestData));
     if (size < 0 && (errno == EAGAIN || errno == EINTR)) {
       co_await output.async_wait(Stream::wait_read, asio::redirect_error(asio::use_awaitable, error));
       continue;

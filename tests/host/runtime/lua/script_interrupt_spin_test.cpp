@@ -97,7 +97,7 @@ TEST_CASE("Ctrl-C stops a spinning script") {
       std::this_thread::sleep_for(30ms);  // not to synchronise: at whatever point of the spin this meets it
       ::kill(::getpid(), SIGINT);
     });
-    const Outcome outcome = test.outcome(spin + " while true do end");
+    const opshost::Outcome outcome = test.outcome(spin + " while true do end");
     person.join();
     CHECK_FALSE(outcome.returned);
     CHECK(outcome.error.code() == "interrupted");
@@ -112,7 +112,7 @@ TEST_CASE("Ctrl-C stops what waits, and fibers that never look") {
     std::this_thread::sleep_for(30ms);  // as above
     ::kill(::getpid(), SIGTERM);
   });
-  const Outcome outcome = test.outcome(
+  const opshost::Outcome outcome = test.outcome(
       "ops.each({'sleep', 'call', 'spin'}, {on_error = 'collect'}, function(item)\n"
       "  if item == 'sleep' then ops.sleep('1h') end\n"
       "  if item == 'call' then bench.wait('door') end\n"

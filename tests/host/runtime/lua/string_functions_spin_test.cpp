@@ -52,7 +52,7 @@ class Script {
   }
 
   /// With the globals of this test, not in a script's own environment.
-  Outcome run(const std::string& text) {
+  opshost::Outcome run(const std::string& text) {
     lua_State* const state = runtime_.vm().state();
     REQUIRE(luaL_loadbuffer(state, text.data(), text.size(), "=script.lua") == 0);
     return runtime_.run_function({});
@@ -85,7 +85,7 @@ TEST_CASE("each string function stops once it is asked to") {
        }) {
     CAPTURE(call);
     Script script;
-    const Outcome outcome = script.run("interrupted(" + call + ")");
+    const opshost::Outcome outcome = script.run("interrupted(" + call + ")");
     CHECK_FALSE(outcome.returned);
     CHECK(outcome.error.code() == "interrupted");
     CHECK(outcome.error.message() == "interrupted");
@@ -100,7 +100,7 @@ TEST_CASE("a pattern that would run for years is stopped by another thread") {
     request_interrupt(StopReason::interrupted);
   });
   const auto start = std::chrono::steady_clock::now();
-  const Outcome outcome = script.run("return (('b' .. ('a'):rep(300)):gsub('.-.-.-.-.-.-.-.-b', begin))");
+  const opshost::Outcome outcome = script.run("return (('b' .. ('a'):rep(300)):gsub('.-.-.-.-.-.-.-.-b', begin))");
   person.join();
   CHECK_FALSE(outcome.returned);
   CHECK(outcome.error.code() == "interrupted");
@@ -109,7 +109,7 @@ TEST_CASE("a pattern that would run for years is stopped by another thread") {
 
 TEST_CASE("a shielded fiber's string functions end their work") {
   Script script;
-  const Outcome outcome = script.run(R"lua(
+  const opshost::Outcome outcome = script.run(R"lua(
     shield()
     local _, text = interrupted(string.rep, "ab", 1000000)
     local _, place = interrupted(string.find, text .. "needle", "n%a+e$")

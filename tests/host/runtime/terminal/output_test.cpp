@@ -25,8 +25,8 @@ using opshost::write_all;
 using opshost::test::read_until;
 using opshost::test::Redirected;
 
-struct Pipe {
-  Pipe() {
+struct OutputPipe {
+  OutputPipe() {
     std::array<int, 2> ends{};
     REQUIRE(pipe2(ends.data(), O_CLOEXEC) == 0);
     reader = Descriptor(ends[0]);
@@ -51,7 +51,7 @@ bool sigpipe_is_blocked() {
 /// What is logged on stderr meanwhile.
 template <class Action>
 std::string logged_during(const Action& action) {
-  Pipe pipe;
+  OutputPipe pipe;
   {
     const Redirected stderr_is_a_pipe(STDERR_FILENO, pipe.writer.get());
     action();
@@ -65,7 +65,7 @@ std::string logged_during(const Action& action) {
 TEST_CASE("write_all writes more than a pipe holds, blocking or not") {
   for (const bool blocking : {true, false}) {
     CAPTURE(blocking);
-    Pipe pipe;
+    OutputPipe pipe;
     if (!blocking) REQUIRE(fcntl(pipe.writer.get(), F_SETFL, O_NONBLOCK) == 0);
     const std::string text = std::string(1'000'000, 'x') + "<end>";
     auto reading = std::async(std::launch::async, [&] { return read_until(pipe.reader.get(), "<end>"); });
@@ -76,7 +76,7 @@ TEST_CASE("write_all writes more than a pipe holds, blocking or not") {
 }
 
 TEST_CASE("write_all returns the error, and no SIGPIPE comes of it") {
-  Pipe pipe;
+  OutputPipe pipe;
   pipe.reader.reset();
   const bool was_blocked = sigpipe_is_blocked();
   CHECK(write_all(pipe.writer.get(), "x") == EPIPE);
@@ -88,7 +88,7 @@ TEST_CASE("write_all returns the error, and no SIGPIPE comes of it") {
 }
 
 TEST_CASE("write_all leaves alone a SIGPIPE that was pending before") {
-  Pipe pipe;
+  OutputPipe pipe;
   pipe.reader.reset();
   sigset_t sigpipe;
   sigemptyset(&sigpipe);
@@ -104,7 +104,7 @@ TEST_CASE("write_all leaves alone a SIGPIPE that was pending before") {
 }
 
 TEST_CASE("output goes out at once, its secrets blanked") {
-  Pipe pipe;
+  OutputPipe pipe;
   Output output(pipe.writer.get(), "stdout");
   const opshost::Secret secret("output-pw-1", "test");
   output.write(std::string("a\0b pw=output-pw-1\n", 19));
@@ -113,7 +113,7 @@ TEST_CASE("output goes out at once, its secrets blanked") {
 }
 
 TEST_CASE("a secret in two halves is blanked, however long the second is in coming") {
-  Pipe pipe;
+  OutputPipe pipe;
   Output output(pipe.writer.get(), "stdout");
   const opshost::Secret secret("two-halves-pw", "test");
   output.offer("Working... two-hal");
@@ -131,7 +131,7 @@ TEST_CASE("a secret in two halves is blanked, however long the second is in comi
 }
 
 TEST_CASE("output to a closed pipe is dropped with one warning") {
-  Pipe pipe;
+  OutputPipe pipe;
   pipe.reader.reset();
   Output output(pipe.writer.get(), "stdout");
   const std::string logged = logged_during([&] {
@@ -151,7 +151,7 @@ TEST_CASE("output after the reader came back stays dropped") {
   theirs.reset();
   Output output(ours.get(), "stdout");
   logged_during([&] { output.write("one"); });
-  Pipe pipe;
+  OutputPipe pipe;
   REQUIRE(dup2(pipe.writer.get(), ours.get()) == ours.get());
   const std::string logged = logged_during([&] { output.write("two"); });
   CHECK(logged == "<end>");
