@@ -145,7 +145,6 @@ end
 ---@param report triage.Report
 ---@return nil
 local function units(host, report)
-  if not host.survey.has.systemd then return report:not_seen("services, because it has no systemd") end
   local result = host:read { "sh", "-c", UNITS, "sh", PROPERTIES }
   -- A truncated list could lack a failed unit, and the host would pass as healthy.
   if result.exit_code ~= 0 or result.stdout_dropped > 0 then
@@ -177,7 +176,7 @@ end
 ---@type triage.Area
 return {
   name = "services",
-  applies = function(host) return host.reachable end,
+  applies = function(host) return host.reachable and host.survey.has.systemd == true end,
   checks = {
     { name = "services.units", host = units },
     { name = "services.dns", host = require "triage.checks.services.dns" },

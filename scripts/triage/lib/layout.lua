@@ -212,6 +212,9 @@ function layout.text(result)
   for _, root in ipairs(roots) do append_block(root, {}) end
   append_remarks(lines, "note", result.notes)
   append_remarks(lines, "not seen", list.filter(result.not_seen, function(one) return one.remedy ~= false end))
+  if result.checked and result.checked[1] then
+    append(lines, "checked: ", "  ", table.concat(result.checked, ", "))
+  end
   lines[#lines + 1] = summary_line(result, roots, all)
   if result.gaps and result.gaps[1] then lines[#lines + 1] = gaps_line(result.gaps) end
   return table.concat(lines, "\n")

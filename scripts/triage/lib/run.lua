@@ -21,6 +21,7 @@ local reports, survey = require "triage.lib.report", require "triage.lib.survey"
 ---@class triage.Result
 ---@field healthy boolean  there is no problem, and nothing is unknown
 ---@field complete boolean  there is no gap, and nothing is unknown
+---@field checked string[]?  the subjects of the checks that have run; nil with `only`, which names them
 ---@field gaps triage.Gap[]
 ---@field findings triage.Finding[]  the most urgent first, and each cause before its effects
 ---@field notes triage.Remark[]

@@ -62,6 +62,23 @@ local  unknown: the survey has failed; it needs Linux with /proc, sh, grep, awk,
 0 problems, 1 unknown; 0 checks on 1 host passed]] })
 end)
 
+t.test("a host without systemd has no gap, and one line says what was checked", function()
+  local site = [[return { settings = { triage = { skip = { "docker", "mysql", "zookeeper", "keepalived", "kubernetes",
+    "web", "tls", "logs", "host.space", "host.read_only", "host.mounts", "host.memory", "host.oom", "host.throttling",
+    "host.pressure", "host.descriptors", "host.tasks", "host.network" } } } }]]
+  local code, output = triage(site, {}, replaced("sh", '/bin/sh "$@" | grep -vx "has systemd"'))
+  t.equal({ code, output:match("checked: .*") }, { 0, [[
+checked: clock, reboots
+no problem found; 2 checks on 1 host passed]] })
+end)
+
+t.test("the line of what was checked counts the hosts with systemd, if some lack it", function()
+  local hosts = { { reachable = true, survey = { has = { systemd = true } } },
+    { reachable = true, survey = { has = {} } }, { reachable = false } }
+  local reports = { { check = "host.space" }, { check = "host.mounts" }, { check = "services.units" } }
+  t.equal(table.concat(require "triage.internal.coverage"(reports, hosts), ", "), "disks, services (1 of 2 hosts)")
+end)
+
 t.test("a gap keeps the exit code 0, but is in the last line and in the JSON", function()
   local site = [[return { checks = { triage = { fine = function() end,
     mail = function(_, report) report:not_seen("the mail queue", nil, "set mail_user") end } } }]]

@@ -35,7 +35,8 @@ wait]=]
 ---@param report triage.Report
 ---@return nil
 return function(host, report)
-  if not host.survey.has.systemd then return report:not_seen("services, because it has no systemd") end
+  -- A site's copy of the area may select every host.
+  if not host.survey.has.systemd then return end
   local log = host:read({ "sh", "-c", LOG, "sh", FAILURES, ("%d"):format(settings.recent) }, { accept = { 0, 3 } })
   if log.exit_code ~= 0 then return report:not_seen("the logs of units (needs root, or the group adm)") end
   local line = log.stdout:match("^%S+ %S+ ([^\n]+)") or log.stdout:match("%S[^\n]*")
