@@ -32,8 +32,11 @@ Killed
 $ opshost resume last
 $ opshost show last
 http://127.0.0.1:PORT says: 8 workers, reloaded once
-$ opshost triage" \
+$ opshost resume last --rollback
+http://127.0.0.1:PORT says: 2 workers, reloaded 2 times
+$ opshost triage --only host.space,host.memory" \
   "$(grep -E '^\$|^ +[-+] workers|^Killed|^http://' out | sed -E 's/127\.0\.0\.1:[0-9]+/127.0.0.1:PORT/')"
+same "gaps of triage" "" "$(grep '^incomplete' out || true)"
 holds "no line is a message of the shell" test "$(grep -c 'tools/try' out)" = 0
 
 for wrong in missing examples /bin/true; do
