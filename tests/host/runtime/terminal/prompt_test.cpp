@@ -25,16 +25,16 @@ bool echoes(const PseudoTerminal& terminal) {
   return (now.c_lflag & static_cast<tcflag_t>(ECHO)) != 0;
 }
 
-using Answer = Prompter::Answer;
+using PromptAnswer = Prompter::Answer;
 
-Answer ask(Prompter& prompter) {
+PromptAnswer ask(Prompter& prompter) {
   prompter.ask("Stop web-1?");
-  auto answer = opshost::Answer::unclear;
-  while (answer == opshost::Answer::unclear) answer = prompter.read_answer();
+  auto answer = PromptAnswer::unclear;
+  while (answer == PromptAnswer::unclear) answer = prompter.read_answer();
   return answer;
 }
 
-Answer answer_to(const std::string& typed) {
+PromptAnswer answer_to(const std::string& typed) {
   const PseudoTerminal terminal;
   Prompter prompter(terminal.program(), terminal.program());
   terminal.type(typed);
@@ -46,11 +46,11 @@ Answer answer_to(const std::string& typed) {
 TEST_CASE("yes and no in every spelling, and nothing for no") {
   for (const std::string yes : {"y\n", "Y\n", "yes\n", "YES\n", "  Yes \n"}) {
     CAPTURE(yes);
-    CHECK(answer_to(yes) == opshost::Answer::yes);
+    CHECK(answer_to(yes) == PromptAnswer::yes);
   }
   for (const std::string no : {"n\n", "N\n", "no\n", "No\n", "\n", "   \n"}) {
     CAPTURE(no);
-    CHECK(answer_to(no) == opshost::Answer::no);
+    CHECK(answer_to(no) == PromptAnswer::no);
   }
 }
 
@@ -62,22 +62,22 @@ TEST_CASE("a question is asked again until the answer is clear") {
   const Descriptor output(ends[1]);
   Prompter prompter(terminal.program(), output.get());
   terminal.type("maybe\nyep\nyes\n");
-  CHECK(ask(prompter) == opshost::Answer::yes);
+  CHECK(ask(prompter) == PromptAnswer::yes);
   prompter.show("<end>");
   CHECK(read_until(shown.get(), "<end>") ==
         "Stop web-1? [y/N] Please type yes or no. [y/N] Please type yes or no. [y/N] <end>");
 }
 
 TEST_CASE("the end of the input is no answer") {
-  CHECK(answer_to("\x04") == opshost::Answer::gone);
-  CHECK(answer_to("what\n\x04") == opshost::Answer::gone);
+  CHECK(answer_to("\x04") == PromptAnswer::gone);
+  CHECK(answer_to("what\n\x04") == PromptAnswer::gone);
 }
 
 TEST_CASE("a terminal that hung up gives no answer") {
   PseudoTerminal terminal;
   Prompter prompter(terminal.program(), terminal.program());
   terminal.hang_up();
-  CHECK(ask(prompter) == opshost::Answer::gone);
+  CHECK(ask(prompter) == PromptAnswer::gone);
   CHECK(prompter.read_line() == std::nullopt);
 }
 
