@@ -14,8 +14,10 @@ local MARKER_PATTERN = DUMPED_MARKER:gsub("%p", "%%%0"):gsub("%z", "%%z")
 local HEADER_SIZE = 5
 
 --- "d" sorts the keys of templates, so that two builds are identical. Before 2024, any mode removed the line numbers.
+---@type any
+local dump_mode = "d"
 local function sample() end
-local DUMP_MODE = string.dump(sample, "d" --[[@as any]]) == string.dump(sample) and "d" or nil
+if string.dump(sample, dump_mode) ~= string.dump(sample) then dump_mode = nil end
 
 --- `next` accepts exactly the keys that have a slot, also an empty one.
 ---@param template table
@@ -84,5 +86,5 @@ return function(source, chunk_name)
   local chunk, syntax_error = load(source, chunk_name, "t")
   if not chunk then return nil, syntax_error end
   mark_empty_slots(chunk)
-  return without_markers(string.dump(chunk, DUMP_MODE --[[@as any]])), nil
+  return without_markers(string.dump(chunk, dump_mode)), nil
 end

@@ -126,9 +126,6 @@ function verdict.of(site, logins, checks, options)
     end
   end
   add_gaps(result, hosts, findings)
-  if not options.only then
-    result.checked = require "triage.internal.coverage"(list.filter(checks, has_checked), site.hosts)
-  end
   -- A host that does not answer is the reason why nothing has run on it.
   local has_silent = list.filter(site.hosts, function(host) return not host.reachable end)[1]
   local nothing = options.only and options.only[1] and not has_silent and judge_only(result, checks, options.only)

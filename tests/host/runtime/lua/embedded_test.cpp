@@ -12,6 +12,9 @@ namespace {
 struct EmbeddedModules {
   std::unique_ptr<lua_State, void (*)(lua_State*)> state{luaL_newstate(), lua_close};
 
+  // A 64-bit literal loads the FFI, which LuaJIT keeps alive only through package.loaded.
+  EmbeddedModules() { luaL_openlibs(state.get()); }
+
   /// Pops a function.
   [[nodiscard]] std::string pop_chunk_name() const {
     lua_Debug info{};
