@@ -1,6 +1,7 @@
 -- Runs the checks of all areas, each under its own deadline.
 local list, ops = require "ops.list", require "ops"
 local clusters, library = require "triage.checks.kubernetes.clusters", require "triage.library"
+local coverage = require "triage.internal.coverage"
 local hosts, verdict = require "triage.lib.hosts", require "triage.internal.verdict"
 local reports, survey = require "triage.lib.report", require "triage.lib.survey"
 
@@ -207,6 +208,7 @@ function run.check(options)
     clusters.report_unused(site, all[#all])
   end
   local result = verdict.of(site, all, checks, options)
+  if not options.only then result.checked = coverage(checks, site.hosts) end
   result.seconds = math.floor((ops.now() - started) * 10 + 0.5) / 10
   return result
 end

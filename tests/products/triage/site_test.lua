@@ -75,7 +75,12 @@ end)
 t.test("the line of what was checked counts the hosts with systemd, if some lack it", function()
   local hosts = { { reachable = true, survey = { has = { systemd = true } } },
     { reachable = true, survey = { has = {} } }, { reachable = false } }
-  local reports = { { check = "host.space" }, { check = "host.mounts" }, { check = "services.units" } }
+  local reports = {}
+  for index, check in ipairs { "host.space", "host.mounts", "services.units", "docker.containers", "logs.host" } do
+    reports[index] = require("triage.lib.report").new(check, "web1")
+  end
+  reports[4]:not_seen("Docker (needs root)")
+  reports[5]:unknown { text = "no answer within 10s" }
   t.equal(table.concat(require "triage.internal.coverage"(reports, hosts), ", "), "disks, services (1 of 2 hosts)")
 end)
 
