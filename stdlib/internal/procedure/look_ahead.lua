@@ -65,7 +65,7 @@ end
 ---@return table<string, true?>  the items that have an obstacle whose change is still in effect
 local function look(undos, scope_of)
   local blocked_items, unreachable = {}, {}
-  local lacks_earlier_effect = false
+  local half_restored_hosts = {}
   for _, undo in ipairs(undos) do
     local record, item = native.step_state(undo.path), look_ahead.item_of(undo)
     if (undo.options or {}).is_ready_step and not unreachable[item or ""] then
@@ -78,15 +78,16 @@ local function look(undos, scope_of)
       end
       -- An interrupted undo is planned too, because later undos may need its effect. But its command may still be
       -- running, and a half-restored state is no obstacle: the undo waits for the command, and then checks again.
+      local host = undo.options.host or ""
       local is_interrupted = record ~= nil and record.state == "begun"
       if is_interrupted and (not ok or findings.met[1]) then
-        lacks_earlier_effect = true
+        half_restored_hosts[host] = true
         obstacles.expected[findings.step] = true
         findings.met = {}
       end
       look_ahead.judge(findings)
       for _, obstacle in ipairs(findings.met) do
-        if lacks_earlier_effect then obstacle.is_uncertain = true end
+        if half_restored_hosts[host] and not causes.is_permanent(obstacle) then obstacle.is_uncertain = true end
         obstacles.expected[findings.step] = true
         forbids_keeping = forbids_keeping or findings.forbids_keeping
         if not text.find(ahead, obstacle.what, "what") then table.insert(ahead, obstacle) end

@@ -100,6 +100,11 @@ local function is_after_run(obstacle, suspects)
   return true
 end
 
+--- True if no undo can remove the obstacle.
+---@param obstacle procedure.Obstacle
+---@return boolean
+function causes.is_permanent(obstacle) return obstacle.is_certain or obstacle.error.code == "ensure.no_backup" end
+
 --- True if an earlier undo may remove the obstacle, so that it cannot be predicted.
 ---@param undo procedure.Undo  that has met it
 ---@param obstacle procedure.Obstacle
@@ -107,7 +112,7 @@ end
 function causes.may_be_removed(undo, obstacle)
   if obstacle.follows then return obstacle.follows.is_uncertain == true end
   if obstacle.is_unmodelled then return true end
-  if obstacle.is_certain or obstacle.error.code == "ensure.no_backup" then return false end
+  if causes.is_permanent(obstacle) then return false end
   local suspects = suspects_before(undo, obstacle)
   return suspects[1] ~= nil and not is_after_run(obstacle, suspects)
 end

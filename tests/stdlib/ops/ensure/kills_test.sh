@@ -11,15 +11,22 @@ rollback_survives_every_kill
 steps "on:line(dir .. '/env', 'A=5', { match = '^A=' }) on:block(dir .. '/env', 'C=3\n') on:absent(dir .. '/env')"
 rollback_survives_every_kill
 
-steps "on:file(dir .. '/motd', 'second\n') on:absent(dir .. '/env')"
-afresh
-run run p.lua
-: >points
-until grep -q '^change' points; do killed_at_new_point resume --rollback last; done
-echo "a colleague's" >"$dir/motd"
-edited=$(picture)
-run resume --rollback last
-exits 2 "a real obstacle after the interrupted undo"
-mentions "it has changed since the step"
-same "it is found before the first change" "$edited" "$(picture)"
+# A real obstacle still stops the rollback before its next change: that of a later undo, and that of the interrupted one.
+steps "on:file(dir .. '/motd', 'second') on:file(dir .. '/new', 'x') on:file(dir .. '/real.cnf', 'x')"
+for file in motd real.cnf; do
+  afresh
+  run run p.lua
+  : >points
+  until grep -q '^change.answered' points; do killed_at_new_point resume --rollback last; done
+  echo "a colleague's" >"$dir/$file"
+  edited=$(picture)
+  run resume --rollback last
+  exits 2 "$file was edited meanwhile"
+  mentions "it has changed since the step"
+  same "the state" "$edited" "$(picture)"
+  run resume --rollback --obstacles keep last
+  exits 7 "the answer ends the rollback"
+  same "the kept file" "a colleague's" "$(cat "$dir/$file")"
+  holds "the rest is undone" test ! -e "$dir/new"
+done
 finish
