@@ -3,11 +3,12 @@
 #   make try        shows in seconds what opshost does, on this machine alone; no root
 #   make try-mysql  a switchover and a failover of three MariaDB servers on this machine; no root
 #   make install    installs it below PREFIX (/usr/local), or in DESTDIR for a package of your own
-#   make test       for any user: the tests that need no real server, except the long ones
-#   make test-lab   as root: the tests with real servers and whole sites; AddressSanitizer
-#   make test-long  as root: the long tests; SHARD=2/8 runs the second of eight parts
+#   make test       for any user, in minutes: something of every component and library
+#   make test-all   for any user: also the other tests that need no real server, except the long ones
+#   make test-lab   as root: the main tests of each binding and library with real servers
+#   make test-long  as root: the rest, with sanitizers, whole sites and other versions; SHARD=2 runs the second shard
 #   make lint       all linters; clang-tidy reads only changed files, flake8 and the Lua type check only new ones
-#   make ci-full    all that, and clang with ThreadSanitizer, clang-tidy, fuzzing, the static build, the long tests
+#   make ci-full    all that, and clang with ThreadSanitizer, clang-tidy, fuzzing, the static build, whole matrices
 #   make format     formats the C++ files with clang-format-19
 #   make docs       the manual as a site with a search: open build/docs/index.html; it needs no server or network
 #   make generate   docs/reference, from the declarations
@@ -18,9 +19,9 @@
 # JOB=ssh lets `make bench` run that job alone; docs/reference/performance.md has the others.
 # JOBS=n limits what runs at once (default: one a core). PACKAGES=no installs nothing.
 # CI=true makes a skipped test or check a failure.
-# OPSHOST=FILE lets try and try-mysql use that executable, and build nothing.
-# On other systems than Debian 12 and 13, try, try-mysql and test run in a container; without one, root's try and install
-# build in a Debian root (tools/other-system). CONTAINER=yes always uses a container. CONTAINER=no compiles here anyway.
+# OPSHOST=FILE lets try, try-mysql and test use that executable, and build nothing.
+# On other systems than Debian 12 and 13, try, try-mysql and test run in a container; without one, root's try, test and
+# install build in a Debian root (tools/other-system). CONTAINER=yes always uses a container. CONTAINER=no compiles here anyway.
 JOBS ?= $(shell nproc 2>/dev/null || getconf _NPROCESSORS_ONLN)
 OS_RELEASE ?= /etc/os-release
 IS_DEBIAN := $(shell test -r "$(OS_RELEASE)" && . "$(OS_RELEASE)" && test "$$ID" = debian && \
@@ -30,7 +31,7 @@ export JOBS PACKAGES
 PREFIX ?= /usr/local
 ARCH ?= amd64
 
-.PHONY: release try try-mysql install package dev test test-lab test-long ci-full lint format generate bench static demo clean \
+.PHONY: release try try-mysql install package dev test test-all test-lab test-long ci-full lint format generate bench static demo clean \
   packages-build packages-test packages-lint packages-bench packages-full packages-package packages-try-mysql \
   packages-mariadb test-package docs packages-docs
 
@@ -58,7 +59,10 @@ try-mysql: packages-try-mysql
 	@tools/try-mysql
 endif
 
-ifeq ($(CONTAINER),yes)
+ifeq ($(if $(OPSHOST),$(origin OPSHOST)),command line)
+test:
+	@tools/test-portable "$$OPSHOST"
+else ifeq ($(CONTAINER),yes)
 test:
 	@tools/in-container $@
 else ifeq ($(COMPILES_HERE),)
@@ -87,6 +91,9 @@ test-package: packages-full
 
 dev: packages-test
 	tools/build dev
+
+test-all: packages-test
+	tools/test all
 
 test-lab:
 	tools/test-lab

@@ -1,13 +1,12 @@
 # Creates ctest tests from the files below tests/. A test's name is the path of its file: stdlib.ops.text. Its labels come from
 # its top folder, the lab and the file's name.
-# `make test` runs those without servers in the release build, `make ci-full` all of them in every build. `make test-lab`
-# uses the preset "test-lab", which builds nothing. It takes the programs from the optimised and the sanitized build
-# (opshost_is_sanitized, label "sanitized"), so that their tests share labs and cores.
+# tests/costs.tsv decides which tier runs a test (TestTiers.cmake); `make ci-full` runs all of them.
+# "sanitized": NAME.asan repeats a test with the programs of OPSHOST_SANITIZED_BUILD, so that both builds share labs.
 # Labels by lab: "servers": runs in a lab. "site" and the site's name: the lab has a whole site; never under ThreadSanitizer.
 # "version": repeated with another version of the servers.
 # Words in the file's name: "spin": spins in Lua on purpose; not under ThreadSanitizer, which delays the interrupting
 # signal. "descriptors": uses up all file descriptors; not under UBSan, which needs one for its checks.
-# "long": only in `make ci-full`. "alone": takes the whole machine, so nothing runs beside it.
+# "long": never in CI, and only in the release build. "alone": takes the whole machine, so nothing runs beside it.
 set(OPSHOST_IN_TEMP_DIR "${CMAKE_SOURCE_DIR}/tests/support/in_temp_dir")
 
 # The label "root": the test has cases that only root can run, so CI repeats it as root. Such a test checks who runs it, or
@@ -19,27 +18,18 @@ set(OPSHOST_CHECK_FOR_ROOT "EUID|is_root\\(\\)|ensure/(files|tree)\\.sh")
 set(OPSHOST_TEST_TIMEOUT 600)
 set(OPSHOST_LONG_TEST_TIMEOUT 1200)
 
-# ctest starts tests with a higher cost first. Those of the slow labs take turns and mostly wait, so they would be left over
-# in the end, with idle cores.
-set(OPSHOST_COST_OF_SITE 90)
-set(OPSHOST_COST_OF_LAB 60)
-set(OPSHOST_COST_IN_SLOW_LAB 45)
-set(OPSHOST_COST_IN_LAB 30)
-set(OPSHOST_SLOW_LABS "k8s|zk$|keepalived")
-
 if(OPSHOST_TEST_BINARY)
   set(OPSHOST_TESTED "${OPSHOST_TEST_BINARY}")
-  get_filename_component(OPSHOST_TESTED_BUILD "${OPSHOST_TEST_BINARY}" DIRECTORY)
 elseif(TARGET opshost)
   set(OPSHOST_TESTED "$<TARGET_FILE:opshost>")
 endif()
 
-# Whether the preset "test-lab" runs a file's test with AddressSanitizer. It finds errors of C++ code. So these are the tests
+# Whether a file's test is repeated with AddressSanitizer. It finds errors of C++ code. So these are the tests
 # of the host and the bindings that are written in C++ or Lua. Repetitions with other versions of the servers run optimised.
 function(opshost_is_sanitized out file)
   file(RELATIVE_PATH path "${CMAKE_SOURCE_DIR}/tests" "${file}")
   set(${out} FALSE PARENT_SCOPE)
-  if(OPSHOST_SANITIZED_BUILD AND path MATCHES "^(host|bindings)/.*\\.(cpp|lua)$" AND NOT path MATCHES "descriptors[^/]*$")
+  if(OPSHOST_SANITIZED_BUILD AND path MATCHES "^(host|bindings)/.*\\.(cpp|lua)$" AND NOT path MATCHES "(long|descriptors)[^/]*$")
     set(${out} TRUE PARENT_SCOPE)
   endif()
 endfunction()
@@ -86,13 +76,12 @@ endfunction()
 # tests/support/in_lab. Groups with the longest queues have two labs, because ctest would wait for that one queue in the end.
 #
 # Each further line defines a lab with another version of the same servers, in which the tests run again as NAME.GROUP:
-# "mysql9", or "mariadb11 long" for `make ci-full` only. A test with "opshost: one version" in its first lines runs only
-# in the first lab. With "opshost: other versions are long", all its repetitions are long tests.
+# "mysql9". These are long tests. A test with "opshost: one version" in its first lines runs only in the first lab.
 set(OPSHOST_IN_LAB "${CMAKE_SOURCE_DIR}/tests/support/in_lab")
 # The first use of a lab on a machine also creates its images.
 set(OPSHOST_LAB_TIMEOUT 1800)
 set(OPSHOST_GROUPS_WITH_TWO_LABS net-ssh docker-net-ssh hotdb)
-# Labs that only long tests use. Without that label `make test-lab` would start them, and create their images, for nothing.
+# Labs that only long tests use. Without that label each build of `make ci-full` would start them for nothing.
 set(OPSHOST_LONG_LABS lab.ark-ark-mysql57 lab.tianqing-tianqing-databases lab.bare lab.haproxy lab.haproxy84)
 
 # The lines of lab_groups for a test file, as a list; empty: none.
@@ -127,16 +116,16 @@ function(opshost_lab_fixture lab which kind)
   endif()
   add_test(NAME ${lab}.up COMMAND "${OPSHOST_IN_LAB}" --begin ${which})
   add_test(NAME ${lab}.down COMMAND "${OPSHOST_IN_LAB}" --end ${which})
-  set_tests_properties(${lab}.up PROPERTIES FIXTURES_SETUP ${lab} COST ${OPSHOST_COST_OF_LAB})
+  set_tests_properties(${lab}.up PROPERTIES FIXTURES_SETUP ${lab})
   set_tests_properties(${lab}.down PROPERTIES FIXTURES_CLEANUP ${lab})
   set_tests_properties(${lab}.up ${lab}.down PROPERTIES LABELS "lab${kind}" TIMEOUT ${OPSHOST_LAB_TIMEOUT}
     SKIP_RETURN_CODE 77)
   if(lab IN_LIST OPSHOST_LONG_LABS)
     set_property(TEST ${lab}.up ${lab}.down APPEND PROPERTY LABELS long)
   endif()
-  # One after the other, and first: machines that all boot at once with two cores reach the lab's limit for a start.
+  # One after the other: machines that all boot at once with two cores reach the lab's limit for a start.
   if("site" IN_LIST kind)
-    set_tests_properties(${lab}.up PROPERTIES RESOURCE_LOCK site.up COST ${OPSHOST_COST_OF_SITE})
+    set_tests_properties(${lab}.up PROPERTIES RESOURCE_LOCK site.up)
   endif()
   # ctest starts all labs before their tests, and a Kubernetes computes even while nobody uses it. So one ends before the
   # next one starts.
@@ -152,22 +141,25 @@ function(opshost_add_lab_test name groups kind)
   string(REPLACE ";" "-" joined "${groups}")
   set(lab lab.${joined})
   if(joined IN_LIST OPSHOST_GROUPS_WITH_TWO_LABS)
-    # The tests take turns between the two, so that both queues are about as long.
-    get_property(number GLOBAL PROPERTY opshost_next_${lab})
-    if(NOT number EQUAL 2)
-      set(number 1)
-    endif()
-    math(EXPR next "3 - ${number}")
-    set_property(GLOBAL PROPERTY opshost_next_${lab} ${next})
+    # By its name, so that a new test moves no other one to the other lab.
+    string(MD5 hash "${name}")
+    string(SUBSTRING "${hash}" 0 1 digit)
+    math(EXPR number "0x${digit} % 2 + 1")
     string(APPEND lab .${number})
     list(PREPEND groups ${number})
   endif()
   opshost_lab_fixture(${lab} "${groups}" "${kind}")
   add_test(NAME ${name} COMMAND "${OPSHOST_IN_LAB}" --within ${groups} -- "${OPSHOST_IN_TEMP_DIR}" ${ARGN})
-  set_tests_properties(${name} PROPERTIES FIXTURES_REQUIRED ${lab} RESOURCE_LOCK ${lab} LABELS "servers${kind}"
-    COST ${OPSHOST_COST_IN_LAB})
-  if(joined MATCHES "^(${OPSHOST_SLOW_LABS})")
-    set_tests_properties(${name} PROPERTIES COST ${OPSHOST_COST_IN_SLOW_LAB})
+  set_tests_properties(${name} PROPERTIES FIXTURES_REQUIRED ${lab} RESOURCE_LOCK ${lab} LABELS "servers${kind}")
+endfunction()
+
+# Adds one test, in a lab if there are `groups`. The rest is its command.
+function(opshost_add_single_test name groups)
+  if(groups)
+    opshost_site_label(kind "${groups}")
+    opshost_add_lab_test(${name} "${groups}" "${kind}" ${ARGN})
+  else()
+    add_test(NAME ${name} COMMAND "${OPSHOST_IN_TEMP_DIR}" ${ARGN})
   endif()
 endfunction()
 
@@ -176,37 +168,25 @@ endfunction()
 function(opshost_add_test out file)
   opshost_test_name(name "${file}")
   opshost_lab_lines(lines "${file}")
-  set(command ${ARGN})
+  list(POP_FRONT lines first)
+  separate_arguments(groups UNIX_COMMAND "${first}")
+  opshost_add_single_test(${name} "${groups}" ${ARGN})
+  set(names ${name})
   opshost_is_sanitized(sanitized "${file}")
   if(sanitized)
-    string(REPLACE "${OPSHOST_TESTED_BUILD}/" "${OPSHOST_SANITIZED_BUILD}/" command "${command}")
-  endif()
-  if(lines)
-    list(POP_FRONT lines first)
-    separate_arguments(groups UNIX_COMMAND "${first}")
-    opshost_site_label(kind "${groups}")
-    opshost_add_lab_test(${name} "${groups}" "${kind}" ${command})
-  else()
-    add_test(NAME ${name} COMMAND "${OPSHOST_IN_TEMP_DIR}" ${command})
-  endif()
-  if(sanitized)
-    set_property(TEST ${name} APPEND PROPERTY LABELS sanitized)
+    string(REGEX REPLACE "\\$<TARGET_FILE:([a-z_]+)>" "${OPSHOST_SANITIZED_BUILD}/\\1" command "${ARGN}")
+    opshost_add_single_test(${name}.asan "${groups}" ${command})
+    set_property(TEST ${name}.asan APPEND PROPERTY LABELS sanitized long)
+    list(APPEND names ${name}.asan)
   endif()
   file(STRINGS "${file}" one_version LIMIT_COUNT 3 REGEX "opshost: one version")
   if(one_version OR file MATCHES "(long|descriptors)[^/]*$")
     set(lines "")
   endif()
-  file(STRINGS "${file}" versions_are_long LIMIT_COUNT 3 REGEX "opshost: other versions are long")
-  set(names ${name})
   foreach(line IN LISTS lines)
     separate_arguments(groups UNIX_COMMAND "${line}")
-    set(kind ";version")
-    if(versions_are_long OR "long" IN_LIST groups)
-      list(REMOVE_ITEM groups long)
-      set(kind ";version;long")
-    endif()
     string(REPLACE ";" "-" joined "${groups}")
-    opshost_add_lab_test(${name}.${joined} "${groups}" "${kind}" ${ARGN})
+    opshost_add_lab_test(${name}.${joined} "${groups}" ";version;long" ${ARGN})
     list(APPEND names ${name}.${joined})
   endforeach()
   string(REGEX MATCH "^[^.]+" top_folder "${name}")
@@ -219,9 +199,7 @@ function(opshost_cpp_tests suite)
   file(GLOB_RECURSE tests CONFIGURE_DEPENDS "${CMAKE_SOURCE_DIR}/tests/${suite}/*_test.cpp")
   file(GLOB_RECURSE helpers CONFIGURE_DEPENDS "${CMAKE_SOURCE_DIR}/tests/${suite}/*.cpp")
   set(target ${suite}_tests)
-  if(OPSHOST_SANITIZED_BUILD)
-    set(program "${OPSHOST_TESTED_BUILD}/${target}")
-  elseif(OPSHOST_TEST_BINARY OR OPSHOST_STATIC)
+  if(OPSHOST_TEST_BINARY OR OPSHOST_STATIC)
     # In static builds they test nothing more.
     return()
   else()
@@ -237,12 +215,13 @@ function(opshost_cpp_tests suite)
   foreach(file IN LISTS tests)
     file(RELATIVE_PATH path "${CMAKE_SOURCE_DIR}" "${file}")
     opshost_add_test(names "${file}" "${program}" "--source-file=*${path}")
+    set_property(TEST ${names} APPEND PROPERTY LABELS ${target})
     # doctest succeeds if a filter matches no test, so check for that.
     set_tests_properties(${names} PROPERTIES FAIL_REGULAR_EXPRESSION "test cases: +0 ")
   endforeach()
 endfunction()
 
-# Expensive tests that can try a sample of their cases. They do so with OPSHOST_TEST_SAMPLE=yes, as `make test` runs them.
+# Expensive tests that can try a sample of their cases. They do so with OPSHOST_TEST_SAMPLE=yes, as CI runs them.
 # The long test NAME.exhaustive tries all cases. Crash and failure tests have a sample by themselves (test/points.lua).
 set(OPSHOST_SAMPLED_TESTS
   bindings.data.differential cli.plan.page_order cli.procedure.kill cli.test.upgrade_steps examples.canary_test
@@ -284,8 +263,7 @@ function(opshost_lua_tests)
     # Some tests measure memory, and by default AddressSanitizer keeps 256 MiB of freed memory.
     set(environment ASAN_OPTIONS=quarantine_size_mb=16 "OPSHOST_SOURCE=${CMAKE_SOURCE_DIR}")
     # Tests that start opshost thousands of times do fewer rounds in slow builds.
-    opshost_is_sanitized(sanitized "${file}")
-    if(OPSHOST_SANITIZE OR sanitized)
+    if(OPSHOST_SANITIZE)
       list(APPEND environment OPSHOST_SANITIZED=yes)
     endif()
     # NAME_test.supp beside a test suppresses leaks of libraries.
@@ -376,7 +354,7 @@ function(opshost_lab_tests)
     opshost_label_tests(lab.itself.${stem} itself "${file}")
     set_property(TEST lab.itself.${stem} APPEND PROPERTY LABELS long)
     # Only one at a time, and not while a site starts: other labs start too slowly beside them.
-    set_tests_properties(lab.itself.${stem} PROPERTIES TIMEOUT ${OPSHOST_LAB_TIMEOUT} COST ${OPSHOST_COST_OF_LAB}
+    set_tests_properties(lab.itself.${stem} PROPERTIES TIMEOUT ${OPSHOST_LAB_TIMEOUT}
       RESOURCE_LOCK "lab.itself;site.up")
     if(stem MATCHES long)
       set_tests_properties(lab.itself.${stem} PROPERTIES RUN_SERIAL TRUE)

@@ -1,4 +1,5 @@
 include(TestRules)
+include(TestTiers)
 opshost_cpp_tests(host)
 opshost_cpp_tests(bindings)
 # Calls authentication methods the way the client library does.
@@ -8,6 +9,7 @@ opshost_lua_tests()
 opshost_shell_tests()
 opshost_example_tests()
 opshost_source_checks()
+opshost_assign_tiers()
 if(NOT OPSHOST_SANITIZE AND NOT OPSHOST_STATIC AND NOT OPSHOST_TEST_BINARY)
   add_subdirectory(bench)
 endif()

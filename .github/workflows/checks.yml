@@ -12,10 +12,6 @@ jobs:
   checks:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
-    strategy:
-      fail-fast: false
-      matrix:
-        target: [test, lint, test-lab]
     container:
       image: debian:12
       options: --privileged --cgroupns=host --init # the lab creates namespaces and cgroups
@@ -29,8 +25,6 @@ jobs:
         with:
           init-shell: none
           micromamba-binary-path: /usr/local/bin/micromamba
-      - run: make ${{ matrix.target }}
+      - run: bash .ci/run
         env:
           LINT_SINCE: ${{ github.event.pull_request.base.sha }} # empty for a push
-      - if: matrix.target == 'test' # it has tried only a sample of the cases of its most expensive tests
-        run: tools/run-tests release:exhaustive

@@ -6,13 +6,23 @@ on:
 permissions:
   contents: read
 jobs:
-  long-tests:
+  shards:
     runs-on: ubuntu-24.04
-    timeout-minutes: 330
+    timeout-minutes: 5
+    outputs:
+      numbers: ${{ steps.list.outputs.numbers }}
+    steps:
+      - uses: actions/checkout@v4
+      - id: list
+        run: echo "numbers=[$(cut -f 2 tests/costs.tsv | sed -n 's/^shard-//p' | sort -nu | paste -sd ,)]" >>"$GITHUB_OUTPUT"
+  long-tests:
+    needs: shards
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90 # a shard has 30, after the packages, the build and the images of the lab
     strategy:
       fail-fast: false
       matrix:
-        shard: [1, 2, 3, 4, 5, 6, 7, 8]
+        shard: ${{ fromJSON(needs.shards.outputs.numbers) }}
     container:
       image: debian:12
       options: --privileged --cgroupns=host --init # the lab creates namespaces and cgroups
@@ -26,4 +36,4 @@ jobs:
         with:
           init-shell: none
           micromamba-binary-path: /usr/local/bin/micromamba
-      - run: make test-long SHARD=${{ matrix.shard }}/8
+      - run: make test-long SHARD=${{ matrix.shard }}

@@ -29,7 +29,7 @@ system() {
   answers id "$3"
   answers uname Linux
   have bash unshare chroot perl tar xz "${@:4}"
-  for tool in build static package install-packages try-mysql demo test test-lab; do stand_in "tree/tools/$tool"; done
+  for tool in build static package install-packages try-mysql demo test test-lab test-portable; do stand_in "tree/tools/$tool"; done
   # shellcheck disable=SC2016  # for those scripts
   stand_in tree/tools/try '[ "$1" = --check ] || echo "uses ${OPSHOST:-the release build}"'
   stand_in tree/tools/debian-root "PATH='$PATH'; mkdir -p build/static-install && cd build/static-install &&
@@ -82,7 +82,9 @@ same "the advice" 'opshost: this is not Debian 12 or 13, so make try needs one o
 Nothing was installed. See docs/start/install.md.' "$(grep -v '^make: ' "$TMPDIR/stderr")"
 make_there try OPSHOST=
 refuses "an empty OPSHOST" "sudo make try"
-for target in install package; do
+make_there test OPSHOST=given
+calls "make test with an existing executable" "test-portable given"
+for target in install package test; do
   make_there $target
   refuses "make $target" "sudo make $target"
 done
@@ -98,10 +100,8 @@ for target in "" static lint demo test-lab; do
   make_there ${target:+"$target"}
   refuses "make $target" "make ${target:-release} needs Debian 12 or 13"
 done
-for target in test try-mysql; do
-  make_there $target
-  refuses "make $target" "needs Docker or Podman"
-done
+make_there try-mysql
+refuses "make try-mysql" "needs Docker or Podman"
 make_there install PACKAGES=no
 refuses "PACKAGES=no" "apt-get install --no-remove debootstrap debian-archive-keyring"
 make_there install PREFIX=
@@ -118,6 +118,8 @@ stand_in tree/tools/install-packages "cd '$here' && : >keyring.gpg &&
 make_there try
 calls "apt provides debootstrap" "try --check" "install-packages packages.txt:debian-root" "static trixie" try
 holds "the tour uses the static executable" grep -qx "uses build/static-trixie/opshost" "$TMPDIR/stdout"
+make_there test
+calls "so do the tests" "static trixie" "test-portable build/static-trixie/opshost"
 
 # --- root on Rocky
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A fixed sample of matrix.py: each procedure, each command and answer, and each fault that takes no real time.
-# `make test` runs only the first list.
+# CI runs only the first list.
 incidents=(
   patch/run/web1/silence_add/kill/rollback
   patch/run/web1/apt-get_dist-upgrade/down/skip-host

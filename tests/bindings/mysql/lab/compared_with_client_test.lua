@@ -1,3 +1,2 @@
--- opshost: other versions are long
 -- The quick set of the comparison with the mysql client.
 require "bindings.mysql.lab.client_comparison"(1, { rows = 25, dumps = 8, variables = 30 })

@@ -1,4 +1,3 @@
--- opshost: other versions are long
 -- What parse_changes tells of a statement is what the server then does: statements of the manuals, and random ones.
 local mysql = require "mysql"
 local support = require "bindings.mysql.lab.support"

@@ -1,4 +1,3 @@
--- opshost: other versions are long
 -- Each changing function from each broken state: it reaches its result, or raises. In both cases the replica keeps
 -- every row that it had received.
 local machine = require "local"

@@ -1,5 +1,4 @@
 #!/usr/bin/env bash
-# opshost: other versions are long
 # mysql_ha.discover writes a project that works. In it, status names a replica that the inventory lacks, and verify a row.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/products/mysql_ha/lab/roles/group.sh"

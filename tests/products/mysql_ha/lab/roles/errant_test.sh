@@ -1,5 +1,4 @@
 #!/usr/bin/env bash
-# opshost: other versions are long
 # mysql_ha.declare_harmless ends errant statements that change no data, and no others. errant_long_test.sh has more.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/products/mysql_ha/lab/roles/group.sh"

@@ -1,5 +1,4 @@
 #!/usr/bin/env bash
-# opshost: other versions are long
 # mysql_ha.failover takes the old primary's transactions from the logs that have them, and no others.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/products/mysql_ha/lab/roles/group.sh"

@@ -1,5 +1,4 @@
 #!/usr/bin/env bash
-# opshost: other versions are long
 # After mysql_ha.switchover, the old primary commits nothing more: accounts, procedures, XA and temporary tables.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/products/mysql_ha/lab/roles/checks.sh"

@@ -1,5 +1,4 @@
 #!/usr/bin/env bash
-# opshost: other versions are long
 # mysql_ha.start and mysql_ha.heal bring back a primary that has crashed. ../heal has the other refusals of heal.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/products/mysql_ha/lab/roles/group.sh"

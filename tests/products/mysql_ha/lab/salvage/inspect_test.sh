@@ -1,5 +1,4 @@
 #!/bin/bash
-# opshost: other versions are long
 # What the binary log of a dead server proves, also if it is cut or damaged, and after a reboot.
 source "$OPSHOST_SOURCE/tests/products/mysql_ha/lab/salvage/support.sh"
 

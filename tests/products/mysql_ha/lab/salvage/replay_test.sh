@@ -1,5 +1,4 @@
 #!/bin/bash
-# opshost: other versions are long
 # Transactions of every kind come from a dead primary's binary log to a replica, once.
 source "$OPSHOST_SOURCE/tests/products/mysql_ha/lab/salvage/support.sh"
 
