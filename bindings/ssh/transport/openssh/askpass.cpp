@@ -41,7 +41,8 @@ int create_private_file(const std::string& path, std::string_view text) {
 bool suits_askpass(const char* folder) {
   // A socket's path has at most 107 bytes, and ssh appends 17 to the name while it creates the socket.
   constexpr std::size_t kLongestFolder = 60;
-  const std::string_view path = folder == nullptr ? "" : folder;
+  if (folder == nullptr) return false;
+  const std::string_view path = folder;
   const auto is_plain = [](unsigned char c) {
     return std::isalnum(c) != 0 || c == '/' || c == '.' || c == '-' || c == '_';
   };
