@@ -112,7 +112,8 @@ killed_at_new_point() {
 resumed_until() {
   while killed_at_new_point resume "${@:2}" last; do :; done
   holds "$1 after $(wc -l <points) kills" has_state "$1"
-  holds "at points of changes, too" grep -q '^change.answered' points
+  # Not change.answered: a command can finish after a kill at the note of its pid, and is then never sent again.
+  holds "at points of changes, too" grep -q '^journal.synced intent' points
 }
 # runs_with_every_kill: one run, which is killed at each of its points and resumed to the next.
 runs_with_every_kill() {

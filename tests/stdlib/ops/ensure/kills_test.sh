@@ -17,7 +17,7 @@ for file in motd real.cnf; do
   afresh
   run run p.lua
   : >points
-  until grep -q '^change.answered' points; do killed_at_new_point resume --rollback last; done
+  until grep -q '^journal.before_write acted' points; do killed_at_new_point resume --rollback last; done
   echo "a colleague's" >"$dir/$file"
   edited=$(picture)
   run resume --rollback last
