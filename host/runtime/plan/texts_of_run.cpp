@@ -62,7 +62,7 @@ TextsOfRun::Found TextsOfRun::find_in(std::string_view text, const std::vector<s
 /// The size and the form of the longest time at this position; 0: there is none. A part of a number is no time.
 std::pair<std::size_t, Value> TextsOfRun::time_at(std::string_view text, std::size_t at, bool is_private) const {
   const auto is_within_number = [text](std::size_t position) {
-    const auto is_digit = [](unsigned char c) { return std::isdigit(c) != 0; };
+    const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
     return position > 0 && position < text.size() && is_digit(text[position - 1]) && is_digit(text[position]);
   };
   std::pair<std::size_t, Value> found;
