@@ -89,7 +89,7 @@ end)]],
   run = function(ctx, url, options, body)
     local api, matchers = url:gsub("/+$", "") .. "/api/v2", matchers_of(options)
     return ctx:during("silenced", {
-      on_failure = "leave", repeatable = true,
+      on_failure = "leave", repeatable = true, recheck = false,
       -- Never true, because an earlier silence may be about to end. The request shows a wrong URL in a plan.
       active = function()
         http.get_json(api .. "/status", request(options, {}))

@@ -233,6 +233,13 @@ end
 local ENDS_ALL = { exit = true, ["procedure.aborted"] = true, ["gate.not_planned"] = true,
   ["fleet.stopped"] = true }
 
+--- Only a stop that ends the whole script at once cuts a step of another item in two.
+local function stop_others(state, exit)
+  state.stopping = true
+  local stop = exit and not exit.is_question and native.stop or native.stop_gently
+  stop(state.group)
+end
+
 local function record(state, index, item, ok, value)
   local result = state.results[index]
   result.ok = ok
@@ -252,10 +259,7 @@ local function record(state, index, item, ok, value)
     result.error = native.to_error(value)
   end
   local failed = not ok and not is_left_out(value) and (not result.skipped or state.exit)
-  if failed and (not state.collect or state.exit) and not state.stopping then
-    state.stopping = true
-    native.stop(state.group)
-  end
+  if failed and (not state.collect or state.exit) and not state.stopping then stop_others(state, state.exit) end
 end
 
 -- fiber -> state of the fan-out that it belongs to
@@ -281,8 +285,7 @@ function fan_out.failing(failure)
   if not state or state.stopping then return end
   local ends_all = is_stop(failure) and ENDS_ALL[failure.code]
   if not ends_all and (state.collect or is_stop(failure)) then return end
-  state.stopping = true
-  native.stop(state.group)
+  stop_others(state, ends_all and failure)
 end
 
 -- Stops of fan-outs with a doubtful item; an outer fan-out counts that item as doubtful, too.
@@ -385,9 +388,8 @@ local function run_body(state, fn, group)
   if is_stop(failure) and failure.code == "procedure.paused" then
     state.paused = failure
   elseif not state.stopping then
-    state.stopping = true
     state.body_failure = failure
-    native.stop(state.group)
+    stop_others(state, state.exit)
   elseif not is_stop(failure) then
     state.results[#state.results + 1] = { item = "the function of the group", ok = false,
       error = native.to_error(failure) }

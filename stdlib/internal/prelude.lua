@@ -1,7 +1,8 @@
 -- Changes to LuaJIT's functions for all scripts, and the reasons:
 --   pcall, xpcall, coroutine.*   do not catch stops (cancel, outer deadlines); support waiting
 --   require, dofile, load*       written in Lua, so that a module's body can wait; text only, strict globals
---   pairs                        honours __pairs, so that it works on read-only tables
+--   pairs                        honours __pairs, so that it works on read-only tables; has a fixed order
+--   os.time, os.date, math.random  are inputs of a step, which a resume repeats
 -- Runs once, before any script. `native` has host functions that scripts do not see.
 local native, base = ...
 
@@ -20,7 +21,9 @@ native.args = {}
 
 -- For the prompt at a failed step. Scripts do not have these functions.
 native.get_info, native.get_local, native.get_upvalue = debug.getinfo, debug.getlocal, debug.getupvalue
-native.set_upvalue = debug.setupvalue
+native.set_upvalue, native.upvalue_id = debug.setupvalue, debug.upvalueid
+-- A plan replaces the global ones.
+native.raw_next, native.raw_type = raw_next, raw_type
 -- For `opshost test`.
 native.get_metatable, native.set_metatable = debug.getmetatable, debug.setmetatable
 native.open_jit_util = package.preload["jit.util"]
@@ -48,8 +51,9 @@ local function run_callback(callback, ...)
 end
 
 -- Handles the outcome of a native start function, returned at once or when the fiber is resumed: true and results,
--- false and an error, or a callback to run meanwhile.
+-- false and an error, or a callback to run meanwhile. Other fibers may have run by then, which `native.on_turn` hears.
 function finish(status, ...)
+  if native.on_turn then native.on_turn() end
   if status == true then return ... end
   if status == false then
     local failure = ...
@@ -95,19 +99,48 @@ end
 ---@field is_helper boolean?  it is written in Lua, and makes its changes with other functions
 
 --- Wraps a function that waits or changes something. While `native.intercept` is set, it gets each call as
---- intercept(called, fn, ...): see procedure/calls.lua.
+--- intercept(called, fn, ...): see procedure/calls.lua. procedure/planned_loop.lua sees the reads of a plan.
 function native.interceptable(fn, name, access, result, is_repeatable, is_helper)
   local called = { name = name, access = access, result = result, is_repeatable = is_repeatable, is_helper = is_helper }
+  local function planned_read(...) return native.around_planned_read(name, fn, ...) end
   return function(...)
-    local intercept = native.intercept
-    if intercept then return intercept(called, fn, ...) end
-    return fn(...)
+    local intercept, call = native.intercept, native.around_planned_read and access == "read" and planned_read or fn
+    if intercept then return intercept(called, call, ...) end
+    return call(...)
   end
+end
+
+--- Returns the value of the clock or of a random source. In a step, procedure/calls.lua records it, or replaces it by
+--- the recorded one.
+function native.varying(source, value)
+  if native.on_varying then return native.on_varying(source, value) end
+  return value
+end
+
+local raw_time, raw_date, raw_random = os.time, os.date, math.random
+
+function base.os.time(date)
+  if date ~= nil then return raw_time(date) end
+  return native.varying("time", raw_time())
+end
+
+function base.os.date(format, time) return raw_date(format, time or native.varying("time", raw_time())) end
+
+function base.math.random(...)
+  if not native.on_varying then return raw_random(...) end
+  return native.varying("random", raw_random(...))
 end
 
 for _, name in ipairs { "sleep", "join", "wait_latch", "record", "record_value", "record_failure", "read_line",
   "write" } do
   native[name] = waits(native[name])
+end
+
+local raw_spawn = native.spawn
+
+--- `native.around_fiber` may wrap the function of each new fiber (procedure/lanes.lua).
+function native.spawn(group, fn, ...)
+  return raw_spawn(group, native.around_fiber and native.around_fiber(fn) or fn, ...)
 end
 
 -- Errors no script catches ------------------------------------------------------------------------------------------
@@ -200,6 +233,11 @@ function base.pairs(subject)
   if iterate then return iterate(subject) end
   return raw_next, subject, nil
 end
+
+--- The globals of scripts. opshost's own code needs no order, and keeps the faster `pairs`.
+native.script_globals = setmetatable({
+  pairs = function(subject) return native.internal("ordered_pairs")(base.pairs(subject)) end,
+}, { __index = base })
 
 -- Passes a comparator for long lists that checks for a stop: without one a sort runs no Lua code. It is native, because
 -- no stop is raised in opshost's own Lua.

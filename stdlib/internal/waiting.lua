@@ -6,6 +6,11 @@ local is_stop = native.is_stop
 
 local waiting = {}
 
+--- A function that gets its recorded reads in a resume has nothing to wait for.
+local function pause(seconds)
+  native.sleep(native.is_replaying and native.is_replaying() and 0 or seconds)
+end
+
 local function after_deadline(id, ok, ...)
   native.deadline_end()
   if ok then return ... end
@@ -51,7 +56,7 @@ function waiting.until_true(timeout, every, look, ...)
     if in_time then last = seen end
     left = give_up - native.now()
     if left <= 0 then return false, last end
-    native.sleep(math.min(every, left))
+    pause(math.min(every, left))
     left = math.max(give_up - native.now(), 0)
   end
 end
@@ -67,6 +72,8 @@ local function shown_until_true(step, timeout, every, look)
   if not ok then raw_error(reached, 0) end
   return reached, seen
 end
+
+waiting.shown_until_true = shown_until_true
 
 function waiting.wait_until(fn, options)
   -- In a plan the wait could not end, because planned changes are not made.
@@ -106,7 +113,7 @@ local function retry_result(attempt, options, fn, ok, ...)
   if ok then return ... end
   local failure = ...
   if is_stop(failure) or attempt >= options.times or not may_repeat(failure, options) then raw_error(failure, 0) end
-  native.sleep(pause_before(attempt, options))
+  pause(pause_before(attempt, options))
   return retry_result(attempt + 1, options, fn, raw_pcall(fn, attempt + 1))
 end
 
@@ -153,7 +160,7 @@ end
 --- In a plan, a step does not sleep after a planned change.
 function waiting.sleep(seconds)
   local in_vain = native.is_plan() and native.step_path() and native.planned_changes() > 0
-  native.sleep(in_vain and 0 or seconds)
+  pause(in_vain and 0 or seconds)
 end
 
 -- Closes the handle as a clean-up, so that a stop waits for it.

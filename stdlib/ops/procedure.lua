@@ -348,6 +348,8 @@ module.record("DuringOptions", "A state that holds while a block runs", {
     .. " nor left; one that has ended before a resume is entered again" },
   { "on_failure", '"stay"|"leave"', "after a failure or an interrupt. stay: a broken host gets no traffic; leave: for a"
     .. " silence", default = "stay" },
+  { "recheck", "boolean", "false: the body does not depend on the state, as with a silence. A resume that enters the"
+    .. " block again then repeats no check and no finished step for that reason", default = true },
   { "timeout", "duration", "how long to wait for `verify`; default 60s. It also raises the default timeout of the"
     .. " commands in `enter` and `leave`" },
   { "every", "duration", "pause between two checks", default = "1s" },
@@ -413,7 +415,7 @@ method { "try",
 method { "require",
   params = { { "name", "string", "the condition" }, { "fn", "function", "returns a boolean and the observed state" } },
   waits = true, raises = { "procedure.require", "procedure.not_boolean" },
-  doc = "Check a precondition once",
+  doc = "Check a precondition. With api = 2, a resume checks it again until a later change has taken effect",
   run = recorded.require }
 method { "guard",
   params = { { "name", "string", "the condition" }, { "fn", "function", "returns a boolean and the observed state" },
@@ -440,9 +442,10 @@ method { "wait",
     { "options", "ContextWaitOptions?", "how long and how often to check" } },
   returns = "StepResult", waits = true,
   raises = { "procedure.goal", "procedure.not_boolean", "procedure.step_in_step", "procedure.path_used" },
-  doc = "Wait until a condition holds, as a step without changes. After a timeout, a resume waits again",
+  doc = "Wait until a condition holds, as a step without changes. After a timeout, a resume waits again; with api = 2,"
+    .. " also until a later change has taken effect. Inside a step it simply waits",
   run = function(name, fn, options)
-    options.run, options.is_wait = function() end, true
+    options.run, options.is_wait, options.roots = function() end, true, { done = fn }
     function options.done(s)
       local ok, reached, seen, value = native.pcall(fn, s)
       if ok then return reached, seen, value end
@@ -451,6 +454,7 @@ method { "wait",
       if code == "k8s.cannot_start" or code == "k8s.invalid" then return false, reached.message end
       error(reached, 0)
     end
+    if native.step_path() then return native.internal("procedure/present/in_step").wait(name, options) end
     return steps.step(name, options)
   end }
 method { "handler",

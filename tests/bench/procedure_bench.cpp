@@ -1,4 +1,4 @@
-// What a procedure costs beside what it does: a step with nothing to do, and taking a run of a thousand steps on.
+// What a procedure costs beside what it does: a step with nothing to do, a step with many changes, and their resumes.
 #include <fcntl.h>
 #include <spawn.h>
 #include <sys/resource.h>
@@ -24,6 +24,7 @@ constexpr int kStepFailed = 2;
 struct Cost {
   double wall_ms;
   double cpu_ms;
+  double megabytes = 0;
 };
 
 double cpu_of_children() {
@@ -47,15 +48,16 @@ Cost cost_of(std::vector<std::string> words, int expected) {
   const double began = wall();
   pid_t child = 0;
   int status = -1;
+  rusage usage{};
   if (::posix_spawn(&child, words.front().c_str(), &quiet, nullptr, arguments.data(), environ) == 0)
-    ::waitpid(child, &status, 0);
+    ::wait4(child, &status, 0, &usage);
   posix_spawn_file_actions_destroy(&quiet);
   if (!WIFEXITED(status) || WEXITSTATUS(status) != expected) {
     std::fprintf(stderr, "procedure_bench: %s %s did not end with %d\n", words.front().c_str(), words[1].c_str(),
                  expected);
     std::exit(2);
   }
-  return {(wall() - began) * 1e3, (cpu_of_children() - cpu) * 1e3};
+  return {(wall() - began) * 1e3, (cpu_of_children() - cpu) * 1e3, static_cast<double>(usage.ru_maxrss) / 1e3};
 }
 
 Cost least(const std::vector<std::string>& words, int expected) {
@@ -65,6 +67,32 @@ Cost least(const std::vector<std::string>& words, int expected) {
     least = {std::min(least.wall_ms, cost.wall_ms), std::min(least.cpu_ms, cost.cpu_ms)};
   }
   return least;
+}
+
+/// A repeatable step records neither its calls nor its reads, so it shows what the records cost.
+void measure_long_step(Report& report, const std::string& opshost, const std::filesystem::path& folder) {
+  const std::string script = OPSHOST_BENCH_SCRIPTS "/many_changes.lua";
+  const auto run = [&](const char* changes, const char* recorded, const char* commands) {
+    return cost_of({opshost, "run", script, "--folder", folder, "--changes", changes, recorded, commands}, kStepFailed);
+  };
+  const auto unrecorded = run("1000", "--no-recorded", "--commands");
+  report.add({.name = "a step with 1,000 reads and commands, CPU",
+              .value = run("1000", "--recorded", "--commands").cpu_ms,
+              .target = 1.2 * unrecorded.cpu_ms,
+              .unit = "ms",
+              .beside = Alternative{"without records of its calls", unrecorded.cpu_ms}});
+  const auto resume_after = [&](const char* changes) {
+    run(changes, "--recorded", "--no-commands");
+    return cost_of({opshost, "resume", "last", "--in-doubt", "retry"}, kStepFailed);
+  };
+  const auto thousand = resume_after("1000");
+  const auto ten_thousand = resume_after("10000");
+  report.add({.name = "resuming a step after 10,000 changes, CPU",
+              .value = ten_thousand.cpu_ms,
+              .target = 10 * thousand.cpu_ms,
+              .unit = "ms",
+              .beside = Alternative{"after 1,000", thousand.cpu_ms}});
+  report.add({.name = "its memory", .value = ten_thousand.megabytes, .target = 200, .unit = "MB"});
 }
 
 int measure(const std::string& opshost) {
@@ -89,6 +117,7 @@ int measure(const std::string& opshost) {
               .target = 5.5 * nothing.wall_ms,
               .unit = "ms",
               .beside = Alternative{"opshost eval 1", nothing.wall_ms}});
+  measure_long_step(report, opshost, folder);
   std::filesystem::remove_all(folder);
   return report.exit_code();
 }

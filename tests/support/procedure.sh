@@ -32,3 +32,24 @@ end
 # logged WORDS: the content of that log.
 logged() { same "the log" "$1" "$(xargs <log)"; }
 mentions() { holds "it says: $1" grep -qF -- "$1" "$TMPDIR/stderr"; }
+
+# fails_at NAME: a run in which that command fails, after which it would work.
+fails_at() {
+  touch "fail-$1"
+  run run p.lua
+  exits 2 "the command $1 fails"
+  rm "fail-$1"
+}
+asks() {
+  run resume last "${@:2}"
+  exits 3 "the resume asks"
+  mentions "$1"
+}
+
+# answers WORD: runs the first printed command that ends with this answer.
+answers() {
+  local line
+  line=$(grep -oE "opshost (resume|cleanup) [0-9].*[= ]$1'?\$" "$TMPDIR/stderr" | head -n 1) || true
+  holds "it offers $1" test -n "$line"
+  eval "run ${line#opshost }"
+}

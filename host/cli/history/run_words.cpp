@@ -37,13 +37,18 @@ std::string skip_words(const journal::Skips& skips) {
   return words;
 }
 
+bool has_open_block(const journal::History& history) {
+  return std::ranges::any_of(history.owed(), [](const auto* cleanup) { return !block_of(*cleanup).empty(); });
+}
+
 bool has_undo(const journal::History& history) {
   const auto of_step = [&history](const auto& step) { return step.second.has_undo && history.changed(step.second); };
   // stdlib/internal/procedure/manual.lua writes this fact.
   const auto of_task = [&history](const std::string& path) {
     return history.recorded("fact", "manual task with an undo: " + path) != nullptr;
   };
-  return std::ranges::any_of(history.steps(), of_step) || std::ranges::any_of(history.done_by_hand(), of_task);
+  return std::ranges::any_of(history.steps(), of_step) || std::ranges::any_of(history.done_by_hand(), of_task) ||
+         has_open_block(history);
 }
 
 /// Each command also repeats the skips of the last process, because a skip applies only to one process.
@@ -92,8 +97,7 @@ std::vector<NextCommand> next_commands(const journal::RunFolder& folder, const j
       commands.push_back({"rollback", "or roll back with", resume + " --rollback"});
   }
   if (allows(Action::resume) || !commands.empty()) add_skips(commands, resume, process, can_roll_back);
-  const auto is_block = [](const journal::Cleanup* cleanup) { return !block_of(*cleanup).empty(); };
-  if (allows(Action::resume) && std::ranges::any_of(history.owed(), is_block)) {
+  if (allows(Action::resume) && has_open_block(history)) {
     commands.push_back(
         {"cleanup", "or only end what is still in effect", program_for_runs() + " cleanup " + folder.id});
   }

@@ -1,5 +1,6 @@
 // Files that commands write for the user: reports, stubs, bundles. Each write returns nil or the system's error.
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <filesystem>
@@ -36,6 +37,21 @@ Failure put_state_file(const std::string& path, const std::string& text) {
 Failure put_private_file(const std::string& path, const std::string& text) {
   return failure_of({replace_file(path, text), std::generic_category()});
 }
+
+/// In a shared state directory, another user may have put a file or a link at this path.
+Failure append_private_file(const std::string& path, const std::string& text, std::size_t largest, bool is_durable) {
+  const int flags = O_WRONLY | O_CLOEXEC | O_CREAT | O_APPEND | O_NOFOLLOW | O_NONBLOCK;
+  const Descriptor file(::open(path.c_str(), flags, S_IRUSR | S_IWUSR));
+  struct stat status {};
+  if (!file || ::fstat(file.get(), &status) != 0) return failure_of({errno, std::generic_category()});
+  if (status.st_uid != ::geteuid() || (status.st_mode & (S_IRWXG | S_IRWXO)) != 0) return "other users can read it";
+  if (static_cast<std::size_t>(status.st_size) + text.size() > largest) return "it has reached its size limit";
+  int failure = opshost::write_all(file.get(), text);
+  if (failure == 0 && is_durable && ::fdatasync(file.get()) != 0) failure = errno;
+  return failure_of({failure, std::generic_category()});
+}
+
+std::int64_t own_user_id() { return ::geteuid(); }
 
 Failure copy_whole_file(const std::string& from, const std::string& to) {
   std::error_code code;
@@ -86,6 +102,9 @@ void declare_file_access(lua::Module& natives) {
   natives.observe("put_state_file", put_state_file, {{"path"}, {"text"}}, "Write a file with the mode of the state");
   natives.observe("put_private_file", put_private_file, {{"path"}, {"text"}},
                   "Write a file durably. Only its owner can read it, also in a shared state directory");
+  natives.observe("append_private_file", append_private_file, {{"path"}, {"text"}, {"largest"}, {"is_durable"}},
+                  "Append to a file that only its owner can read, up to `largest` bytes in all");
+  natives.observe("user_id", own_user_id, {}, "The effective user id");
   natives.observe("copy_file", copy_whole_file, {{"from"}, {"to"}}, "Copy to a new file");
   natives.observe("move_path", move_path, {{"from"}, {"to"}}, "Rename a file or folder");
   natives.observe("make_folders", make_folders, {{"path"}}, "Create a folder and its parents");

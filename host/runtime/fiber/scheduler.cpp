@@ -298,7 +298,15 @@ std::vector<std::shared_ptr<Waiter>> calls_in_flight(const Fiber& fiber) {
 
 }  // namespace
 
+void Scheduler::stop_gently(const std::function<void()>& request) {
+  stops_gently_ = true;
+  request();
+  stops_gently_ = false;
+}
+
 void Scheduler::stop(Fiber& fiber, StopReason reason) {
+  fiber.has_gentle_stop = stops_gently_ && (fiber.has_gentle_stop || fiber.stop_reason == StopReason::none);
+  if (fiber.has_gentle_stop && fiber.must_finish) return;
   if (fiber.stop_reason == StopReason::none) fiber.stop_reason = reason;
   FiberPause::let_go(fiber.hold.get(), fiber, *this);
   if (fiber.shielded > 0) return;

@@ -87,6 +87,8 @@ class Scheduler final : public lua::ScriptRunner {
   void ready_again(Fiber& fiber) { ready_.push_back(&fiber); }
   /// Tells a fiber to stop; see Group::stop.
   void stop(Fiber& fiber, StopReason reason);
+  /// The stops that `request` makes are gentle: they wait for fibers with `must_finish`, also in inner groups.
+  void stop_gently(const std::function<void()>& request);
   /// Stops every fiber, after Ctrl-C. Changes in flight get `grace` to answer.
   void interrupt_all(Duration grace);
   /// True once interrupt_all was called.
@@ -137,6 +139,7 @@ class Scheduler final : public lua::ScriptRunner {
   Fiber* current_ = nullptr;
   bool stopped_now_ = false;
   bool interrupted_ = false;
+  bool stops_gently_ = false;
   std::uint64_t last_id_ = 0;
 };
 

@@ -111,7 +111,7 @@ void History::apply(const Record& record) {
     files_.emplace_back(record.fields);
     return;
   }
-  if (kind == "fact" || kind == "try" || kind == "require") {
+  if (kind == "fact" || kind == "try" || kind == "require" || kind == "mark") {
     recorded_[kind + ":" + record.text("path")] = record;
     if (kind == "try") apply_try(record);
     return;

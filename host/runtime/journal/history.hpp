@@ -165,7 +165,7 @@ class History {
   [[nodiscard]] std::vector<std::string> done_by_hand() const;
   /// True if the run may have changed something: a change was or may have been sent, or a person did a manual step.
   [[nodiscard]] bool has_acted() const;
-  /// A fact, try or require; nullptr: not recorded.
+  /// A fact, try, require or mark; nullptr: not recorded.
   [[nodiscard]] const Record* recorded(const std::string& kind, const std::string& path) const;
   [[nodiscard]] const std::map<std::string, Record>& recorded() const { return recorded_; }
   [[nodiscard]] const Answer* answer(const std::string& path) const;
@@ -199,6 +199,8 @@ class History {
   [[nodiscard]] bool is_bound_to_rollback() const;
   /// True if a step has used `api = 2` or ctx:during.
   [[nodiscard]] bool has_continuing_steps() const { return has_continuing_steps_; }
+  /// True if the run has begun with the rules of format 7.
+  [[nodiscard]] bool records_inputs() const { return start_ && start_->flag("records_inputs"); }
   /// True if a rollback has ever ended before its first change.
   [[nodiscard]] bool had_empty_rollback() const { return had_empty_rollback_; }
   /// See run_state.hpp.

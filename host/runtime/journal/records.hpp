@@ -16,7 +16,7 @@
 //             saved plan that the run is held to;
 //             copy: the machine of a second journal; prompt: true for the changes of `repl` and `eval`;
 //             fleet: its options, if shards do the work (fleet/shard_journal.hpp); libraries: those loaded so far;
-//             setup: script_folders, memory, jit, project, vault_password_file
+//             setup: script_folders, memory, jit, project, vault_password_file; records_inputs: see format 7
 //   session   format, version, who, files, edited,  when another process continues the run; `plan`: a new one
 //             mode (resume, cleanup, rollback),
 //             plan, copy, setup, skip_hosts,
@@ -31,6 +31,7 @@
 //   try       path, ok, value, error, failed_hosts  when its function ended; if it failed, `value` is the error with
 //                                                   its long texts; failed_hosts: see tolerated.lua
 //   require   path, seen                            when the precondition held
+//   mark      path, ...                             what the engine notes for a resume; the last one of a path counts
 //   target    name                                  a host that is locked after the start
 //   step      path, at, parts, title, undo,         when a step is reached; with the next durable record
 //             handlers, subjects, no_return, block  (see Step in history.hpp)
@@ -95,7 +96,10 @@ namespace opshost::journal {
 /// Version of the format. Increase it with every change that an older opshost would misread in a resume. Each opshost
 /// can resume runs of all earlier formats. In every format the start record has `procedure`, `targets`, `version` and,
 /// from 2 on, `format`: a journal without it is of format 1.
-inline constexpr std::uint64_t kFormat = 6;
+inline constexpr std::uint64_t kFormat = 7;
+/// Format 7 adds the inputs of `api = 2`: recorded reads and variables, and checks that a resume repeats. An older
+/// opshost would forget the variables. A run has it only from its start, so older runs keep their rules.
+inline constexpr std::uint64_t kFormatWithInputs = 7;
 /// Format 6 adds `api = 2` and ctx:during. An older opshost would take the result of a function's first command for the
 /// end of the function. Only the runs that use them have it.
 inline constexpr std::uint64_t kFormatWithCalls = 6;

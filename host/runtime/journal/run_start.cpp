@@ -50,7 +50,8 @@ std::uint64_t format_for(RunJournal& run, const ValueMap& fields) {
   const auto has = [&fields](std::string_view name) {
     return std::ranges::find(fields, name, &ValueMap::value_type::first) != fields.end();
   };
-  if (has("api") || run.history().has_continuing_steps()) return kFormatWithCalls;
+  if (has("api") || run.history().has_continuing_steps())
+    return has("records_inputs") || run.history().records_inputs() ? kFormatWithInputs : kFormatWithCalls;
   if (has("skip_hosts") || has("skip_steps") || run.history().had_empty_rollback()) return kFormatWithSkips;
   if (has("fleet") || is_fleet(run.history())) return kFormatOfFleet;
   return run.copy_target().empty() ? kFormatWithoutCopy : kFormatWithCopy;

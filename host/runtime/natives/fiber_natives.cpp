@@ -100,7 +100,8 @@ int join(lua_State* state) {
     const auto waiter = std::make_shared<GroupJoin>(group, until);
     if (fiber->must_stop()) {
       scheduler.park(waiter);
-      waiter->stop(fiber->stop_reason);
+      const auto pass_on = [&] { waiter->stop(fiber->stop_reason); };
+      fiber->has_gentle_stop ? scheduler.stop_gently(pass_on) : pass_on();
     } else {
       park_until(scheduler, waiter);
     }
@@ -111,6 +112,28 @@ int join(lua_State* state) {
 // stop(group): its fibers raise `cancelled` at their current wait
 int stop(lua_State* state) {
   object_at<Group>(state, kGroup).stop(StopReason::cancelled);
+  return 0;
+}
+
+// stop_gently(group): the same, but not before a fiber has ended its must_finish
+int stop_gently(lua_State* state) {
+  auto& group = object_at<Group>(state, kGroup);
+  scheduler_of(state).stop_gently([&group] { group.stop(StopReason::cancelled); });
+  return 0;
+}
+
+// must_finish(fiber, boolean): while it is true, a gentle stop of the fiber with that number waits
+int must_finish(lua_State* state) {
+  auto& scheduler = scheduler_of(state);
+  const auto id = static_cast<std::uint64_t>(luaL_checknumber(state, 1));
+  auto* fiber = scheduler.current();
+  if (fiber->id != id) {
+    const auto found = std::ranges::find(scheduler.fibers(), id, &fiber::Fiber::id);
+    if (found == scheduler.fibers().end()) return 0;
+    fiber = *found;
+  }
+  fiber->must_finish = lua_toboolean(state, 2) != 0;
+  if (!fiber->must_finish && fiber->has_gentle_stop) scheduler.stop(*fiber, StopReason::cancelled);
   return 0;
 }
 
@@ -241,6 +264,8 @@ void add_fiber_natives(lua_State* state) {
   set_native(state, "set_fiber_origin", set_fiber_origin);
   set_native(state, "join", join);
   set_native(state, "stop", stop);
+  set_native(state, "stop_gently", stop_gently);
+  set_native(state, "must_finish", must_finish);
   set_native(state, "latch", latch);
   set_native(state, "open_latch", open_latch);
   set_native(state, "wait_latch", wait_latch);

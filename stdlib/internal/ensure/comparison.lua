@@ -27,7 +27,11 @@ local text = native.internal("front/text")
 ---@field is_superseded boolean?
 ---@field has_old_content boolean?  the step wants another state now, and has not run again
 
+local comparison = {}
+
 local PARALLEL_TARGETS, MOST_NAMED = 32, 20
+
+local passes = 0
 
 --- True if only `new` says what the subject should be, and no longer the earlier `old`.
 ---@param new procedure.Compared
@@ -50,11 +54,12 @@ local function supersedes(new, old)
 end
 
 --- The goals of the finished steps or undos, the latest last.
+---@param steps ensure.Ready[]
 ---@param with_old_content table<string, true?>  paths of steps
 ---@return procedure.Compared[]
-local function finished_goals(with_old_content)
+local function finished_goals(steps, with_old_content)
   local all = {}
-  for _, ready in ipairs(run.ready_steps) do
+  for _, ready in ipairs(steps) do
     local path = (run.mode == "rollback" and "undo: " or "") .. ready.step.path
     local state = native.step_state(path)
     local is_compared = state and state.finished and state.state ~= "skipped"
@@ -74,11 +79,13 @@ local function finished_goals(with_old_content)
 end
 
 --- The goals to compare.
+---@param steps ensure.Ready[]
 ---@param with_old_content table<string, true?>  paths of steps
 ---@return procedure.Compared[][]  by target
-local function select_goals(with_old_content)
-  local targets, by_id, kind = {}, {}, "goal of the " .. run.mode
-  for _, new in ipairs(finished_goals(with_old_content)) do
+local function select_goals(steps, with_old_content)
+  passes = passes + 1
+  local targets, by_id, kind = {}, {}, "goal of the comparison " .. passes
+  for _, new in ipairs(finished_goals(steps, with_old_content)) do
     local id = new.ready.target.id .. (new.ready.target.options.container or "")
     if not by_id[id] then
       by_id[id] = {}
@@ -137,8 +144,9 @@ local function probe(one)
 end
 
 ---@param goals procedure.Compared[]  of one target
+---@param is_strict boolean?  see explanation.lua
 ---@return history.Comparison
-local function compare_target(goals)
+local function compare_target(goals, is_strict)
   local result, outage = { differences = {}, not_checked = {} }, nil
   for _, one in ipairs(goals) do
     local ready = one.ready
@@ -154,7 +162,7 @@ local function compare_target(goals)
       entry.is_warning = found ~= nil and code ~= "test.no_answer"
       table.insert(result.not_checked, entry)
     elseif found.seen then
-      local is_changed_later, command = as_step(explain, one, found)
+      local is_changed_later, command = as_step(explain, one, found, is_strict)
       entry.seen, entry.after, entry.is_warning = native.redact_as_stored(found.seen), command, command ~= nil
       if not is_changed_later then table.insert(result.differences, entry) end
     end
@@ -162,17 +170,16 @@ local function compare_target(goals)
   return result
 end
 
+---@param steps ensure.Ready[]
 ---@param with_old_content table<string, true?>
+---@param is_strict boolean?
 ---@return history.Comparison
-local function compare(with_old_content)
+function comparison.of(steps, with_old_content, is_strict)
   local all = { differences = {}, not_checked = {} }
-  local targets = select_goals(with_old_content)
-  for _, result in ipairs(fan_out.each(targets, { parallel = PARALLEL_TARGETS }, compare_target)) do
+  local of_targets = fan_out.each(select_goals(steps, with_old_content), { parallel = PARALLEL_TARGETS },
+    function(goals) return compare_target(goals, is_strict) end)
+  for _, result in ipairs(of_targets) do
     for name, list in pairs(all) do text.append(list, result.value[name]) end
-  end
-  local fact = results.fact_path(run.shard and native.run_folder().id)
-  if all.differences[1] or all.not_checked[1] or native.recorded("fact", fact) then
-    native.record_value("fact", { path = fact }, all, true)
   end
   return all
 end
@@ -204,4 +211,13 @@ end
 
 --- Call it in the root frame.
 ---@param with_old_content table<string, true?>  the paths of the steps that are already named for it
-return function(with_old_content) report(compare(with_old_content)) end
+function comparison.at_end(with_old_content)
+  local all = comparison.of(run.ready_steps, with_old_content)
+  local fact = results.fact_path(run.shard and native.run_folder().id)
+  if all.differences[1] or all.not_checked[1] or native.recorded("fact", fact) then
+    native.record_value("fact", { path = fact }, all, true)
+  end
+  report(all)
+end
+
+return comparison

@@ -90,11 +90,29 @@ local function is_reverted(one, commands)
     and difference.is_none(difference.from_start(one.ready, one.position))
 end
 
+--- True if the command names the subject, or is a finished step's own program, which may write any file. A restart or
+--- a drain must not hide that a colleague has deployed, nor any command that somebody has started a service.
+---@param one procedure.Compared
+---@param command procedure.Effect
+---@return boolean
+local function is_likely_cause(one, command)
+  local names = text.append(text.append({ one.goal.subject }, one.subject.names), one.subject.parts or {})
+  if command.kind then return command.kind ~= "service" end
+  if text.find(run.handlers, (command.step:gsub(" %(%d+%)$", "")), "path") and one.goal.is_path then
+    return may_revert(one, command)
+  end
+  if not command.call or effects.mentions(command, names) then return true end
+  local step = text.find(native.recorded_steps(command.step), command.step, "path")
+  return step and step.has_effect and not step.is_of_block and not command.subjects[1]
+    and one.ready.kind ~= "service"
+end
+
 ---@param one procedure.Compared
 ---@param found ensure.Difference
+---@param is_strict boolean?  only a likely cause counts as a command
 ---@return boolean is_changed_later  by a later step or run
 ---@return string? command  a later step or run whose effects on the host are unknown
-return function(one, found)
+return function(one, found, is_strict)
   local recorded, kind, names = assert(one.recorded), one.ready.kind, one.subject.names
   local has_children = run.mode == "rollback" or kind == "absent" or kind == "tree"
   local later = later_changes.of_run(one.path, one.since, recorded.target, names, has_children)
@@ -106,6 +124,10 @@ return function(one, found)
   if is_cleaned_up(one) or one.followers[1] and is_work_of_followers(one, found) then return true end
   local is_changed, other_run = later_changes.of_other_runs(one.state.began, recorded.target, names, has_children,
     one.goal.is_edit)
+  if is_strict then
+    later.commands = text.map(later.commands, function(command) return is_likely_cause(one, command) and command end)
+    other_run = nil
+  end
   local command = later.commands[#later.commands]
   if not is_changed and (command or other_run) and is_reverted(one, later.commands) then return false end
   return is_changed, command and (command.step == "" and "a command at the prompt" or ('"%s"'):format(command.step))

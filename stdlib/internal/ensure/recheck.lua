@@ -225,6 +225,11 @@ return function(ready)
   -- The record is that of another step with the same name, which is an error.
   if run.claimed["step:" .. path] then return end
   local handler, is_innermost = handlers.unfinished_around(frame)
+  local has_handler_run = not handler
+  -- While a block keeps the host out, a corrected input may be what its `verify` needs. The handler gets a new round.
+  local block = not handler and frames.rechecks(frame) and frame.handler and frame.handler.path
+    and frame.handler.frame.block
+  if block and block:phase() ~= "ended" then handler, is_innermost = frame.handler, true end
   local self = setmetatable({ ready = ready, path = path, state = state, recorded = records.read(path),
     handler = handler,
     -- The hooks of the site have run, and a replay begins no step.
@@ -241,5 +246,5 @@ return function(ready)
     self:keep_value()
     if source then return end
   end
-  if handler and self.recorded and not state.reopened and not frame.is_left_out then self:compare() end
+  if not has_handler_run and self.recorded and not state.reopened and not frame.is_left_out then self:compare() end
 end

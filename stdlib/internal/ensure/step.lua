@@ -50,7 +50,7 @@ local steps = native.internal("procedure/step")
 
 --- The last comparison. Most runs end without it, so it is loaded on first use.
 ---@param with_old_content table<string, true?>
-local function compare(with_old_content) native.internal("ensure/comparison")(with_old_content) end
+local function compare(with_old_content) native.internal("ensure/comparison").at_end(with_old_content) end
 
 --- target and subject -> the latch of the step that works on it
 local busy = {}
@@ -134,7 +134,7 @@ return function(target, default_name, given, ...)
   local goals = { ... }
   local key = given.name or default_name:gsub("%c", function(c) return ("\\%d"):format(c:byte()) end)
     .. (target.name and " on " .. target.name or "")
-  if given.name and run.dropped and goals[1].is_path and not goals[2] then
+  if given.name and run.dropped and run.dropped.is_edited and goals[1].is_path and not goals[2] then
     key = native.internal("ensure/corrected_path")(key, goals[1].subject)
   end
   local step = setmetatable({ path = frames.path(key) }, Step)
@@ -145,6 +145,7 @@ return function(target, default_name, given, ...)
   function ready.wanted_before() return records.read(step.path).wanted end
   run.compare = compare
   if run.resuming and run.mode == "run" then native.internal("ensure/recheck")(ready) end
+  if frames.rechecks(ready.frame) then native.internal("ensure/first_comparison")(ready) end
   if not native.is_plan() and not ready.frame.is_left_out then table.insert(run.ready_steps, ready) end
   local options = options_of(ready)
   options.key, options.sensitive, options.kind = key, given.sensitive, ready.kind

@@ -126,7 +126,7 @@ end
 ---@param ... any
 local function before_change(change, ...)
   add_new_sources()
-  local step = (sources[1] or next(forbidden)) and native.step_path()
+  local step = (sources[1] or next(forbidden) or run.unused_secret) and native.step_path()
   if not step then return end
   local use, arguments = native.internal("inputs/secret_use"), { n = select("#", ...), ... }
   for placeholder, reason in pairs(forbidden) do
@@ -134,6 +134,7 @@ local function before_change(change, ...)
       error(native.new_error("procedure.refused", change .. " was not sent, because " .. reason), 0)
     end
   end
+  if run.unused_secret and run.mode == "run" then run.unused_secret.before_change(step, arguments) end
   for _, source in ipairs(sources) do
     for _, value in ipairs(source.values) do
       if use.is_stored(change, arguments, value, source.name) then before_storing(source, step, value) end

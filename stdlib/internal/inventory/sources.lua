@@ -135,6 +135,12 @@ end
 ---@type table<any, string[]?>
 sources.project_files = setmetatable({}, { __mode = "k" })
 
+---@alias inventory.ReadFile { file: string, sha256: string?, is_folder: boolean? }
+
+--- For each inventory: its group_vars and host_vars, and the files in them.
+---@type table<any, inventory.ReadFile[]?>
+sources.variable_files = setmetatable({}, { __mode = "k" })
+
 --- Needs the permission to read local files.
 ---@param list string paths with commas between them
 ---@param format string
@@ -146,8 +152,17 @@ function sources.load(list, format)
   for _, path in ipairs(project and project.paths or paths) do add_source(texts, path, format, project) end
   local inventory = hidden.parse_all(texts, list, project and project:description())
   local beside = project and project.layers or lists.map(paths, variable_files.prefix_of)
-  local function read(file) return trusted(file) and machine.read_file(file) end
+  local read_files = {}
+  sources.variable_files[inventory] = read_files
+  local function read(file)
+    local content = trusted(file) and machine.read_file(file)
+    table.insert(read_files, { file = file, sha256 = native.sha256(content) })
+    return content
+  end
   for i, prefix in ipairs(beside) do
+    for _, name in ipairs { "group_vars", "host_vars" } do
+      table.insert(read_files, { file = prefix .. name, is_folder = true })
+    end
     local files = variable_files.find(prefix, inventory, project and project.endings)
     for _, file in ipairs(files) do
       file.text, file.is_vault = vault.open(read(file.path), file.path)

@@ -44,6 +44,7 @@ local raw_pcall, raw_error = native.pcall, error
 ---@field failure any  the error with which its host counts as failed, also if the script catches it
 ---@field has_worked boolean?  this process has entered it, or has found the state in effect
 ---@field is_planned_unless_so boolean?  in a plan: it is in effect now, which an earlier change may alter
+---@field checks procedure.Check[]  of its body, which an earlier process has passed
 ---@field private entering userdata?  a latch for other fibers of its body
 ---@field private values table<integer, { value: any }?>  what `enter` has returned in this process, by round
 local Block = {}
@@ -56,7 +57,7 @@ Block.__index = Block
 function Block.new(name, options)
   local frame, path = frames.current(), frames.path(name)
   return setmetatable({ name = name, path = path, leave_path = frames.path(name .. " (leave)"), options = options,
-    frame = frame, outer = frame.block, values = {} }, Block)
+    frame = frame, outer = frame.block, values = {}, checks = {} }, Block)
 end
 
 --- The name of one of its steps.
@@ -133,6 +134,31 @@ function Block:was_left_after(record)
     if round.leave and round.leave.changed and round.leave.last_change > record then return true end
   end
   return false
+end
+
+--- The last record before which time has passed without its state, or that of a block around it; 0: none.
+---@return integer
+---@return procedure.Block?  that block
+function Block:last_gap()
+  local gap, block = 0, nil
+  if self.outer then gap, block = self.outer:last_gap() end
+  for _, round in ipairs(self.has_worked and self.options.recheck and self:rounds() or {}) do
+    local own = math.max(round.number > 1 and round.enter.first_begun or 0,
+      round.leave and round.leave.changed and round.leave.last_change or 0)
+    if own > gap then gap, block = own, self end
+  end
+  return gap, block
+end
+
+--- Restores what the finished rounds of `enter` or `leave` have put in variables, such as the id of a silence.
+---@param kind "enter"|"leave"
+function Block:restore_variables(kind)
+  for _, round in ipairs(self:rounds()) do
+    if round[kind] and (round[kind].finished or kind == "enter" and run.mode == "settle") then
+      frames.restore_variables(round[kind .. "_prefix"] .. self:step_path(kind, round.number),
+        { run = self.options[kind] })
+    end
+  end
 end
 
 ---@return procedure.Phase?
@@ -223,7 +249,7 @@ end
 ---@param round integer
 ---@param prefix string?
 function Block:run_enter(round, prefix)
-  self:run_step("enter", round, prefix, { run = function(s)
+  self:run_step("enter", round, prefix, { roots = { run = self.options.enter }, run = function(s)
     self.values[round] = { value = self.options.enter(s) }
     -- A value that is no data, such as a handle, matters only to a `leave` that takes it.
     return self:takes_value() and self.values[round] or {}
@@ -326,6 +352,7 @@ function Block:leave_round(round, is_unguarded)
     leave = function(_, _) end
   end
   self:run_step("leave", round.number, round.leave_prefix, { is_unguarded = is_unguarded,
+    roots = { run = self.options.leave },
     run = function(s) leave((result or {}).value, s) end })
 end
 

@@ -2,6 +2,7 @@
 local native = ...
 
 local digest = native.internal("inputs/digest")
+local script_state = native.internal("procedure/script_state")
 
 local call_identity = {}
 
@@ -74,6 +75,42 @@ function call_identity.of(name, arguments)
     if not masked:find("***", 1, true) then return { called = name, plain = native.sha256(masked) } end
   end
   return { called = name, digest = digest.of { handles, values }, digest_by = digest.key_id() }
+end
+
+--- The functions of the script among the arguments and options.
+---@param arguments table
+---@return function[]
+function call_identity.callbacks_of(arguments)
+  local callbacks = {}
+  local function add(value)
+    if type(value) == "function" and script_state.is_of_script(value) then callbacks[#callbacks + 1] = value end
+  end
+  for i = 1, arguments.n do add(arguments[i]) end
+  local options = arguments[arguments.n]
+  for _, value in next, type(options) == "table" and not getmetatable(options) and options or {} do add(value) end
+  return callbacks
+end
+
+--- Equal for equal reads; nil: the run has no key.
+---@param name string
+---@param arguments table  with the field `n`
+---@return string?
+function call_identity.key_of(name, arguments)
+  local handles, values = data_of(name, arguments)
+  return digest.of { handles, values }
+end
+
+--- A call for the operator, masked as in the journal.
+---@param name string
+---@param arguments table  with the field `n`
+---@return string
+function call_identity.text_of(name, arguments)
+  local handles, values, has_callback = data_of(name, arguments)
+  if has_callback or native.in_sensitive_step() then return name .. " with other arguments" end
+  -- A later argument may be the content of a file.
+  local shown = native.short_value(native.parse_json(native.masked_arguments(values))[1])
+  return ("%s(%s%s)%s"):format(name, values[1] and shown or "", values[2] and ", ..." or "",
+    handles[2] and " on " .. handles[2] or "")
 end
 
 --- nil: they cannot be compared, because the key of the earlier one is missing.

@@ -4,7 +4,11 @@
 --   call    number: its position in the function; a continued attempt records a position again. replaces_rest: the
 --           later positions no longer count. The fields of procedure.CallIdentity, and those of procedure.Call
 --   return  number, and some of these; several records of a call add up. has_ended, with value or error: of a helper;
---           is_pure: its callbacks have changed no variable of the script; is_skipped: the operator says it is done
+--           is_pure: its callbacks have changed no variable of the script; is_skipped: the operator says it is done;
+--           is_dropped: it and the later calls no longer count
+--
+-- While a fresh start is compared with the record (past/fresh_start.lua), both records have `is_fresh`. Those calls
+-- count only from one with `has_arrived`, and then replace all others.
 local native = ...
 
 local call_log = {}
@@ -14,6 +18,8 @@ local call_log = {}
 ---@field is_helper boolean?
 ---@field has_callback boolean?
 ---@field after_read string?  the first function with which the step's function had read a server before it
+---@field read_count integer?  of the reads before it in its function; nil: the run is older than format 7
+---@field inputs string|false|nil  see past/reads.lua
 ---@field is_parallel boolean?  another fiber has made it, so the calls have no order
 ---@field session "begin"|"rows"|"commit"|"other"|nil  it has an effect on a session, or is part of one
 ---@field changes table[]  of native.attempt_changes
@@ -58,6 +64,15 @@ function call_log.session_of(name, arguments)
   return type(options) == "table" and rawget(options, "ephemeral") == true and "other" or nil
 end
 
+--- True for a query that may leave a lock or a variable in its session.
+---@param name string
+---@param arguments table  with self
+---@return boolean
+function call_log.reads_in_session(name, arguments)
+  local sql = name == "Database:query" and type(arguments[2]) == "string" and arguments[2]:lower() or ""
+  return (name:find("^Session:") or sql:find("get_lock%s*%(") or sql:find(":=") or sql:find("into%s+@")) ~= nil
+end
+
 ---@param call procedure.Call
 ---@return boolean
 local function is_unrepeatable(call)
@@ -91,13 +106,19 @@ local function read_calls(path)
       next_change = next_change + 1
     end
   end
+  local fresh = {}
   for _, record in ipairs(native.attempt_calls(path)) do
     add_changes_before(record.record)
+    if record.is_fresh and record.kind == "call" and record.number == 1 then fresh = {} end
+    if record.has_arrived then calls = fresh end
+    local list, number = record.is_fresh and fresh or calls, record.number
     if record.kind == "call" then
-      record.changes, record.ending, calls[record.number], current = {}, {}, record, record
-      for later = record.replaces_rest and #calls or 0, record.number + 1, -1 do calls[later] = nil end
-    elseif calls[record.number] then
-      for name, value in pairs(record) do calls[record.number].ending[name] = value end
+      record.changes, record.ending, list[number], current = {}, {}, record, record
+      for later = record.replaces_rest and #list or 0, number + 1, -1 do list[later] = nil end
+    elseif record.is_dropped then
+      for later = #list, number, -1 do list[later] = nil end
+    elseif list[number] then
+      for name, value in pairs(record) do list[number].ending[name] = value end
     end
   end
   add_changes_before(math.huge)
@@ -132,6 +153,38 @@ function call_log.read(path)
   end
   log.expected = log.unfinished or log.expected
   return log
+end
+
+--- The log for a function that gets its recorded reads. A repeatable change after such a read counts as finished, too:
+--- sent again, it would write an outdated value, or delete what was empty only then.
+---@param log procedure.CallLog
+---@param has_failed boolean?  the function has ended with an error, so its last calls may be its error handling
+---@param keeps_all boolean?  also the repeatable changes that follow no read
+---@return procedure.CallLog
+function call_log.with_reads(log, has_failed, keeps_all)
+  local calls, finished = log.calls, log.finished
+  local has_caught_errors = not has_failed or calls[1] and not call_log.has_succeeded(calls[#calls])
+  for position = log.finished + 1, (log.unfinished or #calls + 1) - 1 do
+    local call = calls[position]
+    local has_succeeded = call_log.has_succeeded(call)
+    if call.session or call.has_callback and not call.ending.is_pure then break end
+    if not has_succeeded and not has_caught_errors then break end
+    if has_succeeded and (keeps_all or call.after_read or call.called == "Host:temp") then finished = position end
+  end
+  local expected = log.expected
+  if finished >= expected then
+    expected = math.min(finished + 1, #calls)
+    while expected < #calls and call_log.has_succeeded(calls[expected]) do expected = expected + 1 end
+  end
+  return { calls = calls, finished = finished, expected = expected, unfinished = log.unfinished }
+end
+
+--- True for a command that has ended with another exit code than 0, which `accept` has allowed.
+---@param call procedure.Call?
+---@return boolean
+function call_log.has_accepted_failure(call)
+  local result = call and call.changes[1] and call.changes[#call.changes].result
+  return type(result) == "table" and (result.exit_code or 0) ~= 0
 end
 
 --- The changes of a call with their states, for the operator.

@@ -132,10 +132,11 @@ function cleanup.plan_all(frame)
   end
 end
 
---- True if the clean-ups of the frame stay pending, because a command of its group may be running.
+--- True if the clean-ups of the frame stay pending, because a variable is lost or a command may be running.
 ---@param frame table
 ---@return boolean
 function cleanup.has_to_wait(frame)
+  if run.confirm_variables then return true end
   local command = frames.shielded(tracked.may_run_within, frame.path, { "clean-up: ", "undo: " })
   if not command then return false end
   local paths = {}

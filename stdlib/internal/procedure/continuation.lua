@@ -5,6 +5,7 @@ local native = ...
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local doubt = native.internal("procedure/doubt")
+local text = native.internal("front/text")
 local tracked = native.internal("procedure/tracked")
 
 local raw_pcall, raw_error = native.pcall, error
@@ -19,6 +20,9 @@ local MEANINGS = {
   ["skip-rest"] = "you have done the rest by hand: treat the whole step as done",
   stop = "change nothing",
 }
+local MOST_LISTED = 20
+--- The changes whose effect a read of their path can prove.
+local PROVABLE = { write_file = true, mkdir = true, delete = true }
 
 --- Loaded late, because most runs have no such step.
 ---@param path string
@@ -39,10 +43,24 @@ local function reverter_of(step, record)
   if record.reopened_at > record.attempted then return "a clean-up" end
   local block = step.frame and step.frame.block
   while block do
-    if block:was_left_after(record.attempted) then return ('`leave` of "%s"'):format(block.path) end
+    if block.options.recheck and block:was_left_after(record.attempted) then
+      return ('`leave` of "%s"'):format(block.path)
+    end
     block = block.outer
   end
   return nil
+end
+
+--- True if the function can get the recorded results of its reads up to this call.
+---@param step table
+---@param log procedure.CallLog
+---@param last integer
+---@return boolean
+local function has_reads(step, log, last)
+  for position = 1, run.records_inputs and last or 0 do
+    if not native.internal("procedure/past/reads").are_stored(step.path, log.calls[position]) then return false end
+  end
+  return run.records_inputs == true and not log.is_parallel
 end
 
 --- Why continuing could be wrong, as far as the journal shows it.
@@ -82,8 +100,8 @@ local function obstacle_of(step, record, log)
     end
   end
   reasons[#reasons + 1] = session and "a finished change was made in a session, which has ended with its variables"
-  reasons[#reasons + 1] = read
-    and ("it calls %s before a finished change, and that may now return what the change has made"):format(read)
+  reasons[#reasons + 1] = read and not has_reads(step, log, log.finished)
+    and ("it calls %s before a finished change, and that may now return what the change has made"):format(read) or nil
   for position = 1, log.finished do
     local call = log.calls[position]
     if call.has_callback and not call.ending.is_pure then
@@ -99,27 +117,29 @@ end
 ---@return string
 local function changes_text(step, log)
   if log.is_parallel or not log.calls[1] then return native.attempt_text(step.path) end
-  local call_log, text = native.internal("procedure/call_log"), ""
-  for position, call in ipairs(log.calls) do
+  local call_log = native.internal("procedure/call_log")
+  local first = math.max(log.expected - MOST_LISTED, 0) + 1
+  local lines = { first > 1 and ("  finished:   %s\n"):format(text.counted(first - 1, "earlier change")) or nil }
+  for position = first, math.min(#log.calls, log.expected + MOST_LISTED) do
+    local call = log.calls[position]
     local is_finished = position <= log.finished or call_log.has_succeeded(call)
     for _, line in ipairs(call_log.lines(call)) do
-      text = text .. (is_finished and "  finished:   " or "  unfinished: ") .. line .. "\n"
+      lines[#lines + 1] = (is_finished and "  finished:   " or "  unfinished: ") .. line .. "\n"
     end
   end
-  return text
+  return table.concat(lines)
 end
 
 ---@param step table
 ---@param log procedure.CallLog
 ---@param state string
----@param choices string[]
----@param failure any
+---@param question table  for doubt.choose, without the answers that always fit
 ---@return string
-local function ask(step, log, state, choices, failure)
-  choices[#choices + 1] = "skip-rest"
-  choices[#choices + 1] = "stop"
-  local answer = doubt.choose(step, { choices = choices, meanings = MEANINGS, failure = failure,
-    text = ('The step "%s" %s:\n%s'):format(step.path, state, changes_text(step, log)) })
+local function ask(step, log, state, question)
+  text.append(question.choices, { "skip-rest", "stop" })
+  question.meanings = setmetatable(question.meanings or {}, { __index = MEANINGS })
+  question.text = ('The step "%s" %s:\n%s'):format(step.path, state, changes_text(step, log))
+  local answer = doubt.choose(step, question)
   if answer == "stop" then doubt.refuse(step) end
   return answer
 end
@@ -148,23 +168,40 @@ local function choices_for(log, obstacle, can_be_accepted)
   return choices
 end
 
+--- The position after the finished changes.
+---@param step table
+---@param log procedure.CallLog
+---@param reads_live boolean?
+---@param keeps_all boolean?  see call_log.with_reads
+---@return procedure.Position
+local function position_in(step, log, reads_live, keeps_all)
+  local position = { log = log, may_read = reads_live, may_differ = run.is_edited, has_failed = step.has_failed }
+  if reads_live or not has_reads(step, log, log.finished) then return position end
+  local longer = native.internal("procedure/call_log").with_reads(log, step.has_failed, keeps_all)
+  -- After a clean-up, a repeatable change such as a stop has to be sent again.
+  local is_reverted = not keeps_all and reverter_of(step, native.step_state(step.path))
+  if not is_reverted and has_reads(step, longer, longer.finished) then position.log = longer end
+  position.replays = true
+  return position
+end
+
 --- Decides about a function that has sent an unrepeatable change, and has not returned.
 ---@param step table
 ---@param failure any  of the attempt that has just lost a reply
----@param obstacle string?  that the last attempt has met
 ---@return procedure.Position|"skipped"|nil  nil: the whole function runs
-function continuation.decide(step, failure, obstacle)
+function continuation.decide(step, failure)
   check_ended(step)
   local record, log = native.step_state(step.path), log_of(step.path)
-  local can_be_accepted
-  if not obstacle then obstacle, can_be_accepted = obstacle_of(step, record, log) end
+  local obstacle, can_be_accepted = obstacle_of(step, record, log)
   -- The question of api 1 was about the whole function.
   if record.api == 1 then return doubt.decide_whole(step, obstacle) == "skip" and "skipped" or nil end
-  local answer = step.has_failed and doubt.takes_restart(step) and "restart"
+  local has_read = not obstacle and log.finished > 0 and log.calls[log.finished].after_read
+  local answer = step.has_failed and doubt.takes(step, "restart")
+    or has_read and (doubt.takes(step, "continue") or doubt.takes(step, "restart") or doubt.takes(step, "skip-rest"))
   if not answer and (obstacle or log.unfinished) then
     local state = obstacle and "cannot continue by itself, because " .. obstacle .. ". Its changes"
       or "has a change that is not repeatable, and that has failed or may have been applied"
-    answer = ask(step, log, state, choices_for(log, obstacle, can_be_accepted), failure)
+    answer = ask(step, log, state, { choices = choices_for(log, obstacle, can_be_accepted), failure = failure })
   end
   if answer == "skip-rest" then return "skipped" end
   if answer == "skip" then
@@ -172,8 +209,108 @@ function continuation.decide(step, failure, obstacle)
     step.has_failed = nil
     return continuation.decide(step)
   end
-  if answer == "restart" or log.is_parallel then return nil end
-  return { log = log, may_read = answer == "continue", may_differ = run.is_edited, has_failed = step.has_failed }
+  step.restarts = answer == "restart"
+  if step.restarts or log.is_parallel then return nil end
+  return position_in(step, log, answer == "continue")
+end
+
+--- The question after a function has met an obstacle.
+---@param step table
+---@param log procedure.CallLog
+---@param obstacle procedure.Hindrance
+---@return table
+local function question_about(step, log, obstacle)
+  local call, position = log.calls[obstacle.number or #log.calls], assert(obstacle.position)
+  local question = { choices = {}, meanings = {} }
+  local function offer(word, meaning)
+    question.choices[#question.choices + 1], question.meanings[word] = word, meaning
+  end
+  if obstacle.kind == "unfinished" then
+    if has_reads(step, log, obstacle.number) then
+      offer("resend", "send the unfinished change as recorded, and continue with what the step read then")
+      question.in_tests = call.changes[1].repeatable and "resend" or nil
+    end
+    offer("continue", "follow the new reads, without the unfinished change")
+  elseif obstacle.kind == "replaced" then
+    offer("continue", "the skipped change is gone from the script: send the new call")
+  elseif obstacle.kind == "rejected" then
+    offer("retry", "send the last change again, and continue")
+  elseif obstacle.follows_replay and not step.keeps_reads then
+    offer("continue", "read everything again; the finished changes still hold")
+  elseif not position.replays or position.log.finished < log.expected - 1 then
+    if call and call.after_read and has_reads(step, log, #log.calls) and not step.keeps_reads then
+      offer("keep", "the finished changes still hold: continue with what the step read before them")
+    end
+  end
+  -- A command that has failed is what --in-doubt retry is for, also if the script checks its exit code itself.
+  local is_plain = obstacle.kind == "rejected" and native.internal("procedure/call_log").has_accepted_failure(call)
+  if question.choices[1] and not is_plain then
+    question.key = ("%s (%s)@%d"):format(step.path, obstacle.kind or "reads", call.record)
+  end
+  offer("restart", MEANINGS.restart)
+  return question
+end
+
+--- True if a kill has hidden the result of a change that only has to be checked.
+---@param call procedure.Call
+---@return boolean
+local function is_provable(call)
+  local change = call.changes[1]
+  return PROVABLE[call.called:match("^local%.(.*)") or call.called:match("^Host:(.*)") or ""]
+    and (not change.answered or change.error.maybe_applied)
+end
+
+--- Decides about a function that has met an obstacle.
+---@param step table
+---@param obstacle procedure.Hindrance
+---@return procedure.Position|"skipped"|nil
+local function decide_again(step, obstacle)
+  local log, position = log_of(step.path), assert(obstacle.position)
+  if obstacle.kind == "astray" then
+    local fresh = position.fresh:second_try()
+    if fresh then return { fresh = fresh } end
+    step.has_failed = position.fresh.has_failed
+    return position_in(step, log, false, not step.was_reverted)
+  end
+  if obstacle.kind == "unfinished" and not position.resends and is_provable(log.calls[obstacle.number])
+    and has_reads(step, log, obstacle.number) then
+    position.resends = "if applied"
+    return position
+  end
+  local answer = ask(step, log, ("cannot continue by itself, because %s. Its changes"):format(obstacle.text),
+    question_about(step, log, obstacle))
+  step.restarts, step.keeps_reads = answer == "restart", step.keeps_reads or answer == "keep"
+  if answer == "skip-rest" or answer == "restart" then return answer == "skip-rest" and "skipped" or nil end
+  if answer == "resend" then
+    position.resends = "always"
+    return position
+  end
+  if not obstacle.kind then return position_in(step, log, answer == "continue", true) end
+  native.record("return", { path = step.path, number = obstacle.number, is_dropped = true })
+  return position_in(step, log_of(step.path), position.may_read, true)
+end
+
+--- Where a function begins that has sent only repeatable changes; nil: at its start, and nothing compares it.
+---@param step table
+---@return procedure.Position?
+local function fresh_position(step)
+  local options, record = step.options, step.api == 2 and run.records_inputs and native.step_state(step.path)
+  if not record or record.api ~= 2 or not record.changed or not record.may_repeat or record.acted then return nil end
+  if step.restarts or options.repeatable or run.is_edited or doubt.takes(step, "restart") then return nil end
+  local log = log_of(step.path)
+  -- The steps of the built-in libraries are written for a fresh start.
+  local own = step.is_undo and options.undo or (options.roots or options).run
+  if not log.calls[1] or log.is_parallel or not native.internal("procedure/past/source_text").is_of_site(own) then
+    return nil
+  end
+  step.was_reverted = reverter_of(step, record) ~= nil
+  -- A fresh start would give these variables what the function's own changes have made.
+  if step.tracker and step.tracker:has_restored_run() and record.has_effect and has_reads(step, log, #log.calls) then
+    return position_in(step, log)
+  end
+  if options.done then return nil end
+  return { fresh = native.internal("procedure/past/fresh_start").new(step.path, log.calls,
+    step.has_failed or not step.is_taken_on) }
 end
 
 --- What is left to do after a failure in this process.
@@ -198,7 +335,7 @@ function continuation.decide_returned(step)
   local log = log_of(step.path)
   local has_one_change = #log.calls == 1 and not log.is_parallel
   local answer = ask(step, log, "has made all its changes, but its goal is not reached",
-    has_one_change and { "retry", "skip", "restart" } or { "restart", "skip" })
+    { choices = has_one_change and { "retry", "skip", "restart" } or { "restart", "skip" } })
   return (answer == "skip" or answer == "skip-rest") and "skipped" or nil
 end
 
@@ -217,8 +354,37 @@ function continuation.attempt(step, position, scope, fn, ...)
     api = step.api == 2 and 2 or nil, continues = position and true })
   scope.step = { path = step.path, repeatable = options.repeatable, sensitive = options.sensitive, api = step.api,
     command_timeout = options.command_timeout }
-  if step.api ~= 2 or options.repeatable and not position then return frames.scoped(scope, fn, ...) end
-  return frames.scoped(scope, native.internal("procedure/calls").watch, step, position, fn, ...)
+  if step.api ~= 2 then return frames.scoped(scope, fn, ...) end
+  return frames.scoped(scope, continuation.watch, step, position, fn, ...)
+end
+
+--- Calls the function of an api 2 step, with its calls and its variables watched.
+---@param step table
+---@param position procedure.Position?
+---@param fn function
+---@param ... any
+---@return any
+function continuation.watch(step, position, fn, ...)
+  local tracker = step.tracker
+  if tracker then
+    local record = tracker.restoration and not step.restarts and native.step_state(step.path)
+    tracker:begin_run(record and record.has_effect and not record.ever_finished and not (position or {}).replays,
+      step.was_stopped)
+  end
+  local ok, value = raw_pcall(native.internal("procedure/calls").watch, step, position, fn, ...)
+  step.was_stopped = step.obstacle ~= nil
+  if tracker then frames.shielded(tracker.end_run, tracker, ok) end
+  native.must_finish(native.fiber(), false)
+  if not ok then raw_error(value, 0) end
+  return value
+end
+
+--- Call it when a step or an undo has finished.
+---@param step table
+function continuation.delete_reads(step)
+  if step.api == 2 and (step.has_stored_reads or step.is_taken_on) then
+    native.internal("procedure/past/reads").delete(step.path)
+  end
 end
 
 --- Calls attempt(position) until it ends without meeting an obstacle. False: the operator has skipped the rest.
@@ -228,13 +394,14 @@ end
 ---@return boolean has_returned
 ---@return any value
 function continuation.run(step, position, attempt)
+  position = position or fresh_position(step)
   while true do
     local ok, value = raw_pcall(attempt, position)
     local obstacle = step.obstacle
     step.obstacle = nil
     if ok then return true, value end
     if not obstacle then raw_error(value, 0) end
-    local decision = continuation.decide(step, nil, obstacle)
+    local decision = decide_again(step, obstacle)
     if decision == "skipped" then return false, nil end
     position = decision --[[@as procedure.Position?]]
   end

@@ -204,15 +204,75 @@ function doubt.decide_whole(step, reason)
   return answer
 end
 
---- True if --in-doubt restart is for this step, which has failed. It needs no question.
-function doubt.takes_restart(step)
-  return run.options.in_doubt == "restart" and given_answer(step) ~= nil
-    and record_answer(step, "restart", CUT_OFF.option) ~= nil
+--- The answer of --in-doubt, if it is this one and is for this step. It needs no question.
+function doubt.takes(step, answer)
+  if run.options.in_doubt ~= answer or step.has_used_option or not given_answer(step) then return nil end
+  step.has_used_option = true
+  return record_answer(step, answer, CUT_OFF.option)
+end
+
+--- An option for a kind of question answers this one only if the operator has added it after seeing the question.
+local function answer_of_option(step, question, asked)
+  local option = run.options.in_doubt
+  if question.of_reopened and run.options.reopened then return question.of_reopened[run.options.reopened] end
+  if step.options and (option == "restart" or option == "skip-rest") then return given_answer(step) end
+  return (option == "stop" or asked and asked.in_doubt ~= option) and option
+end
+
+--- A question with a `key`, which --answer takes. Its answer is recorded, and holds in later processes.
+local function choose_by_key(step, question, is_valid)
+  local answers, mark = native.internal("procedure/answers"), "question " .. question.key
+  local asked = native.recorded("mark", mark)
+  if asked and is_valid(asked.answer) and not (step.used_keys or {})[question.key] then
+    step.used_keys = step.used_keys or {}
+    step.used_keys[question.key] = true
+    return asked.answer
+  end
+  local answer, by = answers.given(question.key), "--answer"
+  if not is_valid(answer) then answer, by = answer_of_option(step, question, asked), CUT_OFF.option end
+  if asked and asked.answer == answer then answer = nil end
+  local shown = question.text:gsub("\n.*", plain_calls)
+  if not is_valid(answer) and native.has_terminal() then
+    answer, by = native.internal("procedure/question").choose_at_terminal(
+      shown .. answers_text(question.choices, question.meanings), question.choices), "terminal"
+  end
+  if is_valid(answer) then
+    native.append("mark", { path = mark, answer = answer ~= "stop" and answer or nil })
+    return record_answer(step, answer, by)
+  end
+  native.append("mark", { path = mark, in_doubt = run.options.in_doubt }, true)
+  local lines = { shown .. "There is no terminal to ask what to do. Check the state, then run one of these commands:" }
+  local function add(word, meaning, command)
+    lines[#lines + 1] = ("  %-10s %s\n%s%s"):format(word, meaning, (" "):rep(13), (command:gsub("%s+$", "")))
+  end
+  if question.without_answer then add("", question.without_answer, command_line("", "")) end
+  for _, word in ipairs(question.choices) do
+    if word ~= "stop" then
+      add(word, question.meanings[word], command_line("--answer", native.shell_word(question.key .. "=" .. word)))
+    end
+  end
+  raw_error(native.new_error("answer.needed", table.concat(lines, "\n")), 0)
+end
+
+--- Asks a question about the whole run. Without an answer it ends the run, and starts no rollback: an error would count
+--- as the failure of one host, or be caught by the script.
+function doubt.halt(question)
+  if run.aborted then raw_error(run.aborted, 0) end
+  question.meanings.stop = "change nothing"
+  local ok, answer = native.pcall(doubt.choose, { path = question.path }, question)
+  if ok and answer ~= "stop" then return answer end
+  if native.is_stop(answer) then raw_error(answer, 0) end
+  run.aborted = native.new_stop("procedure.aborted", "the run needs a decision")
+  run.aborted.is_refusal, run.aborted.is_question = true, true
+  run.aborted.failure = not ok and answer
+    or native.new_error("procedure.refused", ('the answer about "%s" was to stop'):format(question.path))
+  raw_error(run.aborted, 0)
 end
 
 --- Asks a question that --in-doubt answers. `question` has text, choices, meanings (by choice), and maybe failure.
 function doubt.choose(step, question)
   local function is_valid(answer) return native.internal("front/text").find(question.choices, answer) ~= nil end
+  if question.key then return choose_by_key(step, question, is_valid) end
   local decided = step.decided
   step.decided = nil
   if decided and is_valid(decided) then return decided end

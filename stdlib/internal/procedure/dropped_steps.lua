@@ -1,6 +1,6 @@
 -- Steps of the journal that an edited script no longer reaches: their path was corrected, or they were renamed or
 -- deleted. This module follows the script, and finds where such a step belongs. It is `run.dropped`, but only after an
--- edit. dropped_check.lua decides for a resume, and dropped_undos.lua for a rollback.
+-- edit, or in a rollback with api = 2. dropped_check.lua decides for a resume, and dropped_undos.lua for a rollback.
 local native = ...
 
 local run = native.internal("procedure/run")
@@ -82,9 +82,11 @@ local function read_steps(records)
   table.sort(dropped.changed, function(one, other) return one.first_begun < other.first_begun end)
 end
 
---- Sets `run.dropped`, if the run has been edited. Call it before a resume or a replay runs the script.
+--- Sets `run.dropped`, if the run has been edited or rolls back. Call it before a resume or a replay runs the script.
 function dropped.begin()
-  if not run.is_edited and not native.recorded("fact", EDITED) then return end
+  dropped.is_edited = run.is_edited or native.recorded("fact", EDITED) ~= nil
+  -- The half-made change of a failed step can lead the replay past that step, and the rollback has to work then, too.
+  if not dropped.is_edited and not (run.rolls_back and run.records_inputs and run.api == 2) then return end
   local records = native.read_run(native.run_folder()).records
   for _, record in ipairs(records) do
     if record.k == "session" then text.append(dropped.files, record.edited or {}) end

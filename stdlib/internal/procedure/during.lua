@@ -18,6 +18,7 @@ local raw_pcall, raw_error = native.pcall, error
 ---@return any value  or the failure
 local function call_body(block, body)
   local ok, value = raw_pcall(frames.within, block.name, body, { block = block })
+  if ok and run.mode ~= "plan" and block:phase() == "ended" then block:restore_variables("leave") end
   -- In a plan, an unknown ends only the body, as in a group.
   local stop = not ok and planned.lists_changes() and planned.passing(value, native.change_behind())
   if not stop then return ok, value end
@@ -81,7 +82,7 @@ local function fail(block, failure, part)
   local reason = part ~= "body" and ("its `%s` has not %s"):format(part, part == "verify" and "passed" or "finished")
     or native.is_stop(failure) and "the run was stopped inside it" or "a step inside it has failed"
   -- If the journal cannot be written, the block stays pending, and the first failure is the one to report.
-  if block.options.on_failure == "leave" and part ~= "enter" and part ~= "leave" then
+  if block.options.on_failure == "leave" and part ~= "enter" and part ~= "leave" and not run.confirm_variables then
     raw_pcall(frames.shielded, leave_after_failure, block)
   elseif not block.stays then
     raw_pcall(frames.shielded, block.stay, block, reason)
@@ -171,7 +172,8 @@ return function(name, options, body)
     return plan(block, body)
   end
   replay.reach("cleanup", block.leave_path)
-  block:rounds()
+  block:restore_variables("enter")
+  if frames.rechecks(block.frame) then native.internal("procedure/present/checks").pass_block(block) end
   if block.frame.is_left_out then return frames.within(name, body) end
   table.insert(run.blocks, block)
   return (run.mode == "settle" and replay_block or run_block)(block, body)

@@ -45,6 +45,74 @@ function frames.replaying_for_cleanup()
   return run.mode == "settle" or frames.current().settled ~= nil or frames.current().is_left_out == true
 end
 
+--- True if the rules of journal format 7 hold in the frame: past/ and present/ have them.
+---@param frame table
+---@return boolean
+function frames.records_inputs(frame) return run.records_inputs == true and frame.api == 2 end
+
+--- True if this process also checks again what an earlier one has passed there.
+---@param frame table
+---@return boolean
+function frames.rechecks(frame)
+  return run.resuming and run.mode == "run" and frames.records_inputs(frame) and not frame.is_left_out
+end
+
+--- The functions of a step that the site has written; nil: it has none.
+---@param options table  with `roots`, if the engine has wrapped them
+---@return table<string, function>?
+local function roots_of(options)
+  local roots, own = nil, options.roots or options
+  for _, name in ipairs { "run", "done", "verify" } do
+    if own[name] and native.internal("procedure/past/source_text").is_of_site(own[name]) then
+      roots = roots or {}
+      roots[name] = own[name]
+    end
+  end
+  return roots
+end
+
+--- Calls fn(tracker), and stores what the functions in `options` write to variables meanwhile.
+---@param frame table
+---@param path string
+---@param options table
+---@param fn fun(tracker: procedure.Tracker?): any ...
+---@return any ...
+function frames.tracked(frame, path, options, fn)
+  local roots = frames.records_inputs(frame) and not native.step_path() and not native.is_read_only()
+    and roots_of(options)
+  if not roots then return fn(nil) end
+  return native.internal("procedure/past/tracker")(path, roots, options.sensitive, fn)
+end
+
+--- Restores those writes, in place of a call of these functions.
+---@param path string
+---@param options table
+function frames.restore_variables(path, options)
+  if run.has_lanes and not options.is_ready_step then
+    native.internal("procedure/past/variables").restore(path, roots_of(options) or {})
+  end
+end
+
+--- Calls the body of a frame with the rules of format 7.
+---@param frame table
+---@param body function
+---@param ... any
+---@return any ...
+local function run_in_lane(frame, body, ...)
+  local lanes = native.internal("procedure/lanes")
+  if not run.has_lanes then lanes.begin() end
+  local lane = lanes.current()
+  local outer = lane.scope
+  run.has_lanes, lane.scope = true, outer or frame.path
+  return (function(ok, ...)
+    lane.scope = outer
+    if not ok then raw_error((...), 0) end
+    if run.confirm_variables and not lane.parent then run.confirm_variables() end
+    if run.mode == "run" then native.internal("procedure/present/unreached").end_frame(frame) end
+    return ...
+  end)(raw_pcall(body, ...))
+end
+
 --- True inside the item of a skipped host, which may use only the journal (skips.lua).
 ---@return boolean
 function frames.is_left_out() return (by_id[native.frame()] or {}).is_left_out == true end
@@ -195,7 +263,9 @@ local function check_visited(frame)
   if run.dropped then return native.internal("procedure/dropped_check").end_frame(frame) end
   local missing = {}
   for _, path in ipairs(native.unvisited(frame.path)) do
-    if not native.internal("procedure/late_work").note_missed(path) then missing[#missing + 1] = path end
+    local is_explained = native.internal("procedure/late_work").note_missed(path)
+      or native.recorded("mark", "not reached: " .. path)
+    if not is_explained then missing[#missing + 1] = path end
   end
   if #missing == 0 then return end
   fail("procedure.unvisited", 'the step "' .. missing[1]
@@ -264,6 +334,7 @@ function frames.within(segment, body, scope, ...)
   native.begin_group(path)
   native.begin_part(path)
   native.push_scope(scope)
+  if frames.records_inputs(frame) then return finish(frame, raw_pcall(run_in_lane, frame, body, ...)) end
   return finish(frame, raw_pcall(body, ...))
 end
 
@@ -279,6 +350,9 @@ function frames.root(uses, body, ...)
   has_begun = true
   if run.dropped then run.dropped.note_frame(frame) end
   native.push_scope { frame = frame.id, uses = uses }
+  if frames.records_inputs(frame) and not run.fleet then
+    return finish(frame, raw_pcall(run_in_lane, frame, body, ...))
+  end
   return finish(frame, raw_pcall(body, ...))
 end
 

@@ -183,7 +183,10 @@ function generated.get(name, options)
       .. " ctx:secret before that step"):format(name, native.step_path()))
   end
   frames.claim("secret", path)
-  return generated.secret_of(value_of(path, options), path)
+  local secret = generated.secret_of(value_of(path, options), path)
+  run.unused_secret = native.internal("procedure/unused_secret")
+  run.unused_secret.watch(secret, path)
+  return secret
 end
 
 return generated

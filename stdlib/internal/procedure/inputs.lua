@@ -39,6 +39,11 @@ function inputs.begin(request)
   for _, record in ipairs(accepted) do native.append("source", record) end
   native.internal("inputs/sent_secrets").watch()
   if goes_forward(request) then native.internal("inputs/rendered_files").begin() end
+  -- A test or a recording would see these reads.
+  local has_inventory = native.chosen_inventory() and run.changes and not request.shard and not native.seam
+  if has_inventory and run.api == 2 and goes_forward(request) and not request.corrects_hosts then
+    native.internal("inputs/edited_inventory")[run.resuming and "warn" or "record"]()
+  end
 end
 
 --- Called when the procedure has ended or failed.

@@ -293,6 +293,7 @@ local function begin(definition, p, request, fleet_options)
   end
   run.on_failure, run.forbid_skips = run.options.on_failure or definition.on_failure, definition.forbid_skips
   run.api, run.is_edited = definition.api, request.edited ~= nil or run.options.edited
+  run.records_inputs = request.mode == "run" or request.mode ~= "plan" and native.records_inputs()
   if request.mode == "cleanup" and not run.shard then
     run.options.resume_command = native.program_for_runs() .. " cleanup " .. native.run_folder().id
   end
@@ -311,7 +312,7 @@ local function begin(definition, p, request, fleet_options)
     skip_hosts = run.options.skip_hosts, skip_steps = run.options.skip_steps, obstacles = run.options.obstacles }, nil
   if request.mode == "run" then
     fields = { procedure = definition.name, summary = definition.summary, uses = definition.uses,
-      source = definition.source, fleet = fleet_options, knows_inputs = true,
+      source = definition.source, fleet = fleet_options, knows_inputs = true, records_inputs = true,
       script = request.script, on_failure = definition.on_failure, unsafe_lua = native.unsafe_lua or nil }
   end
   if request.mode == "run" and native.chosen_inventory() or request.corrects_hosts then

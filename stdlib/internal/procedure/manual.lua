@@ -193,8 +193,13 @@ local function manual(name, options)
   end
   local is_reached = is_done(path, options)
   if options.undo then settle_unconfirmed(path, options, is_reached) end
+  if is_reached and frames.rechecks(frames.current()) then native.internal("procedure/present/checks").pass(path) end
   if is_reached then return register_undo(path, name, options) end
+  local checks = frames.rechecks(frames.current()) and not native.step_path()
+    and native.internal("procedure/present/checks")
+  if checks and not is_confirmed then checks.before_task(path) end
   local is_new, answer = ask(path, name, options)
+  if checks then checks.pass(path) end
   register_undo(path, name, options)
   if not run.resume_plan and answer and options.done then await_done(path, options, is_new) end
 end

@@ -41,7 +41,10 @@ end
 function planned.watch(scope, fn, ...)
   scope.watched = true
   native.push_scope(scope)
+  local outer = native.around_planned_read
+  if scope.step then native.around_planned_read = native.internal("procedure/planned_loop")() end
   local function watched(...)
+    if scope.step then native.around_planned_read = outer end
     local look = native.look()
     native.pop_scope()
     return native.change_behind(look), look, ...

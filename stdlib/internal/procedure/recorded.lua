@@ -55,11 +55,17 @@ function recorded.fact(name, fn, options)
   local record = native.recorded("fact", path)
   -- Inside a step, a second attempt reaches the same facts again.
   if not in_step then frames.claim("fact", path) end
-  if record then return record.value end
+  if record then
+    frames.restore_variables(path .. " (fact)", { done = fn })
+    return record.value
+  end
   if options.if_unrecorded ~= nil and replay.skips(path) then return options.if_unrecorded end
   if frames.replaying_for_cleanup() then frames.unwind(path) end
   if run.resume_plan then return planned_fact(path, fn, options.assume) end
-  return native.record_value("fact", { path = path }, (frames.reading(fn)))
+  local value = frames.tracked(frames.current(), path .. " (fact)", { done = fn }, function()
+    return (frames.reading(fn))
+  end)
+  return native.record_value("fact", { path = path }, value)
 end
 
 local function boolean_answer(what, name, reached, seen)
@@ -83,10 +89,21 @@ local function fail_precondition(path, seen)
     .. "; nothing that depends on it was started. Make it true" .. way_on("resume or run again"))
 end
 
+recorded.fail_precondition, recorded.boolean_answer = fail_precondition, boolean_answer
+
 function recorded.require(name, fn)
-  local path = frames.path(name)
-  frames.claim("require", path)
-  if run.mode ~= "plan" and (native.recorded("require", path) or replay.skips(path)) then return end
+  local path, frame = frames.path(name), frames.current()
+  local is_in_step = native.step_path() and frame.api == 2
+  if is_in_step and run.mode ~= "plan" then return native.internal("procedure/present/in_step").require(name, fn) end
+  if not is_in_step then frames.claim("require", path) end
+  local function ask() return boolean_answer("the precondition", name, frames.reading(fn)) end
+  local record = run.mode ~= "plan" and native.recorded("require", path)
+  if record then
+    frames.restore_variables(path .. " (precondition)", { done = fn })
+    if frames.rechecks(frame) then native.internal("procedure/present/checks").add_precondition(path, record, ask) end
+    return
+  end
+  if run.mode ~= "plan" and replay.skips(path) then return end
   if planned.lists_changes() then
     planned.describe_check("precondition", path, name, frames.current())
     local behind, _, holds, seen = planned.ask(path, WORDS, function()
@@ -95,7 +112,7 @@ function recorded.require(name, fn)
     if holds == false and not behind then fail_precondition(path, seen) end
     return
   end
-  local holds, seen = boolean_answer("the precondition", name, frames.reading(fn))
+  local holds, seen = frames.tracked(frame, path .. " (precondition)", { done = fn }, ask)
   if not holds then fail_precondition(path, seen) end
   native.record("require", { path = path, seen = seen })
 end

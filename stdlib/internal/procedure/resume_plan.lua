@@ -108,9 +108,12 @@ end
 ---@return table  StepResult
 function resume_plan.from_start(step)
   local block = not step.is_of_block and step.frame.block
-  if block and not block.has_worked then
+  local rechecks = frames.rechecks(step.frame) and (block or native.planned_changes() == 0)
+  if rechecks or block and not block.has_worked then
     local behind, _, ok, reached = planned.look(function() return step.options.done and steps.ask(step, "done") end)
-    if behind or not (ok and reached) then block:begin_work() end
+    local has_work = behind or not (ok and reached)
+    if has_work and block then block:begin_work() end
+    if has_work and rechecks then native.internal("procedure/present/checks").before_function(step) end
   end
   return plan(step, step.options)
 end
@@ -124,7 +127,7 @@ function resume_plan.attempt(step, position)
     local function continued(s)
       -- The watch compares the function's result with nil, which an unknown does not allow.
       local value
-      native.internal("procedure/calls").watch(step, from, function() value = step.options.run(s) end)
+      continuation.watch(step, from, function() value = step.options.run(s) end)
       return value
     end
     step.decided, step.has_failed = nil, nil

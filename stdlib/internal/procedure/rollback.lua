@@ -51,6 +51,7 @@ local function is_incomplete(undo) return obstacles.not_restored(step_path(undo)
 local function finish(undo, state)
   if is_incomplete(undo) then state = "skipped" end
   native.record("end", { path = undo.path, state = state }, true)
+  continuation.delete_reads(undo)
   show_undone(step_path(undo), state)
 end
 
@@ -211,6 +212,7 @@ end
 --- `after_failure`: the procedure has run in this process, and was not replayed.
 function rollback.run(after_failure)
   was_replayed = not after_failure
+  if run.confirm_variables then run.confirm_variables() end
   show_earlier_undos()
   local list = undo_list(after_failure)
   native.internal("procedure/cleanup").warn_of_undos(list.undos)

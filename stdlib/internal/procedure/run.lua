@@ -10,6 +10,9 @@
 --   changes   it may make changes, so it locks its hosts
 --   undos     path -> the step with its `undo`
 --   api       that field of the procedure
+--   records_inputs  the run has begun with journal format 7; has_lanes: it has reached a frame with those rules
+--   confirm_variables  the question about lost variables, if it is still to be asked. Clean-ups wait for it
+--   unused_secret  unused_secret.lua, once the procedure has called ctx:secret
 --   is_edited the operator has accepted edited files
 --   dropped   dropped_steps.lua, if the script of the run has been edited
 --   load_path_steps  returns ensure/recorded_step.lua, which is in a higher layer

@@ -20,6 +20,10 @@ local fail = frames.fail
 
 local steps = {}
 
+-- Only procedures with api = 2 load these.
+local function present() return native.internal("procedure/present/checks") end
+local function unreached() return native.internal("procedure/present/unreached") end
+
 local function seen_text(seen)
   return seen == nil and "" or "; last seen: " .. native.seen_in_error(seen)
 end
@@ -101,17 +105,22 @@ end
 -- `by`: who skipped the step.
 local function finish(step, state, seen, value, by)
   tracked.release_step(step.path)
+  if step.tracker then frames.shielded(step.tracker.store, step.tracker, true) end
   record_with("end", { path = step.path, state = state, seen = seen, by = by }, value)
   tracked.unended[step.path] = nil
+  continuation.delete_reads(step)
   tell(step, state == "already" and "already done" or state)
+  if state == "already" and run.unused_secret then run.unused_secret.note_skipped(step.path, step.options.run) end
   local record = native.step_state(step.path)
   return new_result(step.path, record.changed, record.seen, record.value)
 end
 
 -- Records a failed step and adds its path to the error.
 local function fail_step(step, failure)
-  if native.is_stop(failure) then raw_error(failure, 0) end
-  local object = native.to_error(failure)
+  -- A question about the whole run does not turn a failed step into an interrupted one.
+  local question = step.has_failed and rawequal(failure, run.aborted) and failure.is_question and failure.failure
+  if native.is_stop(failure) and not question then raw_error(failure, 0) end
+  local object = native.to_error(question or failure)
   -- Do not wait for the disk: the other fibers of the group must not continue before this error stops them.
   native.append("end", { path = step.path, state = "failed", error = object }, true)
   tell(step, "failed")
@@ -236,6 +245,7 @@ end
 
 function attempt_until_done(step, attempts, position)
   if step.frame.block and run.mode == "run" and not step.is_of_block then step.frame.block:begin_work() end
+  if frames.rechecks(step.frame) then present().before_function(step, position) end
   if run.resume_plan then return run.resume_plan.attempt(step, position) end
   local ok, has_returned, value = raw_pcall(continuation.run, step, position, function(from) return act(step, from) end)
   if not ok then
@@ -388,15 +398,15 @@ local function try_to_run(step, record)
     parts = not step.is_undo and frames.parts(frames.current(), step.path) or nil, title = step.options.title,
     undo = step.options.undo and true, handlers = not step.is_of_block and frames.handler_paths() or nil,
     subjects = step.options.subjects, no_return = step.no_return, guarded = is_guarded(step) or nil })
-  local ok, result
-  if run.resume_plan then
-    ok, result = raw_pcall(run.resume_plan.take_on, step, record, record and take_on or run_from_start)
-  elseif record then
-    ok, result = raw_pcall(take_on, step, record)
-  else
-    ok, result = raw_pcall(run_from_start, step)
+  local function work(tracker)
+    step.tracker = tracker
+    local start = record and take_on or run_from_start
+    if run.resume_plan then return run.resume_plan.take_on(step, record, start) end
+    return start(step, record)
   end
-  if not ok and native.step_state(step.path).state ~= "failed" then
+  local ok, result = raw_pcall(frames.tracked, step.frame, step.path, step.options, work)
+  step.tracker = nil
+  if not ok and native.step_state(step.path).state == "begun" then
     local _, failure = raw_pcall(fail_step, step, result)
     result = failure
   end
@@ -443,6 +453,8 @@ end
 --- Raises if the run must not begin or continue this work now.
 function steps.check_may_begin(path, is_new, options)
   if run.confirm_edits then run.confirm_edits() end
+  if run.confirm_variables then native.internal("procedure/lanes").await_others() end
+  if run.confirm_variables then run.confirm_variables() end
   if run.dropped then
     native.internal("procedure/dropped_check").before_work(is_new and options and not options.is_ready_step
       and not options.is_wait)
@@ -457,14 +469,21 @@ end
 
 local function begin(step, record)
   person.await_decision()
-  if frames.replaying_for_cleanup() and not runs_in_replay(step, record) then frames.unwind(step.path) end
+  if frames.replaying_for_cleanup() and not runs_in_replay(step, record) then
+    if record then frames.restore_variables(step.path, step.options) end
+    frames.unwind(step.path)
+  end
   steps.check_may_begin(step.path, not record, step.options)
+  local has_lane = run.mode == "run" and frames.records_inputs(step.frame)
+  if has_lane then unreached().before_step(step.path, record) end
   native.begin_part(step.path)
   local ok, result = try_to_run(step, record)
   local fails_as_before = not ok and record and record.given_up and try.is_caught(result, true)
   if not ok and not fails_as_before then ok, result = repaired(step, result) end
   native.end_part(step.path)
   step.raised = nil
+  if has_lane and not ok then unreached().note_failure(step.path) end
+  if frames.rechecks(step.frame) then present().pass(step.path) end
   local settled = frames.current().settled
   if ok and settled then settled.handled[step.path] = true end
   if ok then return result end
@@ -512,6 +531,18 @@ function steps.of_block(name, options)
   return result
 end
 
+-- For a step that an earlier process has finished.
+local function keep(step, record)
+  frames.restore_variables(step.path, step.options)
+  if record.state == "already" and run.mode == "run" and run.unused_secret then
+    run.unused_secret.note_skipped(step.path, step.options.run)
+  end
+  if step.options.is_wait and record.state ~= "skipped" and frames.rechecks(step.frame) then
+    present().add_wait(step, record)
+  end
+  return new_result(step.path, record.changed, record.seen, record.value)
+end
+
 function steps.without_hooks(name, options)
   local path = frames.path(options.key or name)
   check_place(path)
@@ -524,25 +555,29 @@ function steps.without_hooks(name, options)
   end
   local record = native.step_state(path)
   replay.reach("step", path)
+  if record and run.mode == "run" and run.records_inputs and run.has_lanes then present().pass(path) end
   native.internal("procedure/cleanup").note_step(path)
   if not record and replay.must_continue() then return skipped_in_replay(path) end
   local step = new_step(path, options, record)
   step.no_return = frames.no_return()
   if step.frame.is_left_out then
     if not (record and record.ever_finished) then frames.unwind(path) end
-    return new_result(path, record.changed, record.seen, record.value)
+    return keep(step, record)
   end
   if options.undo then run.undos[path] = step end
   if run.resuming and run.mode == "run" then native.internal("procedure/late_work").note_step(step, record) end
   if step.no_return and native.internal("procedure/rejected").may_have_changed(path) then
     replay.passed_point = replay.passed_point or step.no_return
   end
+  if record and record.ever_finished and step.frame.block and frames.rechecks(step.frame) then
+    record = native.internal("procedure/present/outdated_step")(step, record)
+  end
   -- The run had continued after this step before its repetition failed, so a replay has to continue, too.
   local is_passed = record and record.ever_finished and run.mode == "settle"
   if is_passed then await_cut_off(step, record) end
   if is_passed or record and record.finished and not is_done_again(record) then
     native.keep_step(path, record.finished and record.state or "done")
-    return new_result(path, record.changed, record.seen, record.value)
+    return keep(step, record)
   end
   return try.uncaught_in_replay(begin, step, record)
 end

@@ -96,6 +96,8 @@ local function plan_step(path, options, s)
   end
   if reached and not behind then
     planned.tell(path, WORDS.yes, seen)
+    local unused_secret = native.internal("procedure/run").unused_secret
+    if unused_secret then unused_secret.note_skipped(path, options.run) end
     return steps.new_result(path, false, seen, value)
   end
   local before, downloads = native.planned_changes(), notes.downloads

@@ -37,7 +37,9 @@ local function is_left_out(path) return skips.steps[path] or skips.steps_of_item
 --- The undo of a step that was not reached is unknown, and the undos of earlier steps may rely on it.
 ---@param after_failure boolean
 local function check_reached(after_failure)
-  if run.dropped then native.internal("procedure/dropped_undos")(after_failure) end
+  if run.dropped and (run.dropped.is_edited or not replay.failures[1]) then
+    native.internal("procedure/dropped_undos")(after_failure)
+  end
   local function is_missing(path) return not run.claimed["step:" .. path] and not is_left_out(path) and path end
   -- Older journals do not show the handlers around a step, so a failure must not hide an undone step either.
   local undone = text.map(replay.failures[1] and native.recorded_steps("") or {}, function(step)

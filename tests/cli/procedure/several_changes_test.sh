@@ -6,19 +6,6 @@ source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/support/procedure.sh"
 export OPSHOST_STATE=$PWD/state
 
-# fails_at NAME: a run in which that command fails, after which it would work.
-fails_at() {
-  touch "fail-$1"
-  run run p.lua
-  exits 2 "the command $1 fails"
-  rm "fail-$1"
-}
-asks() {
-  run resume last "${@:2}"
-  exits 3 "the resume asks"
-  mentions "$1"
-}
-
 three='ctx:step("three", function() sh "a"; sh "b"; sh "c" end)'
 procedure_2 "$three"
 run plan p.lua
@@ -26,7 +13,7 @@ exits 10 "a plan has all changes"
 run run p.lua
 exits 0 "several changes in one function"
 logged "a b c"
-holds "older versions cannot resume it" grep -q '"format":6' state/runs/*/journal.jsonl
+holds "older versions cannot resume it" grep -q '"format":7' state/runs/*/journal.jsonl
 
 procedure_2 'ctx:step("three", function() machine.run { "true" }; machine.run { "false" } end)'
 run run p.lua
@@ -114,6 +101,7 @@ logged "a changed"
 echo "== continuing could be wrong"
 procedure_2 'ctx:step("reads", function() local size = #machine.read_file("log"); sh "a"; sh("b"); sh("size-" .. size) end)'
 fails_at b
+rm state/runs/*/reads-*
 asks "it calls local.read_file before a finished change" --in-doubt retry
 logged a
 run resume last --in-doubt continue
@@ -159,6 +147,7 @@ asks "it now returns before local.run" --in-doubt retry --edited
 procedure_2 'ctx:step("once", function()
   if not machine.exists("made") then machine.write_file("made", ""); sh "reload" end end)'
 fails_at reload
+rm state/runs/*/reads-*
 asks "it now returns before local.write_file" --in-doubt retry
 
 for first in "" 'sh "a"'; do

@@ -27,9 +27,23 @@ t.test("the steps of writing-procedures.md, and their rollback", function(site)
   t.equal({ mode, host.restarts.shop, host.files["/etc/mysql/my.cnf"] }, { "open", 2, "[mysqld]\n" })
 end)
 
+t.test("the checks, the loop and the commands of writing-procedures.md", function(site)
+  local batches, host = 3, site:host "db1"
+  site:at("mysql db2"):on("replica_status", { applier = "running", lag = 0 })
+  site:at("mysql db1"):on("query", t.like "^SELECT 1", function() return batches > 0 and { { ["1"] = 1 } } or {} end)
+  site:at("mysql db1"):on("execute", t.like "^DELETE", function() batches = batches - 1 return {} end)
+  host:on("run", t.like "^pkill", { exit_code = 1 })
+  host:on("run", t.like "/var/cache/shop", {})
+  site:run "purge.lua"
+  t.equal({ batches, host.reboots }, { 0, 1 })
+end)
+
 t.failure_test("patch.lua upgrades each host once, outside of its pool", function(site)
   local is_out, upgrades = {}, {}
   for _, name in ipairs { "web1", "web2" } do
+    site:host("lb1"):on("read", { "pool", "state", name }, function()
+      return { stdout = is_out[name] and "out\n" or "in\n" }
+    end)
     site:host("lb1"):on("run", { "pool", "remove", name }, function() is_out[name] = true end)
     site:host("lb1"):on("run", { "pool", "add", name }, function() is_out[name] = nil end)
     site:host(name):on("run", { "apt-get", "update" }, {})

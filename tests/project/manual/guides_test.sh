@@ -35,8 +35,8 @@ prints $'80\tweb2\n{"ports":[80,443]}\nweb:\n  replicas: 4  # peak\n\n[mysqld]\n
 
 # Each block becomes blocks/PAGE_LINE.lua, after the variables that fragments take for granted.
 mkdir blocks
-prelude='local ctx, on, host, z, site, p; local t, ssh, http = require "ops.test", require "ssh", require "http"; '
-prelude+='local ensure, service = require "ops.ensure", require "ops.service"'
+prelude='local ctx, on, host, z, site, p, db, is_current; local t, ssh, http = require "ops.test", require "ssh", require "http"; '
+prelude+='local ensure, service, mysql, ops = require "ops.ensure", require "ops.service", require "mysql", require "ops"'
 for page in "$docs"/{start,guides,libraries,reference,reference/libraries,internals}/*.md; do
   if [[ ! -e $page ]] || grep -q "^<!-- DO NOT EDIT" "$page"; then continue; fi
   awk -v base="blocks/$(basename "$page" .md)" -v prelude="$prelude" '
@@ -58,7 +58,17 @@ echo 'dba ALL=(mysql) ALL' >files/dba
 echo 'port {{ 8000 + 80 }}' >templates/shop.conf.j2
 mapfile -t fragments < <(printf '%s\n' blocks/writing-procedures_* | sort -V)
 tail -n +2 "${fragments[0]}" >patch.lua
-fragments=("${fragments[@]:1}" blocks/ready-steps_*)
+# These three pass a point of no return, so they are a procedure of their own.
+cat >purge.lua <<LUA
+$prelude
+return require("ops.procedure").define { summary = "Examples", api = 2, uses = { ssh = "change", mysql = "change" },
+  run = function(ctx)
+    host = ssh.connect { host = "db1" }
+    on = ensure.on(ctx, host)
+    $(tail -qn +2 "${fragments[@]:4:3}")
+  end }
+LUA
+fragments=("${fragments[@]:1:3}" "${fragments[@]:7}" blocks/ready-steps_*)
 tail -n +2 blocks/from-ansible_* >workers.lua
 printf '[web]\nweb1\n' >web.ini
 cat >writing.lua <<LUA

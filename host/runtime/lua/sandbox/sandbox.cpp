@@ -153,8 +153,9 @@ void push_environment(lua_State* state, bool lax) {
   lua_pushvalue(state, -1);
   lua_setfield(state, -2, "_G");
   lua_createtable(state, 0, 2);
-  lua_pushlightuserdata(state, &globals_key);
-  lua_rawget(state, LUA_REGISTRYINDEX);
+  push_natives(state);
+  lua_getfield(state, -1, "script_globals");
+  lua_replace(state, -2);
   lua_setfield(state, -2, "__index");
   if (!lax) {
     lua_pushcfunction(state, write_undeclared);

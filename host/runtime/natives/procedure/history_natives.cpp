@@ -27,6 +27,14 @@ Value failed_exit_code(const journal::History& history, const journal::Step& ste
   return code == nullptr ? Value() : *code;
 }
 
+/// True if a change of the step has succeeded, or if the step counts as done in spite of a failed one.
+bool has_effect(const journal::History& history, const journal::Step& step) {
+  if (step.ever_finished) return history.changed(step);
+  return std::ranges::any_of(step.changes, [&history](journal::ChangeId id) {
+    return history.change(id)->answered && !history.change(id)->error;
+  });
+}
+
 std::optional<Fields> step_state(const std::string& path, const Context* context) {
   auto& history = history_of(context);
   auto* step = history.step(path);
@@ -42,6 +50,7 @@ std::optional<Fields> step_state(const std::string& path, const Context* context
                 {"given_up", step->given_up},
                 {"in_doubt", journal::is_in_doubt(history, *step)},
                 {"changed", history.changed(*step)},
+                {"has_effect", has_effect(history, *step)},
                 {"may_repeat", journal::may_repeat(history, *step)},
                 {"acted", step->acted},
                 {"attempts", step->attempts},
@@ -68,6 +77,10 @@ std::vector<Fields> recorded_steps(const std::string& prefix, const Context* con
                     {"finished", step.finished()},
                     {"ever_finished", step.ever_finished},
                     {"changed", history.changed(step)},
+                    {"has_effect", has_effect(history, step)},
+                    {"given_up", step.given_up},
+                    {"attempted", step.attempted},
+                    {"api", step.api},
                     {"is_of_block", step.is_of_block},
                     {"handlers", ValueList(step.handlers.begin(), step.handlers.end())},
                     {"subjects", ValueList(step.subjects.begin(), step.subjects.end())}});
@@ -216,6 +229,14 @@ bool is_logged(const std::string& path, const std::string& text, const Context* 
   });
 }
 
+bool records_inputs(const Context* context) { return history_of(context).records_inputs(); }
+
+std::vector<std::string> manual_tasks(const Context* context) { return history_of(context).done_by_hand(); }
+
+std::uint64_t journal_length(const Context* context) {
+  return context->run == nullptr ? 0 : history_of(context).last_number();
+}
+
 bool rolling_back(const Context* context) { return history_of(context).rolling_back(); }
 
 }  // namespace
@@ -234,7 +255,7 @@ void declare_history_natives(Module& natives) {
                   "The successful changes of all attempts of a step since it last ended or failed");
   natives.observe("unanswered_changes", unanswered_changes, {},
                   "Changes in flight when a process of the run was killed, of steps that have not finished since");
-  natives.observe("recorded", recorded, {{"kind"}, {"path"}}, "The record of a fact, try or require");
+  natives.observe("recorded", recorded, {{"kind"}, {"path"}}, "The record of a fact, try, require or mark");
   natives.observe("answer", answer, {{"path"}, {"scope"}}, "The recorded answer of a person");
   natives.observe("cleanup_state", cleanup_state, {{"path"}}, "registered, failed or ran; nil: not registered");
   natives.observe("group_ended", group_ended, {{"path"}}, "True if the group has ended");
@@ -246,6 +267,9 @@ void declare_history_natives(Module& natives) {
   natives.observe("steps_to_undo", steps_to_undo, {}, "The paths of the steps that sent a change and are not undone");
   natives.observe("has_acted", has_acted, {}, "True if the run may have changed something");
   natives.observe("is_logged", is_logged, {{"path"}, {"text"}}, "True if an earlier process has logged this text");
+  natives.observe("records_inputs", records_inputs, {}, "True if the run has begun with the rules of format 7");
+  natives.observe("manual_tasks", manual_tasks, {}, "The paths of the manual tasks that a person has confirmed");
+  natives.observe("journal_length", journal_length, {}, "The number of the run's last record");
   natives.observe("rolling_back", rolling_back, {}, "True if the run began to roll back and has not finished");
 }
 

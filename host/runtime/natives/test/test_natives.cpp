@@ -58,10 +58,6 @@ std::string ask_test(int socket, const std::string& line) {
   ::_exit(1);
 }
 
-std::uint64_t journal_length(const Context* context) {
-  return context->run == nullptr ? 0 : context->run->history().last_number();
-}
-
 void write_private_file(const std::string& path, const std::string& text) {
   if (const int failure = replace_file(path, text); failure != 0)
     throw Error("script.not_writable", "cannot write " + path + ": " + errno_text(failure));
@@ -107,7 +103,6 @@ int add_test_natives(lua_State* state) {
     natives.observe("open_seam", open_seam, {}, "Scripts get native.seam(fn, declaration) for each C++ function");
     natives.observe("use_virtual_clock", use_virtual_clock, {{"since_epoch"}}, "Start virtual time at this date");
     natives.observe("ask_test", ask_test, {{"socket"}, {"line"}}, "Send a line to the test, and return its reply");
-    natives.observe("journal_length", journal_length, {}, "The number of the run's last record");
     natives.observe("write_private_file", write_private_file, {{"path"}, {"text"}}, "Replace a file, with mode 0600");
     natives.observe("check_recording_path", check_recording_path, {{"path"}},
                     "Raise if no recording can be written there");

@@ -36,7 +36,7 @@ local function use_virtual_time(setup)
   link.began = native.now() - setup.now
   local library = native.libraries.os
   local time, date = library.time, library.date
-  local now = function() return math.floor(setup.epoch + native.now() - link.began) end
+  local now = function() return native.varying("time", math.floor(setup.epoch + native.now() - link.began)) end
   library.time = function(fields) return fields and time(fields) or now() end
   library.date = function(format, when) return date(format or "%c", when or now()) end
   math.randomseed(setup.seed)
@@ -77,6 +77,7 @@ local function ask_test_in_doubt(doubt)
   -- With api = 2 the question is about the last unrepeatable change. A function that cannot continue gets no answer.
   local choose = doubt.choose
   doubt.choose = function(step, question)
+    if question.key then return choose(step, question) end
     local find = native.internal("front/text").find
     local is_applied = link.ask("doubt", { part = step.path, is_about_last = true }).answer == "skip"
     for _, answer in ipairs { is_applied and "skip" or "retry", "continue" } do
@@ -84,6 +85,13 @@ local function ask_test_in_doubt(doubt)
     end
     return choose(step, question)
   end
+end
+
+--- Tests that are older than these questions cannot answer them, and pass with the answer that keeps the past.
+---@param doubt table
+local function answer_added_questions(doubt)
+  local choose = doubt.choose
+  doubt.choose = function(step, question) return question.in_tests or choose(step, question) end
 end
 
 ---@param declare table
@@ -127,6 +135,8 @@ return function(socket)
   context.on_load("procedure/main", report_ending)
   native.internal("test/recording/older_calls").install(link.setup.unmarked)
   if link.setup.texts then native.internal("test/recording/file_texts").replay(link.setup.texts) end
+  context.on_load("procedure/doubt", answer_added_questions)
+  context.on_load("procedure/past/reads", function(reads) reads.delete = function() end end)
   if link.setup.decides_doubts then context.on_load("procedure/doubt", ask_test_in_doubt) end
   if link.setup.coverage then native.count_lines(true) end
   native.end_seam = function() link.ask("bye", { lines = native.take_line_counts() }) end

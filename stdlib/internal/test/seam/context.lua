@@ -115,6 +115,16 @@ context.on_load("ensure/difference", function(difference)
   local probe = difference.probe
   difference.probe = function(...) return context.with({ is_comparison = true }, probe, ...) end
 end)
+context.on_load("procedure/past/function_reads", function(reads)
+  local probe = reads.probe
+  reads.probe = function(...) return context.with({ is_comparison = true }, probe, ...) end
+end)
+context.on_load("procedure/present/checks", function(checks)
+  local look = checks.look
+  checks.look = function(path, ...)
+    return context.with({ is_comparison = true, part = path, in_group = false }, look, path, ...)
+  end
+end)
 context.on_load("procedure/notifications", function(notifications)
   for _, name in ipairs { "start", "finish" } do
     local notify = notifications[name]

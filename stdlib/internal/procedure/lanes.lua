@@ -1,0 +1,92 @@
+-- A lane is the code that one fiber of a procedure runs. The rules of a resume need it to tell what comes before a step
+-- from what only runs beside it.
+local native = ...
+
+local text = native.internal("front/text")
+
+---@class procedure.Lane
+---@field parent procedure.Lane?
+---@field children integer  the lanes that it has started, and that have not ended
+---@field scope string?  the path of the outermost frame whose steps are all in this lane or in those that it starts
+---@field checks procedure.Check[]  passed in an earlier process, and not followed by a change so far
+---@field failures string[]  the paths of the steps that have failed since it last began one
+---@field returned { checks: procedure.Check[], failures: string[] }?  those of its ended children
+---@field tracker procedure.Tracker?  of the step in which it is
+---@field is_in_present boolean?  it has reached work that is left to do
+---@field has_ended boolean?
+
+local lanes = {}
+
+--- Seconds. A lane may be waiting for a host that does not answer, or for the lane that waits here.
+local LONGEST_WAIT, PAUSE = 10, 0.02
+
+---@type procedure.Lane
+local root = { children = 0, scope = "", checks = {}, failures = {} }
+---@type table<integer, procedure.Lane?>
+local by_fiber = {}
+
+--- All of a fan-out comes before the code that follows it.
+---@return procedure.Lane
+function lanes.current()
+  local lane = by_fiber[native.fiber()] or root
+  if lane.returned and lane.children == 0 then
+    text.append(lane.checks, lane.returned.checks)
+    text.append(lane.failures, lane.returned.failures)
+    lane.returned = nil
+  end
+  return lane
+end
+
+---@param lane procedure.Lane
+local function finish(lane)
+  -- The function of a group ends before the fibers that it has started.
+  while lane.has_ended and lane.children == 0 do
+    local parent = assert(lane.parent)
+    parent.children, parent.returned = parent.children - 1, parent.returned or { checks = {}, failures = {} }
+    for name, list in pairs(parent.returned) do
+      text.append(text.append(list, lane[name]), lane.returned and lane.returned[name] or {})
+    end
+    lane = parent
+  end
+end
+
+---@param fn function  of a new fiber; it catches its own errors
+---@return function
+local function in_new_lane(fn)
+  local parent = lanes.current()
+  local lane = { parent = parent, children = 0, checks = {}, failures = {}, tracker = parent.tracker,
+    is_in_present = native.step_path() ~= nil or native.is_read_only() }
+  parent.children = parent.children + 1
+  return function(...)
+    by_fiber[native.fiber()] = lane
+    if native.on_turn then native.on_turn() end
+    fn(...)
+    by_fiber[native.fiber()], lane.has_ended = nil, true
+    finish(lane)
+  end
+end
+
+function lanes.begin() native.around_fiber = in_new_lane end
+
+---@return boolean
+local function is_any_replaying()
+  for _, lane in pairs(by_fiber) do
+    if not lane.is_in_present and lane.children == 0 then return true end
+  end
+  return false
+end
+
+local give_up
+
+--- Lets parallel lanes pass their finished steps, and fetch the results of their commands.
+function lanes.await_others()
+  local lane = lanes.current()
+  lane.is_in_present = true
+  -- A plan runs the lanes one after the other.
+  if lane == root or native.is_plan() then return end
+  give_up = give_up or native.now() + LONGEST_WAIT
+  native.sleep(0)
+  while native.now() < give_up and is_any_replaying() do native.sleep(PAUSE) end
+end
+
+return lanes

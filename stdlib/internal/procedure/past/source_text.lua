@@ -1,0 +1,105 @@
+-- The source of the script's functions. Two snapshots show only that a variable went from 2 to 3. The source tells a
+-- counter from an assignment, which matters when a resume reaches parallel steps in another order.
+local native = ...
+
+local source_text = {}
+
+--- by the name of the chunk
+---@type table<string, string[]|false|nil>, table<string, boolean?>
+local lines_of, is_of_site = {}, {}
+---@type table<string, string?>  by the chunk and the lines of a function
+local texts = {}
+
+--- False for the code of opshost and its built-in libraries, which keeps what it needs in facts.
+---@param fn function
+---@return boolean
+function source_text.is_of_site(fn)
+  local chunk = native.get_info(fn, "S").source
+  if is_of_site[chunk] == nil then
+    local module = chunk:match("^@scripts/([%w_/]+)%.lua$")
+    is_of_site[chunk] = not chunk:find("^=%[") and not (module and native.find_script((module:gsub("/", ".")), true))
+  end
+  return is_of_site[chunk]
+end
+
+---@param chunk string
+---@return string[]|false
+local function read_lines(chunk)
+  local ok, content = native.pcall(native.script_file_text, chunk:sub(2))
+  if not ok then return false end
+  local lines = {}
+  for line in (content .. "\n"):gmatch("(.-)\n") do lines[#lines + 1] = line end
+  return lines
+end
+
+---@param functions function[]
+---@return string?  nil: one of them is not from a file
+function source_text.of(functions)
+  local parts = {}
+  for i, fn in ipairs(functions) do
+    local info = native.get_info(fn, "S")
+    if lines_of[info.source] == nil then lines_of[info.source] = read_lines(info.source) end
+    local lines, key = lines_of[info.source], info.source .. ":" .. info.linedefined .. ":" .. info.lastlinedefined
+    if not lines then return nil end
+    texts[key] = texts[key]
+      or table.concat(lines, "\n", math.max(info.linedefined, 1), math.min(info.lastlinedefined, #lines))
+    parts[i] = texts[key]
+  end
+  return table.concat(parts, "\n")
+end
+
+---@param source string
+---@param patterns string[]  NAME stands for the name
+---@param name any
+---@return boolean
+local function has_any(source, patterns, name)
+  local word = type(name) == "string" and name:match("^[%a_][%w_]*$")
+  for _, pattern in ipairs(patterns) do
+    local filled, count = pattern:gsub("NAME", "%%f[%%w_]" .. (word or "") .. "%%f[^%%w_]")
+    if (word or count == 0) and source:find(filled) then return true end
+  end
+  return false
+end
+
+local STORES = { "[%w_%])]%b[]%s*=[^=]", "%.[%w_]+%s*=[^=]", "[.[][%w_%]]+%s*,[%w_ ,]*=[^=]", "insert", "remove%s*%(",
+  "sort", "rawset", "move%s*%(", "append", "extend", "merge" }
+
+--- False only if the code certainly changes no table.
+---@param source string?
+---@return boolean
+function source_text.may_change_tables(source) return not source or has_any(source, STORES, nil) end
+
+local ADDS = { "NAME%s*=%s*%(?[%w_.]-NAME[ or0\"')]*[-+.][^-%a]", "NAME%s*=%s*[%w_.]-NAME[-+]%a",
+  "NAME%s*=[^\n=]*%+%s*[%w_.]-NAME" }
+local ADDS_TO_FIELD = { "([%w_]%b[])%s*=%s*%(?[%w_.]-%1[ or0\"')]*[-+.][^-%a]" }
+
+--- True for `count = count + 1` and `report = report .. line`.
+---@param source string?
+---@param name any  of the variable, or the key of the field
+---@param is_field boolean
+---@return boolean
+function source_text.accumulates(source, name, is_field)
+  return source ~= nil and (has_any(source, ADDS, name) or is_field and has_any(source, ADDS_TO_FIELD, nil))
+end
+
+--- True if a new last element of this list is from `table.insert` or `list[#list + 1]`, and not from `list[i]`.
+---@param source string?
+---@param name any
+---@return boolean
+function source_text.appends(source, name)
+  if not source then return false end
+  if has_any(source, { "insert%s*%(%s*[%w_.]-NAME%s*,", "%[%s*#[%w_.]-NAME%s*%+" }, name) then return true end
+  -- A helper function has the list under another name.
+  return has_any(source, { "insert", "%[%s*#[^%]]+%+", "append" }, nil) and not has_any(source, { "NAME%[" }, name)
+end
+
+--- True if the code fills the variable only when it is empty, so that a later process fills it again.
+---@param source string?
+---@param name string
+---@return boolean
+function source_text.caches(source, name)
+  return source ~= nil
+    and has_any(source, { "NAME%S*%s*=%s*NAME%S*%s+or%s", "if%s+not%s+NAME", "if%s+NAME%S*%s*==%s*nil" }, name)
+end
+
+return source_text

@@ -1,0 +1,199 @@
+-- Finds what a step writes to the variables of the script, and stores it for variables.lua. It compares snapshots
+-- whenever another fiber gets its turn, so each write belongs to the step that has made it.
+local native = ...
+
+local frames = native.internal("procedure/frame")
+local lanes = native.internal("procedure/lanes")
+local script_state = native.internal("procedure/script_state")
+local source_text = native.internal("procedure/past/source_text")
+local text = native.internal("front/text")
+local variables = native.internal("procedure/past/variables")
+
+--- In values. Tables beyond a small state are watched only if the code may change a table.
+local SMALL, LARGEST = 300, 200000
+--- The values that one step compares before its changes, in all. A loop over a long list would take quadratic time.
+local MOST_COMPARED = 2000000
+local UNKNOWN = "(tables that are too large to watch)"
+
+local function writes() return native.internal("procedure/past/writes") end
+
+---@class procedure.Tracker
+---@field path string
+---@field roots table<string, function>
+---@field is_sensitive boolean?
+---@field snapshot procedure.Snapshot
+---@field most integer  values in a snapshot
+---@field compared integer
+---@field only_reads_tables boolean?
+---@field restoration procedure.Restoration?  until `run` has replaced what it has restored
+---@field mark table  as it is to be recorded
+---@field batches string[]  that are not stored yet
+---@field is_dirty boolean?  the mark has changed
+---@field made procedure.VariableWrite[]  by `run`
+---@field conflicts string[]
+---@field is_in_run boolean?
+---@field rewound { made: procedure.VariableWrite[], mark: table }?  until the new call of `run` has an effect
+local Tracker = {}
+Tracker.__index = Tracker
+
+--- The tracker of the code that has run last. What differs from its snapshot is the work of its step.
+---@type procedure.Tracker?
+local owner
+
+---@param field "names"|"lost"
+---@param name string
+function Tracker:note(field, name)
+  self.mark[field] = self.mark[field] or {}
+  if not text.find(self.mark[field], name) then table.insert(self.mark[field], name) end
+  self.is_dirty = true
+end
+
+function Tracker:refresh()
+  self.snapshot = script_state.take_within(self.roots, self.most, source_text.is_of_site)
+  if not self.snapshot.is_partial then return end
+  if self.most == LARGEST then return self:note("lost", UNKNOWN) end
+  if self.only_reads_tables == nil then
+    self.only_reads_tables = not source_text.may_change_tables(source_text.of(self.snapshot.functions))
+  end
+  if self.only_reads_tables then return end
+  self.most = LARGEST
+  self:refresh()
+end
+
+---@return boolean  true: the snapshot is outdated
+function Tracker:collect()
+  -- A plan has unknown values, and stores nothing.
+  local found = native.is_plan() and {} or script_state.writes(self.snapshot)
+  if not found[1] then return false end
+  local batch = writes().describe(found, self.snapshot)
+  for _, write in ipairs(self.is_in_run and batch or {}) do
+    write.is_of_run = true
+    table.insert(self.made, write)
+  end
+  local encoded, lost = writes().encode(batch, self.snapshot, self.is_sensitive)
+  self.batches[#self.batches + 1] = encoded
+  for _, write in ipairs(encoded and batch or {}) do self:note("names", write.name) end
+  for _, name in ipairs(lost) do self:note("lost", name) end
+  return true
+end
+
+---@param tracker procedure.Tracker?
+local function hand_over(tracker)
+  if owner then owner:collect() end
+  owner = tracker
+  if tracker then tracker:refresh() end
+end
+
+local function on_turn()
+  local tracker = lanes.current().tracker
+  if tracker ~= owner then frames.shielded(hand_over, tracker) end
+end
+
+--- Call it before the journal says that the step has finished.
+---@param is_durable boolean?
+function Tracker:store(is_durable)
+  if self:collect() then self:refresh() end
+  if self.rewound then self.rewound, self.restoration, self.is_dirty = nil, nil, true end
+  if not self.is_dirty then return end
+  local mark = self.mark
+  if self.batches[1] and not mark.is_unstored and not native.is_plan() then
+    mark.entry = native.internal("procedure/past/private_file").add(variables.FILE,
+      (mark.entry or "") .. " " .. table.concat(self.batches), is_durable)
+    mark.is_unstored = not mark.entry or nil
+  end
+  self.batches, self.is_dirty = {}, nil
+  native.append("mark", mark, true)
+end
+
+--- An undo may need what the function had set when its process was killed.
+function Tracker:before_change()
+  if self.compared > MOST_COMPARED then return end
+  self:store()
+  self.compared = self.compared + math.max(self.snapshot.size - SMALL, 0)
+  if self.compared <= MOST_COMPARED then return end
+  native.append("mark", { path = self.mark.path, lost = { UNKNOWN } })
+  self.is_dirty = true
+end
+
+--- True if `run` has set variables in an earlier process.
+---@return boolean
+function Tracker:has_restored_run() return self.restoration ~= nil and self.made[1] ~= nil end
+
+--- A new call of `run` will make its writes again, so those of the last call are taken back.
+---@param has_lost_past boolean?
+function Tracker:rewind(has_lost_past)
+  local old, restoration = self.mark, self.restoration
+  self.rewound, self.mark = { made = self.made, mark = old }, { path = old.path }
+  local is_readable = not restoration or restoration.stored and restoration.position > #restoration.stored
+  if is_readable and old.entry then
+    self.mark.entry, self.mark.names, self.batches = old.entry, old.names, { writes().REWIND }
+    self.mark.earlier = old.earlier or has_lost_past and self.made[1] and old.entry or nil
+  end
+  variables.rewind(self)
+  self:refresh()
+end
+
+--- If the new call has ended before it had any effect, an undo still needs the values of the last one.
+---@param has_returned boolean
+function Tracker:end_run(has_returned)
+  local rewound = not has_returned and self.rewound
+  if rewound then
+    self:collect()
+    variables.rewind(self)
+    for _, write in ipairs(rewound.made) do writes().apply(write) end
+    self.made, self.mark, self.batches, self.rewound, self.is_dirty = rewound.made, rewound.mark, {}, nil, nil
+    self:refresh()
+  end
+  self:store(true)
+  self.is_in_run = nil
+end
+
+--- Call it before the step's `run`, and end_run after it.
+---@param has_lost_past boolean?  it starts afresh after a change that has taken effect
+---@param was_stopped boolean?  the engine has stopped its last call. The option `retry` keeps the writes instead
+function Tracker:begin_run(has_lost_past, was_stopped)
+  self:store()
+  if self.restoration or was_stopped and self.made[1] then self:rewind(has_lost_past) end
+  self.is_in_run = true
+end
+
+---@param path string
+---@param roots table<string, function>
+---@param is_sensitive boolean?
+---@return procedure.Tracker
+local function new_tracker(path, roots, is_sensitive)
+  local restoration = variables.begin_restoration(path, roots)
+  local mark = restoration and native.recorded("mark", variables.mark_path(path)) or {}
+  mark.path, mark.record = variables.mark_path(path), nil
+  return setmetatable({ path = path, roots = roots, is_sensitive = is_sensitive, most = SMALL, compared = 0,
+    batches = {}, made = restoration and restoration.made or {}, conflicts = {}, restoration = restoration,
+    mark = mark }, Tracker)
+end
+
+--- Calls fn(tracker), and stores what these functions of the script write meanwhile.
+---@param path string
+---@param roots table<string, function>
+---@param is_sensitive boolean?
+---@param fn fun(tracker: procedure.Tracker): any ...
+---@return any ...
+return function(path, roots, is_sensitive, fn)
+  local lane, self = lanes.current(), new_tracker(path, roots, is_sensitive)
+  local outer = lane.tracker
+  local function finish(ok, ...)
+    local is_stored, failure = native.pcall(frames.shielded, self.store, self, true)
+    lane.tracker = outer
+    on_turn()
+    if not ok then
+      variables.note_incomplete(self.restoration)
+      error((...), 0)
+    end
+    if not is_stored then error(failure, 0) end
+    variables.require_complete(self.restoration or self.conflicts[1] and { path = path, mark = { record = 0 },
+      roots = roots, stored = "", position = 1, made = {}, conflicts = self.conflicts })
+    if self.mark.earlier then variables.reconcile_attempts(path, roots) end
+    return ...
+  end
+  lane.tracker, native.on_turn = self, on_turn
+  on_turn()
+  return finish(native.pcall(fn, self))
+end

@@ -1,0 +1,185 @@
+-- A resume does not call the functions of finished steps, so it restores what they have put in the variables of the
+-- script. tracker.lua stores the values in a private file. The journal has the mark "variables of PATH":
+--
+--   entry    the last of a chain of entries, each with the reference of the one before it, and with batches of writes
+--   names    of the variables in them; lost: of those that could not be stored
+--   earlier  the `entry` of an attempt that has changed something, if the function has then started afresh
+local native = ...
+
+local doubt = native.internal("procedure/doubt")
+local lanes = native.internal("procedure/lanes")
+local run = native.internal("procedure/run")
+local script_state = native.internal("procedure/script_state")
+local text = native.internal("front/text")
+
+local variables = { FILE = "variables" }
+
+-- Most steps set no variable, and need neither of these.
+local function private_file() return native.internal("procedure/past/private_file") end
+local function writes() return native.internal("procedure/past/writes") end
+
+---@param path string
+---@return string
+function variables.mark_path(path) return "variables of " .. path end
+
+--- The stored writes of one step, and how far they are restored.
+---@class procedure.Restoration
+---@field path string
+---@field mark table
+---@field roots table<string, function>
+---@field stored string?  nil: the file does not have them
+---@field position integer
+---@field made procedure.VariableWrite[]  those of `run`
+---@field conflicts string[]
+
+--- Those that are incomplete. One may need a table that a parallel step creates.
+---@type procedure.Restoration[]
+local incomplete = {}
+local accepts_losses = false
+
+---@param entry string?
+---@return string?
+local function read_chain(entry)
+  local reversed, parts = {}, {}
+  while entry and entry ~= "" do
+    local content = private_file().get(variables.FILE, entry)
+    if not content then return nil end
+    entry, reversed[#reversed + 1] = content:match("^(%S*) (.*)$")
+  end
+  for i = #reversed, 1, -1 do parts[#parts + 1] = reversed[i] end
+  return table.concat(parts)
+end
+
+--- Takes back the writes of `run`.
+---@param self { made: procedure.VariableWrite[], conflicts: string[] }
+function variables.rewind(self)
+  for i = #self.made, 1, -1 do
+    if not writes().revert(self.made[i]) then table.insert(self.conflicts, self.made[i].name) end
+  end
+  self.made = {}
+end
+
+--- Restores as much as it can.
+---@param self procedure.Restoration
+---@return string? loss  what is missing, and why
+local function advance(self)
+  local function loss(names, reason) return ("%s: %s"):format(table.concat(text.unique(names), ", "), reason) end
+  if not self.stored then return loss(self.mark.names, "the run's private file is missing, or is another user's") end
+  while self.position <= #self.stored do
+    local batch, next_position = writes().decode(self.stored, self.position, self.roots)
+    if not next_position then return loss(self.mark.names, "the step no longer uses such a variable or table") end
+    if batch.rewinds then variables.rewind(self) end
+    for _, write in ipairs(batch) do
+      if not writes().apply(write, batch.order) then
+        table.insert(self.conflicts, write.name)
+      elseif write.is_of_run then
+        table.insert(self.made, write)
+      end
+    end
+    self.position = next_position
+  end
+  if self.conflicts[1] then return loss(self.conflicts, "steps that now run in another order set it, too") end
+  return self.mark.lost and loss(self.mark.lost, "not stored, because it is secret, too long, or no plain data")
+end
+
+---@param path string
+---@param roots table<string, function>
+---@return procedure.Restoration?
+function variables.begin_restoration(path, roots)
+  local mark = run.records_inputs and native.recorded("mark", variables.mark_path(path))
+  if not mark then return nil end
+  local self = { path = path, mark = mark, roots = roots, position = 1, made = {}, conflicts = {},
+    stored = not mark.is_unstored and read_chain(mark.entry) or nil }
+  advance(self)
+  return self
+end
+
+--- Ends the run if a variable is lost, unless the operator accepts that.
+function variables.confirm()
+  for _, one in ipairs(incomplete) do advance(one) end
+  while incomplete[1] do
+    local one = incomplete[1]
+    local loss = advance(one)
+    if loss and not accepts_losses then
+      doubt.halt { path = one.path, key = ("%s (variables)@%d"):format(one.path, one.mark.record),
+        text = ('"%s" has set variables that cannot be restored:\n  %s\nLater steps, undos and clean-ups would use the'
+          .. " values from before it. Continue as the user and on the machine that began the run, or set the values in"
+          .. " the script and add --edited.\n"):format(one.path, loss),
+        choices = { "continue", "stop" },
+        meanings = { continue = "the rest of the run needs no lost variable, of this step or of others" } }
+      accepts_losses = true
+    end
+    if incomplete[1] == one then table.remove(incomplete, 1) end
+  end
+  run.confirm_variables = nil
+end
+
+--- If a variable is lost, clean-ups stay pending, and the next step or undo asks.
+---@param restoration procedure.Restoration?
+---@return boolean is_incomplete
+function variables.note_incomplete(restoration)
+  if not restoration or not advance(restoration) or accepts_losses then return false end
+  table.insert(incomplete, restoration)
+  run.confirm_variables = variables.confirm
+  return true
+end
+
+--- Asks at once, because the code after the step may use the variable.
+---@param restoration procedure.Restoration?
+function variables.require_complete(restoration)
+  if not restoration or not variables.note_incomplete(restoration) then return end
+  local may_complete = restoration.stored and restoration.position <= #restoration.stored and lanes.current().parent
+  if not may_complete then variables.confirm() end
+end
+
+--- The last write to each variable, and each addition, unless the variables already have these values.
+---@param stored string
+---@param roots table<string, function>
+---@return procedure.VariableWrite[]
+local function writes_not_in_effect(stored, roots)
+  local unkeyed, all, last = native.internal("inputs/digest").unkeyed, {}, {}
+  ---@type integer?
+  local position = 1
+  while position and position <= #stored do
+    local batch
+    batch, position = writes().decode(stored, position, roots)
+    if batch.rewinds then all = {} end
+    for _, write in ipairs(position and batch or {}) do
+      all[#all + 1], last[write.holder] = write.is_of_run and write or nil, last[write.holder] or {}
+      last[write.holder][write.key] = write
+    end
+  end
+  return text.map(all, function(write)
+    local final = last[write.holder][write.key]
+    local differs = unkeyed((script_state.get(write.holder, write.key))) ~= unkeyed(final.new)
+    return differs and (write == final or write.kind ~= "set") and write
+  end)
+end
+
+--- A function that has started afresh has read what its own changes had made: `old` is now the new release.
+---@param path string
+---@param roots table<string, function>
+function variables.reconcile_attempts(path, roots)
+  local mark = native.recorded("mark", variables.mark_path(path))
+  local differing = mark and mark.earlier and writes_not_in_effect(read_chain(mark.earlier) or "", roots) or {}
+  if not differing[1] then return end
+  local names = text.unique(text.map(differing, function(write) return write.name end))
+  local answer = doubt.halt { path = path, key = ("%s (variables)@%d"):format(path, mark.record),
+    text = ('The step "%s" has run twice, and the second time it has given these variables other values, perhaps'
+      .. " because of its own changes: %s\n"):format(path, table.concat(names, ", ")),
+    choices = { "keep", "continue", "stop" }, in_tests = "keep",
+    meanings = { keep = "keep the first values; counters and lists get those of both attempts",
+      continue = "use the new values" } }
+  for _, write in ipairs(answer == "keep" and differing or {}) do writes().apply(write) end
+end
+
+--- Call it where the script would call these functions, but an earlier process has.
+---@param path string
+---@param roots table<string, function>
+function variables.restore(path, roots)
+  local restoration = variables.begin_restoration(path, roots)
+  variables.require_complete(restoration)
+  if restoration then variables.reconcile_attempts(path, roots) end
+end
+
+return variables

@@ -1,0 +1,254 @@
+-- A wait or a precondition counts as passed only once a later change has taken effect. Until then, a resume checks it
+-- again just before its next change. So it does with all checks of a block whose state was left in between.
+local native = ...
+
+local doubt = native.internal("procedure/doubt")
+local frames = native.internal("procedure/frame")
+local lanes = native.internal("procedure/lanes")
+local planned = native.internal("procedure/planned")
+local run = native.internal("procedure/run")
+local text = native.internal("front/text")
+local waiting = native.internal("waiting")
+
+local raw_pcall, raw_error = native.pcall, error
+
+local checks = {}
+
+---@class procedure.Check
+---@field path string
+---@field noun string
+---@field passed integer  the record at which it last held
+---@field ask fun(): boolean, any
+---@field timeout number
+---@field every number
+---@field frame table
+---@field is_current boolean?  this process has checked it
+---@field latch userdata?  while a fiber does
+
+-- What follows a check ------------------------------------------------------------------------------------------------
+
+--- The steps and manual tasks with an effect that this process has yet to reach, and their number in each group.
+---@type table<string, true?>, table<string, integer?>
+local ahead, ahead_within = {}, {}
+--- The record of the latest of them. Those of a skipped host or an edited script are never reached.
+---@type table<string, integer?>
+local latest_within = {}
+
+---@param path string
+---@param difference integer
+---@param record integer?
+local function count(path, difference, record)
+  ahead[path] = difference > 0 or nil
+  for slash in ("/" .. path):gmatch("()/") do
+    local group = path:sub(1, math.max(slash - 2, 0))
+    ahead_within[group] = (ahead_within[group] or 0) + difference
+    latest_within[group] = math.max(latest_within[group] or 0, record or 0)
+  end
+end
+
+--- The `enter` of a block counts only while its state is in effect.
+local function read_effects()
+  local steps, is_begun = native.recorded_steps(""), {}
+  for _, step in ipairs(steps) do is_begun[step.path] = step.changed or step.finished end
+  for _, step in ipairs(steps) do
+    local leave, is_enter = step.path:gsub(" %(enter%)([ (%d)]*)$", " (leave)%1")
+    local is_of_engine = text.starts(step.path, "undo: ") or text.starts(step.path, "clean-up: ")
+    local counts = not step.is_of_block or is_enter > 0 and not is_begun[leave]
+    if step.has_effect and counts and not is_of_engine and not run.claimed["step:" .. step.path] then
+      count(step.path, 1, step.attempted)
+    end
+  end
+  for _, path in ipairs(native.manual_tasks()) do
+    -- A task inside a step is not reached again.
+    local is_in_step = is_begun[path:match("^(.*)/") or ""] ~= nil
+    if not is_in_step and not ahead[path] and not run.claimed["question:" .. path] then
+      count(path, 1, native.answer(path).record)
+    end
+  end
+end
+read_effects()
+
+--- A change has taken effect after all checks so far, of this lane and of those around it.
+local function consume()
+  ---@type procedure.Lane?
+  local lane = lanes.current()
+  while lane do lane.checks, lane = {}, lane.parent end
+end
+
+--- Call it when the resume reaches a recorded step or manual task, and when it has worked on one.
+---@param path string
+function checks.pass(path)
+  if ahead[path] then count(path, -1) end
+  if (native.step_state(path) or {}).has_effect or native.answer(path) then consume() end
+end
+
+---@param block procedure.Block
+function checks.pass_block(block)
+  for _, round in ipairs(block:rounds()) do
+    if not (round.leave and (round.leave.changed or round.leave.finished)) then
+      checks.pass(block:step_path("enter", round.number))
+    end
+  end
+end
+
+---@param check procedure.Check
+local function add(check)
+  local mark = native.recorded("mark", "checked again: " .. check.path)
+  check.passed = math.max(check.passed, mark and mark.record or 0)
+  table.insert(lanes.current().checks, check)
+  if check.frame.block then table.insert(check.frame.block.checks, check) end
+end
+
+---@param step table
+---@param record table  native.step_state
+function checks.add_wait(step, record)
+  add { path = step.path, noun = "condition", passed = record.ended, frame = step.frame, timeout = step.options.timeout,
+    every = step.options.every, ask = function() return native.internal("procedure/step").ask(step, "done") end }
+end
+
+---@param path string
+---@param record table  its `require` record
+---@param ask fun(): boolean, any
+function checks.add_precondition(path, record, ask)
+  add { path = path, noun = "precondition", passed = record.record, frame = frames.current(), timeout = 0, every = 0,
+    ask = ask }
+end
+
+-- Checking again ------------------------------------------------------------------------------------------------------
+
+--- Calls a function that reads again, and returns a boolean and the observed state. An error counts as false. Tests
+--- and recordings replace this function, so that they need no answer.
+---@param _path string
+---@param fn function
+---@param ... any
+---@return boolean holds
+---@return any seen
+function checks.look(_path, fn, ...)
+  local ok, holds, seen = raw_pcall(fn, ...)
+  if ok then return holds, seen end
+  if native.is_stop(holds) then raw_error(holds, 0) end
+  local failure = native.to_error(holds)
+  return failure.code == "test.no_answer", failure.message
+end
+
+---@param check procedure.Check
+---@return boolean holds
+---@return any seen
+local function poll(check)
+  if native.is_plan() then
+    local behind, _, ok, holds, seen = planned.look(check.ask)
+    -- The plan does not wait, and cannot tell what its changes will bring about.
+    local is_open = behind or check.timeout > 0
+    native.plan_remark(check.path, ok and holds and "is checked again; it holds now" or "is checked again")
+    return is_open or ok and holds, seen
+  end
+  local is_told = check.timeout == 0
+  return waiting.until_true(check.timeout, check.every, function()
+    local holds, seen = check.ask()
+    if not holds and not is_told then
+      is_told = true
+      native.warn(('waiting again for "%s", up to %s'):format(check.path, native.duration_text(check.timeout)))
+    end
+    return holds, seen
+  end)
+end
+
+--- Ends the run, unless the operator accepts that the check fails.
+---@param check { path: string, noun: string, passed: integer }
+---@param seen any
+---@param reason string  why it is checked again
+---@param may_be_own_work boolean?  a change in doubt may have made it false
+function checks.ask(check, seen, reason, may_be_own_work)
+  doubt.halt { path = check.path, key = ("%s (check)@%d"):format(check.path, check.passed),
+    text = ('The %s "%s" no longer holds%s.\n%s\n'):format(check.noun, check.path,
+      seen == nil and "" or "; seen: " .. native.seen_in_error(seen), reason),
+    choices = { "continue", "stop" }, in_tests = may_be_own_work and "continue" or nil,
+    without_answer = "make it true, and check again",
+    meanings = { continue = "continue although it does not hold" } }
+end
+
+---@param check procedure.Check
+---@param is_in_doubt boolean?
+local function check_now(check, is_in_doubt)
+  local gap, block = 0, nil
+  if check.frame.block then gap, block = check.frame.block:last_gap() end
+  local holds, seen = checks.look(check.path, frames.scoped, { uses = check.frame.uses }, poll, check)
+  if holds then return native.append("mark", { path = "checked again: " .. check.path }) end
+  checks.ask(check, seen, block and gap > check.passed and ('It had passed before "%s" was left.'):format(block.path)
+    or "It had passed before the run stopped, but no change after it is known to have taken effect.", is_in_doubt)
+end
+
+--- Parallel items share the checks before their fan-out.
+---@param check procedure.Check
+---@param is_in_doubt boolean?
+local function check_once(check, is_in_doubt)
+  while check.latch do native.wait_latch(check.latch, ('the check "%s"'):format(check.path), true) end
+  if run.aborted then raw_error(run.aborted, 0) end
+  if check.is_current then return end
+  local latch = native.latch()
+  check.latch = latch
+  local ok, failure = raw_pcall(check_now, check, is_in_doubt)
+  check.latch, check.is_current = nil, ok
+  native.open_latch(latch)
+  if not ok then raw_error(failure, 0) end
+end
+
+---@param lane procedure.Lane?
+---@param latest integer?  the record of a change that a lane inside it has yet to reach
+---@return procedure.Check[]
+local function unfollowed_checks(lane, latest)
+  if not lane then return {} end
+  local scope = lane.scope or false
+  latest = math.max(latest or 0, (ahead_within[scope] or 0) > 0 and latest_within[scope] or 0)
+  return text.append(unfollowed_checks(lane.parent, latest), text.map(lane.checks, function(check)
+    -- Without the state of its block, a check such as "no open sessions" has no meaning.
+    local block = check.frame.block
+    local has_meaning = not block or block.has_worked or block:is_pending()
+    return not check.is_current and check.passed > latest and has_meaning and check
+  end))
+end
+
+---@param block procedure.Block?
+---@return procedure.Check[]
+local function outdated_checks(block)
+  if not block then return {} end
+  local gap = block.checks[1] and block:last_gap()
+  return text.append(outdated_checks(block.outer), text.map(block.checks, function(check)
+    return not check.is_current and check.passed < gap and check
+  end))
+end
+
+--- Compares the finished ready steps with their targets; ensure/first_comparison.lua sets it while it has some.
+---@type fun()?
+checks.compare_ready_steps = nil
+
+---@param block procedure.Block?  around the change
+---@param is_in_doubt boolean?
+local function before_change(block, is_in_doubt)
+  local lane = lanes.current()
+  lane.is_in_present = true
+  if checks.compare_ready_steps or unfollowed_checks(lane)[1] then lanes.await_others() end
+  if checks.compare_ready_steps then checks.compare_ready_steps() end
+  for _, check in ipairs(text.append(outdated_checks(block), unfollowed_checks(lane))) do
+    check_once(check, is_in_doubt)
+  end
+end
+
+--- Call it before the function of a step runs or continues.
+---@param step table
+---@param position procedure.Position?
+function checks.before_function(step, position)
+  local record = native.step_state(step.path)
+  if record.has_effect and not record.ever_finished or position and position.log.finished > 0 then consume() end
+  lanes.current().is_in_present = true
+  if step.options.is_wait or step.is_unguarded then return end
+  before_change(step.frame.block, record.changed and not record.failed_exit_code)
+end
+
+--- Call it before a manual task is ordered. With its answer on the command line, the person has already done it.
+---@param path string
+function checks.before_task(path)
+  if not native.internal("procedure/answers").given(path) then before_change(frames.current().block) end
+end
+
+return checks

@@ -1,0 +1,92 @@
+-- No run ends as done with a failure that nobody has handled. A read outside of steps can lead a resume past a failed
+-- step: "if the directory is missing, create it and migrate" now finds the directory.
+local native = ...
+
+local doubt = native.internal("procedure/doubt")
+local frames = native.internal("procedure/frame")
+local lanes = native.internal("procedure/lanes")
+local run = native.internal("procedure/run")
+local skips = native.internal("procedure/skips")
+local text = native.internal("front/text")
+
+local unreached = {}
+
+--- The unfinished steps of earlier processes that have sent a change.
+---@type string[]
+local unfinished = text.map(run.resuming and native.recorded_steps("") or {}, function(step)
+  local is_of_engine = step.is_of_block or text.starts(step.path, "undo: ") or text.starts(step.path, "clean-up: ")
+  return step.changed and not step.ever_finished and not step.given_up and not is_of_engine and step.path
+end)
+--- True if this process makes up for earlier work, so that a new step may come before the place where the run stopped.
+local has_late_work = next(skips.pending_before) ~= nil
+
+--- The mark has the `group` in which the script has continued after the failure.
+---@param path string
+---@return table?
+local function handling_of(path) return native.recorded("mark", "handled: " .. path) end
+
+---@param path string
+function unreached.note_failure(path) table.insert(lanes.current().failures, path) end
+
+--- The script continues, so pcall, `collect` or max_fail has handled the failures of the lane so far.
+---@param lane procedure.Lane?
+---@param group string
+local function note_handled(lane, group)
+  if not lane then return end
+  for _, path in ipairs(lane.failures) do native.append("mark", { path = "handled: " .. path, group = group }) end
+  lane.failures = {}
+  note_handled(lane.parent, lane.parent and lane.parent.scope or group)
+end
+
+---@param path string
+---@param next_step string?  nil: its group has ended
+local function ask(path, next_step)
+  local record = text.find(native.recorded_steps(path), path, "path")
+  local answer = doubt.halt { path = path, key = ("%s (not reached)@%d"):format(path, record.attempted),
+    text = ('The step "%s" has not finished, but the script %s. A value that it reads outside of steps has changed;'
+      .. " read such values with ctx:fact. The step sent:\n%s"):format(path,
+      next_step and ('goes on to "%s" without it'):format(next_step) or "no longer reaches it",
+      native.attempt_text(path)),
+    choices = next_step and { "skip-rest", "continue", "stop" } or { "skip-rest", "stop" },
+    meanings = { ["skip-rest"] = "you have done the rest by hand: treat the whole step as done",
+      continue = "the script will reach the step later" } }
+  if answer ~= "skip-rest" then return end
+  native.append("mark", { path = "not reached: " .. path })
+  native.record("end", { path = path, state = "skipped", by = native.person() }, true)
+end
+
+--- Asks about the steps of the group that the script should have reached by now.
+---@param group string
+---@param next_step string?
+local function check(group, next_step)
+  -- The steps that an edit has removed have a question of their own. In a plan, an unknown may have ended a group.
+  if not unfinished[1] or run.dropped or native.is_plan() and native.planned_changes() > 0 then return end
+  unfinished = text.map(unfinished, function(path)
+    local is_settled = run.claimed["step:" .. path] or skips.steps_of_items[path]
+    return not is_settled and not native.recorded("mark", "not reached: " .. path) and path
+  end)
+  for _, path in ipairs(unfinished) do
+    local handling = handling_of(path)
+    local is_inside = group == "" or text.starts(path, group .. "/")
+    if is_inside and not (handling and #handling.group >= #group) then ask(path, next_step) end
+  end
+end
+
+--- Call it before a step begins or continues.
+---@param path string
+---@param record table?  native.step_state
+function unreached.before_step(path, record)
+  local lane = lanes.current()
+  note_handled(lane, frames.current().path)
+  has_late_work = has_late_work or record ~= nil and (record.ever_finished or handling_of(path) ~= nil)
+  if not record and not has_late_work and lane.scope and lane.children == 0 then check(lane.scope, path) end
+end
+
+--- Call it when the body of a frame has returned.
+---@param frame table
+function unreached.end_frame(frame)
+  note_handled(lanes.current(), frame.path)
+  if not frame.settled and not frame.is_left_out then check(frame.path, nil) end
+end
+
+return unreached

@@ -1,0 +1,191 @@
+#!/usr/bin/env bash
+# api = 2: after the last change that has taken effect, a resume reads and checks again.
+set -euo pipefail
+source "$OPSHOST_SOURCE/tests/support/cli.sh"
+source "$OPSHOST_SOURCE/tests/support/procedure.sh"
+export OPSHOST_STATE=$PWD/state
+
+check='local function holds() return not machine.exists("behind") end'
+
+echo "== checks"
+for gate in 'ctx:require("c", holds)' 'ctx:wait("c", holds, { timeout = "10ms" })'; do
+  procedure_2 "$check
+    $gate"'; ctx:step("s", function() sh "a" end)' 'on_failure = "rollback",'
+  rm -f behind && touch kill-a
+  run run p.lua 2>/dev/null
+  : >log && touch behind
+  asks '"c" no longer holds' --in-doubt retry
+  asks '"c" no longer holds' --in-doubt retry --yes
+  logged ""
+  answers continue
+  exits 0 "only continue answers a failed check, and it starts no rollback"
+  logged a
+
+  procedure_2 "$check
+    $gate"'; ctx:rolling({ "x", "y" }, { max_fail = 1 }, function(name) ctx:step("s", function() sh(name) end) end)'
+  rm behind && fails_at x && touch behind
+  run resume last --in-doubt retry
+  exits 0 "a change on a later host has used the check"
+
+  procedure_2 "$check"'
+    ctx:rolling({ "x", "y" }, { serial = 2 }, function(name) '"$gate"'; ctx:step("s", function() sh(name) end) end)'
+  rm behind && fails_at x && touch behind
+  asks '"x/c" no longer holds' --in-doubt retry
+
+  procedure_2 "$check"'
+    ctx:step("s", function() for _, name in ipairs { "a", "b" } do '"$gate"'; sh(name) end end)'
+  rm behind
+  run plan p.lua
+  exits 10 "a check inside a step is planned"
+  fails_at b && touch behind
+  run resume last --in-doubt retry
+  logged a
+  rm behind
+  run resume last --in-doubt retry
+  exits 0 "inside a step, only the check before the unfinished change is made again"
+  logged "a b"
+done
+
+echo "== a block that is entered again"
+block() {
+  procedure_2 "$check"'
+  ctx:during("stopped", { enter = function() sh "stop" end, leave = function() sh "start" end, on_failure = "leave",
+    '"${2:-}"' }, function()
+    ctx:require("c", holds)
+    ctx:step("copy", { repeatable = true, run = function() sh "copy" end })
+    '"$1"'
+    ctx:step("switch", function() sh "switch" end)
+  end)'
+}
+block 'ctx:confirm("go", { text = "Switch?" })'
+run run p.lua
+run plan --resume last --yes
+holds "the plan has the repeated step" grep -q "runs again" "$TMPDIR/stderr"
+touch behind
+asks 'It had passed before "stopped" was left' --yes
+rm behind
+run resume last --yes
+exits 0 "a copy that no change has followed runs again"
+logged "stop copy start stop start stop copy switch start"
+for answer in "repeat copy switch" "keep switch"; do
+  block ""
+  fails_at switch
+  asks "may overwrite newer data" --in-doubt retry
+  : >log
+  answers "${answer%% *}"
+  exits 0 "after a later change: ${answer%% *}"
+  logged "stop ${answer#* } start"
+done
+block "" "recheck = false"
+fails_at switch && touch behind
+run resume last --in-doubt retry
+exits 0 "a silence repeats nothing"
+logged "stop copy start stop switch start"
+
+echo "== finished ready steps"
+for loop in each rolling; do
+  procedure_2 'ctx:'$loop'({ "x", "y" }, '"$([[ $loop == each ]] && echo '{ on_error = "collect" }' || echo {})"', function(name)
+    ctx:handler("restart", { run = function() sh("restart-" .. name) end }, function()
+      require("ops.ensure").on(ctx, machine):file("release-" .. name, "2")
+    end)
+  end)
+  if machine.exists("fail-restart-y") then ctx:fail("y has failed") end'
+  printf 1 | tee release-x >release-y
+  fails_at restart-y
+  printf 3 >release-x
+  asks "These finished steps no longer hold"
+  logged restart-x
+  printf 2 >release-x
+  run resume last
+  exits 0 "a restart does not explain the deployment of a colleague"
+done
+
+procedure_2 'require("ops.ensure").on(ctx, machine):file("conf", "2")
+ctx:step("edits", function() machine.run { "sed", "-i", "s/2/3/", "conf" } end)
+ctx:step("s", function() sh "a" end)'
+fails_at a
+run resume last --in-doubt retry
+exits 0 "a later command of the run explains a difference"
+
+procedure_2 'ctx:during("out", { enter = function() sh "out" end, leave = function() sh "in" end, timeout = "10ms",
+  verify = function() return machine.read_file("conf") == "good" end }, function()
+  ctx:handler("restart", { run = function() sh "restart" end }, function()
+    require("ops.ensure").on(ctx, machine):template("conf.j2", "conf")
+  end)
+end)'
+printf bad >conf.j2
+run run p.lua
+printf good >conf.j2
+run resume last --edited
+exits 0 "a corrected template reaches a host that its block keeps out"
+logged "out restart restart in"
+
+procedure_2 'ctx:step("s", function() sh "a" end)'
+mkdir group_vars && echo web1 >hosts.ini && echo "port: 1" >group_vars/all.yml && touch fail-a
+run run -i hosts.ini p.lua
+echo "port: 2" >group_vars/all.yml
+run resume last --in-doubt retry
+mentions "only a new run applies the new values: $PWD/group_vars/all.yml"
+
+echo "== a failed step that the script no longer reaches"
+prepare='if not machine.exists("made") then ctx:step("prepare", function() machine.mkdir("made"); sh "migrate" end) end'
+for rest in "" 'ctx:step("release", function() sh "release" end)'; do
+  procedure_2 "$prepare $rest"
+  rm -rf made
+  fails_at migrate
+  asks 'The step "prepare" has not finished' --in-doubt retry
+  logged ""
+  answers skip-rest
+  exits 0 "the operator has finished it"
+done
+procedure_2 'ctx:step("first", { run = function() sh "first" end, undo = function() sh "undo" end })'"$prepare"
+rm -r made
+fails_at migrate
+asks "no longer reaches it"
+answers --rollback
+exits 0 "the offered rollback works"
+logged "first undo"
+procedure_2 "pcall(function() $prepare end) $rest"
+rm -r made && touch fail-migrate
+fails_at release
+run resume last --in-doubt retry
+exits 0 "pcall has handled it"
+
+echo "== steps are not cut in two"
+procedure_2 'local has_failed
+ctx:each({ "x", "group" }, {}, function(name)
+  if name == "x" then
+    ops.wait_until(function() return machine.read_file("log") ~= "" end, { what = "the stop", every = "5ms" })
+    has_failed = true
+    ctx:fail("x has failed")
+  end
+  ctx:each({ "y" }, {}, function()
+    ctx:step("upgrade", function()
+      sh "stop"; ctx:wait("failure", function() return has_failed == true end, { every = "5ms" }); sh "start"
+    end)
+    ctx:step("next", function() sh "next" end)
+  end)
+end)'
+run run p.lua
+exits 2 "a begun function runs to its end, and no further"
+logged "stop start"
+
+for loop in "20 while not machine.exists('never') do" "2000 local n = 0; while not machine.exists('never') do n = n + 1"; do
+  procedure_2 "ctx:step('s', function() sh 'a'; ${loop#* } ops.sleep(5) end end)"
+  run plan p.lua
+  holds "the plan of a loop ends" grep -q "after ${loop%% *} rounds" <(tr -s ' \n' ' ' <"$TMPDIR/stdout")
+done
+procedure_2 "ctx:step('s', function() for _ = 1, 30 do machine.exists('never'); sh 'a' end; sh 'last' end)"
+run plan p.lua --details
+holds "a counted loop is planned whole" grep -q last "$TMPDIR/stdout"
+
+procedure_2 'local password = ctx:secret("password")
+ctx:step("account", { done = function() return machine.exists("account") ~= nil end,
+  run = function() machine.write_file("account", password) end })
+require("ops.ensure").on(ctx, machine):file("login", password)'
+run run p.lua
+exits 0 "the first run generates a password"
+run run p.lua
+exits 3 "a second one asks before it writes one that the account lacks"
+holds "the files agree" cmp account login
+finish
