@@ -41,13 +41,65 @@ function Page:code(code, indent)
   for _, line in ipairs(text.lines(code)) do table.insert(self, line == "" and "" or (" "):rep(indent or 2) .. line) end
 end
 
---- Paragraphs, "- " lists, "# " headings, and code that is indented by four spaces or fenced.
+---@param line string  "| a | b |"
+---@return string[]
+local function cells_of(line)
+  local cells = {}
+  for cell in line:gsub("\\|", "\0"):gsub("|%s*$", ""):gmatch("|([^|]*)") do
+    cells[#cells + 1] = cell:match("^%s*(.-)%s*$"):gsub("%z", "|")
+  end
+  return cells
+end
+
+--- Narrows the widest column until the table fits, but no column below its longest word.
+---@param rows string[][]
+---@param room integer
+---@return integer[]
+local function column_widths(rows, room)
+  local widths, least, total = {}, {}, 0
+  for _, row in ipairs(rows) do
+    for i, cell in ipairs(row) do
+      widths[i] = math.max(widths[i] or 1, text.width(cell))
+      for word in cell:gmatch("%S+") do least[i] = math.max(least[i] or 1, text.width(word)) end
+    end
+  end
+  for _, width in ipairs(widths) do total = total + 2 + width end
+  for _ = room + 1, total do
+    local widest
+    for i, width in ipairs(widths) do
+      if width > (least[i] or 1) and width > (widths[widest] or 0) then widest = i end
+    end
+    if not widest then break end
+    widths[widest] = widths[widest] - 1
+  end
+  return widths
+end
+
+--- A Markdown table, with each cell wrapped in its column.
+---@param rows string[][]  the second one is the rule below the header
+function Page:columns(rows)
+  local widths = column_widths(rows, self.width)
+  for number, row in ipairs(rows) do
+    local lines, start = {}, 2
+    for i, cell in ipairs(row) do
+      for j, part in ipairs(number == 2 and { ("-"):rep(widths[i]) } or text.wrap(cell, widths[i])) do
+        local line = lines[j] or ""
+        lines[j] = line .. (" "):rep(math.max(1, start - text.width(line))) .. part
+      end
+      start = start + widths[i] + 2
+    end
+    text.append(self, lines)
+  end
+end
+
+--- Paragraphs, "- " and "1. " lists, tables, "# " headings, and code that is indented by four spaces or fenced.
 ---@param source string
 function Page:markdown(source)
-  local prose, in_item, in_fence = "", false, false
+  local prose, marker, rows, in_fence = "", nil, {}, false
   local function flush()
-    self:paragraph(prose, in_item and 2 or 0, in_item and "- " or nil)
-    prose, in_item = "", false
+    self:paragraph(prose, marker and #marker or 0, marker)
+    self:columns(rows)
+    prose, marker, rows = "", nil, {}
   end
   for _, line in ipairs(text.lines(source)) do
     if text.starts(line, "```") then
@@ -58,16 +110,20 @@ function Page:markdown(source)
     elseif not line:find("[^ ]") then
       flush()
       self:blank()
-    elseif text.starts(line, "    ") and not in_item then
+    elseif text.starts(line, "    ") and not marker then
       flush()
       self:code(line:sub(5))
     elseif line:find("^##?#? ") then
       flush()
       self:heading(line:match("^[# ]+(.*)"))
-    elseif text.starts(line, "- ") then
+    elseif text.starts(line, "|") then
+      table.insert(rows, cells_of(line))
+    elseif text.starts(line, "- ") or line:find((marker or prose == "") and "^%d+%. " or "^1%. ") then
+      -- Inside a paragraph, another number than 1 is the end of a wrapped sentence.
       flush()
-      prose, in_item = line:sub(3), true
+      marker, prose = line:match("^(%S+ )(.*)")
     else
+      if rows[1] then flush() end
       prose = prose .. " " .. line
     end
   end

@@ -47,6 +47,9 @@ local function add_task(page, catalog, name)
   end))
 end
 
+--- The usual variables for handles, where they differ from the name of the type.
+local HANDLES = { ctx = "context", on = "ensure", db = "database", tx = "transaction" }
+
 --- Functions of this name, also called through a variable of the script: "ctx:step", "machine.read".
 ---@param catalog help.Catalog
 ---@param asked string
@@ -55,11 +58,27 @@ local function functions_called(catalog, asked)
   local variable, mark, name = asked:match("^(.*)([:.])(.*)$")
   local global = variable and text.find(native.program_facts().globals, variable, "name")
   if variable and catalog:module(variable) or global and #global.fields > 0 then return {} end
-  return text.map(catalog.callables, function(fn)
+  local functions = text.map(catalog.callables, function(fn)
     -- A test has `run`, `resume` and `host`, but who asks for these words means the real ones.
     if fn.module == "ops.test" and not variable then return nil end
     return (fn.name == asked or fn.name == name and (mark == ":") == (fn.owner ~= nil)) and fn
   end)
+  local handle = HANDLES[variable] or variable
+  local of_handle = text.map(functions, function(fn) return fn.owner and fn.owner:lower() == handle and fn end)
+  return of_handle[1] and of_handle or functions
+end
+
+--- Suggests the function whose name continues the given one, before a name with similar letters.
+---@param catalog help.Catalog
+---@param name string
+---@param codes string[]
+---@return string
+local function suggestion(catalog, name, codes)
+  local longer = text.map(types.current(catalog.callables), function(fn)
+    return text.starts(fn.qualified, name .. "_") and fn.qualified
+  end)
+  if #longer == 1 then return ('; did you mean "%s"?'):format(longer[1]) end
+  return native.nearest(name, text.append(catalog:names(), codes))
 end
 
 --- Leaves the page empty if nothing has this name.
@@ -174,7 +193,7 @@ local function look_up(catalog, words, usage)
   local has_own_page = #page > 0
   ansible.add(page, catalog, name)
   if has_own_page then return page:text(), true end
-  local recipes, nearest = search.recipes(words), native.nearest(name, text.append(catalog:names(), codes))
+  local recipes, nearest = search.recipes(words), suggestion(catalog, name, codes)
   -- Several words that name a task are not a misspelt name.
   if #page > 0 then
     page:blank()

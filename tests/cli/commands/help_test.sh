@@ -10,6 +10,9 @@ while IFS='|' read -r asked code first; do
 done <<'END'
 docker.Container.stop|0|Container:stop(
 ctx:step|0|Context:step(
+ctx:require|0|Context:require(
+db:query|0|Database:query(
+ops.wait|1|did you mean "ops.wait_until"?
 machine.chmod|0|local.chmod(
 stop|0|Several functions are called stop:
 local.FileInfo|0|FileInfo: A file
@@ -80,6 +83,11 @@ for library in ark:方舟 hotdb:热璞 tianqing:天擎; do
   same "each procedure of ${library%:*} has a Chinese title" \
     "$("$OPSHOST" help "${library%:*}" | sed -n '/^Procedures/,/^$/s/^  \([^ ][^ ]*\).*/\1/p' | sort)" "$(listed | sort)"
 done
+
+run help rollback
+holds "a table has columns" grep -qE '^  answer  +what happens  +exit code$' "$TMPDIR/stdout"
+run help failures
+holds "a numbered item begins a line" grep -q '^2\. Run' "$TMPDIR/stdout"
 
 run help sandbox
 holds "a topic gets its list from the program" grep -q '^- .io.popen.: use' "$TMPDIR/stdout"
