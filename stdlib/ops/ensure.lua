@@ -206,6 +206,8 @@ declare_step("user", "Ensure an account. An undo removes a new one, but never it
   { "comment", "string", "its full name" },
   { "system", "boolean", "true: a new user is a system account", default = false },
   { "create_home", "boolean", "create the home directory of a new user; default: unless `system`" },
+  { "absent", "boolean", "true: remove the account, and keep its files. An undo restores it with its ids, groups and"
+    .. " password" },
 })
 declare_step("group", "Ensure a group of accounts", { NAME }, "60s", {
   { "gid", "integer", "its number" },

@@ -13,8 +13,10 @@ local resource_obstacles = native.internal("ensure/resource_obstacles")
 ---@field wanted ensure.Attributes
 ---@field apply fun(current: ensure.Attributes, step: ensure.Step)
 ---@field restore fun(before: ensure.Attributes, current: ensure.Attributes, step: ensure.Step)
----@field has_rest (fun(step: ensure.Step): boolean)?  `restore` has more to do, although the attributes are restored
----@field obstacle (fun(before: ensure.Attributes, current: ensure.Attributes): string?)?  why `restore` would fail
+---@field has_rest (fun(step: ensure.Step, current: ensure.Attributes): boolean)?  `restore` has more to do,
+---  although the attributes are restored
+---@field obstacle (fun(before: ensure.Attributes, current: ensure.Attributes, step: ensure.Step): string?)?  why
+---  `restore` would fail
 ---@field is_volatile boolean?  its state changes by itself, so an undo accepts every state
 
 local resource = {}
@@ -98,7 +100,7 @@ function resource.goal(target, spec)
     local before = step:recall("state before")
     if not before then return true end
     local reached, missing = reaches(before)
-    return reached and not (spec.has_rest and spec.has_rest(step)), missing
+    return reached and not (spec.has_rest and spec.has_rest(step, current)), missing
   end
   --- The state to restore, with the attributes that the operator keeps; nil: the whole resource stays as it is.
   local function settle(before)
@@ -121,7 +123,7 @@ function resource.goal(target, spec)
   local function undo(step)
     if is_undone(step) then return end
     local before = step:recall("state before")
-    local reason = spec.obstacle and spec.obstacle(before, current)
+    local reason = spec.obstacle and spec.obstacle(before, current, step)
     if reason then
       resource_obstacles.meet(target, "the " .. spec.subject, "ensure.failed", { reason = reason, is_in_effect = true })
       return

@@ -141,6 +141,17 @@ t.test("a package and its service are installed, survive a reboot only if enable
   t.equal({ host.packages, host.enabled }, { {}, {} })
 end)
 
+t.test("a removed user keeps its files, and a rollback restores the account", function(site)
+  local host = site:host "web1"
+  host.groups.ann, host.groups.staff = { gid = 1200 }, {}
+  host.users.ann = { uid = 1200, groups = { "staff" } }
+  host.files["/home/ann/notes"] = "a"
+  site:run(write 'require("ops.ensure").on(ctx, host):user("ann", { absent = true })')
+  t.equal({ host.files["/home/ann/notes"], host.users.ann, host.groups.ann }, { "a" })
+  site:rollback()
+  t.equal({ host.users.ann, host.groups.ann }, { { uid = 1200, groups = { "staff" } }, { gid = 1200 } })
+end)
+
 t.test("a plan on the model knows which directories its earlier steps empty", function(site)
   local host = site:host("web1")
   host.files = { ["/srv/old/a"] = "" }

@@ -1,4 +1,4 @@
--- Ensure:user: an account exists, with these attributes.
+-- Ensure:user: an account exists, with these attributes, or is absent.
 local native = ...
 
 local model = native.internal("ensure/model")
@@ -75,6 +75,9 @@ end
 ---@param options table
 ---@return table
 return function(target, name, options)
+  if options.absent then
+    return step(target, "user " .. name, options, native.internal("ensure/user_removal")(target, name, options))
+  end
   local wanted = wanted_of(target, name, options)
   local has_home = options.create_home or options.create_home == nil and not options.system
   -- The command may create the home directory, or change the owner of its files.

@@ -73,6 +73,39 @@ scripts.run["remove user"] = function(script, name, own_gid)
   if own_gid == "" then script.host.state.groups[name] = nil end
 end
 
+scripts.read["user to remove"] = function(script, name)
+  if not script.host.state.users[name] then return "own uid=0\nexists=no\n" end
+  return ("own uid=0\nexists=yes\nuid=%s\n"):format(accounts.id(script.host, "users", name))
+end
+
+scripts.run["save and remove user"] = function(script, name)
+  local host, state = script.host, script.host.state
+  local user = state.users[name]
+  if not user then return end
+  -- Files that the account still owns keep its number.
+  local uid = accounts.id(host, "users", name)
+  host.ids[name] = tonumber(uid)
+  host.backups[script.options.stdin:match("[^\n]*")] = { user = user, uid = uid, group = state.groups[name] }
+  state.users[name] = nil
+  for _, other in pairs(state.users) do
+    if other.group == name or memberships(other)[name] then return end
+  end
+  if (user.group or name) == name then state.groups[name] = nil end
+end
+
+scripts.read["saved user"] = function(script, backup)
+  local saved = script.host.backups[backup]
+  if not saved then return "unusable=missing\n" end
+  local owner = accounts.name(script.host, "users", saved.uid)
+  return owner ~= saved.uid and "user=" .. owner .. "\n" or ""
+end
+
+scripts.run["restore user"] = function(script, name)
+  local state, saved = script.host.state, script.host.backups[script.options.stdin:match("[^\n]*")]
+  state.users[name] = saved.user
+  state.groups[name] = state.groups[name] or saved.group
+end
+
 scripts.read.packages = function(script, ...)
   local text = "0\n"
   for _, name in ipairs { ... } do
