@@ -1,5 +1,6 @@
 -- Warns of calls in a wrong order: with api = 1, a change after an unrepeatable one in one function, which the gate
--- refuses; and a handler around a ctx:during block, which runs after the block has been left.
+-- refuses; and a handler around a ctx:during block, which runs after the block has been left. It also warns of an
+-- unrepeatable change in a clean-up.
 --
 -- It extends the parser, and follows calls of local functions. Two changes that are both conditional are not reported,
 -- because their conditions may exclude each other.
@@ -192,6 +193,8 @@ end
 ---@param call check.Change
 function Order:context_call(holder, name, call)
   if name == "step" then self:report(holder.functions[2], "run") end
+  local unrepeatable = name == "cleanup" and holder.functions[2] and holder.functions[2].closing
+  if unrepeatable then self.scope:suspect("unrepeatable_cleanup", unrepeatable.at, unrepeatable, unrepeatable.name) end
   if name == "during" then self.course.block = self.course.block or call.at end
   local block = name == "handler" and holder.functions[3] and holder.functions[3].block
   -- A handler that clients do not notice, such as a wait, may follow `leave`.

@@ -19,6 +19,7 @@ local tokens = native.internal("source/tokens")
 ---@field is_old_name boolean? a name that was replaced, and still works
 ---@field is_missing boolean? no declaration has the name; a newer opshost may have it
 ---@field is_about_order boolean? it is from change_order.lua
+---@field is_lost_variable boolean? a step sets a variable for other code
 ---@field may_be_caught boolean? it is in a function that is passed to pcall or to a function of the script
 ---@field module string? the unknown module
 ---@field field string? the finding is dropped if the script assigns such a field anywhere
@@ -69,17 +70,33 @@ local function add_change_order(source, scope, has_api_1)
   end
 end
 
+--- Reads the source again with an extension that adds its findings to the scope of the first reading.
+---@param extension fun(parser: check.Parser, findings: check.Scope, has_api_1: boolean)
+---@param source string
+---@param scope check.Scope
+---@param has_api_1 boolean?
+local function read_with(extension, source, scope, has_api_1)
+  parse(source, Scope.new(scope.known), function(parser) extension(parser, scope, has_api_1 == true) end)
+end
+
 ---@param source string
 ---@param file string its name in messages; modules are also searched beside it
 ---@param declarations source.Declarations
 ---@param script string? the file that requires it; modules are searched beside that too
----@param has_api_1 boolean? also find the changes that the gate refuses with api = 1
+---@param has_api_1 boolean? also find the changes that the gate refuses with api = 1, and lost variables
 ---@return check.Finding[] findings in source order
 return function(source, file, declarations, script, has_api_1)
   local scope = Scope.new { declarations = declarations, folders = { folder_of(file), script and folder_of(script) },
     globals = globals, global_names = global_names, removed = facts.removed }
   if not parse(source, scope, unstable_values(source)) then return {} end
-  if has_api_1 or source:find(":during", 1, true) then add_change_order(source, scope, has_api_1 == true) end
+  if has_api_1 or source:find(":during", 1, true) or source:find(":cleanup", 1, true) then
+    add_change_order(source, scope, has_api_1 == true)
+  end
+  local has_context = scope.defines_procedure or source:find("ctx:", 1, true)
+  if has_context or source:find("require", 1, true) then
+    read_with(native.internal("check/computed_values"), source, scope)
+  end
+  if has_context then read_with(native.internal("check/step_functions"), source, scope, has_api_1) end
   if scope.defines_procedure and scope.sources[1] then native.internal("check/sources")(scope, source, file) end
   local findings, locate = scope:verdict(), tokens.locator(source)
   for _, finding in ipairs(findings) do

@@ -46,6 +46,13 @@ function problems.after_unrepeatable(role, first, second)
     .. "`%s`, and the next one is refused; set api = 2 in procedure.define"):format(seen, role) }
 end
 
+---@param change string
+---@return check.Finding
+function problems.unrepeatable_cleanup(change)
+  return { is_mistake = false, is_about_order = true, text = ("%s is not repeatable, so a clean-up refuses it; set "
+    .. "repeatable = true if sending it twice ends in the same state"):format(change) }
+end
+
 ---@return check.Finding
 function problems.handler_around_block()
   return { is_mistake = false, is_about_order = true, text = "this handler has a ctx:during block in its body, so its "
@@ -160,8 +167,10 @@ function problems.missing_option(record, name) return { text = ('%s needs a fiel
 ---@return check.Finding
 function problems.result_field(record, name)
   local meant = native.meant_field(record, name)
+  local names = text.map(record.fields, function(field) return not field.replaced_by and field.name end)
+  local hint = meant and ('did you mean "%s"?'):format(meant) or "it has " .. table.concat(names, ", ")
   return { is_mistake = meant ~= nil, is_missing = true, field = name,
-    text = ('a %s has no field "%s"%s'):format(record.name, name, meant and '; did you mean "' .. meant .. '"?' or "") }
+    text = ('a %s has no field "%s"; %s'):format(record.name, name, hint) }
 end
 
 ---@param callback check.Expected
@@ -207,6 +216,94 @@ function problems.literal(expected, mismatch, number)
   return { text = ('"%s" of %s: %s%s'):format(expected.path, expected.call, mismatch, hint) }
 end
 
+---@param expected check.Expected
+---@param wanted string "expected boolean"
+---@return check.Finding
+function problems.computed_string(expected, wanted)
+  return { never_stops = true, text = ('"%s" of %s: %s, got a string'):format(expected.path, expected.call, wanted) }
+end
+
+---@param expected check.Expected
+---@param type table
+---@return check.Finding
+function problems.result_for_function(expected, type)
+  return { never_stops = true, text = ('"%s" of %s: expected a function, got a %s; put the call inside '
+    .. "`function() ... end`"):format(expected.path, expected.call, type.name) }
+end
+
+---@param expected check.Expected
+---@return check.Finding
+function problems.result_for_string(expected)
+  return { never_stops = true,
+    text = ('"%s" of %s: expected a string, got a CommandResult; use its stdout'):format(expected.path, expected.call) }
+end
+
+---@param callback check.Expected
+---@return check.Finding
+function problems.string_for_boolean(callback)
+  return { never_stops = true, text = ('"%s" of %s must return a boolean, not a string; compare it, as in '
+    .. '`text ~= ""`'):format(callback.name, callback.call) }
+end
+
+---@param method string
+---@return check.Finding
+function problems.line_as_command(method)
+  return { is_mistake = false, text = ('"%s" of a host, container or pod takes no string; pass a program and its '
+    .. 'arguments ({"ls", "-l"}) or ops.shell "a | b"'):format(method) }
+end
+
+---@return check.Finding
+function problems.line_as_program()
+  return { is_mistake = false,
+    text = 'the name of the program contains a space; write each argument as its own string: {"ls", "-l"}' }
+end
+
+---@param syntax string
+---@return check.Finding
+function problems.shell_syntax(syntax)
+  return { is_mistake = false,
+    text = ('no shell reads this command, so the program gets "%s" as plain text; use ops.shell'):format(syntax) }
+end
+
+---@return check.Finding
+function problems.own_reboot()
+  return { is_mistake = false, text = "a reboot command returns before the shutdown, so `verify` can pass too early; "
+    .. "use the ready step on:rebooted(), which waits for the new boot" }
+end
+
+---@param callback check.Expected
+---@return string
+local function function_name(callback)
+  return ('"%s" of %s'):format(callback.name == "options" and "run" or callback.name, callback.call)
+end
+
+---@param fn table
+---@param callback check.Expected
+---@return check.Finding
+function problems.step_in_step(fn, callback)
+  return { is_mistake = false, text = ("%s is refused inside %s, because steps cannot be nested; move it out, or use "
+    .. "a direct call such as host:run"):format(fn.qualified, function_name(callback)) }
+end
+
+---@param fn table
+---@param callback check.Expected
+---@return check.Finding
+function problems.change_in_check(fn, callback)
+  local advice = fn.name == "run" and 'use "read" for a command that changes nothing' or "move it into a step's `run`"
+  return { is_mistake = false,
+    text = ("%s is a change, but %s may only read; %s"):format(fn.qualified, function_name(callback), advice) }
+end
+
+---@param name string
+---@param callback check.Expected
+---@return check.Finding
+function problems.lost_variable(name, callback)
+  local advice = callback.call == "Context:fact" and "return the value from the fact"
+    or "read the value with ctx:fact, or set api = 2 in procedure.define"
+  return { is_mistake = false, is_lost_variable = true, text = ('"%s" is set in %s and read outside of that function. '
+    .. "With api = 1 a resume or rollback loses the value; %s"):format(name, function_name(callback), advice) }
+end
+
 ---@param name string
 ---@param declared check.Entry[]
 ---@return check.Finding
@@ -232,6 +329,7 @@ end
 ---@param use check.Use
 ---@return check.Finding
 function problems.global(known, name, use)
+  if name == "arg" then return { text = 'unknown global "arg"; the arguments of a script are in ops.args' } end
   return removed(known, name) or { text = ('unknown global "%s"%s'):format(name, global_hint(known, name, use)) }
 end
 

@@ -152,15 +152,21 @@ function rules.argument_count(scope, callee, count, is_open, at)
   end
 end
 
+--- True if the function that is expected here must return a boolean.
+---@param callback check.Expected
+---@return boolean
+function rules.is_condition(callback)
+  if callback.name == "fn" then return TAKES_CONDITION[callback.call] == true end
+  return CONDITIONS[callback.name] == true and callback.call:find("^Context:") ~= nil
+end
+
 --- `return value` in a function that is written where `callback` is expected. Only tables and handles have a `type`.
 ---@param scope check.Scope
 ---@param callback check.Expected
 ---@param value source.Meaning
 ---@param at integer
 function rules.returned(scope, callback, value, at)
-  local is_condition = callback.name == "fn" and TAKES_CONDITION[callback.call]
-    or CONDITIONS[callback.name] and callback.call:find("^Context:")
-  if not is_condition or not value.type or value.is_ipairs then return end
+  if not rules.is_condition(callback) or not value.type or value.is_ipairs then return end
   scope:suspect("not_boolean", at, { via = { via = value.via, also = callback.via },
     is_guess = value.is_guess or callback.is_guess }, callback, value.type)
 end

@@ -39,6 +39,7 @@ local required = native.internal("source/declarations").required
 ---@field returned check.Unstable[] by the current function
 ---@field is_replayed boolean
 ---@field is_in_fact boolean?
+---@field is_in_step boolean? a resume replays the values that are read here, or does not read them at all
 ---@field name string the last one that was read
 ---@field chain check.Chain
 ---@field current check.Statement
@@ -209,7 +210,7 @@ function Flow:call(callee, at, may_catch)
   elseif not effect then
     add(self.flowing, values)
   end
-  if callee and chain.arguments < (SOURCES[qualified] or 0) then
+  if callee and not self.is_in_step and chain.arguments < (SOURCES[qualified] or 0) then
     table.insert(self.flowing,
       { source = { name = qualified, at = chain.at, via = callee.via }, is_replayed = self.is_replayed })
   end
@@ -239,7 +240,10 @@ function Flow:function_body(expected, has_self)
   end
   self.is_in_fact, self.returned = is_in_fact or method == "fact" or method == "require", {}
   self.current.has_function = true
+  local is_in_step = self.is_in_step
+  self.is_in_step = is_in_step or method == "step"
   Parser.function_body(self, expected, has_self)
+  self.is_in_step = is_in_step
   if not expected then add(self.flowing, self.returned) end
   self.is_replayed, self.is_in_fact, self.returned = is_replayed, is_in_fact, returned
 end

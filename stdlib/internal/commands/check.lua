@@ -9,6 +9,7 @@ local registry = native.internal("library/registry")
 local tokens = native.internal("source/tokens")
 
 local is_fine = true
+local warnings = 0
 --- absolute path -> true
 local checked = {}
 local reported = {}
@@ -91,6 +92,19 @@ local function api_of(file)
   return api
 end
 
+--- True for a file of a built-in library, or an unchanged copy of one.
+---@param file check.File
+---@return boolean
+local function is_shipped(file)
+  local path = native.absolute_path(file.name):gsub("%.lua$", "")
+  for start in path:gmatch("/()") do
+    local module = path:sub(start):gsub("/", ".")
+    local script = module:find("^[%w_][%w_.]*$") and native.find_script(module, true)
+    if script and script.text == file.text then return true end
+  end
+  return false
+end
+
 ---@param file check.File
 ---@param all check.File[]
 ---@return boolean is_fine
@@ -105,7 +119,9 @@ local function check_file(file, all)
   local api = api_of(file)
   if api == nil then api = api_of(all[1]) end
   for _, finding in ipairs(findings(file.text, file.name, declarations, nil, api == "1")) do
-    if not file.modules[finding.module] then
+    -- The libraries use such variables on purpose, to detect that a resume has skipped a step.
+    local is_intended = finding.is_lost_variable and is_shipped(file)
+    if not file.modules[finding.module] and not is_intended then
       lines, has_mistake = lines .. finding.line .. "\n", has_mistake or finding.is_mistake
     end
   end
@@ -117,6 +133,7 @@ local function check_file(file, all)
   end
   if not file.is_built_in then lines = lines .. native.internal("check/private_use")(file) end
   native.say(lines)
+  warnings = warnings + select(2, lines:gsub("\n", ""))
   return not has_mistake
 end
 
@@ -137,7 +154,16 @@ local function site_folder(name, text, folder)
 end
 
 ---@param folder string
-local function check_site(folder) is_fine = native.internal("check/site_files")(folder) and is_fine end
+local function check_site(folder)
+  -- The validation is shared with runs, so it prints its warnings and does not return them.
+  local warn = native.warn
+  function native.warn(...)
+    warnings = warnings + 1
+    return warn(...)
+  end
+  reporting(function() is_fine = native.internal("check/site_files")(folder) and is_fine end)
+  native.warn = warn
+end
 
 ---@param name string
 ---@param directory string? the one that the command line names
@@ -182,6 +208,11 @@ return function(arguments)
       for _, path in ipairs(files_below(name)) do reporting(check_script, path, name) end
     end)
   end
-  if is_fine then native.write(#arguments == 1 and "no problems\n" or "no problems in any of them\n") end
-  return is_fine and 0 or 1
+  if not is_fine then return 1 end
+  if warnings > 0 then
+    native.write(native.internal("front/text").counted(warnings, "warning") .. "\n")
+  else
+    native.write(#arguments == 1 and "no problems\n" or "no problems in any of them\n")
+  end
+  return 0
 end

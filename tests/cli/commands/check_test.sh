@@ -177,6 +177,32 @@ found 'perhaps a mistake: this handler has a ctx:during block in its body, so it
 run describe script.lua
 holds "describe lists a block" grep -qF 'during "out"' "$TMPDIR/stdout"
 
+cat >undo.lua <<'END'
+local machine = require "local"
+return require("ops.procedure").define { summary = "x", api = 1, uses = { ["local"] = "change" }, run = function(ctx)
+  local old
+  ctx:step("s", { run = function() old = "a" machine.write_file("ran", "") end,
+    undo = function() machine.run("rm " .. old) end })
+end }
+END
+run check undo.lua
+exits 1 "an undo that cannot work"
+says <<'END'
+undo.lua:4:36: perhaps a mistake: "old" is set in "run" of Context:step and read outside of that function. With api = 1 a resume or rollback loses the value; read the value with ctx:fact, or set api = 2 in procedure.define
+undo.lua:5:35: "command" of local.run: expected a program and its arguments ({"ls", "-l"}) or ops.shell "a | b", got a string
+END
+for command in plan:10 run:0; do
+  run "${command%:*}" undo.lua
+  exits "${command#*:}" "${command%:*} continues"
+  holds "with a warning" grep -qF 'undo.lua:5:35:' "$TMPDIR/stderr"
+done
+found 'perhaps a mistake: a reboot command returns before the shutdown, so `verify` can pass too early; use the ready step on:rebooted(), which waits for the new boot' \
+  'return function(ctx, host) ctx:step("s", function() host:run { "reboot" } end) end'
+prints "1 warning"
+found 'perhaps a mistake: no shell reads this command, so the program gets "*" as plain text; use ops.shell' \
+  "$machine"'machine.read { "ls", "*.log" }'
+found 'unknown global "arg"; the arguments of a script are in ops.args' 'print(arg[1])'
+
 # Lua's traps, in the words of who wrote the line.
 syntax() {
   printf '%s\n' "$2" >script.lua

@@ -145,6 +145,7 @@ run run p.lua
 exits 6 "one that could not be run again"
 hide_ids
 says <<'SAYS'
+HH:MM:SS warning: p.lua:4:33: perhaps a mistake: machine.run is not repeatable, so a clean-up refuses it; set repeatable = true if sending it twice ends in the same state
 opshost: the run RUN is done, but has the pending clean-up "twice". Run it with: opshost cleanup RUN
   twice: local.run({"true"}) is not repeatable, and a clean-up may run again; set repeatable = true if sending it twice ends in the same state, or use another change [gate.not_repeatable]
 SAYS

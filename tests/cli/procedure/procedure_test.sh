@@ -206,12 +206,12 @@ run run p.lua
 exits 1 "a change outside of a step"
 first_line 'opshost: p.lua:4: local.mkdir: local.mkdir("made") changes something outside of a step; a resume would send it again. Put it into the `run` of a ctx:step [gate.outside_step]'
 procedure 'ctx:step("a", { run = function() ctx:step("b", { run = function() end }) end })'
-run run p.lua
+run run --unchecked p.lua
 exits 1 "a step in a step"
 first_line 'opshost: p.lua:4: the step "a/b" is inside the `run` of the step "a"; steps cannot be nested, because a resume repeats a whole step. Put one after the other [procedure.step_in_step]'
 # Nor where it would be done as often as somebody looks, and by a plan.
 only_looks() {
-  run run p.lua
+  run run --unchecked p.lua
   exits 1 "$2 in $3"
   first_line "opshost: p.lua:$1: $2 is inside a read-only function (a fact, a precondition, a guard, or the \`done\` or \`verify\` of a step). Such functions run repeatedly, and also in plans. Put it before or after that function [procedure.step_in_look]"
   run plan p.lua

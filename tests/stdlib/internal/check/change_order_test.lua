@@ -1,4 +1,4 @@
--- The warnings about the order of changes and about a handler around a block. "@" marks each call to be reported.
+-- The warnings about the order of changes, blocks, commands and variables. "@" marks each position to be reported.
 local t = require "testing"
 
 local HEAD = 'local ops, machine, procedure = require "ops", require "local", require "ops.procedure"\n'
@@ -71,6 +71,47 @@ local BLOCKS = {
   procedure(BLOCK .. ' ctx:handler("h", { run = print }, function() end) ' .. BLOCK),
 }
 
+local VALUES = {
+  step("", 'undo = function() host:run(@"rm " .. x) end,'),
+  step('host:run(@line)', "", 'local line = ("rm %s"):format(x)'),
+  step 'local line = "rm a" host:run(@line)',
+  step 'host:run(@string.format("rm %s", x)) host:run(@table.concat(x, " ")) host:run(@host:read({ "a" }).stdout)',
+  step 'x:run(@"rm " .. options) x:run "deploy.lua" x:read "*a"',
+  step 'local line = "rm " .. x line = { line } host:run(line)',
+  step 'host:run(x .. "a" == "b" and options or x) host:run(ops.shell("rm " .. x), { timeout = x .. "s" })',
+  step 'host:run(x:format "a") host:run(x("a" .. x)) host:run(x["a"]:format())',
+  step 'host:run @{ "rm -rf " .. x } host:run @{ "rm", x .. "/*" } host:run @{ "ls", "-l", "|", "wc" }',
+  step 'host:run { "/opt/my app/a" } host:run { "find", "-name", "*" } host:run { "cut", "-d", "|" }',
+  step 'host:run { "rm", @host:read { "mktemp" } }',
+  step("", 'undo = @host:run { "a" },'),
+  step("", 'undo = function() @on:absent "/a" end,', 'local on = require("ops.ensure").on(ctx, host)'),
+  step("", 'verify_undo = function() return @host:run({ "a" }).stdout == "" end,'),
+  step("", 'verify = function() @return host:read({ "a" }).stdout end, done = function() return x, "a" .. x end,'),
+  step '@ctx:step("inner", print) ctx:wait("w", x)',
+  procedure 'ctx:cleanup("c", function() host:run(@"rm " .. x, { repeatable = true }) end)',
+  procedure 'ctx:cleanup("c", function() @host:run { "rm", x } end)',
+  procedure 'ctx:during("d", { enter = print, leave = function() @ctx:step("s", print) end }, print)',
+  procedure 'ctx:during("d", { enter = print, leave = function() host:run(@"rm " .. x) end }, print)',
+}
+
+local REBOOTS = {
+  step 'host:run @{ "reboot" } x:run @{ "sudo", "systemctl", "reboot" } host:run @{ "/sbin/shutdown", "-r", "now" }',
+  step 'host:run(ops.shell @"sleep 2 && reboot &") host:run @{ "sh", "-c", "sync; reboot" }',
+  step 'host:read { "last", "reboot" } host:run { "shutdown", "-c" } host:run(ops.shell "echo reboot")',
+  'host:run { "reboot" }',
+}
+
+local VARIABLES = {
+  step("@old = x", "undo = function() print(old) end,", "local old"),
+  procedure 'local s = {} ctx:step("s", function() @s.old = x end) print(s.old)',
+  procedure 'local s = {} ctx:step("s", function() @s[#s + 1] = x end) return s',
+  procedure 'local s = {} ctx:step("s", function() table.insert(@s, x) end) print(#s)',
+  procedure 'local s = {} ctx:step("s", function() s.old = x print(s.old) end) print(s.other)',
+  procedure 'local old ctx:step("s", function() local old old = x end) print(old)',
+  procedure 'local c ctx:step("s", function() c = c or require("ssh").connect { host = "a" } end) print(c)',
+  procedure 'local old ctx:group("g", function() old = x end) print(old)',
+}
+
 require "support.with_natives"(function(native, case)
   local declarations, findings = native.internal("source/declarations").load(), native.internal("check/findings")
 
@@ -79,6 +120,7 @@ require "support.with_natives"(function(native, case)
       local source = HEAD .. marked:gsub("@", "")
       assert(loadstring(source))
       local found = findings(source, "x.lua", declarations, nil, has_api_1)
+      for _, finding in ipairs(found) do t.truthy(finding.never_stops or not finding.is_mistake) end
       for i = #found, 1, -1 do source = source:sub(1, found[i].at - 1) .. "@" .. source:sub(found[i].at) end
       t.equal(source:sub(#HEAD + 1), marked)
     end
@@ -86,5 +128,11 @@ require "support.with_natives"(function(native, case)
 
   case("a change after an unrepeatable one is reported", function() compare(REFUSED, true) end)
   case("repeatable changes and exclusive branches are not", function() compare(ALLOWED, true) end)
+  case("a wrong value or call is reported, and stops no run", function() compare(VALUES, false) end)
+  case("a reboot in an own step is reported", function() compare(REBOOTS, false) end)
+  case("a variable that a resume loses is reported only with api = 1", function()
+    compare(VARIABLES, true)
+    compare({ (VARIABLES[1]:gsub("@", "")) }, false)
+  end)
   case("a handler around a block is reported", function() compare(BLOCKS, false) end)
 end)

@@ -38,6 +38,7 @@ local REPORTED = {
 }
 
 local HARMLESS = {
+  procedure('local day ctx:step("s", function() day = os.date() end) local name = day:lower()' .. SAVE),
   'machine.write_file(os.date "%F", tostring(math.random()))',
   procedure('local name = ctx:fact("name", function() return os.date "%F" end)' .. SAVE),
   procedure('local now = os.date() local name = ctx:fact("name", function() return now end)' .. SAVE),
