@@ -98,6 +98,9 @@ local function encode_object(self, value, depth)
   end
 end
 
+---@param self procedure.Encoder
+---@param value any
+---@param depth integer
 function encode(self, value, depth)
   local kind = type(value)
   if kind == "string" then
