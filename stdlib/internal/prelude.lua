@@ -99,7 +99,7 @@ end
 ---@field is_helper boolean?  it is written in Lua, and makes its changes with other functions
 
 --- Wraps a function that waits or changes something. While `native.intercept` is set, it gets each call as
---- intercept(called, fn, ...): see procedure/calls.lua. procedure/planned_loop.lua sees the reads of a plan.
+--- intercept(called, fn, ...): see procedure/past/calls.lua. procedure/plans/planned_loop.lua sees the reads of a plan.
 function native.interceptable(fn, name, access, result, is_repeatable, is_helper)
   local called = { name = name, access = access, result = result, is_repeatable = is_repeatable, is_helper = is_helper }
   local function planned_read(...) return native.around_planned_read(name, fn, ...) end
@@ -110,8 +110,8 @@ function native.interceptable(fn, name, access, result, is_repeatable, is_helper
   end
 end
 
---- Returns the value of the clock or of a random source. In a step, procedure/calls.lua records it, or replaces it by
---- the recorded one.
+--- Returns the value of the clock or of a random source. In a step, procedure/past/calls.lua records it, or replaces it
+--- by the recorded one.
 function native.varying(source, value)
   if native.on_varying then return native.on_varying(source, value) end
   return value

@@ -3,7 +3,7 @@ local native = ...
 
 local raw_pcall, raw_error = native.pcall, error
 
--- fiber -> true while its reads are not those of the script (procedure/calls.lua)
+-- fiber -> true while its reads are not those of the script (procedure/past/calls.lua)
 native.reads_own_files = {}
 
 local function finish(was_reading, ok, ...)

@@ -129,7 +129,7 @@ local function declare_step(kind, doc, params, timeout, ...)
     effect = "change", repeatable = true, waits = true, touches = "the target", example = EXAMPLES[kind],
     raises = { "ensure.refused", "ensure.failed", "ensure.changed", "ensure.no_space" },
     run = function(...)
-      return native.internal("ensure/record").call(native.internal("ensure/steps/" .. kind), ...)
+      return native.internal("ensure/resume/record").call(native.internal("ensure/steps/" .. kind), ...)
     end }
 end
 
@@ -283,7 +283,7 @@ local planned = require("ops.ensure").planned_files(machine, ".")["hosts.ini"]
 print(planned == nil and machine.read_file "hosts.ini" or planned)]],
   run = function(place, directory)
     if not native.is_plan() then return {} end
-    return native.internal("ensure/planned_files")(Target.new(place, {}), directory)
+    return native.internal("ensure/paths/planned_files")(Target.new(place, {}), directory)
   end,
 }
 
@@ -334,8 +334,8 @@ return procedure.define { summary = "Begin the maintenance", api = 2, uses = { [
         end
       end
       local function make(...) return native.internal("ensure/defined")(definition, ...) end
-      return native.internal("ensure/record").call(make, target, native.normalize("string", name, "its name"), wanted,
-        options or {})
+      return native.internal("ensure/resume/record").call(make, target, native.normalize("string", name, "its name"),
+        wanted, options or {})
     end
   end,
 }

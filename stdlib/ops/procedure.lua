@@ -4,11 +4,11 @@ local native = ...
 local declare = native.internal("declare")
 local main = native.internal("procedure/main")
 local params = native.internal("library/params")
-local recorded = native.internal("procedure/recorded")
-local try = native.internal("procedure/try")
-local steps = native.internal("procedure/step")
-local group = native.internal("procedure/group")
-local cleanup = native.internal("procedure/cleanup")
+local recorded = native.internal("procedure/steps/recorded")
+local try = native.internal("procedure/steps/try")
+local steps = native.internal("procedure/steps/step")
+local group = native.internal("procedure/steps/group")
+local cleanup = native.internal("procedure/steps/cleanup")
 local frames = native.internal("procedure/frame")
 
 -- Already now, because a script may read at its top level.
@@ -16,7 +16,7 @@ native.internal("inputs/script_reads").watch()
 
 -- Fleets and ready steps are layers above procedures.
 function main.load_fleet() return native.internal("fleet/coordinator") end
-native.internal("procedure/run").load_path_steps = function() return native.internal("ensure/recorded_step") end
+native.internal("procedure/run").load_path_steps = function() return native.internal("ensure/resume/recorded_step") end
 
 local module = declare.module("ops.procedure", "Runbooks that can be planned, resumed and rolled back", {
   doc = [[
@@ -211,7 +211,7 @@ local function check_definition(definition)
   end
   native.push_scope { uses = definition.uses }
   native.pop_scope()
-  if definition.shardable then native.internal("procedure/shardable").parameter(definition) end
+  if definition.shardable then native.internal("procedure/steps/shardable").parameter(definition) end
   return definition
 end
 
@@ -463,7 +463,9 @@ method { "handler",
   returns = "StepResult", waits = true, raises = { "procedure.goal", "procedure.not_boolean", "procedure.path_used" },
   doc = "Run the body, then the step if the body changed something. A rollback undoes the body, then runs the step"
     .. " again",
-  run = function(name, step, body) return native.internal("procedure/handler").run(name, with_timeout(step), body) end }
+  run = function(name, step, body)
+    return native.internal("procedure/steps/handler").run(name, with_timeout(step), body)
+  end }
 method { "during",
   params = { { "name", "string", "the state" }, { "state", "DuringOptions", "how to enter, verify and leave it" },
     { "body", "function", "the steps that need it; their paths begin with its name" } },
@@ -471,7 +473,9 @@ method { "during",
   raises = { "procedure.goal", "procedure.not_boolean", "procedure.step_in_step", "procedure.path_used",
     "procedure.refused", "answer.needed" },
   doc = "Hold a state, such as a drain or a silence, while the body runs. A resume and a rollback enter it again",
-  run = function(name, state, body) return native.internal("procedure/during")(name, with_timeout(state), body) end }
+  run = function(name, state, body)
+    return native.internal("procedure/steps/during")(name, with_timeout(state), body)
+  end }
 method { "group",
   params = { { "name", "string", "its name" },
     { "fn", "function", "called as fn(group); group:spawn(fn) starts a fiber" },
@@ -510,8 +514,8 @@ method { "point_of_no_return",
   params = { { "name", "string", "its name" }, { "reason", "string", "why the run cannot be undone after it" } },
   raises = { "procedure.path_used", "procedure.step_in_step", "procedure.refused", "answer.needed" },
   doc = "Refuse a rollback of the run once a later step may have sent a change. The run can still be resumed",
-  run = function(name, reason) native.internal("procedure/no_return")(name, reason) end }
-native.internal("procedure/people_methods")(module, method)
+  run = function(name, reason) native.internal("procedure/steps/no_return")(name, reason) end }
+native.internal("procedure/questions/people_methods")(module, method)
 method { "last",
   params = { { "name", "string", "the procedure" }, { "options", "LastOptions?", "which runs count" } },
   returns = "any", returns_doc = "{state, result, facts}, or nil",
@@ -524,7 +528,7 @@ method { "last",
 method { "log",
   params = { { "text", "string", "the message" } },
   doc = "Write a line to the journal and to stdout",
-  run = function(text) native.internal("procedure/talk").log(text) end }
+  run = function(text) native.internal("procedure/questions/talk").log(text) end }
 module.record("PlanDescription", "What a plan shows about a step", {
   { "diff", "string", "shown below the step's last change; passwords are masked as in the diff of a file" },
   { "irreversible", "string", "replaces the step's option" },
@@ -538,21 +542,21 @@ ctx:step("flush the cache", function()
   host:run { "shopctl", "flush" }
   ctx:describe { diff = require("ops.text").diff("pages: 800\n", "pages: 0\n") }
 end)]],
-  run = function(description) native.internal("procedure/talk").describe(description) end }
+  run = function(description) native.internal("procedure/questions/talk").describe(description) end }
 method { "found",
   params = { { "text", "string", "the problem" }, { "seen", "any", "the observed state" } },
   raises = { "procedure.step_in_step", "procedure.step_in_look" },
   doc = "Report a problem, outside of steps and facts: the run continues, ends as done, and its exit code is 2",
-  run = function(text, seen) native.internal("procedure/talk").found(text, seen) end }
+  run = function(text, seen) native.internal("procedure/questions/talk").found(text, seen) end }
 method { "fail",
   params = { { "text", "string", "the problem" }, { "seen", "any", "the observed state" } },
   raises = { "procedure.failed" },
   doc = "End the run as failed (exit code 2)",
-  run = function(text, seen) native.internal("procedure/talk").stop("procedure.failed", text, seen) end }
+  run = function(text, seen) native.internal("procedure/questions/talk").stop("procedure.failed", text, seen) end }
 method { "refuse",
   params = { { "text", "string", "the reason" }, { "seen", "any", "the observed state" } },
   raises = { "procedure.refused" },
   doc = "End the run because it must not continue (exit code 5)",
-  run = function(text, seen) native.internal("procedure/talk").stop("procedure.refused", text, seen) end }
+  run = function(text, seen) native.internal("procedure/questions/talk").stop("procedure.refused", text, seen) end }
 
 return module.seal()

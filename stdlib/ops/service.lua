@@ -161,7 +161,7 @@ local function act(requested)
       state, is_dead = found.state, found.seen == DEAD
       return found
     end
-    local handled = native.internal("procedure/handled_services")
+    local handled = native.internal("procedure/steps/handled_services")
     local skipped = handled.before_change(place, name, options, current)
     if skipped then return skipped end
     local is_down = state ~= "running" and state ~= "unknown"

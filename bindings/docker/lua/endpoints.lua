@@ -37,7 +37,7 @@ function endpoints.route_of(engine)
     route[name] = route[name] and native.absolute_path(route[name])
   end
   local host = route.via
-  route.via = native.internal("ensure/backups").login_of(host)
+  route.via = native.internal("ensure/paths/backups").login_of(host)
   if host then route.via.as_user = host.as_user end  -- this user opens the socket
   return route.endpoint and route or nil
 end

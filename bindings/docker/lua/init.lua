@@ -7,7 +7,7 @@ local edit = native.internal("edit")
 local hidden = native.hidden("docker")
 
 -- Queries interrupted programs for a resume. The engine deletes its records itself, so there is no `forget`.
-native.internal("procedure/tracked").command_stores.docker = {
+native.internal("procedure/past/tracked").command_stores.docker = {
   ask = function(note, timeout) return hidden.ask_tracked(note, { timeout = timeout }) end,
   forget = function() end,
   records_before_sending = { ["Container:run"] = true },

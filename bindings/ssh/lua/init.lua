@@ -10,7 +10,7 @@ local inventory_host = native.internal("inventory/connect_options")
 local hidden = native.hidden("ssh")
 
 -- Queries interrupted commands for a resume.
-native.internal("procedure/tracked").command_stores.ssh = {
+native.internal("procedure/past/tracked").command_stores.ssh = {
   ask = function(note, timeout) return hidden.ask_tracked(note, { timeout = timeout }) end,
   forget = function(note) hidden.forget_tracked(note) end,
   records_before_sending = { ["Host:run"] = true, ["Host:start_job"] = true },

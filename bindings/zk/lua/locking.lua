@@ -138,7 +138,7 @@ function locking.lock(hidden, client, path, options, fn)
     local is_open = raw_pcall(hidden.spare_client, client)
     return run_locked(hidden, is_open and client or spare, path, options, body)
   end
-  return native.internal("procedure/enclosures").lock(tostring(client) .. path, take, fn)
+  return native.internal("procedure/steps/enclosures").lock(tostring(client) .. path, take, fn)
 end
 
 return locking

@@ -43,7 +43,7 @@ bool has_open_block(const journal::History& history) {
 
 bool has_undo(const journal::History& history) {
   const auto of_step = [&history](const auto& step) { return step.second.has_undo && history.changed(step.second); };
-  // stdlib/internal/procedure/manual.lua writes this fact.
+  // stdlib/internal/procedure/questions/manual.lua writes this fact.
   const auto of_task = [&history](const std::string& path) {
     return history.recorded("fact", "manual task with an undo: " + path) != nullptr;
   };

@@ -201,7 +201,7 @@ bool list_calls(const journal::History& history, const std::string& since, Value
   return true;
 }
 
-/// `left` is the fact of stdlib/internal/ensure/record.lua.
+/// `left` is the fact of stdlib/internal/ensure/resume/record.lua.
 ValueList ready_steps(const journal::History& history) {
   ValueList steps;
   for (const auto& [path, step] : history.steps()) {

@@ -1,5 +1,5 @@
 #pragma once
-// --on-failure repl: a prompt at the failed step, in the middle of the run. stdlib/internal/procedure/repair.lua says
+// --on-failure repl: a prompt at the failed step, in the middle of the run. stdlib/internal/procedure/questions/repair.lua says
 // what can be done there.
 #include "host/cli/session.hpp"
 

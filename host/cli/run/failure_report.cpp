@@ -160,7 +160,7 @@ ValueList by_hand(const History& history) {
   return text_list(paths);
 }
 
-/// What a finished rollback has left as it is (stdlib/internal/procedure/obstacles.lua): {what, reason, step}.
+/// What a finished rollback has left as it is (stdlib/internal/procedure/rollback/obstacles.lua): {what, reason, step}.
 ValueList not_restored(RunJournal& run) {
   return has_ended_rollback(run.history()) ? joined_facts(run, "not restored: ") : ValueList();
 }

@@ -79,7 +79,7 @@ std::string other_options(const ValueList& planned, const ValueList& sent) {
   return names;
 }
 
-/// stdlib/internal/ensure/path.lua sends "from=" with the state that it has found, and "to=" with the wanted one.
+/// stdlib/internal/ensure/paths/path.lua sends "from=" with the state that it has found, and "to=" with the wanted one.
 std::string of_ready_step(const Value& planned, const journal::Intent& intent, const ValueList& arguments,
                           const std::string& which) {
   const auto& before = argv_in(elements_of(planned.field("arguments")));

@@ -175,7 +175,7 @@ end
 ---@param file string
 ---@param to string
 function Contents:add_library_file(file, to)
-  local source = native.internal("ensure/source").open(file)
+  local source = native.internal("ensure/content/source").open(file)
   if self.named[file] == nil and native.internal("inputs/sources").has_secret(source) then
     text.fail("bundle.failed", "%s is private or seems to have a secret, so no bundle was made; correct the file, or"
       .. " include it unchanged: --with %s", self:shown(file), file)

@@ -1,4 +1,4 @@
--- opshost pause RUN: asks the process of a run to end between two steps (procedure/pause.lua).
+-- opshost pause RUN: asks the process of a run to end between two steps (procedure/steps/pause.lua).
 local native = ...
 
 local REFUSED = 5

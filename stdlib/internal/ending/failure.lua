@@ -26,7 +26,8 @@ local failure = {}
 
 local MOST_NAMED, MOST_CHANGES = 20, 5
 local LONGEST_CALL, KEPT_OF_CALL = 400, 80
---- The questions that say no more than the error of their change (procedure/doubt.lua, procedure/continuation.lua).
+--- The questions that say no more than the error of their change (procedure/questions/doubt.lua,
+--- procedure/past/continuation.lua).
 local PLAIN_DOUBTS = { '" did not finish, and what it sent', '" has a change that is not repeatable' }
 
 ---@param whole string
@@ -166,7 +167,7 @@ local function failed_items(one)
   end) or nil
 end
 
---- The error of procedure/tolerated.lua, with the hosts that have failed alike in one line.
+--- The error of procedure/steps/tolerated.lua, with the hosts that have failed alike in one line.
 ---@param run history.Run
 ---@param one ending.Error
 ---@return string[]

@@ -65,7 +65,8 @@ require("ops.ensure").container(ctx, engine, "shop", { image = "shop:2.1", resta
     run = function(ctx, engine, name, options)
       check_context(ctx, "ops.ensure.container")
       check_handle(engine, "Engine", "ops.ensure.container", "docker.connect")
-      return native.internal("ensure/record").call(native.internal("ensure/steps/container"), engine, name, options)
+      return native.internal("ensure/resume/record").call(native.internal("ensure/steps/container"), engine, name,
+        options)
     end,
   }
 end
@@ -102,8 +103,8 @@ require("ops.ensure").manifests(ctx, cluster, "settings",
     run = function(ctx, cluster, name, manifest, options)
       check_context(ctx, "ops.ensure.manifests")
       check_handle(cluster, "Cluster", "ops.ensure.manifests", "k8s.connect")
-      return native.internal("ensure/record").call(native.internal("ensure/steps/manifests"), cluster, name, manifest,
-        options)
+      return native.internal("ensure/resume/record").call(native.internal("ensure/steps/manifests"), cluster, name,
+        manifest, options)
     end,
   }
 end

@@ -1,7 +1,8 @@
--- How the undos of containers, packages, services, accounts and other resources report to procedure/obstacles.lua.
+-- How the undos of containers, packages, services, accounts and other resources report to
+-- procedure/rollback/obstacles.lua.
 local native = ...
 
-local obstacles = native.internal("procedure/obstacles")
+local obstacles = native.internal("procedure/rollback/obstacles")
 local waiting = native.internal("waiting")
 
 local resource_obstacles = {}

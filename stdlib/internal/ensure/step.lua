@@ -3,10 +3,10 @@
 local native = ...
 
 local frames = native.internal("procedure/frame")
-local records = native.internal("ensure/record")
+local records = native.internal("ensure/resume/record")
 local run = native.internal("procedure/run")
 local Step = native.internal("ensure/step_memory")
-local steps = native.internal("procedure/step")
+local steps = native.internal("procedure/steps/step")
 
 ---@class ensure.Goal
 ---@field subject string  steps with the same subject on one target run one at a time
@@ -50,7 +50,7 @@ local steps = native.internal("procedure/step")
 
 --- The last comparison. Most runs end without it, so it is loaded on first use.
 ---@param with_old_content table<string, true?>
-local function compare(with_old_content) native.internal("ensure/comparison").at_end(with_old_content) end
+local function compare(with_old_content) native.internal("ensure/resume/comparison").at_end(with_old_content) end
 
 --- target and subject -> the latch of the step that works on it
 local busy = {}
@@ -82,7 +82,7 @@ local function options_of(ready)
   function options.after_cleanup(...)
     if ready.is_repeated then return nil end
     is_reopened = true
-    return frames.reading(native.internal("ensure/after_cleanup"), target, goals, ...)
+    return frames.reading(native.internal("ensure/resume/after_cleanup"), target, goals, ...)
   end
   function options.done()
     if is_applied then return true end
@@ -106,8 +106,8 @@ local function options_of(ready)
     local to_apply = open or pending or {}
     pending = nil
     records.write(ready)
-    if run.resuming and run.mode == "run" then native.internal("ensure/later_work")(ready) end
-    if is_reopened then native.internal("procedure/undo_order").release(step.path) end
+    if run.resuming and run.mode == "run" then native.internal("ensure/resume/later_work")(ready) end
+    if is_reopened then native.internal("procedure/records/undo_order").release(step.path) end
     for _, goal in ipairs(to_apply) do goal.apply(step) end
     is_applied = true
   end
@@ -135,7 +135,7 @@ return function(target, default_name, given, ...)
   local key = given.name or default_name:gsub("%c", function(c) return ("\\%d"):format(c:byte()) end)
     .. (target.name and " on " .. target.name or "")
   if given.name and run.dropped and run.dropped.is_edited and goals[1].is_path and not goals[2] then
-    key = native.internal("ensure/corrected_path")(key, goals[1].subject)
+    key = native.internal("ensure/resume/corrected_path")(key, goals[1].subject)
   end
   local step = setmetatable({ path = frames.path(key) }, Step)
   local ready = { target = target, step = step, goals = goals, kind = default_name:match("^%S+"), given = given,
@@ -144,8 +144,8 @@ return function(target, default_name, given, ...)
   function ready.wanted_now() return records.wanted(ready) end
   function ready.wanted_before() return records.read(step.path).wanted end
   run.compare = compare
-  if run.resuming and run.mode == "run" then native.internal("ensure/recheck")(ready) end
-  if frames.rechecks(ready.frame) then native.internal("ensure/first_comparison")(ready) end
+  if run.resuming and run.mode == "run" then native.internal("ensure/resume/recheck")(ready) end
+  if frames.rechecks(ready.frame) then native.internal("ensure/resume/first_comparison")(ready) end
   if not native.is_plan() and not ready.frame.is_left_out then table.insert(run.ready_steps, ready) end
   local options = options_of(ready)
   options.key, options.sensitive, options.kind = key, given.sensitive, ready.kind

@@ -1,7 +1,7 @@
 -- What a ready step records for its retries and its undo.
 local native = ...
 
-local facts = native.internal("procedure/step_facts")
+local facts = native.internal("procedure/steps/step_facts")
 local run = native.internal("procedure/run")
 
 ---@class ensure.Step

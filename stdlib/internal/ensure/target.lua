@@ -62,7 +62,7 @@ function Target.new(at, options)
     if options.as_user == nil then options.as_user = connection.as_user end
   elseif self.kind == "Container" or self.kind == "Pod" then
     self.name = self.id:match("([^ ]+)>$")
-    if native.internal("procedure/run").dropped then native.internal("ensure/recorded_target").note(self) end
+    if native.internal("procedure/run").dropped then native.internal("ensure/resume/recorded_target").note(self) end
   else
     frames.fail("usage.argument", "ops.ensure.on: expected the module `local`, a host from ssh.connect, a container or"
       .. " a pod, got " .. native.describe(at))

@@ -1,7 +1,7 @@
 -- The goal "this account does not exist". Its backup is on the target, so the password hash never leaves the target.
 local native = ...
 
-local backups = native.internal("ensure/backups")
+local backups = native.internal("ensure/paths/backups")
 local model = native.internal("ensure/model")
 local resource = native.internal("ensure/resource")
 

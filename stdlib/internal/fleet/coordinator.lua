@@ -4,9 +4,9 @@ local native = ...
 
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
-local cleanup = native.internal("procedure/cleanup")
-local shardable = native.internal("procedure/shardable")
-local skips = native.internal("procedure/skips")
+local cleanup = native.internal("procedure/steps/cleanup")
+local shardable = native.internal("procedure/steps/shardable")
+local skips = native.internal("procedure/questions/skips")
 local fan_out = native.internal("fan_out")
 local ending = native.internal("fleet/ending")
 local supplies = native.internal("fleet/supplies")
@@ -45,7 +45,7 @@ function coordinator.plan(definition, p, plan_one)
     .. "not listed"):format(#fleet.hosts, fleet.options.on))
   local numbers = {}
   for number = 1, #fleet.hosts do numbers[number] = { name = "shard " .. number } end
-  native.internal("procedure/group").each(numbers, { parallel = #numbers, on_error = "stop" }, function(_, number)
+  native.internal("procedure/steps/group").each(numbers, { parallel = #numbers, on_error = "stop" }, function(_, number)
     shardable.work_for(fleet.hosts[number])
     plan_one(parameters_of(definition, p, number))
   end)

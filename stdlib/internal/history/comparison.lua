@@ -1,4 +1,4 @@
--- The recorded result of the last comparison (ensure/comparison.lua).
+-- The recorded result of the last comparison (ensure/resume/comparison.lua).
 local native = ...
 
 local text = native.internal("front/text")

@@ -1,7 +1,7 @@
 -- Where a stored run has worked: its hosts and servers, and the subjects on them.
 local native = ...
 
-local effects = native.internal("procedure/effects")
+local effects = native.internal("procedure/records/effects")
 local places = native.internal("history/places")
 local text = native.internal("front/text")
 

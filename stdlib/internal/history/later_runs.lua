@@ -43,7 +43,7 @@ return function(folder, options)
       { detail = { later_runs = ids, blocks_resume = blocks_resume(folder, options) or nil } }), 0)
   end
   native.warn(risk .. lines_of(found))
-  -- The override also holds for the subjects that a resume has not reached yet (ensure/later_work.lua).
+  -- The override also holds for the subjects that a resume has not reached yet (ensure/resume/later_work.lua).
   ids = text.map(options.ignore and found or {}, function(one)
     return (one.blocks or one.overlap and not options.rolls_back) and one.id
   end)

@@ -138,7 +138,7 @@ function next_commands.for_people(run, failure)
   local commands = text.append({}, next_commands.of(run, failure))
   local first = commands[1]
   if not first or first.action ~= "resume" and first.action ~= "rollback" then return commands end
-  -- The resume has stopped before a subject of a later run (ensure/later_work.lua).
+  -- The resume has stopped before a subject of a later run (ensure/resume/later_work.lua).
   if type(failure.detail) == "table" and failure.detail.blocks_resume and first.action == "resume"
     and not first.command:find(" --ignore-later-runs", 1, true) then
     first.command = first.command .. " --ignore-later-runs"

@@ -3,7 +3,7 @@ local native = ...
 
 local footprint = native.internal("history/footprint")
 local Overlap = native.internal("history/overlap")
-local subjects = native.internal("procedure/subjects")
+local subjects = native.internal("procedure/records/subjects")
 local text = native.internal("front/text")
 
 local MOST_CHANGES = 3

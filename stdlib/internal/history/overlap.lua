@@ -3,7 +3,7 @@ local native = ...
 
 local footprint = native.internal("history/footprint")
 local places = native.internal("history/places")
-local subjects = native.internal("procedure/subjects")
+local subjects = native.internal("procedure/records/subjects")
 local text = native.internal("front/text")
 
 ---@class history.Overlap

@@ -64,7 +64,7 @@ local function inspect(run)
   -- The summary has read only the ends of the journal.
   local whole = native.read_run(run.folder, 0)
   if whole.unfinished then return "unfinished" end
-  return nil, native.internal("ensure/prune").of_run(whole)
+  return nil, native.internal("ensure/paths/prune").of_run(whole)
 end
 
 ---@param next_folder fun(): history.Folder?
@@ -129,7 +129,7 @@ end
 ---@return history.OldRun[] deleted
 ---@return integer failed  the number of runs that stay because of a failure
 function prune.delete(runs, options)
-  local cleaner = native.internal("ensure/prune").cleaner(runs, options.containers)
+  local cleaner = native.internal("ensure/paths/prune").cleaner(runs, options.containers)
   local result = { deleted = {}, failed = 0 }
   for first = 1, #runs, BATCH do
     delete_batch({ unpack(runs, first, math.min(first + BATCH - 1, #runs)) }, cleaner, options, result)

@@ -236,7 +236,7 @@ function Run:comparison()
   return has_ended and native.internal("history/comparison").of(self) or { differences = {}, not_checked = {} }
 end
 
---- The handlers that a caught failure has left out of a run that is done (procedure/due_handlers.lua).
+--- The handlers that a caught failure has left out of a run that is done (procedure/steps/due_handlers.lua).
 ---@return string[]
 function Run:handlers_left_due()
   local paths = {}
@@ -248,7 +248,7 @@ function Run:handlers_left_due()
   return text.unique(paths)
 end
 
---- "NAME: FILE" for each value of ctx:secret (procedure/generated_secret.lua).
+--- "NAME: FILE" for each value of ctx:secret (procedure/steps/generated_secret.lua).
 ---@return string[]
 function Run:secret_files()
   return text.unique(text.map(self:records_of("fact"), function(fact)
@@ -258,7 +258,7 @@ function Run:secret_files()
   end))
 end
 
---- What a finished rollback has left as it is (procedure/obstacles.lua).
+--- What a finished rollback has left as it is (procedure/rollback/obstacles.lua).
 ---@return { what: string, reason: string, step: string }[]
 function Run:not_restored()
   local latest, all = {}, {}

@@ -1,8 +1,8 @@
 -- A run that has moved to another checkout, which host/cli/run/checkout.cpp has chosen. It is `run.checkout`.
 local native = ...
 
-local effects = native.internal("procedure/effects")
-local facts = native.internal("procedure/step_facts")
+local effects = native.internal("procedure/records/effects")
+local facts = native.internal("procedure/steps/step_facts")
 local text = native.internal("front/text")
 
 ---@alias inputs.Move { from: string, to: string }

@@ -1,5 +1,5 @@
--- Finds the edited sources of a run before a resume begins, and asks about them. ensure/recheck.lua decides about each
--- step when the resume reaches it.
+-- Finds the edited sources of a run before a resume begins, and asks about them. ensure/resume/recheck.lua decides
+-- about each step when the resume reaches it.
 local native = ...
 
 local old_content = native.internal("inputs/old_content")

@@ -86,7 +86,7 @@ end
 ---@return boolean?
 local function ask_in_run(question)
   if not native.has_terminal() then return nil end
-  return native.internal("procedure/question").choose_at_terminal(question, { "yes", "no" }) == "yes"
+  return native.internal("procedure/questions/question").choose_at_terminal(question, { "yes", "no" }) == "yes"
 end
 
 --- Ends the whole run, unless the operator accepts the edits. An error would count as the failure of one item.

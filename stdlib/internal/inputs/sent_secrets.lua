@@ -70,7 +70,7 @@ end
 ---@param step string
 ---@param earlier string[]
 local function ask(source, step, earlier)
-  local question = native.internal("procedure/question")
+  local question = native.internal("procedure/questions/question")
   local asked = question.with_choices("changed " .. source.name, ('The secret from %s has another value than the one'
     .. ' that the run has stored in "%s"%s. The step "%s" would store the new value, and finished steps keep the old'
     .. " one. Restore the old value, or roll back, or accept the new one.\nIf the procedure generates this secret,"

@@ -60,7 +60,7 @@ function sources.here(path) return run.checkout and run.checkout.here(path) or p
 ---@param path string  absolute
 ---@return ensure.Source?
 function sources.read(path)
-  local ok, result = native.pcall(native.internal("ensure/source").open, path, true)
+  local ok, result = native.pcall(native.internal("ensure/content/source").open, path, true)
   if ok then return result end
   if native.is_stop(result) or not native.is_error(result) then error(result, 0) end
   if result.code ~= "local.not_found" then native.warn("cannot check a source for edits: " .. result.message) end

@@ -63,7 +63,7 @@ end
 local function roots_of(options)
   local roots, own = nil, options.roots or options
   for _, name in ipairs { "run", "done", "verify" } do
-    if own[name] and native.internal("procedure/past/source_text").is_of_site(own[name]) then
+    if own[name] and native.internal("procedure/records/source_text").is_of_site(own[name]) then
       roots = roots or {}
       roots[name] = own[name]
     end
@@ -260,10 +260,10 @@ function frames.refuse_in_read_only(what, path)
 end
 
 local function check_visited(frame)
-  if run.dropped then return native.internal("procedure/dropped_check").end_frame(frame) end
+  if run.dropped then return native.internal("procedure/present/dropped_check").end_frame(frame) end
   local missing = {}
   for _, path in ipairs(native.unvisited(frame.path)) do
-    local is_explained = native.internal("procedure/late_work").note_missed(path)
+    local is_explained = native.internal("procedure/present/late_work").note_missed(path)
       or native.recorded("mark", "not reached: " .. path)
     if not is_explained then missing[#missing + 1] = path end
   end
@@ -284,13 +284,13 @@ local function finish(frame, ok, ...)
     if not fine then ok, failure = false, problem end
   end
   if frame.cleanups and native.is_plan() then
-    native.internal("procedure/cleanup").plan_all(frame)
-  elseif frame.cleanups and not native.internal("procedure/cleanup").has_to_wait(frame) then
+    native.internal("procedure/steps/cleanup").plan_all(frame)
+  elseif frame.cleanups and not native.internal("procedure/steps/cleanup").has_to_wait(frame) then
     -- Record the end first: clean-ups after it do not reopen steps.
     if ok and not frame.incomplete and not native.group_ended(frame.path) then
       native.record("group", { path = frame.path }, true)
     end
-    native.internal("procedure/cleanup").run_all(frame)
+    native.internal("procedure/steps/cleanup").run_all(frame)
   end
   if not ok and frame.parent and frames.is_unwinding(failure) then frame.parent.unwound = true end
   -- A reopened step can fail before steps that are done. If that failure is tolerated, it explains why they are missed.
@@ -303,7 +303,7 @@ local function finish(frame, ok, ...)
     native.end_part(frame.path)
     native.end_group(frame.path, failure)
   elseif run.dropped and run.mode == "run" then
-    frames.shielded(native.internal("procedure/dropped_check").report)
+    frames.shielded(native.internal("procedure/present/dropped_check").report)
   end
   if not ok then raw_error(failure, 0) end
   return ...
@@ -345,7 +345,7 @@ function frames.root(uses, body, ...)
     forbid_skips = run.forbid_skips, api = run.api }
   by_id[frame.id] = frame
   if not has_begun and not run.fleet and (run.mode == "settle" or run.mode == "run" and run.resuming) then
-    native.internal("procedure/dropped_steps").begin()
+    native.internal("procedure/present/dropped_steps").begin()
   end
   has_begun = true
   if run.dropped then run.dropped.note_frame(frame) end

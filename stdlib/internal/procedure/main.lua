@@ -3,13 +3,13 @@ local native = ...
 
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
-local tolerated = native.internal("procedure/tolerated")
-local inputs = native.internal("procedure/inputs")
+local tolerated = native.internal("procedure/steps/tolerated")
+local inputs = native.internal("procedure/start/inputs")
 local params = native.internal("library/params")
-local planned = native.internal("procedure/planned")
+local planned = native.internal("procedure/plans/planned")
 local registry = native.internal("library/registry")
-local replay = native.internal("procedure/replay")
-local skips = native.internal("procedure/skips")
+local replay = native.internal("procedure/past/replay")
+local skips = native.internal("procedure/questions/skips")
 local site_file = native.internal("site/file")
 
 local raw_pcall, raw_error = native.pcall, error
@@ -115,7 +115,7 @@ local function wants_rollback(failure)
     return false
   end
   if run.on_failure == "rollback" then return true end
-  local answer = native.internal("procedure/question").choose_at_terminal(
+  local answer = native.internal("procedure/questions/question").choose_at_terminal(
     "The run failed: " .. tostring(failure) .. "\nStop here (it can be resumed), or roll back?",
     { "stop", "rollback" })
   return answer == "rollback"
@@ -128,7 +128,7 @@ end
 
 local function roll_back(definition)
   if run.fleet then return coordinate(run.fleet.roll_back) end
-  local rollback, after_failure = native.internal("procedure/rollback"), run.mode == "run"
+  local rollback, after_failure = native.internal("procedure/rollback/rollback"), run.mode == "run"
   run.mode = native.is_plan() and "plan" or "rollback"
   local uses = site_file.uses_with(definition.uses)  -- the site's steps are undone too
   native.push_scope { uses = uses, step = false }
@@ -166,19 +166,19 @@ end
 local function report_unmatched_hooks()
   local has_all_steps = run.mode == "plan" or not run.fleet and not run.shard
   if not run.site.steps or not has_all_steps or skips.items[1] then return end
-  native.internal("procedure/step_hooks").report_unmatched()
+  native.internal("procedure/steps/step_hooks").report_unmatched()
 end
 
 local function check_earlier_run()
   if not run.shard and (run.skipped_handlers[1] or run.is_unlocked and run.skipped_verify) then
-    native.internal("procedure/earlier_run")()
+    native.internal("procedure/start/earlier_run")()
   end
 end
 
 -- True if the rollback has left something that it had to restore. The coordinator of a fleet tells for its shards.
 local function is_incomplete()
   if run.shard then return false end
-  if not run.fleet then return native.internal("procedure/obstacles").all_not_restored()[1] ~= nil end
+  if not run.fleet then return native.internal("procedure/rollback/obstacles").all_not_restored()[1] ~= nil end
   for _, fact in ipairs(native.internal("history/run").read(native.run_folder()):records_of("fact")) do
     if fact.path:find("^not restored: ") then return true end
   end
@@ -207,13 +207,13 @@ local function after(definition, ok, value)
     return result_of("rolled_back")
   end
   local with_old_content = inputs.report(not ok and value)
-  if run.resuming then native.internal("procedure/late_work").report() end
+  if run.resuming then native.internal("procedure/present/late_work").report() end
   if not ok then raw_error(value, 0) end
   report_unmatched_hooks()
   check_earlier_run()
   local failed_hosts = tolerated.error()
   if failed_hosts then raw_error(failed_hosts, 0) end
-  if run.handlers[1] and not skips.has_pending then native.internal("procedure/due_handlers").report() end
+  if run.handlers[1] and not skips.has_pending then native.internal("procedure/steps/due_handlers").report() end
   if run.resuming and run.ready_steps[1] then
     frames.root(definition.uses, run.compare, with_old_content)
   end
@@ -233,7 +233,7 @@ local function settle(definition, p, rolls_back)
     -- The script may fail as it did in the run. That matters only if it hides an undo or a clean-up.
     table.insert(replay.failures, { error = failure })
   end
-  for _, command in pairs(native.internal("procedure/tracked").unended) do
+  for _, command in pairs(native.internal("procedure/past/tracked").unended) do
     if command.is_running then raw_error(command.failure, 0) end
   end
   if run.unleft then raw_error(run.unleft, 0) end
@@ -271,7 +271,7 @@ local function read_site(definition, request)
   run.hooks = run.site.hooks or {}
   if request.shard then return end
   if (run.site.on_start or run.site.on_finish) and not native.is_plan() then
-    notifications = native.internal("procedure/notifications")
+    notifications = native.internal("procedure/start/notifications")
     notifications.prepare(definition, request.mode)
   end
   -- A procedure's file need not require any module of its library.
@@ -286,7 +286,8 @@ end
 local function begin(definition, p, request, fleet_options)
   run.options = request.options or {}
   run.resuming = request.mode ~= "run"
-  run.options.answers = run.options.answers and native.internal("procedure/question").parse_answers(run.options.answers)
+  run.options.answers = run.options.answers
+    and native.internal("procedure/questions/question").parse_answers(run.options.answers)
   if run.options.plan_checksum then
     run.options.answers = native.internal("plan/saved_answers").add_to(run.options.answers,
       (native.saved_plan_inputs() or {}).questions)
@@ -305,8 +306,10 @@ local function begin(definition, p, request, fleet_options)
   if run.options.obstacles and not run.rolls_back and not run.shard then
     frames.fail("usage.option", "--obstacles is only for a rollback; add --rollback")
   end
-  if run.options.skip_hosts or run.options.skip_steps then native.internal("procedure/skip_options")(definition) end
-  if run.options.on_failure == "repl" then native.internal("procedure/repair").prepare() end
+  if run.options.skip_hosts or run.options.skip_steps then
+    native.internal("procedure/start/skip_options")(definition)
+  end
+  if run.options.on_failure == "repl" then native.internal("procedure/questions/repair").prepare() end
   if native.is_plan() then return end
   local fields, hosts = { mode = request.mode, edited = request.edited, ignored_runs = request.ignored_runs,
     skip_hosts = run.options.skip_hosts, skip_steps = run.options.skip_steps, obstacles = run.options.obstacles }, nil
@@ -340,7 +343,7 @@ local function begin(definition, p, request, fleet_options)
   function registry.on_use(library) native.append("library", native.internal("library/files").identity(library)) end
   inputs.begin(request)
   native.internal("plan/downloads").has_journal = not run.shard
-  if run.resuming then native.internal("procedure/leftovers").delete() end
+  if run.resuming then native.internal("procedure/start/leftovers").delete() end
 end
 
 local function work_as_fleet(definition, request)
@@ -389,23 +392,23 @@ function main.run(procedure, request)
     native.internal("inventory/chosen")[request.params and "resume" or "hosts"](request)
   end
   inputs.check(definition.name, request)
-  if not request.params then native.internal("procedure/selection")(definition, p) end
-  if definition.shardable then native.internal("procedure/shardable").begin(definition, p, request) end
-  if request.mode == "preflight" then return native.internal("procedure/preflight")(definition, p) end
+  if not request.params then native.internal("procedure/start/selection")(definition, p) end
+  if definition.shardable then native.internal("procedure/steps/shardable").begin(definition, p, request) end
+  if request.mode == "preflight" then return native.internal("procedure/start/preflight")(definition, p) end
   run.procedure, main.context.planning = definition.name, native.is_plan()
   run.changes = not only_observes(definition)
   if run.changes and (request.mode == "run" or request.mode == "plan") then
-    native.internal("procedure/host_names")(definition, p)
+    native.internal("procedure/start/host_names")(definition, p)
     run.is_unlocked = #main.targets(definition, p) == 0
   end
   begin(definition, p, request, prepare_fleet(definition, p, request))
-  local about = native.internal("procedure/about")(definition, recorded_p)
+  local about = native.internal("procedure/start/about")(definition, recorded_p)
   about.procedure = request.recorded_name or about.procedure
   if request.mode == "plan rollback" then
     about.summary = ("Roll back the run %s: %s"):format(request.run, about.summary)
   end
   if request.mode == "resume" and native.is_plan() then
-    return native.internal("procedure/resume_plan").make(request, about,
+    return native.internal("procedure/plans/resume_plan").make(request, about,
       function() frames.root(definition.uses, body, definition, p) end)
   end
   native.about_run(about)
@@ -414,7 +417,7 @@ function main.run(procedure, request)
   if notifications then notifications.start(main.targets(definition, p)) end
   if not run.resuming then return work(definition, p, request) end
   local ok, result = raw_pcall(work, definition, p, request)
-  native.internal("procedure/leftovers").tell()
+  native.internal("procedure/start/leftovers").tell()
   if not ok then raw_error(result, 0) end
   return result
 end

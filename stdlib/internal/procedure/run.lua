@@ -15,7 +15,7 @@
 --   unused_secret  unused_secret.lua, once the procedure has called ctx:secret
 --   is_edited the operator has accepted edited files
 --   dropped   dropped_steps.lua, if the script of the run has been edited
---   load_path_steps  returns ensure/recorded_step.lua, which is in a higher layer
+--   load_path_steps  returns ensure/resume/recorded_step.lua, which is in a higher layer
 --   blocks    the ctx:during blocks that the procedure has reached (block.lua)
 --   unleft    in `opshost cleanup`: the first error that has kept a block in effect
 --   handlers  those that the procedure has reached (handler.lua)

@@ -49,7 +49,7 @@ local function is_made(item, begun, path)
     return is_ours
   end
   if not may_vanish(item.kind) then return false end
-  local doubt, step = native.internal("procedure/doubt"), { path = native.step_path() }
+  local doubt, step = native.internal("procedure/questions/doubt"), { path = native.step_path() }
   local answer = doubt.decide(step, native.new_error("k8s.not_found", handles.name_of(object)
     .. " is not there, but may have been created, have ended, and been removed", { target = item.cluster.name }))
   if answer == "stop" then doubt.refuse(step) end

@@ -1,15 +1,15 @@
 -- Ensure:archive: a directory has the content of a tar or zip archive. Its file .opshost-archive has the checksum.
 local native = ...
 
-local check_tar = native.internal("ensure/tar_check")
-local fetch = native.internal("ensure/fetch")
+local check_tar = native.internal("ensure/archives/tar_check")
+local fetch = native.internal("ensure/content/fetch")
 local model = native.internal("ensure/model")
-local path_goal = native.internal("ensure/path")
+local path_goal = native.internal("ensure/paths/path")
 local resource = native.internal("ensure/resource")
-local scripts = native.internal("ensure/archive_scripts")
-local source = native.internal("ensure/source")
-local source_step = native.internal("ensure/source_step")
-local states = native.internal("ensure/states")
+local scripts = native.internal("ensure/archives/archive_scripts")
+local source = native.internal("ensure/content/source")
+local source_step = native.internal("ensure/content/source_step")
+local states = native.internal("ensure/paths/states")
 
 --- Refuses a member that would run as root, although the archive has it for another user or group.
 ---@param members ensure.Members
@@ -91,7 +91,7 @@ return function(target, from, path, options)
       end
       if not readable then
         local converted = from:lower():find("%.zip$") and target.kind == "Host"
-          and native.internal("ensure/zip_to_tar").placeholder() or nil
+          and native.internal("ensure/archives/zip_to_tar").placeholder() or nil
         return { type = "directory", holds = marker, source = file, unmodelled = path, converted = converted,
           args = arguments(tostring(native.unknown("compression of " .. from))) }
       end

@@ -1,7 +1,7 @@
 -- Ensure:block: a file has these lines between two markers, or has no such block.
 local native = ...
 
-local content = native.internal("ensure/content")
+local content = native.internal("ensure/content/content")
 local step = native.internal("ensure/step")
 
 ---@param line string

@@ -2,15 +2,15 @@
 -- NAME.old-ID, so an undo needs neither the old image's name nor its settings.
 local native = ...
 
-local dependents = native.internal("ensure/container_dependents")
-local health = native.internal("ensure/container_health")
-local is_as_set = native.internal("ensure/container_comparison")
+local dependents = native.internal("ensure/containers/container_dependents")
+local health = native.internal("ensure/containers/container_health")
+local is_as_set = native.internal("ensure/containers/container_comparison")
 local make_step = native.internal("ensure/step")
-local mounts = native.internal("ensure/container_mounts")
-local networks = native.internal("ensure/container_networks")
-local restoring = native.internal("ensure/container_obstacles")
+local mounts = native.internal("ensure/containers/container_mounts")
+local networks = native.internal("ensure/containers/container_networks")
+local restoring = native.internal("ensure/containers/container_obstacles")
 local replacement = native.internal("docker/replacement")
-local settings = native.internal("ensure/container_settings")
+local settings = native.internal("ensure/containers/container_settings")
 local target_of = native.internal("ensure/handle_target")
 local text = native.internal("front/text")
 
@@ -26,7 +26,7 @@ local text = native.internal("front/text")
 ---@field was_running boolean?
 ---@field was_healthy boolean?
 ---@field restart string?
----@field engine table?  for ensure/prune.lua
+---@field engine table?  for ensure/paths/prune.lua
 
 ---@class ensure.Container
 ---@field engine any
@@ -260,7 +260,7 @@ function Container:pull()
   local login = { user = options.user, password = options.password }
   -- This finds a wrong name or login. An earlier change may load the image instead.
   if native.is_plan() and native.planned_changes() == 0 then self.engine:registry_digest(options.image, login) end
-  login.on_progress = native.internal("ensure/fetch").progress("pull " .. options.image, native.step_path())
+  login.on_progress = native.internal("ensure/content/fetch").progress("pull " .. options.image, native.step_path())
   self.engine:pull(options.image, login)
   self.has_pulled = true
   if not native.is_plan() then self:compare() end

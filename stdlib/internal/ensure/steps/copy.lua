@@ -1,8 +1,8 @@
 -- Ensure:copy: a file equals a file of this machine.
 local native = ...
 
-local content = native.internal("ensure/content")
-local source_step = native.internal("ensure/source_step")
+local content = native.internal("ensure/content/content")
+local source_step = native.internal("ensure/content/source_step")
 
 ---@param target ensure.Target
 ---@param from string

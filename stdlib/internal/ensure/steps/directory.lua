@@ -1,9 +1,9 @@
 -- Ensure:directory: a directory exists, with these attributes.
 local native = ...
 
-local path_goal = native.internal("ensure/path")
-local scripts = native.internal("ensure/path_scripts")
-local states = native.internal("ensure/states")
+local path_goal = native.internal("ensure/paths/path")
+local scripts = native.internal("ensure/paths/path_scripts")
+local states = native.internal("ensure/paths/states")
 local step = native.internal("ensure/step")
 
 ---@param target ensure.Target

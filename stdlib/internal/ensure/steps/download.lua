@@ -1,10 +1,10 @@
 -- Ensure:download: a file has the content of a URL, which its checksum identifies.
 local native = ...
 
-local content = native.internal("ensure/content")
-local fetch = native.internal("ensure/fetch")
+local content = native.internal("ensure/content/content")
+local fetch = native.internal("ensure/content/fetch")
 local model = native.internal("ensure/model")
-local scripts = native.internal("ensure/path_scripts")
+local scripts = native.internal("ensure/paths/path_scripts")
 local step = native.internal("ensure/step")
 local text = native.internal("front/text")
 

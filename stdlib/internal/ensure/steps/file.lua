@@ -1,7 +1,7 @@
 -- Ensure:file: a file has this content.
 local native = ...
 
-local content = native.internal("ensure/content")
+local content = native.internal("ensure/content/content")
 local step = native.internal("ensure/step")
 
 ---@param target ensure.Target

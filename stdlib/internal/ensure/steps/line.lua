@@ -1,8 +1,8 @@
 -- Ensure:line: a file has a line, or does not have it.
 local native = ...
 
-local content = native.internal("ensure/content")
-local line_match = native.internal("ensure/line_match")
+local content = native.internal("ensure/content/content")
+local line_match = native.internal("ensure/content/line_match")
 local step = native.internal("ensure/step")
 
 --- The numbers of the matching lines that the new line replaces.
@@ -96,7 +96,7 @@ return function(target, path, given, options)
   end
   local name = ("line %s %s%s"):format(path, options.absent and "without " or "", pattern or line)
   if options.backrefs then
-    local template = native.internal("ensure/back_references")(line, options, reject)
+    local template = native.internal("ensure/content/back_references")(line, options, reject)
     return step(target, name, options, content.edit_goal(target, path, options, is_secret,
       edit_with_references(path, template, matches --[[@as function]], options, reject)))
   end

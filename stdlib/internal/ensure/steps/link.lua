@@ -1,9 +1,9 @@
 -- Ensure:link: a symbolic link has this target.
 local native = ...
 
-local path_goal = native.internal("ensure/path")
-local scripts = native.internal("ensure/path_scripts")
-local states = native.internal("ensure/states")
+local path_goal = native.internal("ensure/paths/path")
+local scripts = native.internal("ensure/paths/path_scripts")
+local states = native.internal("ensure/paths/states")
 local step = native.internal("ensure/step")
 
 ---@param target ensure.Target

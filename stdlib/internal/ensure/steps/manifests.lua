@@ -4,7 +4,7 @@ local native = ...
 
 local jobs = native.internal("ensure/steps/manifest_jobs")
 local make_step = native.internal("ensure/step")
-local obstacles = native.internal("procedure/obstacles")
+local obstacles = native.internal("procedure/rollback/obstacles")
 local run = native.internal("procedure/run")
 local target_of = native.internal("ensure/handle_target")
 local text = native.internal("front/text")

@@ -1,13 +1,13 @@
 -- Ensure:package: packages are installed or absent, with apt, dnf or yum.
 local native = ...
 
-local backups = native.internal("ensure/backups")
-local handled = native.internal("procedure/handled_services")
+local backups = native.internal("ensure/paths/backups")
+local handled = native.internal("procedure/steps/handled_services")
 local model = native.internal("ensure/model")
-local package_plan = native.internal("ensure/package_plan")
-local package_undo = native.internal("ensure/package_undo")
+local package_plan = native.internal("ensure/packages/package_plan")
+local package_undo = native.internal("ensure/packages/package_undo")
 local resource = native.internal("ensure/resource")
-local scripts = native.internal("ensure/package_scripts")
+local scripts = native.internal("ensure/packages/package_scripts")
 local step = native.internal("ensure/step")
 local text = native.internal("front/text")
 
@@ -200,7 +200,7 @@ return function(target, given, options)
   local has_versions = check_arguments(target, names, options)
   local name = "package " .. (options.absent and "without " or "") .. table.concat(names, ",")
     .. (version and "=" .. version or "")
-  local make_goal = has_versions and native.internal("ensure/package_versions") or goal_of
+  local make_goal = has_versions and native.internal("ensure/packages/package_versions") or goal_of
   local result = step(target, name, options, make_goal(target, names, options))
   handled.add_starter(target.place, result, function(service)
     return not options.absent and has_installed(target, result.path, service)

@@ -9,7 +9,7 @@ local scripts = native.internal("ensure/service_scripts")
 local step = native.internal("ensure/step")
 
 local frames = native.internal("procedure/frame")
-local handled = native.internal("procedure/handled_services")
+local handled = native.internal("procedure/steps/handled_services")
 local service_log = native.internal("service_log")
 local waiting = native.internal("waiting")
 local service = native.globals.require("ops.service")

@@ -1,8 +1,8 @@
 -- Ensure:setting: one value in a configuration file. The editors of `data` keep the rest of the text.
 local native = ...
 
-local content = native.internal("ensure/content")
-local key_value = native.internal("ensure/key_value")
+local content = native.internal("ensure/content/content")
+local key_value = native.internal("ensure/content/key_value")
 local step = native.internal("ensure/step")
 
 local BY_EXTENSION = { ini = "ini", cnf = "ini", repo = "ini", service = "ini", socket = "ini", timer = "ini",

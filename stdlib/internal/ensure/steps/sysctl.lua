@@ -1,7 +1,7 @@
 -- Ensure:sysctl: a kernel parameter has this value, now and after a reboot.
 local native = ...
 
-local content = native.internal("ensure/content")
+local content = native.internal("ensure/content/content")
 local model = native.internal("ensure/model")
 local parameters = native.internal("ensure/kernel_parameters")
 local resource = native.internal("ensure/resource")

@@ -1,9 +1,9 @@
 -- Ensure:template: a file equals a rendered template.
 local native = ...
 
-local content = native.internal("ensure/content")
-local source = native.internal("ensure/source")
-local source_step = native.internal("ensure/source_step")
+local content = native.internal("ensure/content/content")
+local source = native.internal("ensure/content/source")
+local source_step = native.internal("ensure/content/source_step")
 
 ---@param target ensure.Target
 ---@param from string

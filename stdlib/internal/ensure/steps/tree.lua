@@ -1,18 +1,18 @@
 -- Ensure:tree: a directory has the files, links and directories of a local one.
 local native = ...
 
-local backups = native.internal("ensure/backups")
-local check_arguments = native.internal("ensure/path_arguments")
+local backups = native.internal("ensure/paths/backups")
+local check_arguments = native.internal("ensure/paths/path_arguments")
 local model = native.internal("ensure/model")
-local probe = native.internal("ensure/probe")
-local scripts = native.internal("ensure/tree_scripts")
-local source_step = native.internal("ensure/source_step")
-local states = native.internal("ensure/states")
+local probe = native.internal("ensure/paths/probe")
+local scripts = native.internal("ensure/paths/tree_scripts")
+local source_step = native.internal("ensure/content/source_step")
+local states = native.internal("ensure/paths/states")
 local text = native.internal("front/text")
-local tree_changes = native.internal("ensure/tree_changes")
-local tree_source = native.internal("ensure/tree_source")
-local tree_undo = native.internal("ensure/tree_undo")
-local upload = native.internal("ensure/upload")
+local tree_changes = native.internal("ensure/paths/tree_changes")
+local tree_source = native.internal("ensure/paths/tree_source")
+local tree_undo = native.internal("ensure/paths/tree_undo")
+local upload = native.internal("ensure/content/upload")
 
 local ABSENT = tree_changes.ABSENT
 --- Small files travel in archives of about this size.

@@ -4,9 +4,9 @@
 -- work, it is stopped, and continues from the record.
 local native = ...
 
-local call_identity = native.internal("procedure/call_identity")
-local call_log = native.internal("procedure/call_log")
-local reads = native.internal("procedure/past/reads")
+local call_identity = native.internal("procedure/records/call_identity")
+local call_log = native.internal("procedure/records/call_log")
+local reads = native.internal("procedure/records/reads")
 
 ---@class procedure.FreshStart
 ---@field path string

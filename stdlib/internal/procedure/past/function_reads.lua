@@ -2,11 +2,11 @@
 -- server.
 local native = ...
 
-local call_identity = native.internal("procedure/call_identity")
-local call_log = native.internal("procedure/call_log")
+local call_identity = native.internal("procedure/records/call_identity")
+local call_log = native.internal("procedure/records/call_log")
 local frames = native.internal("procedure/frame")
 local place = native.internal("place")
-local reads = native.internal("procedure/past/reads")
+local reads = native.internal("procedure/records/reads")
 
 local raw_pcall, raw_error = native.pcall, error
 

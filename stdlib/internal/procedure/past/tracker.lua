@@ -4,8 +4,8 @@ local native = ...
 
 local frames = native.internal("procedure/frame")
 local lanes = native.internal("procedure/lanes")
-local script_state = native.internal("procedure/script_state")
-local source_text = native.internal("procedure/past/source_text")
+local script_state = native.internal("procedure/records/script_state")
+local source_text = native.internal("procedure/records/source_text")
 local text = native.internal("front/text")
 local variables = native.internal("procedure/past/variables")
 
@@ -15,7 +15,7 @@ local SMALL, LARGEST = 300, 200000
 local MOST_COMPARED = 2000000
 local UNKNOWN = "(tables that are too large to watch)"
 
-local function writes() return native.internal("procedure/past/writes") end
+local function writes() return native.internal("procedure/records/writes") end
 
 ---@class procedure.Tracker
 ---@field path string
@@ -97,7 +97,7 @@ function Tracker:store(is_durable)
   if not self.is_dirty then return end
   local mark = self.mark
   if self.batches[1] and not mark.is_unstored and not native.is_plan() then
-    mark.entry = native.internal("procedure/past/private_file").add(variables.FILE,
+    mark.entry = native.internal("procedure/records/private_file").add(variables.FILE,
       (mark.entry or "") .. " " .. table.concat(self.batches), is_durable)
     mark.is_unstored = not mark.entry or nil
   end

@@ -6,17 +6,17 @@
 --   earlier  the `entry` of an attempt that has changed something, if the function has then started afresh
 local native = ...
 
-local doubt = native.internal("procedure/doubt")
+local doubt = native.internal("procedure/questions/doubt")
 local lanes = native.internal("procedure/lanes")
 local run = native.internal("procedure/run")
-local script_state = native.internal("procedure/script_state")
+local script_state = native.internal("procedure/records/script_state")
 local text = native.internal("front/text")
 
 local variables = { FILE = "variables" }
 
 -- Most steps set no variable, and need neither of these.
-local function private_file() return native.internal("procedure/past/private_file") end
-local function writes() return native.internal("procedure/past/writes") end
+local function private_file() return native.internal("procedure/records/private_file") end
+local function writes() return native.internal("procedure/records/writes") end
 
 ---@param path string
 ---@return string

@@ -2,10 +2,10 @@
 -- again just before its next change. So it does with all checks of a block whose state was left in between.
 local native = ...
 
-local doubt = native.internal("procedure/doubt")
+local doubt = native.internal("procedure/questions/doubt")
 local frames = native.internal("procedure/frame")
 local lanes = native.internal("procedure/lanes")
-local planned = native.internal("procedure/planned")
+local planned = native.internal("procedure/plans/planned")
 local run = native.internal("procedure/run")
 local text = native.internal("front/text")
 local waiting = native.internal("waiting")
@@ -103,7 +103,7 @@ end
 ---@param record table  native.step_state
 function checks.add_wait(step, record)
   add { path = step.path, noun = "condition", passed = record.ended, frame = step.frame, timeout = step.options.timeout,
-    every = step.options.every, ask = function() return native.internal("procedure/step").ask(step, "done") end }
+    every = step.options.every, ask = function() return native.internal("procedure/steps/step").ask(step, "done") end }
 end
 
 ---@param path string
@@ -218,7 +218,7 @@ local function outdated_checks(block)
   end))
 end
 
---- Compares the finished ready steps with their targets; ensure/first_comparison.lua sets it while it has some.
+--- Compares the finished ready steps with their targets; ensure/resume/first_comparison.lua sets it while it has some.
 ---@type fun()?
 checks.compare_ready_steps = nil
 
@@ -248,7 +248,7 @@ end
 --- Call it before a manual task is ordered. With its answer on the command line, the person has already done it.
 ---@param path string
 function checks.before_task(path)
-  if not native.internal("procedure/answers").given(path) then before_change(frames.current().block) end
+  if not native.internal("procedure/questions/answers").given(path) then before_change(frames.current().block) end
 end
 
 return checks

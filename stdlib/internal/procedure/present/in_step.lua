@@ -3,10 +3,10 @@
 local native = ...
 
 local frames = native.internal("procedure/frame")
-local planned = native.internal("procedure/planned")
-local recorded = native.internal("procedure/recorded")
+local planned = native.internal("procedure/plans/planned")
+local recorded = native.internal("procedure/steps/recorded")
 local run = native.internal("procedure/run")
-local steps = native.internal("procedure/step")
+local steps = native.internal("procedure/steps/step")
 local waiting = native.internal("waiting")
 
 local in_step = {}
@@ -18,7 +18,7 @@ local visits = {}
 --- True if a finished change follows, and the function does not get its recorded reads.
 ---@return boolean
 local function is_passed()
-  return run.mode ~= "plan" and native.internal("procedure/calls").is_in_past() and not native.is_replaying()
+  return run.mode ~= "plan" and native.internal("procedure/past/calls").is_in_past() and not native.is_replaying()
 end
 
 --- A function that starts afresh meets a precondition that its own changes may have made false. That of a loop is for
@@ -71,7 +71,7 @@ function in_step.wait(name, options)
     holds, seen, value = frames.scoped({ read_only = true }, options.done, { attempt = 0, in_doubt = false })
     return recorded.boolean_answer("the wait", name, holds, seen)
   end
-  if native.is_plan() and not (run.resume_plan and native.internal("procedure/calls").is_in_past()) then
+  if native.is_plan() and not (run.resume_plan and native.internal("procedure/past/calls").is_in_past()) then
     if not visits[path] then planned.describe_check("wait", path, options.title or name, frame) end
     visits[path] = 1
     return steps.new_result(path, false, nil, native.unknown(('value of the wait "%s"'):format(path)))

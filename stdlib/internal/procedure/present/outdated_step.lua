@@ -3,10 +3,10 @@
 local native = ...
 
 local checks = native.internal("procedure/present/checks")
-local doubt = native.internal("procedure/doubt")
-local steps = native.internal("procedure/step")
+local doubt = native.internal("procedure/questions/doubt")
+local steps = native.internal("procedure/steps/step")
 local text = native.internal("front/text")
-local undo_order = native.internal("procedure/undo_order")
+local undo_order = native.internal("procedure/records/undo_order")
 
 --- The first later step or manual task that has sent a change. Those of other hosts outside the block do not count.
 ---@param record table  native.step_state

@@ -2,11 +2,11 @@
 -- step: "if the directory is missing, create it and migrate" now finds the directory.
 local native = ...
 
-local doubt = native.internal("procedure/doubt")
+local doubt = native.internal("procedure/questions/doubt")
 local frames = native.internal("procedure/frame")
 local lanes = native.internal("procedure/lanes")
 local run = native.internal("procedure/run")
-local skips = native.internal("procedure/skips")
+local skips = native.internal("procedure/questions/skips")
 local text = native.internal("front/text")
 
 local unreached = {}

@@ -135,9 +135,9 @@ return function(socket)
   context.on_load("procedure/main", report_ending)
   native.internal("test/recording/older_calls").install(link.setup.unmarked)
   if link.setup.texts then native.internal("test/recording/file_texts").replay(link.setup.texts) end
-  context.on_load("procedure/doubt", answer_added_questions)
-  context.on_load("procedure/past/reads", function(reads) reads.delete = function() end end)
-  if link.setup.decides_doubts then context.on_load("procedure/doubt", ask_test_in_doubt) end
+  context.on_load("procedure/questions/doubt", answer_added_questions)
+  context.on_load("procedure/records/reads", function(reads) reads.delete = function() end end)
+  if link.setup.decides_doubts then context.on_load("procedure/questions/doubt", ask_test_in_doubt) end
   if link.setup.coverage then native.count_lines(true) end
   native.end_seam = function() link.ask("bye", { lines = native.take_line_counts() }) end
 end

@@ -77,7 +77,7 @@ function Engine:inspect(container)
   local host = { Binds = container.volumes, NetworkMode = container.network or "default", Memory = container.memory,
     NanoCpus = container.cpus and container.cpus * 1e9, Init = container.init, PortBindings = {},
     RestartPolicy = { Name = policy, MaximumRetryCount = tonumber(count) } }
-  for binding in native.internal("ensure/container_settings").ports(container.ports or {}):gmatch("%S+") do
+  for binding in native.internal("ensure/containers/container_settings").ports(container.ports or {}):gmatch("%S+") do
     local port, ip, outer = binding:match("^(.-)=(.*):(.-)$")
     host.PortBindings[port] = { { HostIp = ip, HostPort = outer } }
   end

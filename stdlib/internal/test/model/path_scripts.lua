@@ -1,5 +1,5 @@
--- What the scripts of stdlib/internal/ensure/path_scripts.lua and of `archive` do, on the model. Each function is named
--- after its script's first argument, gets the others, and returns the output.
+-- What the scripts of stdlib/internal/ensure/paths/path_scripts.lua and of `archive` do, on the model. Each function is
+-- named after its script's first argument, gets the others, and returns the output.
 local native = ...
 
 local accounts = native.internal("test/model/accounts")

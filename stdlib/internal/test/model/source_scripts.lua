@@ -2,9 +2,9 @@
 -- those of path_scripts.lua.
 local native = ...
 
-local archive_scripts = native.internal("ensure/archive_scripts")
+local archive_scripts = native.internal("ensure/archives/archive_scripts")
 local disk = native.internal("test/disk")
-local package_files = native.internal("ensure/package_files")
+local package_files = native.internal("ensure/packages/package_files")
 local values = native.internal("test/values")
 
 ---@type table<string, table<string, fun(script: test.Script, ...: string): string?>>

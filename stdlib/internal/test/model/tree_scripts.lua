@@ -1,11 +1,11 @@
--- What the scripts of stdlib/internal/ensure/tree_scripts.lua do, on the model. The functions are like those of
+-- What the scripts of stdlib/internal/ensure/paths/tree_scripts.lua do, on the model. The functions are like those of
 -- path_scripts.lua.
 local native = ...
 
 local accounts = native.internal("test/model/accounts")
 local archives = native.internal("test/model/archives")
 local path_scripts = native.internal("test/model/path_scripts")
-local states = native.internal("ensure/states")
+local states = native.internal("ensure/paths/states")
 local text = native.internal("front/text")
 
 ---@type table<string, table<string, fun(script: test.Script, ...: string): string?>>

@@ -75,7 +75,7 @@ function FileNotes.new(scrubber, keep)
     self:hide_password_file(path, text)
     return text
   end)
-  context.on_load("ensure/states", function(states)
+  context.on_load("ensure/paths/states", function(states)
     self.digest = states.digest
     function states.digest(state)
       local digest = self.digest(state)

@@ -25,7 +25,7 @@ function file_texts.watch(on_text)
     if native.in_sensitive_step() or context.current().sensitive then return text end
     return on_text(context.current().part .. "\n" .. (path or ""), text, path, old, is_secret)
   end
-  context.on_load("ensure/content", function(content)
+  context.on_load("ensure/content/content", function(content)
     local reveal, goal = content.reveal, content.goal
     function content.reveal(value)
       local text, is_secret = reveal(value)

@@ -221,7 +221,7 @@ local function watch_run()
     if kind == "answer" and fields.by == "terminal" then header.answers[fields.path] = value end
     return record(kind, fields, value, ...)
   end
-  context.on_load("procedure/answers", function(answers)
+  context.on_load("procedure/questions/answers", function(answers)
     local given = answers.given
     answers.given = function(path)
       local answer, by = given(path)
@@ -229,7 +229,7 @@ local function watch_run()
       return answer, by
     end
   end)
-  context.on_load("procedure/generated_secret", function(generated)
+  context.on_load("procedure/steps/generated_secret", function(generated)
     local secret_of = generated.secret_of
     generated.secret_of = function(value, path)
       header.secrets["generated " .. path] = scrubber:add(value)

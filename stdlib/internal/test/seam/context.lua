@@ -80,7 +80,7 @@ local function as_part(module, field)
   end
 end
 
-context.on_load("procedure/step", function(steps)
+context.on_load("procedure/steps/step", function(steps)
   as_part(steps, "without_hooks")
   as_part(steps, "of_block")
   -- For a site's hooks, the goal is checked before the step begins.
@@ -98,7 +98,7 @@ context.on_load("procedure/frame", function(frames)
     return scoped(change, ...)
   end
 end)
-context.on_load("procedure/recorded", function(recorded)
+context.on_load("procedure/steps/recorded", function(recorded)
   as_part(recorded, "fact")
   as_part(recorded, "require")
   local guard = recorded.guard
@@ -111,7 +111,7 @@ context.on_load("edit", function(edit)
     return context.with({ sensitive = options.sensitive or nil }, apply, at, path, change, options)
   end
 end)
-context.on_load("ensure/difference", function(difference)
+context.on_load("ensure/resume/difference", function(difference)
   local probe = difference.probe
   difference.probe = function(...) return context.with({ is_comparison = true }, probe, ...) end
 end)
@@ -125,7 +125,7 @@ context.on_load("procedure/present/checks", function(checks)
     return context.with({ is_comparison = true, part = path, in_group = false }, look, path, ...)
   end
 end)
-context.on_load("procedure/notifications", function(notifications)
+context.on_load("procedure/start/notifications", function(notifications)
   for _, name in ipairs { "start", "finish" } do
     local notify = notifications[name]
     notifications[name] = function(...) return context.with({ is_notification = true }, notify, ...) end

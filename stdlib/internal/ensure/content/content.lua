@@ -1,0 +1,145 @@
+-- Goals for the content of a file: a whole new content, or an edit of its text.
+local native = ...
+
+local path_goal = native.internal("ensure/paths/path")
+local probe = native.internal("ensure/paths/probe")
+local scripts = native.internal("ensure/paths/path_scripts")
+local states = native.internal("ensure/paths/states")
+
+local content = {}
+
+local LARGEST_EDIT = 16 * 1024 * 1024
+local BOM = "\239\187\191"
+
+--- A text or a secret of the script.
+---@param value any
+---@return string text
+---@return boolean is_secret
+function content.reveal(value)
+  local secret = native.reveal(value)
+  if not secret then native.check_filled_in(value) end
+  return secret or value, secret ~= nil
+end
+
+---@param text string
+---@param is_secret boolean?
+---@return ensure.Wanted
+function content.of(text, is_secret)
+  return { type = "file", content = text, detail = native.sha256(text), is_secret = is_secret or nil }
+end
+
+---@param target ensure.Target
+---@param path string
+---@param options table
+---@param make fun(state: ensure.State, refuse: fun(reason: string), step: ensure.Step?): ensure.Wanted
+---@param own { limit: integer?, what: string?, script: string? }?  parts of the ensure.PathSpec
+---@return ensure.Goal
+function content.goal(target, path, options, make, own)
+  own = own or {}
+  if options.validate and not table.concat(options.validate, " "):find("%s", 1, true) then
+    target:fail("usage.argument", "write " .. path, '`validate` needs "%s" for the new file: { "visudo", "-cf", "%s" }')
+  end
+  local has_warned = false
+  return path_goal(target, path, options, { what = own.what or ("write " .. path), follow = true,
+    script = own.script or scripts.FILE, limit = own.limit or states.SMALL,
+    want = function(state, refuse, _, step)
+      if state.type ~= "file" and state.type ~= "absent" then refuse("it is " .. states.text(state)) end
+      local wanted = make(state, refuse, step)
+      wanted.needs_privacy = not options.mode and wanted.detail ~= state.detail and (wanted.is_secret
+        or wanted.content and native.internal("secrets/classifier").has_private_key(wanted.content))
+      if wanted.needs_privacy and tonumber(state.mode or 0) % 10 >= 4 and not has_warned then
+        has_warned = true
+        native.warn(path .. ' gets a secret and stays world-readable; set `mode`, such as "0600"')
+      end
+      wanted.args = wanted.args or {}
+      for _, word in ipairs(options.validate and { "validate", unpack(options.validate) } or {}) do
+        table.insert(wanted.args, word)
+      end
+      return wanted
+    end })
+end
+
+---@param target ensure.Target
+---@param path string
+---@param options table
+---@param is_secret boolean  the edit adds a secret
+---@param edit fun(text: string, refuse: fun(reason: string)): string
+---@return ensure.Goal
+function content.edit_goal(target, path, options, is_secret, edit)
+  local goal = content.goal(target, path, options, function(state, refuse)
+    if state.type == "absent" and options.absent then return { type = "absent" } end
+    if state.type == "absent" and not options.create then refuse("it does not exist; `create = true` creates it") end
+    if state.type == "file" and not state.content then refuse("it is larger than 16MiB, the limit for edits") end
+    local text = state.content or ""
+    if text:find("\0", 1, true) then refuse("it contains NUL bytes, so it is binary or UTF-16; convert it to UTF-8") end
+    return content.of(edit(text, refuse), is_secret)
+  end, { limit = LARGEST_EDIT })
+  goal.is_edit, goal.edit = true, edit
+  function goal.read_text()
+    return probe.path(target, path, { follow = true, limit = LARGEST_EDIT, timeout = options.timeout }).state.content
+  end
+  local undo, is_undone = goal.undo, goal.is_undone
+  ---@cast undo function
+  ---@cast is_undone function
+  local function after_skip(action, step)
+    return native.internal("procedure/questions/skips").has_skipped_undos()
+      and native.internal("ensure/paths/shared_file")[action](
+      { target = target, goal = goal, options = options, is_secret = is_secret, limit = LARGEST_EDIT, apply = edit },
+      step)
+  end
+  function goal.undo(step)
+    if not after_skip("revert", step) then undo(step) end
+  end
+  function goal.is_undone(step)
+    if after_skip("is_reverted", step) then return true end
+    return is_undone(step)
+  end
+  return goal
+end
+
+---@class ensure.Lines
+---@field lines string[]  without line endings
+---@field splice fun(first: integer, last: integer, new: string[])  replaces lines; last = first - 1 inserts
+---@field text fun(): string
+
+--- Splits a text for an edit. The BOM and all line endings are kept; new lines end like the first one.
+---@param text string
+---@return ensure.Lines
+function content.lines(text)
+  local bom = text:sub(1, 3) == BOM and BOM or ""
+  local lines, parts, at = {}, {}, #bom + 1
+  while at <= #text do
+    local stop = text:find("\n", at, true) or #text
+    local whole = text:sub(at, stop)
+    parts[#parts + 1] = whole
+    lines[#lines + 1] = whole:sub(1, whole:sub(-2) == "\r\n" and -3 or whole:sub(-1) == "\n" and -2 or -1)
+    at = stop + 1
+  end
+  local newline = parts[1] and parts[1]:sub(-2) == "\r\n" and "\r\n" or "\n"
+  local function splice(first, last, new)
+    if #new == last - first + 1 and table.concat(new, "\n") == table.concat(lines, "\n", first, last) then return end
+    if first > #lines and #lines > 0 and parts[#lines] == lines[#lines] then
+      parts[#lines] = parts[#lines] .. newline
+    end
+    for i = first, last do parts[i] = "" end
+    if #new > 0 then parts[first] = table.concat(new, newline) .. newline .. (parts[first] or "") end
+  end
+  return { lines = lines, splice = splice, text = function() return bom .. table.concat(parts) end }
+end
+
+--- The position of a new line, by the options `after` and `before`.
+---@param lines string[]
+---@param options table
+---@param refuse fun(reason: string)
+---@return integer
+function content.insertion_point(lines, options, refuse)
+  if options.after and options.before then refuse("give only one of `after` and `before`") end
+  local pattern, position = options.after or options.before, nil
+  if not pattern then return #lines + 1 end
+  for i, line in ipairs(lines) do
+    if line:find(pattern) then position = options.after and i + 1 or position or i end
+  end
+  return position or refuse("no line matches the Lua pattern " .. native.describe(pattern))
+end
+
+return content

@@ -1,0 +1,35 @@
+-- The check for later runs knows only the subjects that the run has reached. So a resume checks each further ready
+-- step before its change.
+local native = ...
+
+local footprint = native.internal("history/footprint")
+local records = native.internal("ensure/resume/record")
+local run = native.internal("procedure/run")
+local text = native.internal("front/text")
+
+---@type history.Obstacle[]?
+local later_runs
+
+--- Ends the whole run if a later one has changed a subject of the step. Call it after the step's record is written.
+---@param ready ensure.Ready
+return function(ready)
+  if run.options.ignore_later_runs or run.shard or native.is_plan() then return end
+  local folder = native.run_folder()
+  later_runs = later_runs or native.internal("history/obstacles")(folder, { rolls_back = false, with_all = true })
+  if not later_runs[1] then return end
+  local own = footprint.of_ready_step { subjects = ready.subjects, left = records.read(ready.step.path) }
+  for _, later in ipairs(later_runs) do
+    local change = later.overlap and later.overlap:on_subjects(own, false)[1]
+    if change then
+      local message = text.join("\n", ('the step "%s" would overwrite a change of the later run %s: %s'):format(
+        ready.step.path, later.id, native.printable(native.internal("history/run").without_checksums(change.call))),
+        "Check that change and add --ignore-later-runs, or abandon this run")
+      -- An error would be caught by ctx:try, or counted as one failed item.
+      run.aborted = native.new_stop("procedure.aborted", message)
+      run.aborted.failure = native.new_error("procedure.refused", message,
+        { detail = { later_runs = { later.id }, blocks_resume = true } })
+      run.aborted.is_refusal = true
+      error(run.aborted, 0)
+    end
+  end
+end

@@ -1,0 +1,377 @@
+-- Runs the function of an `api = 2` step. It records each call that changes something (call_log.lua). If the function
+-- continues an earlier attempt, it answers the finished calls from the journal, and ends the function as soon as
+-- continuing could be wrong.
+local native = ...
+
+local call_identity = native.internal("procedure/records/call_identity")
+local call_log = native.internal("procedure/records/call_log")
+local call_results = native.internal("procedure/past/call_results")
+local function_reads = native.internal("procedure/past/function_reads")
+local reads = native.internal("procedure/records/reads")
+local run = native.internal("procedure/run")
+local script_state = native.internal("procedure/records/script_state")
+
+local raw_pcall, raw_error = native.pcall, error
+
+local calls = {}
+
+--- Where a function continues.
+---@class procedure.Position
+---@field log procedure.CallLog?
+---@field replays boolean?  the reads before its finished changes get their recorded results
+---@field resends "always"|"if applied"|nil  those before the unfinished change, too
+---@field may_read boolean?  the operator has accepted that it reads the servers before a finished change
+---@field may_differ boolean?  the script was edited, so the unfinished call may be another one
+---@field has_failed boolean?  the attempt that it continues has ended with an error
+---@field fresh procedure.FreshStart?  in place of all these: it starts afresh
+
+--- Why a function cannot continue. Its kind says which answers help:
+---   astray      a fresh start would leave out work
+---   unfinished  live reads leave out or alter the unfinished change
+---   replaced    an edited script has another call in place of a skipped one
+---   rejected    the script fails again because of the result of its last change
+---@class procedure.Hindrance
+---@field text string
+---@field kind "astray"|"unfinished"|"replaced"|"rejected"|nil
+---@field number integer?  of the call
+---@field position procedure.Position?  of the attempt that has met it
+---@field follows_replay boolean?  the function has got a recorded read
+
+---@class procedure.Watch  one run of a function
+---@field path string
+---@field fiber integer
+---@field log procedure.CallLog
+---@field expected integer
+---@field position procedure.Position
+---@field count integer  of its calls so far
+---@field is_unrecorded boolean?  the whole function is repeatable
+---@field fresh procedure.FreshStart?  until it has arrived
+---@field tracker procedure.Tracker?
+---@field in_call boolean?  the calls that a helper makes are not the function's own
+---@field snapshot procedure.Snapshot?  of the callbacks of the current call
+---@field is_in_helper boolean?
+---@field has_sent boolean?
+---@field has_new_input boolean?  it has got an answer that is not from the journal
+---@field is_parallel boolean?
+---@field obstacle procedure.Hindrance?
+---@field has_ended boolean?
+---@field recorder procedure.Recorder?  this and the following fields belong to past/function_reads.lua
+---@field inputs procedure.Inputs?
+---@field temps table<string, any>  the machine of each temporary file that it has from the record
+---@field first_read string?
+---@field last_read string?
+---@field read_count integer
+---@field added_read string?
+---@field has_live_read boolean?
+---@field has_replayed_read boolean?
+local Watch = {}
+Watch.__index = Watch
+
+--- By the path of the step.
+---@type table<string, procedure.Watch?>
+local watches = {}
+
+local NO_CALLS = { calls = {}, finished = 0, expected = 0 }
+
+--- Ends the function with a stop, which no pcall of the script catches.
+---@param obstacle procedure.Hindrance?
+function Watch:stop(obstacle)
+  if self.has_ended then
+    raw_error(native.new_error("procedure.no_value", ('the script uses a result of the step "%s" that the journal does'
+      .. " not have in full. Read that value with ctx:fact, then resume with --edited"):format(self.path)), 0)
+  end
+  self.obstacle = self.obstacle or obstacle
+  raw_error(native.new_stop("procedure.refused", "the function cannot continue: " .. self.obstacle.text), 0)
+end
+
+---@param call procedure.Call
+---@return string
+local function text_of(call) return call.changes[1] and not call.is_helper and call.changes[1].text or call.called end
+
+---@param watch procedure.Watch
+---@param call procedure.Call
+---@param called prelude.Called
+---@return any ...
+local function replay(watch, call, called)
+  local function on_missing()
+    watch:stop { text = ("it uses the result of %s, which the journal %s"):format(text_of(call),
+      call.ending.is_skipped and "does not have" or "has only in part, or masked") }
+  end
+  if call_log.has_succeeded(call) then return call_results.of(call, called, on_missing) end
+  raw_error(call_results.error_of(call) or on_missing(), 0)
+end
+
+--- The outcomes of a helper's changes do not tell that it has ended, nor what it has returned.
+---@param fields table  of the `return` record
+---@param ok boolean
+---@param value any
+---@param second any
+local function record_end_of_helper(fields, ok, value, second)
+  local is_sensitive = native.in_sensitive_step()
+  fields.has_ended, fields.error = true, not ok and native.to_error(value) or nil
+  if fields.error and is_sensitive then
+    fields.error = { code = fields.error.code, message = "***", maybe_applied = fields.error.maybe_applied }
+  end
+  if ok and second == nil and not is_sensitive and raw_pcall(native.plain_data, { value = value }) then
+    native.record_value("return", fields, { value = value }, true)
+  else
+    native.record("return", fields, true)
+  end
+end
+
+---@param watch procedure.Watch
+---@param called prelude.Called
+---@param ok boolean
+---@param ... any
+---@return any ...
+local function after_call(watch, called, ok, ...)
+  local fields = { path = watch.path, number = watch.count, is_fresh = watch.fresh and true,
+    is_pure = watch.snapshot and script_state.is_unchanged(watch.snapshot) }
+  watch.in_call, watch.snapshot = nil, nil
+  if not ok and native.is_stop((...)) then raw_error((...), 0) end
+  if called.is_helper then
+    record_end_of_helper(fields, ok, ...)
+  elseif fields.is_pure ~= nil then
+    native.record("return", fields, true)
+  end
+  if not ok then raw_error((...), 0) end
+  return ...
+end
+
+--- The obstacle of a function that does not make the recorded call with this number; nil: that is harmless.
+---@param watch procedure.Watch
+---@param number integer
+---@param text string
+---@return procedure.Hindrance?
+local function departure(watch, number, text)
+  local earlier = watch.log.calls[number]
+  if watch.position.may_differ and earlier.ending.is_skipped and number == watch.expected then
+    return { text = text, kind = "replaced", number = number }
+  end
+  local is_unfinished = number > watch.log.finished and not call_log.has_succeeded(earlier)
+  if not (is_unfinished and watch.has_live_read and watch.position.replays) then return { text = text } end
+  for _, one in ipairs(earlier.changes) do
+    if one.sent then return { text = text, kind = "unfinished", number = number } end
+  end
+  return number < watch.expected and { text = text } or nil
+end
+
+--- Stops unless the call is the one that the earlier attempt has made at this position, or may be another one.
+---@param watch procedure.Watch
+---@param now procedure.CallIdentity
+---@param arguments table
+local function compare(watch, now, arguments)
+  local earlier = watch.log.calls[watch.count]
+  local is_same = call_identity.is_same(earlier, now)
+  local is_unfinished = watch.count > watch.log.finished and watch.count == watch.expected
+    and not call_log.has_succeeded(earlier)
+  if is_same and is_unfinished and watch.position.resends == "if applied"
+    and not function_reads.has_taken_effect(now.called, arguments) then
+    watch:stop { text = ("it no longer sends %s"):format(text_of(earlier)), kind = "unfinished", number = watch.count }
+  end
+  if is_same or is_unfinished and watch.position.may_differ then return end
+  if is_same == nil then
+    watch:stop { text = text_of(earlier) .. " has masked values, and the key for comparing them is missing here" }
+  end
+  local obstacle = departure(watch, watch.count, ("its call %d was %s, and is now %s"):format(watch.count,
+    text_of(earlier), call_identity.text_of(now.called, arguments)))
+  if obstacle then watch:stop(obstacle) end
+end
+
+---@param watch procedure.Watch
+---@param record table  of the call
+---@param called prelude.Called
+---@param arguments table
+local function compare_fresh_start(watch, record, called, arguments)
+  local options = arguments[arguments.n]
+  local is_repeatable = called.is_repeatable or type(options) == "table" and rawget(options, "repeatable") == true
+  local verdict = watch.fresh:judge(record, arguments, is_repeatable)
+  if verdict == "astray" then watch:stop { text = "it would leave out work", kind = "astray" } end
+  record.is_fresh, record.has_arrived = true, verdict == "arrived" or nil
+  if record.has_arrived then watch.fresh = nil end
+end
+
+--- Calls from several fibers have no order, so the journal only says that there were some.
+---@param watch procedure.Watch
+---@param called prelude.Called
+local function note_parallel_call(watch, called)
+  local is_unfinished = watch.count + 1 == watch.expected and watch.count >= watch.log.finished
+  if watch.count < watch.expected and not (is_unfinished and watch.position.may_differ) then
+    watch:stop { text = "it now makes a change inside a fan-out or a lock" }
+  end
+  if watch.fresh then watch:stop { text = "it would leave out work", kind = "astray" } end
+  if watch.is_parallel then return end
+  watch.is_parallel, watch.count = true, watch.count + 1
+  watch.expected = 0
+  native.append("call", { path = watch.path, number = watch.count, called = called.name, is_parallel = true,
+    replaces_rest = true })
+end
+
+--- From its first change on, the failure of another host does not cut the function in two.
+---@param watch procedure.Watch
+local function before_sending(watch)
+  if not watch.has_sent then native.must_finish(watch.fiber, true) end
+  watch.has_sent, watch.has_new_input = true, true
+  if watch.tracker then watch.tracker:before_change() end
+end
+
+---@param watch procedure.Watch
+---@param record table  of the call
+---@param called prelude.Called
+---@param arguments table
+local function record_call(watch, record, called, arguments)
+  local callbacks = call_identity.callbacks_of(arguments)
+  record.path, record.number, record.after_read = watch.path, watch.count, watch.first_read
+  record.is_helper, record.has_callback = called.is_helper, callbacks[1] and true
+  record.session = call_log.session_of(called.name, arguments)
+  record.replaces_rest = watch.count >= watch.expected and watch.count < #watch.log.calls or nil
+  if watch.recorder then record.inputs = watch.recorder:store() end
+  native.append("call", record)
+  watch.in_call, watch.is_in_helper = true, called.is_helper
+  watch.snapshot = callbacks[1] and script_state.take(callbacks)
+end
+
+---@param watch procedure.Watch
+---@param called prelude.Called
+---@param fn function
+---@param ... any
+---@return any ...
+local function change(watch, called, fn, ...)
+  local arguments = { n = select("#", ...), ... }
+  local record = call_identity.of(called.name, arguments) --[[@as table]]
+  -- The arguments may contain a partial result, whose stop the conversion has swallowed.
+  if watch.obstacle then watch:stop() end
+  function_reads.end_of_inputs(watch)
+  watch.count, record.read_count = watch.count + 1, watch.recorder and watch.read_count
+  if watch.fresh then compare_fresh_start(watch, record, called, arguments) end
+  if watch.count <= watch.expected then compare(watch, record, arguments) end
+  if watch.count <= watch.log.finished then
+    local call = watch.log.calls[watch.count]
+    if watch.recorder then watch.recorder:forget() end
+    local temp = called.name == "Host:temp" and call.changes[1] and call.changes[1].result
+    if type(temp) == "string" then watch.temps[temp] = arguments[1] end
+    return replay(watch, call, called)
+  end
+  if not called.name:find("delete$") then function_reads.check_temps(watch, arguments) end
+  before_sending(watch)
+  record_call(watch, record, called, arguments)
+  return after_call(watch, called, raw_pcall(fn, ...))
+end
+
+---@return boolean
+local function reads_own_files() return (native.reads_own_files or {})[native.fiber()] == true end
+
+---@param called prelude.Called
+---@param fn function
+---@param ... any
+---@return any ...
+local function intercept(called, fn, ...)
+  local watch = called.access ~= "nothing" and watches[native.step_path()]
+  if not watch then return fn(...) end
+  if watch.in_call then
+    -- An edit or a transaction has called its callback by now, and a crash may leave no later record.
+    if called.access == "change" and watch.is_in_helper and script_state.is_unchanged(watch.snapshot) then
+      native.append("return", { path = watch.path, number = watch.count, is_pure = true,
+        is_fresh = watch.fresh and true })
+    end
+    return fn(...)
+  end
+  if watch.obstacle then watch:stop() end
+  if called.access == "read" then
+    if watch.is_unrecorded or watch.is_parallel or reads_own_files() then return fn(...) end
+    return function_reads.read(watch, called.name, fn, ...)
+  end
+  if not watch.is_unrecorded then
+    if not watch.is_parallel and native.fiber() == watch.fiber then return change(watch, called, fn, ...) end
+    note_parallel_call(watch, called)
+  end
+  before_sending(watch)
+  return fn(...)
+end
+
+---@param source "time"|"random"
+---@param value number
+---@return number
+local function on_varying(source, value)
+  local watch = watches[native.step_path()]
+  if not watch or watch.in_call or reads_own_files() then return value end
+  return function_reads.varying(watch, source, value)
+end
+
+--- True while the current function has yet to repeat a finished change.
+---@return boolean
+function calls.is_in_past()
+  local watch = watches[native.step_path()]
+  return watch ~= nil and watch.count < watch.log.finished
+end
+
+--- True if it also gets its recorded reads, so that waiting has no purpose (waiting.lua).
+---@return boolean
+function native.is_replaying() return calls.is_in_past() and watches[native.step_path()].position.replays == true end
+
+--- True for the errors of a question, after which the same function goes further.
+---@param failure any
+---@return boolean
+local function is_of_question(failure)
+  local code = native.to_error(failure).code
+  return code == "answer.needed" or code == "procedure.refused"
+end
+
+--- The reason why a function that has ended like this cannot count as continued.
+---@param watch procedure.Watch
+---@param ok boolean
+---@param value any
+---@return procedure.Hindrance?
+local function obstacle_at_end(watch, ok, value)
+  if watch.obstacle or not ok and native.is_stop(value) then return watch.obstacle end
+  if ok and watch.fresh then return { text = "it would leave out work", kind = "astray" } end
+  if ok and watch.count < watch.expected then
+    local obstacle = departure(watch, watch.count + 1,
+      ("it now returns before %s"):format(text_of(watch.log.calls[watch.count + 1])))
+    return obstacle and obstacle.kind ~= "replaced" and obstacle or nil
+  end
+  if ok or not watch.position.has_failed or watch.has_sent or is_of_question(value) then return nil end
+  local failure, last = native.to_error(value), watch.count == #watch.log.calls and watch.log.calls[watch.count] or nil
+  local is_of_script = failure.code == "script.error" or failure.code == "procedure.failed"
+  if watch.has_new_input and not (is_of_script and call_log.has_accepted_failure(last)) then return nil end
+  return { text = "with the recorded results of its changes it fails again: " .. failure.message,
+    kind = last and is_of_script and not last.session and "rejected" or nil, number = watch.count }
+end
+
+--- Calls fn(...) in the scope of the step. Sets `step.obstacle` and raises if the function cannot continue.
+---@param step table
+---@param position procedure.Position?  nil: from the start
+---@param fn function
+---@param ... any
+---@return any value  nil also for one that the journal has only in part
+function calls.watch(step, position, fn, ...)
+  local is_unrecorded = step.options.repeatable and not position
+  position = position or {}
+  local log = position.log or NO_CALLS
+  local watch = setmetatable({ path = step.path, fiber = native.fiber(), log = log, expected = log.expected,
+    position = position, count = 0, read_count = 0, temps = {}, fresh = position.fresh, tracker = step.tracker,
+    is_unrecorded = is_unrecorded,
+    recorder = run.records_inputs and not is_unrecorded and reads.recorder(step.path) or nil }, Watch)
+  watches[step.path], native.intercept, native.on_varying = watch, intercept, on_varying
+  if log.finished > 0 then native.must_finish(watch.fiber, true) end
+  local ok, value = raw_pcall(fn, ...)
+  watches[step.path] = nil
+  if next(watches) == nil then native.intercept, native.on_varying = nil, nil end
+  step.has_stored_reads = step.has_stored_reads or watch.recorder and watch.recorder.size > 0
+  step.obstacle = obstacle_at_end(watch, ok, value)
+  if step.obstacle then
+    step.obstacle.position, step.obstacle.follows_replay = position, watch.has_replayed_read
+    watch:stop(step.obstacle)
+  end
+  if not ok then
+    watch.has_ended = true
+    raw_error(value, 0)
+  end
+  -- Reading the value as data shows whether it contains a partial result.
+  if log.finished > 0 and value ~= nil then raw_pcall(native.blanked_place, value) end
+  watch.has_ended = true
+  if watch.obstacle then return nil end
+  return value
+end
+
+return calls

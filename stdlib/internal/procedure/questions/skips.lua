@@ -1,0 +1,187 @@
+-- --skip-host and --skip-step: work that the operator leaves out. It stays pending, and the run ends as partial.
+local native = ...
+
+local run = native.internal("procedure/run")
+local frames = native.internal("procedure/frame")
+local replay = native.internal("procedure/past/replay")
+
+local skips = {
+  ---@type table<string, true?>
+  hosts = {},
+  ---@type table<string, true?>  by the path of the step, without "undo: "
+  steps = {},
+  ---@type { path: string, host: string }[]  the items that this process has left out
+  items = {},
+  ---@type table<string, true?>  the paths of the recorded steps in them
+  steps_of_items = {},
+  ---@type table<string, true?>  the paths that were pending when this process began
+  pending_before = {},
+  ---@type table<string, true?>  the paths of the items whose function has returned in an earlier process
+  finished_items = {},
+  has_pending = false,
+}
+
+--- Ends the whole run. An error would be caught by ctx:try, or counted as one failed item.
+---@param message string
+local function refuse(message)
+  run.aborted = native.new_stop("procedure.aborted", message)
+  run.aborted.failure, run.aborted.is_refusal = native.new_error("procedure.refused", message), true
+  error(run.aborted, 0)
+end
+
+---@param reason string  the `forbid_skips` of a procedure
+---@return string
+function skips.forbidden_text(reason) return "the procedure allows no skips: " .. reason .. ". Nothing was skipped" end
+
+--- A `try` records its outcome, so no resume would do the pending work in it.
+---@param frame table?
+---@param is_reopened boolean?  the item has work although the `try` has ended
+---@return string?  the path of the `try`
+local function open_try(frame, is_reopened)
+  while frame and not (frame.caught and (is_reopened or not frame.settled)) do frame = frame.parent end
+  return run.mode == "run" and frame and frame.path or nil
+end
+
+--- Refuses before the first item of a fan-out begins, if one of them must not be skipped.
+---@param list any[]
+function skips.check_items(list)
+  local frame = frames.current()
+  for _, item in ipairs(next(skips.hosts) and list or {}) do
+    local name = native.internal("fan_out").item_name(item)
+    if skips.hosts[name] and frame.forbid_skips then refuse(skips.forbidden_text(frame.forbid_skips)) end
+    local try = skips.hosts[name] and open_try(frame, native.reopened_within(frames.path(name))[1] ~= nil)
+    if try then
+      refuse(('%s cannot be skipped inside the ctx:try "%s", because no resume could do its work later. Repair the'
+        .. " host, or roll back with --skip-host"):format(name, try))
+    end
+  end
+end
+
+local UNDOS_SKIPPED = "undos were skipped"
+
+--- True if undos of this run may run, or have run, in another order than that of their steps.
+---@return boolean
+function skips.has_skipped_undos()
+  return (next(skips.hosts) or next(skips.steps) or native.recorded("fact", UNDOS_SKIPPED)) ~= nil
+end
+
+--- Call it when a rollback continues without an undo, which may then run later.
+function skips.note_changed_order()
+  if native.recorded("fact", UNDOS_SKIPPED) then return end
+  native.append("fact", { path = UNDOS_SKIPPED, value = true }, true)
+end
+
+---@param path string  of an item, or "undo: " and the path of an item or step
+---@param host string?
+function skips.add_pending(path, host)
+  skips.has_pending = true
+  if run.mode == "rollback" then skips.note_changed_order() end
+  native.append("skip", { path = path, host = host, by = native.person() }, true)
+end
+
+---@param path string  of an item
+---@return string
+local function fact_path(path) return path .. "/skipped by the operator" end
+
+--- What the script sees of an item that a process has skipped on its way forward; nil: none has.
+---@param path string
+---@return table?
+function skips.error_of(path)
+  return native.recorded("fact", fact_path(path)) and native.new_error("procedure.skipped", "skipped with --skip-host")
+end
+
+--- A replay does not need an item that was skipped before its first step, and its host may still be down.
+---@param path string
+---@param name string
+---@return boolean
+function skips.leaves_out_item(path, name)
+  return skips.hosts[name] or run.mode == "settle" and skips.pending_before[path]
+    and not native.has_steps_within(path) and not replay.expects_within(path) or false
+end
+
+---@param path string  of an item
+---@return boolean
+local function has_forward_work(path)
+  for _, cleanup in ipairs(native.owed_cleanups()) do
+    if cleanup:sub(1, #path + 1) == path .. "/" then return true end
+  end
+  return native.reopened_within(path)[1] ~= nil
+end
+
+--- Later steps and their undos may need what a finished item has returned or stored. So its function runs on the values
+--- of the journal, with every call to a server refused.
+---@param frame table
+---@param fn function
+---@return boolean has_returned
+---@return any value
+local function replay_offline(frame, fn)
+  if not skips.finished_items[frame.path] or run.mode == "run" and has_forward_work(frame.path) then return false end
+  frame.is_left_out, frame.uses = true, {}
+  local ok, value = native.pcall(frames.scoped, { uses = {} }, fn)
+  frame.is_left_out = nil
+  if not ok and native.is_stop(value) and not frames.is_unwinding(value) then error(value, 0) end
+  return ok and not frame.incomplete, value
+end
+
+--- Runs in the frame of an item. It raises, unless the item was finished and its result is known.
+---@param host string
+---@param fn function  that of the item, with its arguments
+---@return any
+function skips.leave_out_item(host, fn)
+  local frame = frames.current()
+  table.insert(skips.items, { path = frame.path, host = host })
+  native.visit_within(frame.path)
+  for _, step in ipairs(native.recorded_steps(frame.path .. "/")) do
+    skips.steps_of_items[step.path] = true
+    frames.notify_handlers(step.path)
+    replay.reach("step", step.path)
+  end
+  local has_returned, value = replay_offline(frame, fn)
+  if has_returned then return value end
+  if frames.replaying_for_cleanup() then frames.unwind(frame.path) end
+  skips.add_pending(frame.path, host)
+  native.record_value("fact", { path = fact_path(frame.path) }, true)
+  error(skips.error_of(frame.path), 0)
+end
+
+--- Skipping would not help against these errors: the next item or step would have them, too.
+local OF_WHOLE_RUN = { answer = true, usage = true, gate = true, journal = true }
+
+--- True if the inventory shows that the error is from another machine, such as the host's load balancer.
+---@param host string
+---@param target string?  of the error
+---@return boolean
+local function is_other_machine(host, target)
+  local known = target and native.chosen_inventory() and native.internal("inventory/chosen").by_name()[host]
+  return known and target and not (target:find(known.address, 1, true) or target:find(host, 1, true)) or false
+end
+
+--- Records the skips that would go round a failure, so that the last lines and `show` can offer them.
+---@param frame table  in which it happened
+---@param failure any
+---@param step string?  the path of the step whose undo cannot be done
+function skips.offer(frame, failure, step)
+  if native.is_stop(failure) or frame.forbid_skips or open_try(frame, true) then return end
+  local code = native.to_error(failure).code
+  if OF_WHOLE_RUN[code:match("^[^.]*")] then return end
+  local is_down = code:find("%.unreachable$") or code == "ssh.lost"
+  local host = frame.item_host or is_down and frame.item or nil
+  if host and is_down and is_other_machine(host, native.to_error(failure).target) then host = nil end
+  -- The other undos of a host that is down would fail, too.
+  if host and is_down then step = nil end
+  if host or step then native.append("skippable", { host = host, step = step }, true) end
+end
+
+--- Warns of each host that the procedure had no item for.
+function skips.report_unused()
+  local used = {}
+  for _, item in ipairs(skips.items) do used[item.host] = true end
+  for _, host in ipairs(not run.fleet and not run.shard and run.options.skip_hosts or {}) do
+    if not used[host] then
+      native.warn(("--skip-host %s has skipped nothing: the run reached no item of ctx:each or ctx:rolling with this"
+        .. " name"):format(host))
+    end
+  end
+end
+
+return skips

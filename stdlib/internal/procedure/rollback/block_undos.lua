@@ -1,0 +1,222 @@
+-- Puts the undos of a rollback into their ctx:during blocks. It takes one block at a time, also if the run took them in
+-- parallel, and first those that are still in effect. So a rollback never has more hosts out of service than it must.
+local native = ...
+
+local run = native.internal("procedure/run")
+local frames = native.internal("procedure/frame")
+local skips = native.internal("procedure/questions/skips")
+
+local raw_pcall, raw_error = native.pcall, error
+
+local block_undos = {}
+
+--- The blocks that this process has entered for their undos, outer ones first.
+---@type procedure.Block[]
+local entered = {}
+
+--- An undo, or a block with what is inside it.
+---@class procedure.UndoNode
+---@field undo procedure.Undo?
+---@field block procedure.Block?
+---@field nodes procedure.UndoNode[]  in the order of their first undo
+---@field has_undos boolean?
+---@field is_pending boolean?  this block or one inside it is in effect
+
+--- Returns the root of the tree. A block without undos is left when the rollback reaches the time at which it began.
+---@param undos procedure.Undo[]
+---@return procedure.UndoNode
+local function tree_of(undos)
+  local root, by_block = { nodes = {} }, {}
+  local function node_of(block)
+    if not block then return root end
+    if not by_block[block] then
+      by_block[block] = { block = block, nodes = {} }
+      table.insert(node_of(block.outer).nodes, by_block[block])
+    end
+    return by_block[block]
+  end
+  local function mark(block, field)
+    while block do
+      rawset(node_of(block), field, true)
+      block = block.outer
+    end
+  end
+  local pending = {}
+  for _, block in ipairs(run.blocks) do
+    local round = block:open_rounds()[1]
+    local order = round and round.enter.first_begun or 0
+    pending[#pending + 1] = block:is_pending() and { block = block, order = order } or nil
+  end
+  table.sort(pending, function(one, other) return one.order < other.order end)
+  local function add_pending_after(order)
+    while pending[1] and pending[#pending].order > order do mark(table.remove(pending).block, "is_pending") end
+  end
+  for _, undo in ipairs(undos) do
+    add_pending_after(undo.order)
+    table.insert(node_of(undo.frame.block).nodes, { undo = undo, nodes = {} })
+    mark(undo.frame.block, "has_undos")
+  end
+  add_pending_after(-1)
+  return root
+end
+
+---@param node procedure.UndoNode
+---@return string?  the item of a fan-out that it belongs to
+local function item_of(node)
+  local frame = (node.block or node.undo).frame
+  return frame.item_host or frame.item
+end
+
+--- Moves the blocks that are in effect before the work of other hosts. They overtake nothing else, because an undo may
+--- rely on the undos before it.
+---@param nodes procedure.UndoNode[]
+---@return procedure.UndoNode[]
+local function pending_first(nodes)
+  local ordered = {}
+  for _, node in ipairs(nodes) do
+    local position, own = #ordered + 1, node.is_pending and item_of(node)
+    while own and position > 1 do
+      local before = ordered[position - 1]
+      if before.is_pending or (item_of(before) or own) == own then break end
+      position = position - 1
+    end
+    table.insert(ordered, position, node)
+  end
+  return ordered
+end
+
+--- Offers the skips that would go round a failure.
+---@param block procedure.Block
+---@param action fun(block: procedure.Block)
+---@param step string?  the path for --skip-step
+local function attempt(block, action, step)
+  local ok, failure = raw_pcall(action, block)
+  if ok then return end
+  skips.offer(block.frame, failure, step)
+  raw_error(failure, 0)
+end
+
+---@param block procedure.Block
+local function enter(block)
+  local ok, failure = raw_pcall(block.enter, block)
+  if not ok then
+    raw_pcall(frames.shielded, block.stay, block, "its `enter` has not finished")
+    raw_error(failure, 0)
+  end
+  block.has_worked, entered[#entered + 1] = true, block
+  if block:phase() ~= "working" then block:set_phase("undoing") end
+end
+
+--- True if the operator has skipped its `leave`, or that of a block that keeps it in effect.
+---@param block procedure.Block
+---@return boolean
+local function is_skipped(block)
+  if skips.steps[block.leave_path] then return true end
+  for _, inner in ipairs(block.options.on_failure ~= "leave" and run.blocks or {}) do
+    if inner.outer == block and inner:is_pending() and is_skipped(inner) then return true end
+  end
+  return false
+end
+
+---@param block procedure.Block
+local function leave(block)
+  if is_skipped(block) then
+    skips.add_pending("undo: " .. block.leave_path, block.frame.item_host)
+  else
+    attempt(block, block.release, block.leave_path)
+  end
+end
+
+---@param block procedure.Block
+---@param round procedure.Round
+---@return any
+local function value_of(block, round)
+  return (block:result_of(round) or { value = native.unknown("value of `enter`") }).value
+end
+
+--- Returns the functions that plan what `enter` and `leave` do.
+---@param block procedure.Block
+---@return function
+---@return function
+local function planners(block)
+  local block_plan, planned_round = native.internal("procedure/plans/block_plan"), nil
+  local function plan_enter()
+    local half_left = block:half_left_round()
+    if half_left then
+      block_plan.leave(block, half_left.leave_prefix or "", half_left.number, value_of(block, half_left))
+    end
+    -- block_plan.enter asks `active` itself.
+    local round = block:round_to_enter(function() return false end)
+    local result = round and block_plan.enter(block, "undo: ", round)
+    planned_round = result and { number = round, value = result.value }
+  end
+  local function plan_leave()
+    block_plan.verify(block, "undo: ")
+    if is_skipped(block) then return end
+    if planned_round then block_plan.leave(block, "undo: ", planned_round.number, planned_round.value) end
+    for _, round in ipairs(block:open_rounds()) do
+      local is_left = planned_round and (round.number == planned_round.number or not block:takes_value()
+        or round.leave and round.leave.changed)
+      if not is_left then
+        block_plan.leave(block, round.leave_prefix or "undo: ", round.number, value_of(block, round))
+      end
+    end
+  end
+  return plan_enter, plan_leave
+end
+
+--- The entries that enter and leave a block.
+---@param block procedure.Block
+---@param is_inside boolean?  a pause before it would leave a block in effect
+---@return table
+---@return table
+local function entries_of(block, is_inside)
+  local function entry(kind, action, is_within)
+    return { path = "undo: " .. block:step_path(kind, 1), frame = block.frame, enclosure = block.frame.enclosure,
+      block_action = action, is_within_batch = is_within }
+  end
+  local on_enter, on_leave = function() attempt(block, enter) end, function() leave(block) end
+  if native.is_plan() then on_enter, on_leave = planners(block) end
+  return entry("enter", on_enter, is_inside), entry("leave", on_leave, true)
+end
+
+---@param node procedure.UndoNode
+---@param entries table[]
+---@param is_inside boolean
+local function flatten(node, entries, is_inside)
+  local block, first, last = node.block, nil, nil
+  if block then first, last = entries_of(block, is_inside or node.is_pending) end
+  entries[#entries + 1] = node.has_undos and first or nil
+  for _, inner in ipairs(pending_first(node.nodes)) do
+    if inner.undo then
+      inner.undo.is_within_batch = block and true
+      entries[#entries + 1] = inner.undo
+    else
+      flatten(inner, entries, block ~= nil)
+    end
+  end
+  entries[#entries + 1] = block and (node.has_undos or block:is_pending()) and last or nil
+end
+
+--- Returns the undos, and between them entries with a `block_action` that enters or leaves a block.
+---@param undos procedure.Undo[]
+---@return table[]
+function block_undos.arrange(undos)
+  local entries = {}
+  flatten(tree_of(undos), entries, false)
+  return entries
+end
+
+--- After a failed undo: leaves the blocks that this rollback has entered, and in which it has changed nothing. Their
+--- hosts were healthy. A failure here is recorded with its block; the undo's error is the one to report.
+function block_undos.leave_untouched()
+  for i = #entered, 1, -1 do
+    local block = entered[i]
+    if block.has_worked and block:phase() == "undoing" and not block:sent_undos()[1] and not block:pending_inside() then
+      local ok, failure = raw_pcall(block.release, block)
+      if not ok and native.is_stop(failure) then raw_error(failure, 0) end
+    end
+  end
+end
+
+return block_undos

@@ -1,0 +1,432 @@
+-- The state that ctx:during holds, such as a drained host. The journal alone says whether it is in effect:
+--
+--   "NAME (enter)", "NAME (leave)"  steps. A block that is entered again has further rounds: "NAME (enter) (2)". In a
+--                                   rollback their paths begin with "undo: "
+--   "NAME (leave)"                  also a clean-up, which is pending while the state is in effect. So the report, the
+--                                   locks and `opshost cleanup` know it. It has no group, and so reopens no step
+--   "NAME (phase)"                  a fact: how far the body has come
+local native = ...
+
+local run = native.internal("procedure/run")
+local frames = native.internal("procedure/frame")
+local doubt = native.internal("procedure/questions/doubt")
+local enclosures = native.internal("procedure/steps/enclosures")
+local skips = native.internal("procedure/questions/skips")
+local steps = native.internal("procedure/steps/step")
+local text = native.internal("front/text")
+local tracked = native.internal("procedure/past/tracked")
+
+local raw_pcall, raw_error = native.pcall, error
+
+--- entering  the body has not begun
+--- working   the body has begun, and has not returned: its host may be broken
+--- returned  the body has returned; `verify` and `leave` come next
+--- undoing   a rollback has begun the undos of a body that had not failed
+--- released  the state was left, although the body is unfinished or undone
+--- ended     the body has returned, and the state was left
+---@alias procedure.Phase "entering"|"working"|"returned"|"undoing"|"released"|"ended"
+
+---@class procedure.Round
+---@field number integer
+---@field enter table  native.step_state
+---@field leave table?
+---@field enter_prefix string?
+---@field leave_prefix string?
+
+---@class procedure.Block
+---@field name string
+---@field path string
+---@field leave_path string
+---@field options table  DuringOptions
+---@field frame table  around it
+---@field outer procedure.Block?
+---@field stays boolean?  it has failed in this process, and its state is still in effect
+---@field failure any  the error with which its host counts as failed, also if the script catches it
+---@field has_worked boolean?  this process has entered it, or has found the state in effect
+---@field is_planned_unless_so boolean?  in a plan: it is in effect now, which an earlier change may alter
+---@field checks procedure.Check[]  of its body, which an earlier process has passed
+---@field private entering userdata?  a latch for other fibers of its body
+---@field private values table<integer, { value: any }?>  what `enter` has returned in this process, by round
+local Block = {}
+Block.__index = Block
+
+--- In the current frame.
+---@param name string
+---@param options table
+---@return procedure.Block
+function Block.new(name, options)
+  local frame, path = frames.current(), frames.path(name)
+  return setmetatable({ name = name, path = path, leave_path = frames.path(name .. " (leave)"), options = options,
+    frame = frame, outer = frame.block, values = {}, checks = {} }, Block)
+end
+
+--- The name of one of its steps.
+---@param kind "enter"|"verify"|"leave"
+---@param round integer
+---@return string
+function Block:step_name(kind, round)
+  return ("%s (%s)%s"):format(self.name, kind, round > 1 and (" (%d)"):format(round) or "")
+end
+
+---@param kind "enter"|"verify"|"leave"
+---@param round integer
+---@return string
+function Block:step_path(kind, round) return self.path .. self:step_name(kind, round):sub(#self.name + 1) end
+
+---@param kind "enter"|"leave"
+---@param round integer
+---@return table? record
+---@return string? prefix
+function Block:recorded_step(kind, round)
+  for _, prefix in ipairs { "", "undo: " } do
+    local record = native.step_state(prefix .. self:step_path(kind, round))
+    if record then return record, prefix end
+  end
+end
+
+--- Also marks its steps as reached.
+---@return procedure.Round[]
+function Block:rounds()
+  local rounds = {}
+  native.step_state(self:step_path("verify", 1))
+  while true do
+    local round = { number = #rounds + 1 }
+    round.enter, round.enter_prefix = self:recorded_step("enter", round.number)
+    if not round.enter then return rounds end
+    round.leave, round.leave_prefix = self:recorded_step("leave", round.number)
+    rounds[round.number] = round
+  end
+end
+
+--- What `enter` has returned; nil: it has not returned, or the journal could not keep its value.
+---@param round procedure.Round
+---@return { value: any }?
+function Block:result_of(round)
+  return self.values[round.number] or round.enter.finished and round.enter.value or nil
+end
+
+--- The rounds that need their `leave`, latest first. One `leave` is enough for rounds with the same value.
+---@return procedure.Round[]
+function Block:open_rounds()
+  local rounds, open, is_covered = self:rounds(), {}, {}
+  for number = #rounds, 1, -1 do
+    local round = rounds[number]
+    if round.enter.finished or round.enter.changed then
+      local result = self:takes_value() and self:result_of(round)
+      local key = not self:takes_value() and "" or result and native.internal("inputs/digest").unkeyed(result) or round
+      open[#open + 1] = not is_covered[key] and not (round.leave and round.leave.finished) and round or nil
+      is_covered[key] = true
+    end
+  end
+  return open
+end
+
+---@return boolean
+function Block:takes_value()
+  local info = native.get_info(self.options.leave, "u")
+  return info.nparams > 0 or info.isvararg
+end
+
+---@param record integer
+---@return boolean
+function Block:was_left_after(record)
+  for _, round in ipairs(self:rounds()) do
+    if round.leave and round.leave.changed and round.leave.last_change > record then return true end
+  end
+  return false
+end
+
+--- The last record before which time has passed without its state, or that of a block around it; 0: none.
+---@return integer
+---@return procedure.Block?  that block
+function Block:last_gap()
+  local gap, block = 0, nil
+  if self.outer then gap, block = self.outer:last_gap() end
+  for _, round in ipairs(self.has_worked and self.options.recheck and self:rounds() or {}) do
+    local own = math.max(round.number > 1 and round.enter.first_begun or 0,
+      round.leave and round.leave.changed and round.leave.last_change or 0)
+    if own > gap then gap, block = own, self end
+  end
+  return gap, block
+end
+
+--- Restores what the finished rounds of `enter` or `leave` have put in variables, such as the id of a silence.
+---@param kind "enter"|"leave"
+function Block:restore_variables(kind)
+  for _, round in ipairs(self:rounds()) do
+    if round[kind] and (round[kind].finished or kind == "enter" and run.mode == "settle") then
+      frames.restore_variables(round[kind .. "_prefix"] .. self:step_path(kind, round.number),
+        { run = self.options[kind] })
+    end
+  end
+end
+
+---@return procedure.Phase?
+function Block:phase() return (native.recorded("fact", self.path .. " (phase)") or {}).value end
+
+---@param phase procedure.Phase
+function Block:set_phase(phase)
+  if self:phase() ~= phase then native.append("fact", { path = self.path .. " (phase)", value = phase }, true) end
+end
+
+--- True from just before `enter` until after the last `leave`.
+---@return boolean
+function Block:is_pending()
+  local state = native.cleanup_state(self.leave_path)
+  return state ~= nil and state ~= "ran"
+end
+
+---@param state "registered"|"failed"|"ran"
+---@param failure table?
+function Block:record_pending(state, failure)
+  if native.cleanup_state(self.leave_path) == state and not failure then return end
+  native.record("cleanup", { path = self.leave_path, group = self.leave_path, state = state, error = failure },
+    state ~= "registered")
+end
+
+--- Records why the state stays in effect, for the report and `show`.
+---@param reason string
+function Block:stay(reason)
+  if not self:open_rounds()[1] then
+    if self:is_pending() then self:record_pending("ran") end
+    return
+  end
+  self.stays = true
+  local is_in_doubt = (self:open_rounds()[1].leave or {}).changed
+  self:record_pending("failed", native.new_error("procedure.in_effect", ('"%s" %s in effect, because %s')
+    :format(self.name, is_in_doubt and "may still be" or "stays", reason)))
+end
+
+--- Runs one of its steps in the frame around it.
+---@param kind "enter"|"verify"|"leave"
+---@param round integer
+---@param prefix string?  that the step already has
+---@param options table  StepOptions
+function Block:run_step(kind, round, prefix, options)
+  options.prefix = prefix or run.mode == "rollback" and "undo: " or ""
+  for _, name in ipairs { "timeout", "command_timeout", "every", "repeatable", "sensitive" } do
+    options[name] = self.options[name]
+  end
+  local function run_it() frames.inside(self.frame, steps.of_block, self:step_name(kind, round), options) end
+  -- For host/runtime/plan/signed_plan.cpp: a saved plan lists only the first round.
+  local rounds = ("%s%s (rounds)"):format(options.prefix, self:step_path(kind, 1))
+  native.begin_part(rounds)
+  local ok, failure = raw_pcall(enclosures.guarded, run.mode == "rollback" and self.frame.enclosure or nil, run_it)
+  native.end_part(rounds)
+  if not ok then raw_error(failure, 0) end
+end
+
+---@return boolean
+function Block:is_active()
+  local is_active = frames.scoped({ step = false, read_only = true, sensitive = self.options.sensitive },
+    self.options.active)
+  if type(is_active) == "boolean" then return is_active end
+  frames.fail("procedure.not_boolean",
+    ('`active` of "%s" returned %s, not a boolean (a missing return?)'):format(self.path, type(is_active)))
+  return false
+end
+
+--- The round whose `enter` has to run or continue; nil: the state is in effect.
+---@param is_active fun(): boolean
+---@return integer? round
+---@return string? prefix
+function Block:round_to_enter(is_active)
+  local rounds = self:rounds()
+  local last = rounds[#rounds]
+  local is_unfinished = last and not last.enter.finished and not last.leave
+  if not (is_unfinished and last.enter.changed) then
+    local leave = last and last.leave or {}
+    local is_untouched = last and last.enter.finished and not leave.changed and not leave.finished
+    local is_half_left = leave.changed and not leave.finished
+    if self.options.active and not is_half_left and is_active() or not self.options.active and is_untouched then
+      return nil, nil
+    end
+  end
+  if is_unfinished then return last.number, last.enter_prefix end
+  return #rounds + 1, nil
+end
+
+---@param round integer
+---@param prefix string?
+function Block:run_enter(round, prefix)
+  self:run_step("enter", round, prefix, { roots = { run = self.options.enter }, run = function(s)
+    self.values[round] = { value = self.options.enter(s) }
+    -- A value that is no data, such as a handle, matters only to a `leave` that takes it.
+    return self:takes_value() and self.values[round] or {}
+  end })
+end
+
+--- True for an `enter` that was cut off after changes that have all succeeded. It can still return its value.
+---@param round procedure.Round
+---@return boolean
+function Block:can_finish_enter(round)
+  local step = { path = round.enter_prefix .. self:step_path("enter", round.number), api = self.frame.api }
+  if round.enter.finished or round.enter.api ~= 2 or round.leave then return false end
+  local is_finished, is_clear = native.internal("procedure/past/continuation").assess(step)
+  return is_finished and is_clear
+end
+
+---@return procedure.Round?
+function Block:half_left_round()
+  for _, round in ipairs(self:open_rounds()) do
+    if round.leave and round.leave.changed then return round end
+  end
+  return nil
+end
+
+--- One check, without waiting. A host that cannot be checked is not healthy.
+---@return boolean
+function Block:is_healthy_now()
+  if not self.options.verify or self.options.on_failure == "leave" then return true end
+  local ok, is_healthy = raw_pcall(frames.reading, self.options.verify, { attempt = 0, in_doubt = false })
+  if not ok and native.is_stop(is_healthy) then raw_error(is_healthy, 0) end
+  return ok and is_healthy == true
+end
+
+--- Makes the state hold, unless it does.
+function Block:enter()
+  for _, round in ipairs(self:rounds()) do
+    if round.leave then tracked.await_step(round.leave_prefix .. self:step_path("leave", round.number)) end
+  end
+  -- A state that is half left is neither in effect nor ready for another `enter`.
+  local half_left = self:half_left_round()
+  if half_left and self:is_healthy_now() then self:leave_round(half_left) end
+  local round, prefix = self:round_to_enter(function() return self:is_active() end)
+  if round or self:open_rounds()[1] then
+    self:record_pending("registered")
+  else
+    native.warn(('"%s" is already in effect, and not by this run, so it stays in effect afterwards'):format(self.path))
+  end
+  if round then self:run_enter(round, prefix) end
+end
+
+--- Call it before a step of the body makes a change. It enters the blocks around it too, each once in a process.
+function Block:begin_work()
+  while self.entering do native.wait_latch(self.entering, ('"%s" to be entered'):format(self.path)) end
+  if self.has_worked then return end
+  if run.dropped and self:phase() == "ended" then
+    native.internal("procedure/present/dropped_check").before_reentry(self)
+  end
+  if self.outer then self.outer:begin_work() end
+  if self.entering or self.has_worked then return self:begin_work() end
+  local latch = native.latch()
+  self.entering = latch
+  if self:phase() ~= "working" then self:set_phase("entering") end
+  local ok, failure = raw_pcall(self.enter, self)
+  self.entering, self.has_worked = nil, ok or nil
+  native.open_latch(latch)
+  if not ok then raw_error(failure, 0) end
+  self:set_phase("working")
+end
+
+--- Waits until the health check passes, if there is one.
+function Block:verify()
+  local is_undone = run.mode == "rollback" or native.rolling_back()
+  local check = is_undone and self.options.verify_undo or self.options.verify
+  if not check then return end
+  self:run_step("verify", 1, nil,
+    { done = check, run = function() end, is_wait = true, reuses_verify = not self.options.verify_undo })
+end
+
+--- Asks a question about the block that --in-doubt answers, and raises for "stop".
+---@param question string
+---@param answer string
+---@param meaning string
+function Block:ask(question, answer, meaning)
+  local step = { path = self.leave_path, is_taken_on = run.resuming, is_block = true }
+  if doubt.choose(step, { text = question, choices = { answer, "stop" },
+    meanings = { [answer] = meaning, stop = "keep it in effect" } }) == "stop" then
+    frames.fail("procedure.refused", ('"%s" stays in effect, because the answer was to stop'):format(self.path))
+  end
+end
+
+---@param round procedure.Round
+---@param is_unguarded boolean?
+function Block:leave_round(round, is_unguarded)
+  if self:takes_value() and self:can_finish_enter(round) then self:run_enter(round.number, round.enter_prefix) end
+  local result, leave = self:result_of(round), self.options.leave
+  if not result and self.options.find_value then
+    leave = function(_, s) self.options.leave(self.options.find_value(s), s) end
+  elseif not result and self:takes_value() then
+    self:ask(('`leave` of "%s" needs the value of `enter`, which the journal does not have. `enter` sent:\n%s')
+      :format(self.path, native.attempt_text(round.enter_prefix .. self:step_path("enter", round.number))),
+      "skip-rest", "you have left that state by hand, or it was never entered")
+    leave = function(_, _) end
+  end
+  self:run_step("leave", round.number, round.leave_prefix, { is_unguarded = is_unguarded,
+    roots = { run = self.options.leave },
+    run = function(s) leave((result or {}).value, s) end })
+end
+
+--- Raises while a command of the body or of `enter` may be running.
+function Block:check_commands_ended()
+  local command = tracked.may_run_within(self.path, { "clean-up: ", "undo: " })
+  for _, round in ipairs(self:rounds()) do
+    command = command or tracked.may_run_in(round.enter_prefix .. self:step_path("enter", round.number))
+  end
+  if not command then return end
+  self:stay(tracked.reason(command))
+  raw_error(command.failure, 0)
+end
+
+--- Calls `leave` for each round that needs it.
+---@param is_unguarded boolean?  after a failure, as for a clean-up
+function Block:leave(is_unguarded)
+  for _, round in ipairs(self:open_rounds()) do self:leave_round(round, is_unguarded) end
+  if self:is_pending() then self:record_pending("ran") end
+  self.has_worked, self.stays = nil, nil
+end
+
+--- A clean-up or a block inside it that is pending, and so keeps it in effect: a stopped service, for example. Skipped
+--- hosts do not count, and nothing keeps a block with on_failure = "leave".
+---@return string?  its path
+function Block:pending_inside()
+  for _, path in ipairs(self.options.on_failure ~= "leave" and native.owed_cleanups() or {}) do
+    local is_inside = text.starts(path, self.path .. "/")
+    for _, item in ipairs(skips.items) do is_inside = is_inside and not text.starts(path, item.path .. "/") end
+    if is_inside then return path end
+  end
+  return nil
+end
+
+--- Raises if the work inside it has not ended.
+function Block:check_may_leave()
+  self:check_commands_ended()
+  local pending = self:pending_inside()
+  if not pending then return end
+  local reason = ('"%s" inside it is pending'):format(pending)
+  self:stay(reason)
+  frames.fail("procedure.in_effect", ('"%s" cannot be left, because %s'):format(self.path, reason))
+end
+
+--- The undos of its body that have sent a change.
+---@return table[]  of native.recorded_steps
+function Block:sent_undos()
+  return text.map(native.recorded_steps("undo: " .. self.path .. "/"), function(undo)
+    return undo.changed and not undo.is_of_block and undo
+  end)
+end
+
+--- Leaves the state in a rollback or in `opshost cleanup`, if the host is known to be healthy.
+function Block:release()
+  local phase, is_open = self:phase(), self:open_rounds()[1] ~= nil
+  if not is_open and not self.has_worked then return self:leave() end
+  self:check_may_leave()
+  local has_failed = phase == "working" or phase == "undoing" and run.mode ~= "rollback"
+    or text.find(self:sent_undos(), false, "finished") ~= nil
+  local is_always_left = self.options.on_failure == "leave"
+  if not is_always_left or self.has_worked then
+    local ok, failure = raw_pcall(self.verify, self)
+    if not ok and not is_always_left then frames.shielded(self.stay, self, "its `verify` has not passed") end
+    if not ok and is_always_left and not native.is_stop(failure) then self:leave() end
+    if not ok then raw_error(failure, 0) end
+  end
+  if is_open and has_failed and not is_always_left and not self.options.verify and not self.options.verify_undo then
+    self:ask(('The work inside "%s" has failed or was interrupted, and the block has no `verify` that could show'
+      .. " whether it is safe to leave.\n"):format(self.path), "continue", "you have checked it: run `leave`")
+  end
+  self:leave()
+  self:set_phase(phase == "returned" and run.mode ~= "rollback" and "ended" or "released")
+end
+
+return Block

@@ -1,0 +1,164 @@
+-- ctx:cleanup: runs at the end of its group, also after a failure; owed until it succeeds.
+local native = ...
+
+local run = native.internal("procedure/run")
+local frames = native.internal("procedure/frame")
+local planned = native.internal("procedure/plans/planned")
+local replay = native.internal("procedure/past/replay")
+local tracked = native.internal("procedure/past/tracked")
+
+local raw_pcall = native.pcall
+
+local cleanup = {}
+
+local DEFAULT_TIMEOUT = 60
+
+--- path of a step -> the clean-up that was registered right before it, and so probably reverts it
+---@type table<string, string?>
+local cleanup_before = {}
+
+--- Call it for each step that the procedure reaches.
+---@param path string
+function cleanup.note_step(path)
+  local frame = frames.current()
+  cleanup_before[path], frame.last_cleanup = frame.last_cleanup, nil
+end
+
+---@param path string  of a step
+---@return string?  the path of the clean-up that was registered right before it
+function cleanup.before(path) return cleanup_before[path] end
+
+--- True if the clean-up that was registered right before this step has sent a change.
+---@param path string  of the step
+---@return boolean
+local function has_reverted(path)
+  local record = cleanup_before[path] and native.step_state("clean-up: " .. cleanup_before[path])
+  return record and record.changed or false
+end
+
+--- A clean-up runs before the rollback. So the undos of the steps after a stop, for example, find a running service.
+---@param undos procedure.Undo[]  in their order
+function cleanup.warn_of_undos(undos)
+  for position, undo in ipairs(undos) do
+    local step = undo.path:sub(#"undo: " + 1)
+    local path = cleanup_before[step]
+    local prefix, exposed = "undo: " .. (undo.frame.path == "" and "" or undo.frame.path .. "/"), nil
+    for i = 1, has_reverted(step) and position - 1 or 0 do
+      local later = undos[i]
+      if later.path:sub(1, #prefix) == prefix then
+        -- A script with a handler restarts its service itself.
+        if later.options.is_handler then return end
+        exposed = exposed or later.path
+      end
+    end
+    if exposed then
+      return native.warn(('the clean-up "%s" has already run. If it has reverted the step "%s", then "%s" runs without'
+        .. " the effect of that step. A service that runs again would keep the new configuration: restart it after"
+        .. " the rollback, or use ctx:handler"):format(path, step, exposed))
+    end
+  end
+end
+
+function cleanup.register(name, fn, options)
+  local frame = frames.current()
+  local path = frames.path(name)
+  frames.refuse_in_read_only("the clean-up", path)
+  local is_of_coordinator = run.fleet and run.mode ~= "plan"
+  if run.shardable and not is_of_coordinator then run.shardable.check_place("the clean-up", path) end
+  frames.claim("cleanup", path)
+  replay.reach("cleanup", path)
+  if frame.is_left_out then return end
+  frame.last_cleanup = path
+  local state = run.mode ~= "plan" and native.cleanup_state(path) or nil
+  -- It ran already. If its group or a `try` around it had ended, it is done. Otherwise the group continues now, and the
+  -- clean-up is owed again.
+  local has_ended = run.mode ~= "run" or frame.settled and not frame.settled.is_reopened
+  if state == "ran" and (has_ended or native.group_ended(frame.path)) then return end
+  if state == nil and replay.skips(path) then return end
+  if state then tracked.await_step("clean-up: " .. path) end
+  if run.mode ~= "plan" and (state == nil or state == "ran") then
+    native.record("cleanup", { path = path, group = frame.path, state = "registered" })
+  end
+  frame.cleanups = frame.cleanups or {}
+  frame.cleanups[#frame.cleanups + 1] = { path = path, name = name, fn = fn, timeout = options.timeout,
+    title = options.title, no_return = frames.no_return() }
+end
+
+local function after_deadline(id, ok, failure)
+  native.deadline_end()
+  if not ok and native.is_stop(failure) and native.stop_scope(failure) == id then failure = native.as_error(failure) end
+  return ok, failure
+end
+
+local function run_one(frame, entry)
+  local step = "clean-up: " .. entry.path
+  native.append("step", { path = step, parts = frames.parts(frame, entry.path), no_return = entry.no_return })
+  native.append("attempt", { path = step })
+  native.push_scope { unguarded = true, step = { path = step, only_repeatable = true,
+    command_timeout = entry.timeout > DEFAULT_TIMEOUT and entry.timeout or nil } }
+  local ok, failure = after_deadline(native.deadline_begin(entry.timeout), raw_pcall(entry.fn))
+  native.pop_scope()
+  local problem = not ok and native.to_error(failure) or nil
+  native.append("end", { path = step, state = ok and "done" or "failed", error = problem })
+  native.record("cleanup",
+    { path = entry.path, group = frame.path, state = ok and "ran" or "failed", error = problem }, true)
+  if not ok then run.failed_cleanup = run.failed_cleanup or { path = entry.path, error = problem } end
+end
+
+-- A failed clean-up is owed, and the run continues, so the plan continues, too.
+local function plan_one(frame, entry)
+  local step = "clean-up: " .. entry.path
+  native.internal("plan/notes").steps[step] = { title = entry.title and "clean-up: " .. entry.title }
+  planned.describe_step(step, "clean-up: " .. entry.name, frame, false)
+  local _, _, _, ok, failure = planned.watch({ step = { path = step, only_repeatable = true }, unguarded = true },
+    function() return after_deadline(native.deadline_begin(entry.timeout), raw_pcall(entry.fn)) end)
+  if ok then return end
+  if native.is_stop(failure) and not planned.is_unknown(failure) then error(failure, 0) end
+  if not native.is_stop(failure) then
+    failure = native.to_error(failure)
+    native.internal("plan/certain").note_cleanup(step, failure)
+  end
+  native.plan_unknown(step, failure)
+end
+
+--- Lists the changes of all clean-ups at the end of their group.
+function cleanup.plan_all(frame)
+  for i = #frame.cleanups, 1, -1 do plan_one(frame, frame.cleanups[i]) end
+  if not run.resume_plan then return end
+  -- A block around them is left only if they are not pending.
+  native.record("group", { path = frame.path })
+  for _, entry in ipairs(frame.cleanups) do
+    native.record("cleanup", { path = entry.path, group = frame.path, state = "ran" })
+  end
+end
+
+--- True if the clean-ups of the frame stay pending, because a variable is lost or a command may be running.
+---@param frame table
+---@return boolean
+function cleanup.has_to_wait(frame)
+  if run.confirm_variables then return true end
+  local command = frames.shielded(tracked.may_run_within, frame.path, { "clean-up: ", "undo: " })
+  if not command then return false end
+  local paths = {}
+  for i, entry in ipairs(frame.cleanups) do paths[i] = '"' .. entry.path .. '"' end
+  local way_on = ". If the host is gone for good, `opshost cleanup RUN --in-doubt skip` does not wait for it"
+  native.warn(("the clean-up %s stays pending, because %s%s"):format(table.concat(paths, ", "),
+    tracked.reason(command), command.is_running and "" or way_on))
+  return true
+end
+
+--- Runs the clean-ups, latest first. A stop waits for them. A failed one is owed, and the others still run.
+function cleanup.run_all(frame)
+  native.shield()
+  for i = #frame.cleanups, 1, -1 do
+    local ok, failure = raw_pcall(run_one, frame, frame.cleanups[i])
+    -- The journal itself failed: the remaining clean-ups are owed.
+    if not ok then
+      run.failed_cleanup = run.failed_cleanup or { path = frame.cleanups[i].path, error = native.to_error(failure) }
+      break
+    end
+  end
+  native.unshield()
+end
+
+return cleanup

@@ -1,0 +1,46 @@
+-- A failure that the script catches can leave out a handler whose body has made changes. No later run finds these
+-- changes to make, so the handler stays due: this run names it, and so does the next one (earlier_run.lua).
+local native = ...
+
+local handlers = native.internal("procedure/steps/handler")
+local run = native.internal("procedure/run")
+local text = native.internal("front/text")
+
+local due_handlers = {}
+
+--- history/run.lua and host/cli/run/failure_report.cpp read the facts that begin so. Each shard has its own.
+local FACT = "handlers left due"
+--- This file in a run's folder spares later runs from reading the journals of all finished runs.
+local MARKER = "/due-handlers"
+
+---@return string[]
+local function find()
+  local has_ended, due = {}, {}
+  for _, handler in ipairs(run.handlers) do has_ended[handler.path] = handler.has_ended end
+  for _, step in ipairs(native.recorded_steps("")) do
+    for _, path in ipairs(step.changed and step.handlers or {}) do
+      local round = not has_ended[path] and (handlers.last_round(path) or {})
+      if round and not (round.finished and round.ended > native.step_state(step.path).last_change) then
+        due[path] = true
+      end
+    end
+  end
+  return text.keys(due)
+end
+
+--- Call it when the run is done.
+function due_handlers.report()
+  local folder, due = native.run_folder(), find()
+  if not due[1] then return end
+  native.record_value("fact", { path = text.join(" in ", FACT, run.shard and folder.id) }, due, true)
+  local failure = native.put_file(folder.path .. MARKER, "", tonumber("644", 8), true)
+  native.warn(("these handlers are still due, because the script has continued after a failure in them or in their"
+    .. " bodies. Do their work by hand: %s%s"):format(table.concat(due, ", "),
+    failure and ". The next run cannot repeat this warning: " .. failure or ""))
+end
+
+---@param folder { path: string }
+---@return boolean
+function due_handlers.is_marked(folder) return native.path_exists(folder.path .. MARKER) end
+
+return due_handlers

@@ -1,0 +1,180 @@
+-- ctx:during: a state that holds while a block of steps runs. block.lua has the state, block_undos.lua the rollback.
+local native = ...
+
+local run = native.internal("procedure/run")
+local frames = native.internal("procedure/frame")
+local Block = native.internal("procedure/steps/block")
+local person = native.internal("procedure/questions/person")
+local planned = native.internal("procedure/plans/planned")
+local replay = native.internal("procedure/past/replay")
+local steps = native.internal("procedure/steps/step")
+local waiting = native.internal("waiting")
+
+local raw_pcall, raw_error = native.pcall, error
+
+---@param block procedure.Block
+---@param body function
+---@return boolean ok
+---@return any value  or the failure
+local function call_body(block, body)
+  local ok, value = raw_pcall(frames.within, block.name, body, { block = block })
+  if ok and run.mode ~= "plan" and block:phase() == "ended" then block:restore_variables("leave") end
+  -- In a plan, an unknown ends only the body, as in a group.
+  local stop = not ok and planned.lists_changes() and planned.passing(value, native.change_behind())
+  if not stop then return ok, value end
+  native.plan_unknown(block.path, stop)
+  if run.resume_plan then native.visit_within(block.path) end
+  return true, native.unknown(('value of the block "%s"'):format(block.path))
+end
+
+---@param block procedure.Block
+---@param body function
+---@return any
+local function plan(block, body)
+  local block_plan = native.internal("procedure/plans/block_plan")
+  local result = block_plan.enter(block, "", 1)
+  local ok, value = call_body(block, body)
+  if not ok then raw_error(value, 0) end
+  block_plan.verify(block, "")
+  if result then block_plan.leave(block, "", 1, result.value) end
+  return value
+end
+
+--- The fact that the run has continued after the block.
+---@param block procedure.Block
+---@return string
+local function ended_fact(block) return block.path .. " (ended)" end
+
+--- For a rollback, which leaves its blocks later, and for `opshost cleanup`.
+---@param block procedure.Block
+---@param body function
+---@return any
+local function replay_block(block, body)
+  if not block:phase() then replay.skips(block.path) end
+  local ok, value = call_body(block, body)
+  local is_interrupted = not ok and native.is_stop(value) and not frames.is_unwinding(value)
+  if not run.rolls_back and not is_interrupted and block:is_pending() then
+    local is_left, failure = raw_pcall(block.release, block)
+    if not is_left and native.is_stop(failure) then raw_error(failure, 0) end
+    run.unleft = run.unleft or not is_left and failure or nil
+  end
+  if not ok then raw_error(value, 0) end
+  if not native.recorded("fact", ended_fact(block)) then replay.skips(block.path) end
+  return value
+end
+
+--- For on_failure = "leave". It has the limits of a clean-up.
+---@param block procedure.Block
+local function leave_after_failure(block)
+  local ok, failure = raw_pcall(function()
+    block:check_commands_ended()
+    waiting.deadline(block.options.timeout, block.leave, block, true)
+    if block:phase() == "working" then block:set_phase("released") end
+  end)
+  if not ok and not block.stays then block:stay("its `leave` has failed: " .. native.to_error(failure).message) end
+end
+
+--- Leaves the state or records that it stays, and raises the failure.
+---@param block procedure.Block
+---@param failure any
+---@param part "enter"|"body"|"verify"|"leave"  that has failed
+local function fail(block, failure, part)
+  local reason = part ~= "body" and ("its `%s` has not %s"):format(part, part == "verify" and "passed" or "finished")
+    or native.is_stop(failure) and "the run was stopped inside it" or "a step inside it has failed"
+  -- If the journal cannot be written, the block stays pending, and the first failure is the one to report.
+  if block.options.on_failure == "leave" and part ~= "enter" and part ~= "leave" and not run.confirm_variables then
+    raw_pcall(frames.shielded, leave_after_failure, block)
+  elseif not block.stays then
+    raw_pcall(frames.shielded, block.stay, block, reason)
+  end
+  -- That includes a host that somebody else has drained.
+  local is_out = block.stays or block.has_worked and block.options.on_failure ~= "leave"
+  block.failure = is_out and not native.is_stop(failure) and failure or nil
+  local frame = block.failure and block.frame
+  while frame do
+    frame.block_failure = frame.block_failure or failure
+    if frame.is_item then break end
+    frame = frame.parent
+  end
+  raw_error(failure, 0)
+end
+
+---@param block procedure.Block
+local function finish(block)
+  local ok, failure = raw_pcall(block.check_may_leave, block)
+  if not ok then fail(block, failure, "body") end
+  block:set_phase("returned")
+  ok, failure = raw_pcall(block.verify, block)
+  if not ok then fail(block, failure, "verify") end
+  ok, failure = raw_pcall(block.leave, block)
+  if not ok then fail(block, failure, "leave") end
+  block:set_phase("ended")
+end
+
+--- The `leave` of a later block would return a host that an earlier one keeps out.
+---@param block procedure.Block
+local function check_host_not_failed(block)
+  local host = block.frame.item_host
+  for _, other in ipairs(host and run.blocks or {}) do
+    if other.failure and other.frame.item_host == host then
+      frames.fail("procedure.in_effect", ('"%s" is not entered, because %s has failed in "%s"'):format(block.path, host,
+        other.path))
+    end
+  end
+end
+
+---@param block procedure.Block
+---@param body function
+---@return any
+local function run_block(block, body)
+  local phase = block:phase()
+  if not block.frame.settled and phase ~= "ended" then check_host_not_failed(block) end
+  -- A body that has returned before is entered only if one of its steps has to run again.
+  if not block.frame.settled and phase ~= "returned" and phase ~= "ended" then
+    person.await_decision()
+    steps.check_may_begin(block.path, not phase)
+    local ok, failure = raw_pcall(block.begin_work, block)
+    if not ok then fail(block, failure, "enter") end
+  end
+  local ok, value = call_body(block, body)
+  -- The replay of a finished ctx:try ends at the step that had failed. If that has failed the block, it stays.
+  local has_ended = ok or frames.is_unwinding(value)
+  if not ok and has_ended and phase == "working" then raw_error(value, 0) end
+  local is_open = block.has_worked or block:is_pending()
+    or block:phase() == "returned" and not block.frame.settled
+  if not has_ended and is_open then fail(block, value, "body") end
+  if has_ended and is_open then finish(block) end
+  if not ok then raw_error(value, 0) end
+  if not native.recorded("fact", ended_fact(block)) then
+    native.append("fact", { path = ended_fact(block), value = true }, true)
+  end
+  return value
+end
+
+---@param name string
+---@param options table  DuringOptions
+---@param body function
+---@return any
+return function(name, options, body)
+  local block = Block.new(name, options)
+  frames.refuse_in_read_only("the block", block.path)
+  if native.step_path() then
+    frames.fail("procedure.step_in_step", ('the block "%s" is inside the step "%s"; put the step inside the block'
+      .. " instead"):format(name, native.step_path()))
+  end
+  if run.shardable then run.shardable.check_place("the block", block.path) end
+  frames.claim("cleanup", block.leave_path)
+  for _, kind in ipairs { "enter", "verify", "leave" } do frames.claim("step", block:step_path(kind, 1)) end
+  if run.mode == "plan" then return plan(block, body) end
+  if run.resume_plan and not block:phase() and not frames.replaying_for_cleanup() then
+    if block.outer then block.outer:begin_work() end
+    block.has_worked = true
+    return plan(block, body)
+  end
+  replay.reach("cleanup", block.leave_path)
+  block:restore_variables("enter")
+  if frames.rechecks(block.frame) then native.internal("procedure/present/checks").pass_block(block) end
+  if block.frame.is_left_out then return frames.within(name, body) end
+  table.insert(run.blocks, block)
+  return (run.mode == "settle" and replay_block or run_block)(block, body)
+end

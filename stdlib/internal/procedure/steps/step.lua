@@ -1,0 +1,615 @@
+-- ctx:step: checks the goal (`done`), calls `run`, and waits for the goal. Each stage is recorded, so that a resume
+-- knows where the run stopped.
+local native = ...
+
+local run = native.internal("procedure/run")
+local frames = native.internal("procedure/frame")
+local check_pause = native.internal("procedure/steps/pause")
+local continuation = native.internal("procedure/past/continuation")
+local doubt = native.internal("procedure/questions/doubt")
+local replay = native.internal("procedure/past/replay")
+local repair = native.internal("procedure/questions/repair")
+local skips = native.internal("procedure/questions/skips")
+local try = native.internal("procedure/steps/try")
+local person = native.internal("procedure/questions/person")
+local waiting = native.internal("waiting")
+local tracked = native.internal("procedure/past/tracked")
+
+local raw_pcall, raw_error = native.pcall, error
+local fail = frames.fail
+
+local steps = {}
+
+-- Only procedures with api = 2 load these.
+local function present() return native.internal("procedure/present/checks") end
+local function unreached() return native.internal("procedure/present/unreached") end
+
+local function seen_text(seen)
+  return seen == nil and "" or "; last seen: " .. native.seen_in_error(seen)
+end
+
+-- Results -----------------------------------------------------------------------------------------------------------
+
+local result_metatable = {
+  is_step_result = true,
+  __index = function(result, key)
+    if key ~= "value" then return nil end
+    fail("procedure.no_value", 'the step "' .. rawget(result, "path")
+      .. '" has no value: neither `run` nor the third result of `done` gave one, or it contains a secret, which the '
+      .. 'journal does not store. Use a fact')
+  end,
+}
+
+local function new_result(path, changed, seen, value)
+  return setmetatable({ path = path, changed = changed, seen = seen, value = value }, result_metatable)
+end
+steps.new_result = new_result
+
+function steps.is_result(value)
+  local metatable = type(value) == "table" and getmetatable(value)
+  return type(metatable) == "table" and metatable.is_step_result == true
+end
+
+-- Asking ------------------------------------------------------------------------------------------------------------
+
+-- `verify_undo` gets the same arguments as the undo.
+local function ask(step, what)
+  local fn = step.options[what]
+  if what == "verify_undo" then fn = function(s) return step.options.verify_undo(step.value, s) end end
+  local reached, seen, value = frames.scoped({ step = false, read_only = true, sensitive = step.options.sensitive },
+    fn, step.s)
+  if type(reached) ~= "boolean" then
+    fail("procedure.not_boolean", (step.options.is_wait and "the condition" or "`" .. what .. "`") .. ' of the step "'
+      .. step.path .. '" returned ' .. type(reached) .. ", not a boolean (a missing return?)")
+  end
+  return reached, seen, value
+end
+steps.ask = ask
+
+-- Polls `what` until it returns `wanted`, or until the step's timeout.
+local function await(step, what, wanted, give_up)
+  local function look()
+    local reached, seen, value = ask(step, what)
+    if reached ~= wanted then native.see_step(step.path, seen) end
+    return reached == wanted, seen, value
+  end
+  local reached, seen, value = waiting.until_true(give_up - native.now(), step.options.every, look)
+  if reached then return seen, value end
+  local is_forward_check = step.is_undo and step.options.reuses_verify
+  fail("procedure.goal", 'the step "' .. step.path .. '" waited ' .. native.duration_text(step.options.timeout)
+    .. (step.options.is_wait and " for its condition"
+      or " for its `" .. (is_forward_check and "verify" or what) .. "` to be " .. tostring(wanted)) .. seen_text(seen)
+    .. (is_forward_check and ". If `verify` expects the new state, add a `verify_undo` for the old one, and resume with"
+      .. " --edited" or ""))
+end
+steps.await = await
+
+-- Records -----------------------------------------------------------------------------------------------------------
+
+-- The change is already made, so drop a value that cannot be recorded instead of failing the step.
+local function record_with(kind, fields, value)
+  if value == nil or native.blanked_place(value) then
+    native.record(kind, fields, true)
+    return nil
+  end
+  return native.record_value(kind, fields, value, true)
+end
+
+-- Logs progress: shown at a terminal without a live picture, with --verbose, and in the file of --log.
+local function tell(step, what)
+  local seconds = what ~= "begins" and step.began and math.floor(native.now() - step.began) or 0
+  local took = seconds > 0 and " after " .. native.duration_text(seconds) or ""
+  native.log_step(step.path .. ": " .. what .. took)
+end
+
+-- `by`: who skipped the step.
+local function finish(step, state, seen, value, by)
+  tracked.release_step(step.path)
+  if step.tracker then frames.shielded(step.tracker.store, step.tracker, true) end
+  record_with("end", { path = step.path, state = state, seen = seen, by = by }, value)
+  tracked.unended[step.path] = nil
+  continuation.delete_reads(step)
+  tell(step, state == "already" and "already done" or state)
+  if state == "already" and run.unused_secret then run.unused_secret.note_skipped(step.path, step.options.run) end
+  local record = native.step_state(step.path)
+  return new_result(step.path, record.changed, record.seen, record.value)
+end
+
+-- Records a failed step and adds its path to the error.
+local function fail_step(step, failure)
+  -- A question about the whole run does not turn a failed step into an interrupted one.
+  local question = step.has_failed and rawequal(failure, run.aborted) and failure.is_question and failure.failure
+  if native.is_stop(failure) and not question then raw_error(failure, 0) end
+  local object = native.to_error(question or failure)
+  -- Do not wait for the disk: the other fibers of the group must not continue before this error stops them.
+  native.append("end", { path = step.path, state = "failed", error = object }, true)
+  tell(step, "failed")
+  raw_error(failure, 0)
+end
+
+-- Running -----------------------------------------------------------------------------------------------------------
+
+-- The step's value is that of `run`, else that of `done`.
+local function finish_acted(step, value, seen, own)
+  if value ~= nil then own = nil end
+  return finish(step, "done", seen, own)
+end
+
+-- Checks `done` and `verify` once, if given. Returns a boolean, the observed state and the value of `done`.
+local function goal_holds(step)
+  local holds, seen, value = true, nil, nil
+  if step.options.done then holds, seen, value = ask(step, "done") end
+  if holds and step.options.verify then
+    local verified
+    holds, verified = ask(step, "verify")
+    if verified ~= nil then seen = verified end
+  end
+  return holds, seen, value
+end
+
+-- Waits for the goal after `run` returned.
+local function verify(step, value)
+  local give_up = native.now() + step.options.timeout
+  local seen, own
+  if step.options.done then seen, own = await(step, "done", true, give_up) end
+  if step.options.verify then
+    local verified = await(step, "verify", true, give_up)
+    if verified ~= nil then seen = verified end
+  end
+  return finish_acted(step, value, seen, own)
+end
+
+-- `position`: where the function of an api 2 step continues; nil: at its start.
+local function act(step, position)
+  repair.begin_attempt(step)
+  step.s.attempt = step.s.attempt + 1
+  step.began = native.now()
+  tell(step, "begins")
+  local value = continuation.attempt(step, position, { unguarded = step.is_unguarded }, step.options.run, step.s)
+  return record_with("acted", { path = step.path }, value)
+end
+
+local function may_retry(step, failure, attempts)
+  local retry = step.options.retry
+  if not retry or attempts >= retry.times or native.is_stop(failure) then return false end
+  local code = native.to_error(failure).code
+  for _, prefix in ipairs { "usage.", "script.", "gate.", "procedure.", "journal.", "answer." } do
+    if code:sub(1, #prefix) == prefix and code ~= "procedure.goal" then return false end
+  end
+  return true
+end
+
+steps.may_retry = may_retry
+
+local function pause_before(step, attempt)
+  local retry = step.options.retry
+  native.sleep(math.min(retry.max_wait, retry.wait * 2 ^ (attempt - 1)))
+end
+
+local attempt_until_done
+
+-- Acts on a result of continuation.decide.
+local function go_on(step, decision, attempts)
+  if decision == "skipped" then return finish(step, "skipped", nil, nil, doubt.by(step)) end
+  return attempt_until_done(step, attempts, decision)
+end
+
+-- The same as after_failure, for an api 2 function that has sent an unrepeatable change.
+local function continue_after_failure(step, failure, attempts)
+  local object = native.to_error(failure)
+  if tracked.unended[step.path] then fail_step(step, failure) end
+  local is_finished, is_clear, has_unfinished = continuation.assess(step)
+  local has_lost_reply = object.maybe_applied and (is_finished or has_unfinished)
+  if not has_lost_reply then
+    if not is_clear or not may_retry(step, failure, attempts) then fail_step(step, failure) end
+    pause_before(step, attempts)
+  end
+  return go_on(step, continuation.decide(step, has_unfinished and object or nil), attempts + 1)
+end
+
+-- Decides after a failure whether `run` may be called again, with the same rules as a resume.
+local function after_failure(step, failure, attempts)
+  local object = native.to_error(failure)
+  if object.maybe_applied then
+    local settled, result = raw_pcall(tracked.settle, step)
+    if not settled then fail_step(step, result) end
+    if result then return verify(step) end
+  end
+  local record = native.step_state(step.path)
+  local verdict = record.verdict
+  -- The answer "retry" would bypass that function.
+  if step.options.may_continue and verdict == "ask" then fail_step(step, failure) end
+  if step.api == 2 and not record.acted and not record.may_repeat then
+    return continue_after_failure(step, failure, attempts)
+  end
+  local lost = object.maybe_applied and verdict == "ask"
+  if not lost and not may_retry(step, failure, attempts) then fail_step(step, failure) end
+  if verdict == "ask" then
+    -- An unrepeatable change was or may have been sent.
+    if step.options.done then
+      local reached, seen, value = ask(step, "done")
+      if reached then return finish(step, "done", seen, value) end
+    end
+    if not lost then fail_step(step, failure) end
+    local answer = doubt.decide(step, object)
+    if answer == "skip" then return finish(step, "skipped", nil, nil, doubt.by(step)) end
+    if answer == "stop" then fail_step(step, failure) end
+  elseif not may_retry(step, failure, attempts) or not native.step_state(step.path).may_repeat then
+    fail_step(step, failure)
+  end
+  if may_retry(step, failure, attempts) then pause_before(step, attempts) end
+  -- The host may be back, with the earlier command still running.
+  if tracked.unended[step.path] then tracked.await_step(step.path) end
+  return attempt_until_done(step, attempts + 1)
+end
+
+function attempt_until_done(step, attempts, position)
+  if step.frame.block and run.mode == "run" and not step.is_of_block then step.frame.block:begin_work() end
+  if frames.rechecks(step.frame) then present().before_function(step, position) end
+  if run.resume_plan then return run.resume_plan.attempt(step, position) end
+  local ok, has_returned, value = raw_pcall(continuation.run, step, position, function(from) return act(step, from) end)
+  if not ok then
+    if native.is_stop(has_returned) then raw_error(has_returned, 0) end
+    return after_failure(step, has_returned, attempts)
+  end
+  if not has_returned then return go_on(step, "skipped") end
+  local verified, result = raw_pcall(verify, step, value)
+  if verified then return result end
+  if native.is_stop(result) or not may_retry(step, result, attempts) then fail_step(step, result) end
+  return after_failure(step, result, attempts)
+end
+
+-- With api = 2, a goal that the first change has reached must not hide that a later change has failed.
+local function is_cut_short(step, record)
+  return record and record.changed and not record.acted and not record.was_done and not step.options.is_ready_step
+    and continuation.applies(step, record)
+end
+
+local function run_from_start(step)
+  if run.resume_plan and not is_cut_short(step, native.step_state(step.path)) then
+    return run.resume_plan.from_start(step)
+  end
+  if step.options.done and not is_cut_short(step, native.step_state(step.path)) then
+    local reached, seen, value = ask(step, "done")
+    if reached then
+      local record = native.step_state(step.path)
+      if step.options.verify then run.skipped_verify = step.path end
+      return finish(step, record and record.changed and "done" or "already", seen, value)
+    end
+  end
+  return attempt_until_done(step, 1)
+end
+
+-- An unrepeatable change was or may have been sent, and the goal is not reached: asks the operator.
+local function decide(step)
+  local record = native.step_state(step.path)
+  local answer = doubt.decide(step)
+  if answer == "skip" then
+    return finish(step, record.was_done and "done" or "skipped", record.seen, nil, doubt.by(step))
+  end
+  if answer == "stop" then doubt.refuse(step) end
+  return attempt_until_done(step, 1)
+end
+
+-- True if the step's `may_continue` takes over an attempt that has sent an unrepeatable change.
+local function continues_itself(step, record)
+  if not step.options.may_continue or record.was_done then return false end
+  -- The operator may have finished the step by hand.
+  if ({ skip = true, ["skip-rest"] = true, stop = true })[run.options.in_doubt or ""] then return false end
+  if tracked.unended[step.path] then raw_error(tracked.unended[step.path].failure, 0) end
+  local failure
+  for _, change in ipairs(native.attempt_changes(step.path)) do
+    if change.is_current and not change.repeatable then failure = change.error end
+  end
+  return frames.scoped({ step = false, read_only = true, sensitive = step.options.sensitive },
+    step.options.may_continue, failure, step.s) == true
+end
+
+-- Fetches the results of tracked commands. Raises the failure of one, or returns true if `may_continue` takes it.
+local function settle(step, cut_off)
+  local ok, failure = raw_pcall(tracked.settle, step, cut_off)
+  if ok then return false end
+  local is_exit = not native.is_stop(failure) and native.to_error(failure).code:find("%.exit$")
+  if not (is_exit and continues_itself(step, native.step_state(step.path))) then raw_error(failure, 0) end
+  return true
+end
+
+-- Continues a step whose `run` returned before the interruption, but whose goal was not reached or not checked. The
+-- result of `run` may have failed since, so if the goal is not reached, the step runs again. If that is not safe, it
+-- first continues the interrupted wait.
+local function take_on_acted(step, record, cut_off)
+  local holds, seen, value = goal_holds(step)
+  if holds then return finish_acted(step, record.value, seen, value) end
+  step.s.in_doubt = not record.may_repeat
+  -- A handler waits too: its service may still be starting.
+  if cut_off and not run.options.in_doubt and (not record.may_repeat or step.options.is_handler) then
+    local reached, result = raw_pcall(verify, step, record.value)
+    if reached then return result end
+    if native.is_stop(result) or native.to_error(result).code ~= "procedure.goal" then raw_error(result, 0) end
+  end
+  if record.may_repeat or continues_itself(step, record) then return attempt_until_done(step, 1) end
+  if record.api == 2 then return go_on(step, continuation.decide_returned(step), 1) end
+  return decide(step)
+end
+
+-- A `done` that fails does not tell: the step's server may be down, or a later step has removed what it reads.
+local function has_goal(step)
+  if not step.options.done then return false end
+  local ok, reached = raw_pcall(ask, step, "done")
+  if not ok and native.is_stop(reached) then raw_error(reached, 0) end
+  return ok and reached
+end
+
+-- Continues a step that was interrupted, or that a clean-up reopened.
+local function take_on(step, record)
+  local before, cut_off = record, record.state == "begun"
+  step.is_taken_on, step.has_failed = true, record.state == "failed"
+  local after_cleanup = record.was_done and native.internal("procedure/present/reopened").verdict(step, record)
+  if after_cleanup == "keep" or after_cleanup == "ask" and has_goal(step) then
+    return finish(step, record.finished and record.state or record.changed and "done" or "already", record.seen)
+  end
+  if after_cleanup == "ask" then return decide(step) end
+  if record.verdict ~= "verify" then
+    if settle(step, cut_off) then return attempt_until_done(step, 1) end
+    record = native.step_state(step.path)
+  end
+  if record.verdict == "verify" then return take_on_acted(step, record, cut_off) end
+  step.s.in_doubt = record.verdict == "ask"
+  if step.s.in_doubt and continues_itself(step, record) then return attempt_until_done(step, 1) end
+  if record.verdict == "ask" and is_cut_short(step, record) then return go_on(step, continuation.decide(step), 1) end
+  if record.verdict == "ask" then
+    if step.options.done then
+      local reached, seen, value = ask(step, "done")
+      if reached then return finish(step, "done", seen, value) end
+    end
+    return decide(step)
+  end
+  -- It made no change, so a clean-up cannot have undone it.
+  if before.finished and not step.options.done and not record.changed then
+    return finish(step, before.state, before.seen)
+  end
+  return run_from_start(step)
+end
+
+local function check_time(path)
+  if run.until_at and native.now() >= run.until_at then
+    raw_error(native.new_stop("deadline.exceeded", "--until " .. run.options["until"]
+      .. ' was reached before the step "' .. path .. '" began; it and later steps were not started'), 0)
+  end
+end
+
+-- True for a step that a clean-up reopened, also in a recorded `try`: later steps need it. In settle mode it counts as
+-- done, so that its undo and later ones are registered.
+local function is_done_again(record)
+  return record ~= nil and record.finished and not record.settled and run.mode == "run"
+end
+
+-- True if the undo of a ready step needs a lock or a guard, also when only the journal has the step.
+local function is_guarded(step)
+  local block = step.options.is_ready_step and step.enclosure
+  while block and block.seconds do block = block.outer end
+  return block and true
+end
+
+-- Runs the step or continues it. The failure is recorded before this returns.
+local function try_to_run(step, record)
+  repair.begin_attempt(step)
+  native.append("step", { path = step.path, at = native.position(), block = step.is_of_block,
+    parts = not step.is_undo and frames.parts(frames.current(), step.path) or nil, title = step.options.title,
+    undo = step.options.undo and true, handlers = not step.is_of_block and frames.handler_paths() or nil,
+    subjects = step.options.subjects, no_return = step.no_return, guarded = is_guarded(step) or nil })
+  local function work(tracker)
+    step.tracker = tracker
+    local start = record and take_on or run_from_start
+    if run.resume_plan then return run.resume_plan.take_on(step, record, start) end
+    return start(step, record)
+  end
+  local ok, result = raw_pcall(frames.tracked, step.frame, step.path, step.options, work)
+  step.tracker = nil
+  if not ok and native.step_state(step.path).state == "begun" then
+    local _, failure = raw_pcall(fail_step, step, result)
+    result = failure
+  end
+  doubt.end_step(step)
+  return ok, result
+end
+
+-- A person decides about a failed step. A retry follows the rules of a resume, but sends again what may have been
+-- applied: the person has just seen it and asked for that.
+local function repaired(step, failure)
+  while repair.is_wanted(failure) do
+    local answer, value = repair.ask(step, failure)
+    if answer == "skip" then return true, finish(step, "skipped", nil, value, native.person()) end
+    if answer == "abort" then return false, run.aborted end
+    doubt.answer_next(step, "retry")
+    local ok, result = try_to_run(step, native.step_state(step.path))
+    if ok then return true, result end
+    failure = result
+  end
+  return false, failure
+end
+
+-- In a replay: waits for a command that an interrupted process left running. Its result is recorded, and ignored here.
+local function await_cut_off(step, record)
+  if record.finished or native.is_plan() or skips.steps[step.path] then return end
+  local ok, failure = raw_pcall(tracked.settle, step, record.state == "begun")
+  if not ok and (tracked.unended[step.path] or native.is_stop(failure)) then raw_error(failure, 0) end
+end
+
+-- A replay begins no new step, and continues only those that a clean-up reopened. One that was given up runs again only
+-- if the operator says so: the run has taken the branch for its failure, and this time it may succeed.
+local function runs_in_replay(step, record)
+  if not record then return false end
+  if run.mode == "run" and not record.given_up then return record.reopened end
+  await_cut_off(step, record)
+  if run.mode ~= "run" then return false end
+  local answer = native.step_state(step.path).in_doubt and not has_goal(step) and doubt.decide(step) or "skip"
+  if answer == "stop" then doubt.refuse(step) end
+  doubt.answer_next(step, answer)
+  frames.current().settled.handled[step.path] = true
+  return answer == "retry"
+end
+
+--- Raises if the run must not begin or continue this work now.
+function steps.check_may_begin(path, is_new, options)
+  if run.confirm_edits then run.confirm_edits() end
+  if run.confirm_variables then native.internal("procedure/lanes").await_others() end
+  if run.confirm_variables then run.confirm_variables() end
+  if run.dropped then
+    native.internal("procedure/present/dropped_check").before_work(is_new and options and not options.is_ready_step
+      and not options.is_wait)
+    if options and not (native.step_state(path) or {}).changed then
+      native.internal("procedure/present/repeated_work")(path, options)
+    end
+  end
+  run.has_begun = true
+  check_time(path)
+  if is_new then check_pause(path) end
+end
+
+local function begin(step, record)
+  person.await_decision()
+  if frames.replaying_for_cleanup() and not runs_in_replay(step, record) then
+    if record then frames.restore_variables(step.path, step.options) end
+    frames.unwind(step.path)
+  end
+  steps.check_may_begin(step.path, not record, step.options)
+  local has_lane = run.mode == "run" and frames.records_inputs(step.frame)
+  if has_lane then unreached().before_step(step.path, record) end
+  native.begin_part(step.path)
+  local ok, result = try_to_run(step, record)
+  local fails_as_before = not ok and record and record.given_up and try.is_caught(result, true)
+  if not ok and not fails_as_before then ok, result = repaired(step, result) end
+  native.end_part(step.path)
+  step.raised = nil
+  if has_lane and not ok then unreached().note_failure(step.path) end
+  if frames.rechecks(step.frame) then present().pass(step.path) end
+  local settled = frames.current().settled
+  if ok and settled then settled.handled[step.path] = true end
+  if ok then return result end
+  if fails_as_before then frames.unwind(step.path) end
+  raw_error(result, 0)
+end
+
+local function check_place(path)
+  frames.refuse_in_read_only("the step", path)
+  if run.shardable then run.shardable.check_place("the step", path) end
+  local inside = native.step_path()
+  if not inside then return end
+  fail("procedure.step_in_step", 'the step "' .. path .. '" is inside the `run` of the step "' .. inside
+    .. '"; steps cannot be nested, because a resume repeats a whole step. Put one after the other')
+end
+
+-- The result of a step that a replay skips. A script that needs its value cannot continue.
+local function skipped_in_replay(path)
+  return setmetatable({ path = path, changed = false }, {
+    __index = function(_, key)
+      if key == "value" then frames.unwind(path) end
+    end,
+  })
+end
+
+local function new_step(path, options, record)
+  local frame = frames.current()
+  return { path = path, options = options, enclosure = frame.enclosure, frame = frame,
+    api = options.is_ready_step and 1 or frame.api,
+    s = { attempt = record and record.attempts or 0, in_doubt = false, began = record and record.began or nil } }
+end
+
+--- Runs or continues a step that enters, verifies or leaves a block (block.lua), also in a replay or a rollback. One
+--- that has finished runs again. `options.prefix` goes before its path.
+function steps.of_block(name, options)
+  local path = options.prefix .. frames.path(name)
+  local record = native.step_state(path)
+  local step = new_step(path, options, record)
+  step.is_of_block, step.is_undo, step.is_unguarded = true, options.prefix ~= "", options.is_unguarded
+  native.begin_part(path)
+  local ok, result = try_to_run(step, record and not record.finished and not options.is_wait and record or nil)
+  if not ok and not options.is_unguarded then ok, result = repaired(step, result) end
+  native.end_part(path)
+  if not ok then raw_error(result, 0) end
+  return result
+end
+
+-- For a step that an earlier process has finished.
+local function keep(step, record)
+  frames.restore_variables(step.path, step.options)
+  if record.state == "already" and run.mode == "run" and run.unused_secret then
+    run.unused_secret.note_skipped(step.path, step.options.run)
+  end
+  if step.options.is_wait and record.state ~= "skipped" and frames.rechecks(step.frame) then
+    present().add_wait(step, record)
+  end
+  return new_result(step.path, record.changed, record.seen, record.value)
+end
+
+function steps.without_hooks(name, options)
+  local path = frames.path(options.key or name)
+  check_place(path)
+  frames.claim("step", path)
+  frames.notify_handlers(path)
+  if run.dropped then run.dropped.note_position(frames.current(), path) end
+  if run.mode == "plan" then return native.internal("procedure/plans/step_plan")(path, options, name) end
+  if native.is_plan() then
+    native.internal("procedure/plans/planned").replayed[path] = { name = name, frame = frames.current(),
+      options = options }
+  end
+  local record = native.step_state(path)
+  replay.reach("step", path)
+  if record and run.mode == "run" and run.records_inputs and run.has_lanes then present().pass(path) end
+  native.internal("procedure/steps/cleanup").note_step(path)
+  if not record and replay.must_continue() then return skipped_in_replay(path) end
+  local step = new_step(path, options, record)
+  step.no_return = frames.no_return()
+  if step.frame.is_left_out then
+    if not (record and record.ever_finished) then frames.unwind(path) end
+    return keep(step, record)
+  end
+  if options.undo then run.undos[path] = step end
+  if run.resuming and run.mode == "run" then native.internal("procedure/present/late_work").note_step(step, record) end
+  if step.no_return and native.internal("procedure/records/rejected").may_have_changed(path) then
+    replay.passed_point = replay.passed_point or step.no_return
+  end
+  if record and record.ever_finished and step.frame.block and frames.rechecks(step.frame) then
+    record = native.internal("procedure/present/outdated_step")(step, record)
+  end
+  -- The run had continued after this step before its repetition failed, so a replay has to continue, too.
+  local is_passed = record and record.ever_finished and run.mode == "settle"
+  if is_passed then await_cut_off(step, record) end
+  if is_passed or record and record.finished and not is_done_again(record) then
+    native.keep_step(path, record.finished and record.state or "done")
+    return keep(step, record)
+  end
+  return try.uncaught_in_replay(begin, step, record)
+end
+
+-- A resumed run may have had a hook that site.lua no longer has.
+local function may_have_hooks(name, options)
+  return run.site.steps or run.resuming and run.mode == "run"
+    and native.group_ended(frames.path("site: instead of " .. (options.key or name)))
+end
+
+-- Plans of earlier versions list no such steps, so their runs skip all of them.
+local function is_unplanned(path)
+  local plan = native.saved_plan_inputs()
+  for _, planned in ipairs(plan and plan.inputs.skippable or {}) do
+    if planned == path then return false end
+  end
+  return plan ~= nil or run.options.as_planned ~= nil
+end
+
+function steps.step(name, options)
+  if options.skip_if_unplanned and run.mode ~= "plan" and is_unplanned(frames.path(options.key or name)) then
+    options.done, options.verify = function() return true, "the saved plan has no change of it" end, nil
+  end
+  if not may_have_hooks(name, options) then return steps.without_hooks(name, options) end
+  return steps.hooked(name, options, function(own) return steps.without_hooks(name, own) end)
+end
+
+--- Calls original(options), with the site's hooks for that step around it.
+function steps.hooked(name, options, original)
+  if not may_have_hooks(name, options) then return original(options) end
+  return native.internal("procedure/steps/step_hooks").around(name, options, original)
+end
+
+return steps

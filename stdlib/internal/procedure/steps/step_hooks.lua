@@ -1,0 +1,288 @@
+-- Runs the `before`, `replace` and `after` functions of site.lua around a step. The step keeps its path, and each
+-- function has a group beside it. They run only if the step has work to do; a fact records that for a resume.
+local native = ...
+
+local file = native.internal("site/file")
+local frames = native.internal("procedure/frame")
+local names = native.internal("names")
+local planned = native.internal("procedure/plans/planned")
+local run = native.internal("procedure/run")
+local steps = native.internal("procedure/steps/step")
+
+---@class procedure.HookedStep
+---@field name string the last part of its path
+---@field path string
+---@field options table
+---@field hooks table<string, function[]>
+---@field frame integer
+
+local step_hooks = {}
+
+--- procedure in `steps` -> key -> whether it has matched; only procedures that have begun
+---@type table<string, table<string, boolean>?>
+local matched = {}
+---@type table<string, string[]?>
+local entries_by_procedure = {}
+
+--- The names in `steps` that mean this procedure, which is a module name or an absolute path.
+---@param procedure string
+---@return string[]
+function step_hooks.entries_for(procedure)
+  if entries_by_procedure[procedure] then return entries_by_procedure[procedure] end
+  local function path_of(name)
+    local script = not name:find("%.lua$") and native.find_script(name)
+    return script and native.absolute_path(script.file) or name
+  end
+  local path, entries = path_of(procedure), {}
+  for _, name in ipairs(names.sorted(run.site.steps)) do
+    local ending = "/" .. name:gsub("^%./", "")
+    if path_of(name) == path or path:sub(-#ending) == ending then
+      entries[#entries + 1], matched[name] = name, matched[name] or {}
+    end
+  end
+  entries_by_procedure[procedure] = entries
+  return entries
+end
+
+--- The functions for a step, those for the outermost procedure first; nil: there is none.
+---@param name string
+---@param key string
+---@return table<string, function[]>?
+local function hooks_for(name, key)
+  local frame, entries, seen, hooks = frames.current(), {}, {}, nil
+  -- A hook's own steps have no hooks, but those of a procedure that it calls have.
+  while frame and not frame.hook do
+    for _, entry in ipairs(frame.is_procedure and step_hooks.entries_for(frame.procedure) or {}) do
+      if not seen[entry] then table.insert(entries, 1, entry) end
+      seen[entry] = true
+    end
+    frame = frame.parent
+  end
+  for _, entry in ipairs(entries) do
+    for _, pattern in ipairs(names.sorted(run.site.steps[entry])) do
+      if names.matches(pattern, name) or names.matches(pattern, key) then
+        matched[entry][pattern], hooks = true, hooks or { before = {}, replace = {}, after = {} }
+        for kind, fn in pairs(run.site.steps[entry][pattern]) do table.insert(hooks[kind], fn) end
+      end
+    end
+  end
+  return hooks
+end
+
+---@param step procedure.HookedStep
+---@return boolean reached, any seen, any value
+local function ask_goal(step)
+  if not step.options.done then return false, nil, nil end
+  return steps.ask({ path = step.path, options = step.options, s = { attempt = 0, in_doubt = false },
+    is_hooked = true }, "done")
+end
+
+---@param step procedure.HookedStep
+---@return boolean
+local function has_planned_work(step)
+  local behind, _, ok, reached = planned.look(ask_goal, step)
+  if not ok and not planned.passing(reached, behind) then error(reached, 0) end
+  return not ok or not reached or behind ~= nil
+end
+
+--- Makes the step use this result of `done`. A second check could find work, which would then run without its hooks.
+---@param step procedure.HookedStep
+---@param seen any
+---@param value any
+local function keep_reached(step, seen, value)
+  local options = setmetatable({}, { __index = step.options })
+  function options.done()
+    options.done = nil
+    return true, seen, value
+  end
+  step.options = options
+end
+
+---@param step procedure.HookedStep
+---@return boolean
+local function has_work(step)
+  local decision = step.path .. "/site hooks apply"
+  if native.recorded("fact", decision) then return true end
+  local record = native.step_state(step.path)
+  if run.mode ~= "run" or record and record.settled or native.answer(step.path) then return false end
+  if record and record.changed then
+    native.warn(("the step %q made changes before %s had a hook for it, so it continues without the hook")
+      :format(step.path, file.path))
+    return false
+  end
+  local is_replay = frames.replaying_for_cleanup()
+  if is_replay and not (record and record.reopened and not record.given_up) then return false end
+  if run.resume_plan and not is_replay then return has_planned_work(step) end
+  local reached, seen, value = ask_goal(step)
+  if reached then
+    keep_reached(step, seen, value)
+    return false
+  end
+  if is_replay then
+    frames.fail("procedure.refused", ("the step %q has to run now, but its hooks in %s cannot run inside a finished "
+      .. "ctx:try; do the step's work by hand, then resume"):format(step.path, file.path))
+  end
+  return native.record_value("fact", { path = decision }, true)
+end
+
+---@param step procedure.HookedStep
+---@param kind string
+---@param index integer
+---@return string
+local function group_name(step, kind, index)
+  return ("site: %s %s%s"):format(kind == "replace" and "instead of" or kind, step.name,
+    index > 1 and (" (%d)"):format(index) or "")
+end
+
+--- Records which hooks the step has, and drops those that were added after it or its replacement did the work.
+---@param step procedure.HookedStep
+local function drop_late_hooks(step)
+  local record = native.step_state(step.path) or {}
+  local is_late = run.mode ~= "run" or record.settled or record.changed or native.answer(step.path)
+    or native.group_ended(frames.path(group_name(step, "replace", 1)))
+  for _, kind in ipairs { "before", "replace", "after" } do
+    local fact = ("%s/site hook %s"):format(step.path, kind)
+    if step.hooks[kind][1] and not native.recorded("fact", fact) then
+      if is_late then step.hooks[kind] = {} else native.record_value("fact", { path = fact }, true) end
+      if is_late and run.mode == "run" then
+        native.warn(("the step %q ran before %s had `%s` for it, so that hook is skipped")
+          :format(step.path, file.path, kind))
+      end
+    end
+  end
+end
+
+--- Refuses a step whose work was done by a `replace` that site.lua no longer has.
+---@param key string
+local function refuse_if_replaced(key)
+  if not run.resuming or run.mode ~= "run" then return end
+  local path = frames.path(key)
+  if not native.group_ended(frames.path("site: instead of " .. key)) then return end
+  if native.step_state(path) or native.answer(path) then return end
+  frames.fail("procedure.refused", ("the step %q was replaced in this run, but site.lua no longer replaces it, so its"
+    .. " work would be done twice; restore the `replace` function, then resume"):format(path))
+end
+
+--- True if the run is past a hook, so that a resume does not ask its questions again.
+---@param step procedure.HookedStep
+---@param kind string
+---@param path string of the hook's group
+---@return boolean
+local function is_past(step, kind, path)
+  if run.mode == "plan" then return false end
+  if kind ~= "before" and native.group_ended(path) then return true end
+  if kind == "after" then return false end
+  local record, instead = native.step_state(step.path), frames.path(group_name(step, "replace", 1))
+  if record then return record.settled or record.changed and not record.reopened end
+  return native.answer(step.path) ~= nil or native.group_ended(instead) or native.has_steps_within(instead)
+end
+
+--- The host that the step names; else that of the item around it, or the only target of the run's own procedure.
+---@param options table
+---@return string?
+local function host_of(options)
+  local frame, targets = frames.current(), names.sorted(run.targets)
+  if options.host or options.is_ready_step then return options.host end
+  return frame.item_host or frame.procedure == run.procedure and #targets == 1 and targets[1] or nil
+end
+
+---@param step procedure.HookedStep
+---@param kind string
+---@param index integer
+---@param argument any the hook's third one
+---@return any
+local function call(step, kind, index, argument)
+  local name = group_name(step, kind, index)
+  local path = frames.path(name)
+  local scope = { uses = file.uses_with(frames.current().uses), hook = { is_past = is_past(step, kind, path) } }
+  local about = { name = step.name, path = step.path, done = step.options.done, host = host_of(step.options),
+    subject = step.options.subject }
+  return frames.within(name, function()
+    local value = step.hooks[kind][index](native.internal("procedure/main").context, about, argument)
+    local frame = frames.current()
+    if run.mode == "run" and not frame.settled and not frame.incomplete and not native.group_ended(path) then
+      native.record("group", { path = path }, true)
+    end
+    return value
+  end, scope)
+end
+
+---@param paths string[]
+---@return boolean
+local function any_changed(paths)
+  for _, path in ipairs(paths) do
+    if planned.changing[path] or run.mode ~= "plan" and (native.step_state(path) or {}).changed then return true end
+  end
+  return false
+end
+
+--- Runs the `replace` functions from `index` on. The original of each is the next one, and at last the step.
+---@param step procedure.HookedStep
+---@param index integer
+---@param original fun(options: table): table?
+---@return table? StepResult
+local function replaced(step, index, original)
+  if not step.hooks.replace[index] then return original(step.options) end
+  local outer, path = frames.current(), frames.path(group_name(step, "replace", index))
+  local result, is_called
+  local function call_original()
+    local inner = frames.current()
+    if is_called or inner.path ~= path or native.step_path() then
+      file.fail("call the original of %q at most once, and not inside a step, group or ctx:try", step.name)
+    end
+    is_called = true
+    -- For a saved plan the step is outside of this group, and follows its end.
+    native.end_part(path)
+    result = frames.scoped({ frame = step.frame }, frames.with_view,
+      { enclosure = inner.enclosure, handler = inner.handler }, replaced, step, index + 1, original)
+    native.begin_part(path)
+    return result
+  end
+  -- Collects the paths of the steps inside, as a handler does.
+  local inside = { steps = {}, outer = outer.handler, depth = outer.handler and outer.handler.depth or 0 }
+  local value = frames.with_view({ handler = inside }, call, step, "replace", index, call_original)
+  if planned.lists_changes() and not is_called then native.plan_remark(step.path, "replaced by the site") end
+  local changed = any_changed(inside.steps)
+  -- The hook may return the result of its own step. Use type(), because comparing an unknown raises.
+  if steps.is_result(value) then result = value end
+  if result and (type(value) == "nil" or rawequal(value, result)) then
+    rawset(result, "changed", changed or rawget(result, "changed"))
+    return result
+  end
+  return steps.new_result(step.path, changed, nil, value)
+end
+
+--- Runs a step or a manual step with its hooks.
+---@param name string
+---@param options table
+---@param original fun(options: table): table? runs the step itself
+---@return table? StepResult
+function step_hooks.around(name, options, original)
+  local key = options.key or name
+  local hooks = not native.step_path() and not native.is_read_only() and hooks_for(name, key)
+  local try = native.internal("procedure/steps/try")
+  if not (hooks and hooks.replace[1]) then try.uncaught_in_replay(refuse_if_replaced, key) end
+  if not hooks then return original(options) end
+  local step = { name = key, path = frames.path(key), options = options, hooks = hooks, frame = native.frame() }
+  local decide = run.mode == "plan" and has_planned_work or has_work
+  if not try.uncaught_in_replay(decide, step) then return original(step.options) end
+  if run.mode ~= "plan" then drop_late_hooks(step) end
+  for index in ipairs(hooks.before) do call(step, "before", index) end
+  local result = replaced(step, 1, original)
+  for index in ipairs(hooks.after) do call(step, "after", index, result) end
+  return result
+end
+
+--- Names the keys that no step has matched, at the end of a plan or a run.
+function step_hooks.report_unmatched()
+  step_hooks.entries_for(run.procedure)
+  for _, entry in ipairs(names.sorted(matched)) do
+    for _, key in ipairs(names.sorted(run.site.steps[entry])) do
+      if not matched[entry][key] then
+        native.warn(("%s: %q matched no step of %s in this %s"):format(file.path, key, entry, run.mode))
+      end
+    end
+  end
+end
+
+return step_hooks

@@ -1,0 +1,50 @@
+-- Each run generates a new ctx:secret. In a second run, the step that creates the account finds it and does nothing,
+-- and the next step would write a password that the account does not have.
+local native = ...
+
+local doubt = native.internal("procedure/questions/doubt")
+
+local unused_secret = {}
+
+--- By the secret. `skipped_by`: the step that has not stored it.
+---@type table<userdata, { path: string, skipped_by: string? }?>
+local generated = {}
+
+---@param secret userdata
+---@param path string
+function unused_secret.watch(secret, path) generated[secret] = { path = path } end
+
+--- Call it for a step whose goal was already reached.
+---@param path string
+---@param fn function  its `run`
+function unused_secret.note_skipped(path, fn)
+  for index = 1, native.get_info(fn, "u").nups do
+    local entry = generated[select(2, native.get_upvalue(fn, index)) or false]
+    if entry and not entry.skipped_by then
+      entry.skipped_by = path
+      native.warn(('the step "%s" is already done, so it does not store the new secret "%s". If an account has the'
+        .. " password of an earlier run, let `done` test a login"):format(path, entry.path))
+    end
+  end
+end
+
+--- Asks before the first change that would store such a secret.
+---@param step string
+---@param arguments table  of the change
+function unused_secret.before_change(step, arguments)
+  for secret, entry in pairs(generated) do
+    local mark = "sent: " .. entry.path
+    if not native.recorded("mark", mark)
+      and native.internal("inputs/secret_use").contains(arguments, native.reveal(secret)) then
+      if entry.skipped_by then
+        doubt.halt { path = step, key = step .. " (new value)", choices = { "continue", "stop" },
+          text = ('The step "%s" would store the new secret "%s", but "%s" was already done with another value.\n')
+            :format(step, entry.path, entry.skipped_by),
+          meanings = { continue = "the two values may differ" } }
+      end
+      native.append("mark", { path = mark })
+    end
+  end
+end
+
+return unused_secret
