@@ -6,7 +6,7 @@ source "$OPSHOST_SOURCE/tests/stdlib/shell_habits/lab/incident.sh"
 unit=postgresql@15-main data=/var/lib/postgresql/15/main
 sql() { on "$1" 'cd /; runuser -u postgres -- psql -qAt -v ON_ERROR_STOP=1' <<<"$2"; }
 rows() { sql "$1" 'select count(*) from orders'; }
-standbys() { for name in node1 node2; do sql "$name" 'select pg_is_in_recovery()'; done | xargs; }
+standbys() { for server in node1 node2; do sql "$server" 'select pg_is_in_recovery()'; done | xargs; }
 is_streaming() { [[ $(sql node2 'select status from pg_stat_wal_receiver') == streaming ]]; }
 
 install_on_nodes postgresql
