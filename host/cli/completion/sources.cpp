@@ -110,8 +110,8 @@ std::optional<ValueList> parameters_of(const std::string& script, const Modules&
   runtime->vm().context().only_declares = true;
   lua_State* state = runtime->vm().state();
   int count = 0;
-  const bool is_ready =
-      lua::protect(state, [](lua_State* inner) { return lua::push_internal(inner, "procedure/start/flags"), 1; }, count);
+  const bool is_ready = lua::protect(
+      state, [](lua_State* inner) { return lua::push_internal(inner, "procedure/start/flags"), 1; }, count);
   if (!is_ready || !lua::load_chunk(state, source.text, source.chunk_name)) return std::nullopt;
   lua_pushlstring(state, script.data(), script.size());
   Value found;

@@ -42,7 +42,7 @@ Failure put_private_file(const std::string& path, const std::string& text) {
 Failure append_private_file(const std::string& path, const std::string& text, std::size_t largest, bool is_durable) {
   const int flags = O_WRONLY | O_CLOEXEC | O_CREAT | O_APPEND | O_NOFOLLOW | O_NONBLOCK;
   const Descriptor file(::open(path.c_str(), flags, S_IRUSR | S_IWUSR));
-  struct stat status {};
+  struct stat status{};
   if (!file || ::fstat(file.get(), &status) != 0) return failure_of({errno, std::generic_category()});
   if (status.st_uid != ::geteuid() || (status.st_mode & (S_IRWXG | S_IRWXO)) != 0) return "other users can read it";
   if (static_cast<std::size_t>(status.st_size) + text.size() > largest) return "it has reached its size limit";

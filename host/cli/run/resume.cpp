@@ -47,7 +47,8 @@ void check_state_allows(journal::RunJournal& run, const std::string& mode, const
                            ? journal::refusal_of(action, journal::history_with_shards(folder), folder.id)
                            : journal::refusal_of(action, run.history(), folder.id);
   if (!refusal) return;
-  // The point may be that of the skipped hosts, which only the replay shows (stdlib/internal/procedure/rollback/undo_list.lua).
+  // The point may be that of the skipped hosts, which only the replay shows
+  // (stdlib/internal/procedure/rollback/undo_list.lua).
   if (refusal->code() == "procedure.no_return" && !options.skip_hosts.empty() && !journal::is_fleet(run.history()))
     return;
   const bool may_mean_other_run =

@@ -65,8 +65,8 @@ class Fiber {
   Group* group;  ///< the group it belongs to; nullptr only for the script's own fiber
   State state = State::ready;
   StopReason stop_reason = StopReason::none;
-  bool must_finish = false;       ///< it is between two changes that belong together, so a gentle stop waits
-  bool has_gentle_stop = false;   ///< it was told to stop gently, and not otherwise
+  bool must_finish = false;      ///< it is between two changes that belong together, so a gentle stop waits
+  bool has_gentle_stop = false;  ///< it was told to stop gently, and not otherwise
   std::uint64_t id = 0;
   std::string begun_at;  ///< where its function begins, "script.lua:12"
   unsigned blocks =

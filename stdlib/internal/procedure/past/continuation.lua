@@ -196,6 +196,7 @@ function continuation.decide(step, failure)
   -- The question of api 1 was about the whole function.
   if record.api == 1 then return doubt.decide_whole(step, obstacle) == "skip" and "skipped" or nil end
   local has_read = not obstacle and log.finished > 0 and log.calls[log.finished].after_read
+  ---@type string|false|nil
   local answer = step.has_failed and doubt.takes(step, "restart")
     or has_read and (doubt.takes(step, "continue") or doubt.takes(step, "restart") or doubt.takes(step, "skip-rest"))
   if not answer and (obstacle or log.unfinished) then

@@ -173,7 +173,10 @@ local function check_now(check, is_in_doubt)
   local gap, block = 0, nil
   if check.frame.block then gap, block = check.frame.block:last_gap() end
   local holds, seen = checks.look(check.path, frames.scoped, { uses = check.frame.uses }, poll, check)
-  if holds then return native.append("mark", { path = "checked again: " .. check.path }) end
+  if holds then
+    native.append("mark", { path = "checked again: " .. check.path })
+    return
+  end
   checks.ask(check, seen, block and gap > check.passed and ('It had passed before "%s" was left.'):format(block.path)
     or "It had passed before the run stopped, but no change after it is known to have taken effect.", is_in_doubt)
 end

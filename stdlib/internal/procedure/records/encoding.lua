@@ -149,6 +149,7 @@ function encoding.decode(text, position, object_at)
     found, position = text:match("^([^;:]*).()", position)
     return found
   end
+  ---@return any
   local function decode()
     local mark = text:sub(position, position)
     position = position + 1

@@ -34,7 +34,7 @@ local function read_entries(path)
   while true do
     local reference, length, check, first = content:match("\nentry (%S+) (%d+) (%x+)\n()", position)
     if not reference then return entries end
-    local text = content:sub(first, first + math.min(tonumber(length), #content) - 1)
+    local text = content:sub(first, first + math.min(tonumber(length) or 0, #content) - 1)
     local is_whole = native.sha256(text):sub(1, CHECK_LENGTH) == check
     entries[reference] = is_whole and text or nil
     position = is_whole and first + #text or first

@@ -139,7 +139,8 @@ end
 ---@param key any
 ---@return any
 function script_state.id_of(holder, key)
-  return type(holder) == "table" and holder or native.upvalue_id(holder, index_of(holder, key))
+  if type(holder) == "table" then return holder end
+  return native.upvalue_id(holder, index_of(holder, key))
 end
 
 ---@param holder function|table
