@@ -7,6 +7,7 @@
 #include "host/cli/lua_commands.hpp"
 #include "host/cli/repl/recorded_line.hpp"
 #include "host/cli/repl/sql_command.hpp"
+#include "host/cli/run/next_resume.hpp"
 #include "host/cli/seam_options.hpp"
 #include "host/cli/static_runtime.hpp"
 #include "host/runtime/base/os/huge_pages.hpp"
@@ -45,6 +46,7 @@ int main(int argc, char** argv) {
   // `run` needs none of them, and its start is measured in microseconds.
   if (argc < 2 || std::string_view(argv[1]) != "run") cli::add_lua_commands(commands, modules);
   const int exit_code = cli::run_command_line(commands, argc, argv);
+  cli::start_next_resume({argv, static_cast<std::size_t>(argc)});
   if (!has_stuck_threads()) return exit_code;
   (void)std::fflush(nullptr);
   std::quick_exit(exit_code);

@@ -95,6 +95,7 @@ function fan_out.shown(results)
 end
 
 local results_metatable = {
+  is_results = true,
   __tostring = fan_out.folded,
   -- r[name] is the result of the item with that name.
   __index = function(results, name)

@@ -306,6 +306,8 @@ module.record("StepOptions", "A step", {
   { "impact", "string", 'what clients notice, for the plan page; "none" for a stop that they do not notice' },
   { "irreversible", "string", "what no rollback can restore, for the plan page. To refuse the rollback, use"
     .. " ctx:point_of_no_return" },
+  { "needs_no_undo", "boolean", "true: its changes do no harm after a rollback, as with `apt-get update`. Otherwise a"
+    .. " rollback that goes past a finished step without an `undo` names that step, and asks at a terminal" },
   { "skip_if_unplanned", "boolean", "true: the run can do without the step. A run with --as-planned skips it if the"
     .. " plan has no change of it, instead of stopping" },
   { "sensitive", "boolean", "true: arguments and results of its changes are neither recorded nor shown in plans."

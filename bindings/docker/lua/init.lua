@@ -9,6 +9,10 @@ local hidden = native.hidden("docker")
 -- Queries interrupted programs for a resume. The engine deletes its records itself, so there is no `forget`.
 native.internal("procedure/past/tracked").command_stores.docker = {
   ask = function(note, timeout) return hidden.ask_tracked(note, { timeout = timeout }) end,
+  locate = function(note)
+    return ("a program in the container %s on %s; to stop it, kill the process that `docker top` shows there")
+      :format(note.container, note.engine)
+  end,
   forget = function() end,
   records_before_sending = { ["Container:run"] = true },
 }

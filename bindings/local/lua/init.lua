@@ -29,6 +29,7 @@ native.internal("procedure/past/tracked").command_stores["local"] = {
     end
     return { state = "unknown", reason = "it was still running, has ended now, and its exit code is lost" }
   end,
+  locate = function(note) return ("process %d on this machine; to stop it: kill -- -%d"):format(note.pid, note.pid) end,
   forget = function() end,
   records_before_sending = {},
 }

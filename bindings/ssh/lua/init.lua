@@ -12,6 +12,13 @@ local hidden = native.hidden("ssh")
 -- Queries interrupted commands for a resume.
 native.internal("procedure/past/tracked").command_stores.ssh = {
   ask = function(note, timeout) return hidden.ask_tracked(note, { timeout = timeout }) end,
+  locate = function(note, failure)
+    -- The command leads its own session.
+    local pid, host = failure.message:match("%(pid (%d+)%)"), failure.target or note.host or "its host"
+    if not pid then return ("the job %s on %s"):format(note.name, host) end
+    return ("process %s on %s; to stop it, run there: %spkill -s %s"):format(pid, host, note.as_user and "sudo " or "",
+      pid)
+  end,
   forget = function(note) hidden.forget_tracked(note) end,
   records_before_sending = { ["Host:run"] = true, ["Host:start_job"] = true },
 }

@@ -48,6 +48,7 @@ Value optional_record(const Record* record) { return record == nullptr ? Value()
 
 Value change_table(const journal::Change& change, const std::string& answered_at) {
   const auto host = journal::host_in(change.subject);
+  const Value* tracked = change.note(journal::kTracked);
   return present_fields({{"id", change.id},
                          {"time", change.time},
                          {"answered_at", answered_at},
@@ -62,6 +63,11 @@ Value change_table(const journal::Change& change, const std::string& answered_at
                          {"answered", change.answered},
                          {"repeatable", change.repeatable},
                          {"can_be_asked", change.can_be_asked()},
+                         {"record", change.record},
+                         {"was_asked", change.note("asked") != nullptr},
+                         {"note", tracked == nullptr ? Value()
+                                                     : Value(ValueMap{{"module", text_field(*tracked, "module")},
+                                                                      {"kind", text_field(*tracked, "kind")}})},
                          {"diff", change.diff},
                          {"description", change.description},
                          {"error", decoded(change.error)},
@@ -83,7 +89,9 @@ Value step_table(const journal::History& history, const journal::Step& step) {
                          {"api", step.api},
                          {"has_undo", step.has_undo},
                          {"given_up", step.given_up},
-                         {"is_reverted", step.reopened_at > step.attempted},
+                         {"attempted", step.attempted},
+                         {"reopened_at", step.reopened_at},
+                         {"was_done", step.was_done},
                          {"is_in_doubt", journal::is_in_doubt(history, step)},
                          {"acted", step.acted},
                          {"changed", history.changed(step)},

@@ -1,5 +1,7 @@
 #include "host/cli/run/procedure_run.hpp"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
@@ -11,10 +13,12 @@
 #include "host/cli/repl/repair_prompt.hpp"
 #include "host/cli/run/failure_report.hpp"
 #include "host/cli/run/journal_copy.hpp"
+#include "host/cli/run/next_resume.hpp"
 #include "host/cli/run/overlooked.hpp"
 #include "host/cli/run/run_screen.hpp"
 #include "host/cli/short_options.hpp"
 #include "host/runtime/base/exit_codes.hpp"
+#include "host/runtime/base/os/terminal.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
 #include "host/runtime/base/text/json_text.hpp"
 #include "host/runtime/declare/convert.hpp"
@@ -127,6 +131,10 @@ int finish(Runtime& runtime, const Outcome& outcome, const Value& returned, std:
     if (exit_code == 0) exit_code = static_cast<int>(ExitCode::step_failed);
   }
   if (session.is_shard) return exit_code;
+  if (const auto words = text_list_field(outcome.error.detail(), "continues_with"); !words.empty()) {
+    resume_at_exit(run->folder().id, words);
+    return exit_code;
+  }
   // No record follows, and people are told about hosts, not about pods.
   if (journal::is_fleet(run->history())) run->history() = journal::history_with_shards(run->folder());
   if (outcome.returned || run->history().rolled_back()) warn_if_copy_is_behind(*run);
@@ -417,7 +425,9 @@ int run_procedure(Runtime& runtime, const ProcedureSlot& procedure, ValueMap req
   request.emplace_back("options", options_value(options));
   auto* run = runtime.vm().context().run;
   const auto records_before = run == nullptr ? 0 : run->history().last_number();
-  const auto repair = options.on_failure == "repl" ? std::make_unique<RepairPrompt>(runtime, session) : nullptr;
+  const bool has_person = is_terminal(STDIN_FILENO) && is_terminal(STDERR_FILENO);
+  const auto repair =
+      options.on_failure == "repl" || has_person ? std::make_unique<RepairPrompt>(runtime, session) : nullptr;
   RunScreen screen(runtime, session, options.live, options.events_file);
   const auto [outcome, returned] = start_procedure(runtime, procedure, request);
   screen.end(outcome.returned ? "" : redact(outcome.error.message()));

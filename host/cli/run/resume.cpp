@@ -16,6 +16,7 @@
 #include "host/cli/run/checkout.hpp"
 #include "host/cli/run/failure_report.hpp"
 #include "host/cli/run/journal_copy.hpp"
+#include "host/cli/run/next_resume.hpp"
 #include "host/cli/run/procedure_run.hpp"
 #include "host/cli/run/recorded_setup.hpp"
 #include "host/runtime/base/exit_code_of.hpp"
@@ -111,14 +112,23 @@ std::vector<std::string> check_files(journal::RunJournal& run, Runtime& runtime,
   return edited;
 }
 
-/// `last` may be another run than the operator thinks. Without a terminal the rollback continues, as scripts expect.
-void confirm_rollback_of_success(journal::RunJournal& run, const RunOptions& options) {
+/// `last` may be another run than the operator thinks, and a step without an undo may make the rollback harmful.
+/// Without a terminal the rollback continues, as scripts expect.
+void confirm_rollback(journal::RunJournal& run, const RunOptions& options, Runtime& runtime) {
   const auto& history = run.history();
-  const auto age = parse_timestamp(journal::utc_now()).value_or(0) - parse_timestamp(history.last_time()).value_or(0);
-  const auto text = "The run " + run.folder().id + " of " + printable(redact(history.start()->text("procedure"))) +
-                    " succeeded " + humanize_duration(seconds_to_duration(std::max(age, 0.0)).value_or(Duration{})) +
-                    " ago.";
-  const auto answer = options.yes ? std::nullopt : confirm(text + "\nUndo its changes?");
+  auto text = front_end_text(runtime, "history/rollback_caution",
+                             {ValueMap{{"id", run.folder().id}, {"path", run.folder().path}}});
+  if (history.state() == "done") {
+    const auto age =
+        parse_timestamp(journal::utc_now()).value_or(0) - parse_timestamp(history.result()->time).value_or(0);
+    text = "The run " + run.folder().id + " of " + printable(redact(history.start()->text("procedure"))) +
+           " succeeded " + humanize_duration(seconds_to_duration(std::max(age, 0.0)).value_or(Duration{})) + " ago." +
+           (text.empty() ? "" : " " + text);
+  }
+  if (text.empty()) return;
+  // The menu of a question has already named those steps (stdlib/internal/procedure/questions/menu.lua).
+  const bool is_confirmed = options.yes || std::ranges::count(options.answers, "no undo=yes") > 0;
+  const auto answer = is_confirmed ? std::nullopt : confirm(text + "\nUndo its changes?");
   if (!answer) return say(text + " Rolling it back.\n");
   if (!*answer)
     throw Error("procedure.refused", "the run " + run.folder().id + " is not rolled back; nothing was changed");
@@ -131,6 +141,7 @@ void go_to_folder_of(journal::RunJournal& run, const Checkout& checkout) {
   const auto named = journal::from_journal_form(*began_in);
   const auto* path = named.get_if<std::string>();
   if (path == nullptr) return;
+  note_starting_folder();
   program_for_runs();  // resolves a relative OPSHOST_STATE
   std::error_code failed;
   std::filesystem::current_path(checkout.here(*path), failed);
@@ -169,15 +180,25 @@ std::string mode_for(const std::string& asked, const journal::History& history) 
 
 int take_on(const journal::RunFolder& folder, const std::string& asked, const SessionOptions& session,
             const RunOptions& options, const Checkout& checkout, Runtime& runtime, const ContinueRun& then) {
-  const bool plans = asked.starts_with("plan ");
+  bool plans = asked.starts_with("plan ");
   if (journal::is_given_up(folder)) throw nothing_to_resume(folder, "abandoned");
   auto run = reopen_run(runtime.scheduler().io(), folder);
-  const auto mode = mode_for(asked, run->history());
+  auto mode = mode_for(asked, run->history());
   check_state_allows(*run, asked == "plan resume" ? "resume" : mode, options);
   const auto plan = plans || mode == "rollback" ? nullptr : read_plan_for(*run, options);
-  const auto ignored_runs = check_later_runs(*run, mode, options, runtime);
+  Value ignored_runs;
+  Value refusal;
+  try {
+    ignored_runs = check_later_runs(*run, mode, options, runtime);
+  } catch (const Error& error) {
+    if (mode != "rollback" || error.detail().field("later_runs") == nullptr || journal::is_fleet(run->history())) throw;
+    // A plan finds the further reasons, and then refuses (stdlib/internal/procedure/rollback/all_reasons.lua).
+    refusal = ValueMap{{"message", error.message()}, {"detail", error.detail()}};
+    mode = "plan rollback";
+    plans = true;
+  }
   const bool is_idle = mode.ends_with("rollback") && report_idle_rollback(*run, runtime);
-  if (mode == "rollback" && !is_idle && run->history().state() == "done") confirm_rollback_of_success(*run, options);
+  if (mode == "rollback" && !is_idle) confirm_rollback(*run, options, runtime);
   const auto hosts = take_on_hosts(*run, session.inventory, options.edited, checkout);
   // The reviewer of the resume's plan has accepted the edits that it was made with.
   const bool is_reviewed = plan && !resumed_run_of(*plan).empty() && other_files(plan->document()).empty();
@@ -209,6 +230,7 @@ int take_on(const journal::RunFolder& folder, const std::string& asked, const Se
   for (const auto& fields : {hosts, checkout.request()}) request.insert(request.end(), fields.begin(), fields.end());
   if (!edited.empty()) request.emplace_back("edited", ValueList(edited.begin(), edited.end()));
   if (!ignored_runs.is_null()) request.emplace_back("ignored_runs", ignored_runs);
+  if (!refusal.is_null()) request.emplace_back("refusal", refusal);
   const bool is_fleet = journal::is_fleet(run->history());
   if (plans && is_fleet) run->history() = journal::history_with_shards(folder);
   if (!plans && !is_fleet) settle_journal_copy(*run, options);

@@ -265,7 +265,7 @@ local function split_question(one)
   local head, answers = one.message:match("^(.*)\n(There is no terminal.*\n  .*)$")
   if not head then return one end
   local is_plain = text.map(PLAIN_DOUBTS, function(words) return has(head:match("[^\n]*"), words) end)[1]
-  local is_alone = not has(head, "also appl") and not has(head, "does not answer this question")
+  local is_alone = not has(head, "does not answer this question")
   if one.cause and is_plain and is_alone then return one.cause, text.lines(answers) end
   return { code = "script.error", message = head, is_question = true }, text.lines(answers)
 end

@@ -92,7 +92,9 @@ local function owed_errors(run, step)
   local lines = {}
   for _, cleanup in ipairs(run.owed) do
     local name = cleanup.path:gsub(" %(leave%)$", "")
-    local failure = cleanup.error and step ~= name .. " (verify)"
+    local is_evident = (cleanup.error or {}).code == "procedure.in_effect" and cleanup.error.message:find(" inside it")
+      and not cleanup.error.message:find(" is pending$")
+    local failure = cleanup.error and step ~= name .. " (verify)" and not is_evident
       and { code = cleanup.error.code, message = cleanup.error.message or "", detail = cleanup.error.detail }
     for i, line in ipairs(failure and failures.error_lines(failure) or {}) do
       lines[#lines + 1] = "  " .. (i == 1 and name .. ": " or "") .. line
@@ -191,7 +193,7 @@ local function useful_commands(run, facts, failure)
   local first, targets = commands[1], run.start.targets or {}
   if failure.is_bug and first and first.action == "resume" then
     commands[1] = { action = first.action, purpose = "after you have corrected the script",
-      command = first.command .. " --edited" }
+      command = first.command:gsub(" %-%-edited", "") .. " --edited" }
   end
   return text.map(commands, function(one)
     if one.action ~= "skip" then return one end
@@ -224,10 +226,11 @@ end
 ---@param commands history.NextCommand[]
 local function add_answers(lines, named, facts, answers, commands)
   lines[#lines + 1] = named .. " is waiting for an answer [answer.needed]."
-  text.append(lines, text.map(answers, function(line) return not line:find("^  stop ") and line end))
+  text.append(lines, answers)
   text.append(lines, command_lines(text.map(commands, function(one)
-    return one.purpose:find("^or ") and not one.command:find(" --in-doubt ", 1, true)
-      and not (facts.tried_rollback and one.action == "rollback") and one
+    return one.purpose:find("^or ") and not one.is_answer
+      and not (facts.tried_rollback and one.action == "rollback")
+      and not (one.action == "cleanup" and facts.own_command:find(" cleanup ", 1, true)) and one
   end)))
 end
 
@@ -251,7 +254,12 @@ local function add_ending(lines, run, facts, failure, has_hosts)
   end
   local is_untouched = facts.tried_rollback and not facts.rolling_back
   if is_untouched and not message:find("Nothing was [cu]") then add("Nothing was undone.") end
-  if failure and failure.answers then return add_answers(lines, named, facts, failure.answers, commands) end
+  if failure and failure.answers then
+    local asked, base = next_commands.asked(run, lines[1])
+    local is_of_engine = base and text.starts(failure.answers[1], "There is no terminal to ask what")
+    local answers = is_of_engine and native.internal("history/offers").lines(asked, base) or failure.answers
+    return add_answers(lines, named, facts, answers, commands)
+  end
   local option = failure and failure.error.code == "answer.needed" and (failure.error.detail or {}).option
   if option then return add(("To answer yes: %s %s"):format(facts.own_command, option)) end
   if facts.state == "done" then return add_commands(lines, named .. " is still done.", commands) end
@@ -312,7 +320,7 @@ LINES["end"] = function(run, facts)
     lines[#lines + 1] = ("%s is %s, but has the pending clean-up %s. Run it with: %s"):format(named, facts.ended_as,
       quoted(text.map(run.owed, function(cleanup) return cleanup.path end)), command(run, "cleanup"))
     text.append(lines, owed_errors(run))
-  elseif facts.unfinished and facts.is_terminal then
+  elseif facts.unfinished and (facts.is_terminal or (next_commands.for_people(run)[1] or {}).is_answer) then
     -- After a clean-up the run itself may wait for a resume.
     add_commands(lines, ("The run %s is not finished."):format(run.id), next_commands.for_people(run))
   end
@@ -337,13 +345,20 @@ function LINES.refusal(run, facts)
     lines[#lines + 1] = detail.option and ("To answer yes: %s %s"):format(facts.own_command, detail.option)
   else
     lines[#lines + 1] = advice_line(run, failure)
-    if facts.unfinished then
-      add_commands(lines, ("The run %s is not finished."):format(run.id), next_commands.for_people(run, facts.error))
+    local edited = detail.needs_edited and " --edited" or ""
+    if facts.unfinished or detail.can_keep then
+      local commands = next_commands.for_people(run, facts.error)
+      -- The journal does not have the edited files yet.
+      for _, one in ipairs((detail.needs_edited or facts.own_command:find(" --edited", 1, true)) and commands or {}) do
+        one.command = one.command:gsub(" %-%-edited", "") .. " --edited"
+      end
+      add_commands(lines, ("The run %s is %s."):format(run.id, facts.unfinished and "not finished" or "still done"),
+        commands)
     elseif detail.later_runs then
       local later = facts.error.message:match("Roll back (%S+) first")
       lines[#lines + 1] = later and ("To roll back the later run first: %s resume %s --rollback"):format(
         native.program_for_runs(), later)
-      lines[#lines + 1] = "To roll back anyway: " .. facts.own_command .. " --ignore-later-runs"
+      lines[#lines + 1] = "To roll back anyway: " .. facts.own_command .. " --ignore-later-runs" .. edited
     end
   end
   return lines

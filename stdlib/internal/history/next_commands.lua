@@ -2,12 +2,15 @@
 -- failure makes necessary.
 local native = ...
 
+local offers = native.internal("history/offers")
+local open_questions = native.internal("history/open_questions")
 local text = native.internal("front/text")
 
 ---@class history.NextCommand
 ---@field action string  resume, rollback, cleanup or skip; keep and restore answer the obstacles of a rollback
 ---@field purpose string  "to continue", "or roll back with"
 ---@field command string
+---@field is_answer boolean?  it is one of several that answer a question
 
 local next_commands = {}
 
@@ -35,7 +38,8 @@ end
 ---@return string
 local function options_again(run)
   local first, words = run.sessions[#run.sessions].first, {}
-  words[#words + 1] = (first.edited or first.k == "session" and first.hosts) and " --edited" or nil
+  local is_edited = first.edited or first.accepts_edits or first.k == "session" and first.hosts
+  words[#words + 1] = is_edited and " --edited" or nil
   words[#words + 1] = first.ignored_runs and " --ignore-later-runs" or nil
   for _, host in ipairs(first.skip_hosts or {}) do words[#words + 1] = " --skip-host " .. native.shell_word(host) end
   for _, path in ipairs(first.skip_steps or {}) do words[#words + 1] = " --skip-step " .. native.shell_word(path) end
@@ -48,16 +52,25 @@ local function as_alternative(one)
   return { action = one.action, purpose = (one.purpose:gsub("^to ", "or ")), command = one.command }
 end
 
---- A rollback that has failed for another reason needs its answer to --obstacles again.
+---@param run history.Run
+---@param one history.NextCommand
+---@return "resume"|"rollback"|"cleanup"
+local function direction_of(run, one)
+  if one.action == "cleanup" then return "cleanup" end
+  return (run.is_bound_to_rollback or one.command:find(" --rollback", 1, true)) and "rollback" or "resume"
+end
+
+--- A rollback that has failed for another reason needs its --obstacles and its --edited again.
 ---@param run history.Run
 ---@return history.NextCommand[]
 local function with_last_answer(run)
-  local answer = run.sessions[1] and run.sessions[#run.sessions].first.obstacles
-  if answer ~= "keep" and answer ~= "restore" then return run.commands end
+  local first = run.sessions[1] and run.sessions[#run.sessions].first or {}
+  local options = (first.accepts_edits and " --edited" or "")
+    .. ((first.obstacles == "keep" or first.obstacles == "restore") and " --obstacles " .. first.obstacles or "")
+  if options == "" then return run.commands end
   return text.map(run.commands, function(one)
-    local rolls_back = one.command:find(" --rollback", 1, true) or one.action == "resume" and run.is_bound_to_rollback
-    if not rolls_back then return one end
-    return { action = one.action, purpose = one.purpose, command = one.command .. " --obstacles " .. answer }
+    if direction_of(run, one) ~= "rollback" then return one end
+    return { action = one.action, purpose = one.purpose, command = one.command .. options }
   end)
 end
 
@@ -70,7 +83,7 @@ function next_commands.of(run, failure)
   if run.rolled_back or run.abandoned then return run.commands end
   if type(detail) ~= "table" or not detail.obstacles then return with_last_answer(run) end
   local rollback = ("%s resume %s --rollback%s --obstacles "):format(native.program_for_runs(), run.id,
-    options_again(run))
+    detail.later_runs and " --ignore-later-runs" or options_again(run))
   local commands = {}
   if detail.can_keep == true then
     commands[1] = { action = "keep", purpose = "to keep these as they are, and roll back the rest",
@@ -86,50 +99,120 @@ function next_commands.of(run, failure)
   end))
 end
 
---- The changes about which a resume will ask. Empty unless one answer is known to be right for all of them: an option
---- answers for every step in doubt, also for one that the operator has not seen.
 ---@param run history.Run
----@param of_undos boolean
----@return table[]
-local function changes_in_doubt(run, of_undos)
-  local changes, is_any_unknown = {}, false
-  for _, step in ipairs(run.steps) do
-    if step.is_in_doubt and step.is_undo == of_undos and not step.given_up and not step.finished then
-      local count = #step.changes - step.earlier_changes
-      local last = run.change[step.changes[#step.changes]]
-      local is_open = last.sent and not last.repeatable and (last.error or not last.answered) and not step.acted
-      -- The resume fetches the result of a tracked command. After a clean-up it asks another question.
-      if last.can_be_asked or step.is_reverted and count > 1 or not is_open and step.api == 1 then return {} end
-      changes[#changes + 1] = is_open and last or nil
-      is_any_unknown = is_any_unknown or is_open and (not last.error or last.error.maybe_applied)
-    end
+---@param one history.Offer
+---@param has_others boolean
+---@return string?  nil: the answer is rarely right, and only the question offers it
+local function purpose_of(run, one, has_others)
+  local question = one.questions[1]
+  if question.option ~= "in_doubt" or question.choices[1] ~= "retry" then
+    return offers.meaning(one, true):gsub('^"', 'for "'):gsub(": ", ", ") .. (" (%s)"):format(one.word)
   end
-  return is_any_unknown and changes[2] and {} or changes
+  local step = run.step[question.path]
+  local noun = run.change[step.changes[#step.changes]].call:find("^[%w_]+[:.]run%(") and "command" or "change"
+  local where = one.questions[2] and " of each step" or has_others and (' of "%s"'):format(question.path) or ""
+  if one.word == "retry" and question.has_failed then
+    return ("to retry the failed %s%s and continue%s"):format(noun, has_others and "s" or "",
+      run.is_bound_to_rollback and " the rollback" or "")
+  end
+  if one.word == "retry" then return ("if the %s%s has not taken effect, send it again"):format(noun, where) end
+  if one.word ~= "skip" then return nil end
+  if not question.has_failed then return "if it has, continue after it" end
+  return ("or, if you have done %s by hand"):format(has_others and "the " .. noun .. where or "its work")
+end
+
+---@param command string
+---@param option string
+---@param value string
+---@return boolean
+local function has_option(command, option, value)
+  return (command .. " "):find((" %s %s "):format(option, native.shell_word(value)), 1, true) ~= nil
+end
+
+---@param command string
+---@param parts string[]  of a path
+---@return boolean
+local function skips_host_in(command, parts)
+  return text.map(parts, function(part) return has_option(command, "--skip-host", part) end)[1] ~= nil
+end
+
+---@param run history.Run
+---@param command string
+---@return boolean
+local function skips_changed_host(run, command)
+  return text.map(run.steps, function(step)
+    return step.changed and skips_host_in(command, step.own_parts)
+  end)[1] ~= nil
+end
+
+--- The questions that a command will certainly have.
+---@param run history.Run
+---@param open table<string, procedure.OpenQuestion[]>
+---@param command string
+---@param direction string
+---@return procedure.OpenQuestion[]
+local function questions_of(run, open, command, direction)
+  return text.map(open[direction], function(question)
+    local path = question.path:gsub("^undo: ", "")
+    local is_skipped = has_option(command, "--skip-step", path)
+      or has_option(command, "--skip-step", path .. " (leave)")
+      or skips_host_in(command, (run.step[question.path] or {}).own_parts or text.words(path, "[^/]+"))
+    return not question.may_vanish and not is_skipped and question
+  end)
 end
 
 --- In place of a command that would only ask.
 ---@param run history.Run
+---@param open table<string, procedure.OpenQuestion[]>
 ---@param plain history.NextCommand
+---@param is_first boolean  an alternative gets only its first answers
 ---@return history.NextCommand[]
-local function with_answers(run, plain)
-  local changes = changes_in_doubt(run, run.is_bound_to_rollback or plain.action == "rollback")
-  local first = changes[1]
-  if not first then return { plain } end
-  local function answer(word, purpose)
-    return { action = plain.action, purpose = purpose, command = plain.command .. " --in-doubt " .. word }
+local function with_answers(run, open, plain, is_first)
+  local direction = direction_of(run, plain)
+  local questions, command, purpose = questions_of(run, open, plain.command, direction), plain.command, plain.purpose
+  local caution = direction == "rollback" and open_questions.rollback_caution(run)
+  if caution then purpose = ("%s (%s)"):format((purpose:gsub(" with$", "")), caution) end
+  if plain.action == "skip" and direction == "resume" and skips_changed_host(run, command) then
+    command, purpose = command .. offers.option("half changed", "yes"), purpose .. ", which may stay half changed"
   end
-  local noun = first.call:find("^[%w_]+[:.]run%(") and "command" or "change"
-  local retry = ("to retry the failed %s%s and continue%s"):format(noun, changes[2] and "s" or "",
-    run.is_bound_to_rollback and " the rollback" or "")
-  if changes[2] then return { answer("retry", retry) } end
-  if first.error and not first.error.maybe_applied then
-    return { answer("retry", retry), answer("skip", "or, if you have done its work by hand") }
+  local list = offers.of(questions)
+  if list[1] and is_first and run.step[list[1].questions[1].path] then
+    return text.map(list, function(one)
+      local own = purpose_of(run, one, questions[2] ~= nil)
+      return own and { action = plain.action, purpose = own, command = command .. one.options, is_answer = true }
+    end)
   end
-  return { answer("retry", ("if the %s has not taken effect, send it again"):format(noun)),
-    answer("skip", "if it has, continue after it") }
+  local question = list[1] and list[1].questions[1]
+  if question and not run.step[question.path] then
+    purpose = ('%s, once it is safe to leave "%s"%s'):format((purpose:gsub(" with$", "")), question.path,
+      list[1].questions[2] and " and the other blocks" or "")
+  elseif question and not question.has_failed then
+    list = {}
+  end
+  return { { action = plain.action, purpose = purpose, command = command .. (list[1] and list[1].options or "") } }
 end
 
---- The commands for a person. Programs do not get the answers to --in-doubt, because they would run them unchecked.
+--- The questions of the last process, and the others that the journal shows.
+---@param run history.Run
+---@param shown string  the question in the report, which comes first
+---@return procedure.OpenQuestion[]
+---@return string?  the command that takes the answers; nil: the engine has asked nothing
+function next_commands.asked(run, shown)
+  local asked, is_listed, questions = open_questions.asked(run), {}, {}
+  if not asked[1] then return {}, nil end
+  local command = asked[#asked].command
+  local direction = direction_of(run, { action = command:match("opshost (%a+)"), command = command, purpose = "" })
+  for _, question in ipairs(text.append(asked, questions_of(run, open_questions.of(run), command, direction))) do
+    if not is_listed[question.key] and not is_listed[question.path]
+      and not command:find(question.key .. "=", 1, true) then
+      table.insert(questions, shown:find('"' .. question.path .. '"', 1, true) and 1 or #questions + 1, question)
+    end
+    is_listed[question.key], is_listed[question.option and question.path or question.step_key or false] = true, true
+  end
+  return questions, questions[1] and command
+end
+
+--- The commands for a person. Programs do not get the answers, because they would run them unchecked.
 ---@param run history.Run
 ---@param failure table?  default: that of the last process
 ---@return history.NextCommand[]
@@ -137,7 +220,7 @@ function next_commands.for_people(run, failure)
   failure = failure or last_failure(run)
   local commands = text.append({}, next_commands.of(run, failure))
   local first = commands[1]
-  if not first or first.action ~= "resume" and first.action ~= "rollback" then return commands end
+  if not first then return commands end
   -- The resume has stopped before a subject of a later run (ensure/resume/later_work.lua).
   if type(failure.detail) == "table" and failure.detail.blocks_resume and first.action == "resume"
     and not first.command:find(" --ignore-later-runs", 1, true) then
@@ -150,13 +233,18 @@ function next_commands.for_people(run, failure)
         run.id) }
     return commands
   end
-  local leading = with_answers(run, table.remove(commands, 1))
+  local open, asked, command = open_questions.of(run), next_commands.asked(run, "")
+  local leading = command and text.map(offers.of(asked), function(one)
+    return { action = first.action, purpose = ("%s (%s)"):format(offers.meaning(one, true), one.word),
+      command = command .. one.options, is_answer = true }
+  end) or with_answers(run, open, first, first.action == "resume" or first.action == "rollback")
   local inventory = run.start.inventory and run.start.inventory.file
   if inventory and text.map(next_commands.codes_of(failure), function(code) return OF_LOGIN[code] end)[1] then
     table.insert(leading, { action = first.action, purpose = "or, after you have corrected the login in the inventory",
       command = leading[1].command .. " --edited --inventory " .. native.shell_word(inventory) })
   end
-  return text.append(leading, commands)
+  for i = 2, #commands do text.append(leading, with_answers(run, open, commands[i], false)) end
+  return leading
 end
 
 return next_commands

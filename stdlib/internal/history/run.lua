@@ -64,6 +64,7 @@ local function describe_steps(run, described)
     step.own_parts, step.title = record.parts or split_path(path), prefix == "" and record.title or nil
     step.parts = text.append({}, step.own_parts)
     step.parts[1] = prefix .. step.parts[1]
+    step.has_goal, step.is_harmless = record.goal, record.harmless
     step.is_undo = prefix == "undo: "
     step.undone = run.is_bound_to_rollback and undo ~= nil and (undo.state == "done" or undo.state == "already")
     step.is_open = (step.reopened or not step.finished) and not step.undone
@@ -85,7 +86,9 @@ function Run.read(folder, last_of_script)
       table.insert(run.sessions, session)
     end
     -- The process that abandons a run has not worked on it.
-    if session and record.k ~= "abandon" then record.session, session.ended = session, record.t end
+    if session and record.k ~= "abandon" then session.ended = record.t end
+    -- A `call` has a field of that name itself.
+    if record.k ~= "abandon" and record.k ~= "call" then record.session = session end
     if session and record.k == "result" then session.result = record end
     if record.k == "step" then described[record.path] = record end
   end

@@ -288,6 +288,26 @@ local function conclusion(model, rollback, options)
   return section
 end
 
+--- Adds a row if a rollback would undo steps before one of the site's own that has no undo.
+---@param section plan.Section
+---@param lines plan.Line[]
+---@param remaining plan.Line[]?
+---@return plan.Section
+local function with_undo_advice(section, lines, remaining)
+  local follows_undo, remains = false, {}
+  for _, line in ipairs(remaining or {}) do remains[line] = line.step end
+  for _, line in ipairs(lines) do
+    if follows_undo and remains[line] and not line.step.is_harmless then
+      table.insert(section, { prefix = "  ", style = "dim",
+        text = "If undoing the earlier steps would then do harm, add"
+        .. " ctx:point_of_no_return; if not, set needs_no_undo = true." })
+      break
+    end
+    follows_undo = follows_undo or line.step ~= nil and line.step.has_undo
+  end
+  return section
+end
+
 ---@param model plan.Builder
 ---@param options plan.Options
 ---@return plan.Section[]
@@ -314,7 +334,8 @@ return function(model, options)
         and (#disruptions > MOST_REPEATED and "the stops and restarts above" or line.label))
     end),
     listing("Cannot be undone", lines, irreversible),
-    listing("A rollback does not undo", shortened(lines, remaining), label),
+    with_undo_advice(listing("A rollback does not undo", shortened(lines, remaining), label), lines,
+      rollback and remaining),
     conclusion(model, rollback, options),
   })
   return text.map(sections, function(section) return section[1] and section end)

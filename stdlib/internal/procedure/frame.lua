@@ -106,6 +106,7 @@ local function run_in_lane(frame, body, ...)
   run.has_lanes, lane.scope = true, outer or frame.path
   return (function(ok, ...)
     lane.scope = outer
+    if not ok and not native.is_stop((...)) then native.internal("procedure/present/unreached").fail_frame((...)) end
     if not ok then raw_error((...), 0) end
     if run.confirm_variables and not lane.parent then run.confirm_variables() end
     if run.mode == "run" then native.internal("procedure/present/unreached").end_frame(frame) end

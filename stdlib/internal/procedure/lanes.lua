@@ -13,6 +13,7 @@ local text = native.internal("front/text")
 ---@field returned { checks: procedure.Check[], failures: string[] }?  those of its ended children
 ---@field tracker procedure.Tracker?  of the step in which it is
 ---@field is_in_present boolean?  it has reached work that is left to do
+---@field is_decided boolean?  it has begun that work, or has a question about it
 ---@field has_ended boolean?
 
 local lanes = {}
@@ -55,7 +56,7 @@ end
 local function in_new_lane(fn)
   local parent = lanes.current()
   local lane = { parent = parent, children = 0, checks = {}, failures = {}, tracker = parent.tracker,
-    is_in_present = native.step_path() ~= nil or native.is_read_only() }
+    is_decided = native.step_path() ~= nil or native.is_read_only() }
   parent.children = parent.children + 1
   return function(...)
     by_fiber[native.fiber()] = lane
@@ -68,25 +69,43 @@ end
 
 function lanes.begin() native.around_fiber = in_new_lane end
 
+---@param field string
 ---@return boolean
-local function is_any_replaying()
+local function is_any_without(field)
   for _, lane in pairs(by_fiber) do
-    if not lane.is_in_present and lane.children == 0 then return true end
+    if not lane[field] and not lane.is_decided and lane.children == 0 then return true end
   end
   return false
 end
 
-local give_up
+---@type table<string, number?>
+local give_up = {}
 
---- Lets parallel lanes pass their finished steps, and fetch the results of their commands.
-function lanes.await_others()
+--- Sets the field of this lane, and waits until the parallel ones have it, too.
+---@param field "is_in_present"|"is_decided"
+local function await_all(field)
   local lane = lanes.current()
-  lane.is_in_present = true
+  lane[field] = true
   -- A plan runs the lanes one after the other.
   if lane == root or native.is_plan() then return end
-  give_up = give_up or native.now() + LONGEST_WAIT
+  give_up[field] = give_up[field] or native.now() + LONGEST_WAIT
   native.sleep(0)
-  while native.now() < give_up and is_any_replaying() do native.sleep(PAUSE) end
+  while native.now() < give_up[field] and is_any_without(field) do native.sleep(PAUSE) end
+end
+
+--- Lets parallel lanes pass their finished steps, and fetch the results of their commands.
+function lanes.await_others() await_all("is_in_present") end
+
+--- Lets parallel lanes come to their own questions.
+function lanes.await_questions() await_all("is_decided") end
+
+--- Waits for a lane whose question would be that of this one, too.
+---@param latch userdata
+---@param what string
+function lanes.await_shared(latch, what)
+  lanes.current().is_decided = true
+  native.wait_latch(latch, what, true)
+  lanes.current().is_decided = nil
 end
 
 return lanes

@@ -104,21 +104,21 @@ local function check_rollback_allowed()
     { rolls_back = true, ignore = run.options.ignore_later_runs })
 end
 
+local function may_roll_back()
+  local is_allowed, refusal = raw_pcall(check_rollback_allowed)
+  if native.is_stop(refusal) then raw_error(refusal, 0) end
+  if not is_allowed then native.warn("the run stops instead of rolling back: " .. native.to_error(refusal).message) end
+  return is_allowed
+end
+
 local function wants_rollback(failure)
   if run.mode ~= "run" or native.is_stop(failure) or run.aborted and run.aborted.is_refusal then return false end
-  if run.awaits_reopened then return false end
-  if run.on_failure ~= "rollback" and not (run.on_failure == "ask" and native.has_terminal()) then return false end
-  local is_allowed, refusal = raw_pcall(check_rollback_allowed)
-  if not is_allowed then
-    if native.is_stop(refusal) then raw_error(refusal, 0) end
-    native.warn("the run stops instead of rolling back: " .. native.to_error(refusal).message)
-    return false
-  end
-  if run.on_failure == "rollback" then return true end
-  local answer = native.internal("procedure/questions/question").choose_at_terminal(
-    "The run failed: " .. tostring(failure) .. "\nStop here (it can be resumed), or roll back?",
-    { "stop", "rollback" })
-  return answer == "rollback"
+  local asks = run.on_failure == "ask" and native.has_terminal()
+  if run.awaits_reopened or run.on_failure ~= "rollback" and not asks or not may_roll_back() then return false end
+  if asks then return native.internal("procedure/questions/menu").after_failure(failure) end
+  local caution = not run.shard and native.internal("history/rollback_caution")(native.run_folder()) or ""
+  if caution ~= "" then native.warn(caution) end
+  return true
 end
 
 -- The coordinator of a fleet runs `fn` in place of the procedure.
@@ -198,6 +198,9 @@ local function after(definition, ok, value)
     local is_accepted, failure = raw_pcall(run.confirm_edits)
     if not is_accepted then ok, value = false, failure end
   end
+  if not ok and native.is_stop(value) and value.code == "interrupted" then
+    frames.shielded(native.internal("procedure/past/tracked").warn_of_running)
+  end
   if run.aborted then ok, value = false, run.aborted.failure end
   if not ok and wants_rollback(value) then
     local undone, second = raw_pcall(roll_back, definition)
@@ -259,10 +262,12 @@ local function plan(definition, p)
 end
 
 -- Replays the run as a rollback does, and plans its clean-ups and undos.
-local function plan_rollback(definition, p)
+local function plan_rollback(definition, p, refusal)
   -- The replay reads the journal, and must leave it and the locks of the hosts as they are.
   for _, writer in ipairs { "append", "record", "lock_targets" } do native[writer] = function() end end
-  settle(definition, p, true)
+  local ok, failure = raw_pcall(settle, definition, p, true)
+  if refusal then native.internal("procedure/rollback/all_reasons")(refusal, not ok and failure) end
+  if not ok then raw_error(failure, 0) end
   return { state = "planned" }
 end
 
@@ -312,7 +317,8 @@ local function begin(definition, p, request, fleet_options)
   if run.options.on_failure == "repl" then native.internal("procedure/questions/repair").prepare() end
   if native.is_plan() then return end
   local fields, hosts = { mode = request.mode, edited = request.edited, ignored_runs = request.ignored_runs,
-    skip_hosts = run.options.skip_hosts, skip_steps = run.options.skip_steps, obstacles = run.options.obstacles }, nil
+    skip_hosts = run.options.skip_hosts, skip_steps = run.options.skip_steps, obstacles = run.options.obstacles,
+    accepts_edits = run.options.edited }, nil
   if request.mode == "run" then
     fields = { procedure = definition.name, summary = definition.summary, uses = definition.uses,
       source = definition.source, fleet = fleet_options, knows_inputs = true, records_inputs = true,
@@ -342,6 +348,7 @@ local function begin(definition, p, request, fleet_options)
     run.options.journal_copy)
   function registry.on_use(library) native.append("library", native.internal("library/files").identity(library)) end
   inputs.begin(request)
+  native.internal("procedure/questions/doubt").record_given()
   native.internal("plan/downloads").has_journal = not run.shard
   if run.resuming then native.internal("procedure/start/leftovers").delete() end
 end
@@ -412,7 +419,7 @@ function main.run(procedure, request)
       function() frames.root(definition.uses, body, definition, p) end)
   end
   native.about_run(about)
-  if request.mode == "plan rollback" then return plan_rollback(definition, p) end
+  if request.mode == "plan rollback" then return plan_rollback(definition, p, request.refusal) end
   if request.mode == "plan" then return plan(definition, p) end
   if notifications then notifications.start(main.targets(definition, p)) end
   if not run.resuming then return work(definition, p, request) end

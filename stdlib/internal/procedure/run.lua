@@ -39,6 +39,21 @@
 --   site      the table of site.lua; hooks: its field of that name
 --   checkout  inputs/checkout.lua, if the run has moved to another checkout
 --   fleet     the coordinator, if shards do the work (fleet/coordinator.lua)
-return { mode = "run", resuming = false, options = {}, undos = {}, handlers = {}, claimed = {}, hooks = {},
+local native = ...
+
+local run = { mode = "run", resuming = false, options = {}, undos = {}, handlers = {}, claimed = {}, hooks = {},
   skipped_handlers = {}, site = {}, outdated = {}, rewritten = {}, ready_steps = {}, targets = {}, api = 1,
   blocks = {} }
+
+--- Ends the whole run with this error, and starts no rollback. It raises a stop: an error would count as the failure of
+--- one host, or be caught by the script.
+---@param failure table
+function run.abort(failure)
+  if not run.aborted then
+    run.aborted = native.new_stop("procedure.aborted", "the run needs a decision")
+    run.aborted.failure, run.aborted.is_refusal, run.aborted.is_question = failure, true, true
+  end
+  error(run.aborted, 0)
+end
+
+return run

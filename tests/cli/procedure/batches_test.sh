@@ -41,7 +41,7 @@ Hosts:
   done (3): a, c, d
   failed at "work" (1): b
 The run RUN is not finished. To continue: opshost resume RUN
-Or continue without b: opshost resume RUN --skip-host b
+Or continue without b, which may stay half changed: opshost resume RUN --skip-host b --answer 'half changed=yes'
 SAYS
 holds "the others went on, and what follows them" test "$(cat order after)" = 'abcd3 1'
 rm broken-b order

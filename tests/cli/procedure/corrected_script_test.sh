@@ -210,14 +210,14 @@ procedure_2 "$ON"'
 if not machine.exists("mark") then on:file("mark", "") ctx:step("migrate", function() sh("migrate") end) end'
 touch fail-migrate
 run run p.lua
-run resume last --rollback
-exits 5 "a rollback of an unedited script that misses a step"
-mentions '--rollback --edited'
 run resume last --edited --yes
-exits 5 "a resume"
-mentions '[procedure.unvisited]'
-run resume last --rollback --edited
+exits 3 "a resume of an unedited script that misses a failed step"
+answers --rollback
 exits 0 "the printed rollback"
 holds "has undone the step" test ! -e mark
+run run p.lua
+asks "no longer reaches it"
+answers skip-rest
+exits 0 "the answer also covers the finished steps of that branch"
 
 finish

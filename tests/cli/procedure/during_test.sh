@@ -53,7 +53,7 @@ touch fail-restart-a broken-a
 run run p.lua
 exits 2 "the body fails"
 mentions 'Still in effect: "a/drained"'
-mentions '"drained" stays in effect, because a step inside it has failed'
+mentions 'Still in effect: "a/drained"'
 mentions 'Or only end what is still in effect: '
 logged "out-a up-a"
 run show last
@@ -99,7 +99,7 @@ touch fail-restart-a
 run run p.lua
 run cleanup last --yes
 exits 3 "without verify a clean-up asks"
-mentions "cleanup $(basename state/runs/*) --yes --in-doubt continue"
+mentions "cleanup $(basename state/runs/*) --yes --answer 'a/drained (unverified)@"
 run resume last --rollback --yes
 exits 3 "and so does a rollback"
 logged "out-a up-a down-a"

@@ -242,7 +242,9 @@ says <<'SAYS'
 opshost: interrupted; changes in flight get 10 s to answer, clean-ups run. Interrupt again to stop now.
 opshost: hold.lua:12: interrupted while waiting for `sh -c 'touch work/began; until [ -e work/go ]; do sleep 0.02; done; touch work/held'`; last seen: pid 1 was still running and was killed; it may have been applied [interrupted]
 Step: hold  (hold.lua:11)
-The run RUN on a is not finished. To continue: opshost resume RUN
+The run RUN on a is not finished.
+If the command has not taken effect, send it again: opshost resume RUN --answer hold@1=retry
+If it has, continue after it: opshost resume RUN --answer hold@1=skip
 SAYS
 holds "the clean-up ran" test -e work/back
 touch work/go
@@ -287,7 +289,8 @@ hide_ids
 says <<'SAYS'
 opshost: the run RUN of /PWD/hold.lua on a is not finished (interrupted) and has the pending clean-up "put back" [procedure.unfinished]
 End that run first; `opshost show RUN` shows where it stopped.
-To continue: opshost resume RUN
+If the command has not taken effect, send it again: opshost resume RUN --answer hold@1=retry
+If it has, continue after it: opshost resume RUN --answer hold@1=skip
 Or only run its pending clean-ups: opshost cleanup RUN
 Or keep its changes, and free its hosts: opshost abandon RUN --reason TEXT
 SAYS

@@ -17,10 +17,12 @@ TEXT=newer run run p.lua --hosts a
 later=$(last_id)
 run resume "$id" --rollback
 exits 5 "a later change on the host is"
-same "the message" "opshost: the rollback of the run $id could overwrite later changes:
+same "the message" "opshost: the rollback of the run $id could overwrite later changes [procedure.refused]:
   the run $later of $PWD/p.lua (done), for example: write a/conf
-Nothing was changed. Roll back $later first, or check these changes and add --ignore-later-runs [procedure.refused]" \
+Nothing was changed. Roll back $later first, or check these changes and add --ignore-later-runs" \
   "$(head -n 3 "$TMPDIR/stderr")"
+holds "the same refusal has the obstacle" grep -q "^Besides, .*a/conf" "$TMPDIR/stderr"
+holds "and one command for both" grep -q -- "--rollback --ignore-later-runs --obstacles keep$" "$TMPDIR/stderr"
 run resume "$id" --rollback --ignore-later-runs
 exits 2 "with the override, a ready step still refuses the foreign file"
 shown '.records[] | .ignored_runs | values' "[\"$later\"]" "$id"

@@ -64,8 +64,8 @@ opshost: three_files.lua:23: sh -c 'echo oh no >&2; exit 3' ended with exit code
   stderr: oh no
 Step: file 2  (three_files.lua:20)
 The run RUN on a is not finished.
-To retry the failed command and continue: opshost resume RUN --in-doubt retry
-Or, if you have done its work by hand: opshost resume RUN --in-doubt skip
+To retry the failed command and continue: opshost resume RUN --answer 'file 2@1=retry'
+Or, if you have done its work by hand: opshost resume RUN --answer 'file 2@1=skip'
 Or roll back with: opshost resume RUN --rollback
 SAYS
 run run three_files.lua --target a
@@ -81,9 +81,10 @@ opshost: /PWD/three_files.lua:20: The step "file 2" did not finish, and what it 
 The run RUN on a is waiting for an answer [answer.needed].
 There is no terminal to ask what to do. Check the state, then run one of these commands:
   retry      send it again
-             opshost resume RUN --in-doubt retry
+             opshost resume RUN --answer 'file 2@1=retry'
   skip       treat it as done
-             opshost resume RUN --in-doubt skip
+             opshost resume RUN --answer 'file 2@1=skip'
+--answer may be repeated; --in-doubt WORD answers this kind of question
 Or roll back with: opshost resume RUN --rollback
 SAYS
 run resume last --in-doubt maybe

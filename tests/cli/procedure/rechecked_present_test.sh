@@ -8,7 +8,7 @@ export OPSHOST_STATE=$PWD/state
 check='local function holds() return not machine.exists("behind") end'
 
 echo "== checks"
-for gate in 'ctx:require("c", holds)' 'ctx:wait("c", holds, { timeout = "10ms" })'; do
+for gate in 'ctx:require("c", holds)' 'ctx:wait("c", holds, { timeout = 0 })'; do
   procedure_2 "$check
     $gate"'; ctx:step("s", function() sh "a" end)' 'on_failure = "rollback",'
   rm -f behind && touch kill-a
@@ -107,7 +107,7 @@ fails_at a
 run resume last --in-doubt retry
 exits 0 "a later command of the run explains a difference"
 
-procedure_2 'ctx:during("out", { enter = function() sh "out" end, leave = function() sh "in" end, timeout = "10ms",
+procedure_2 'ctx:during("out", { enter = function() sh "out" end, leave = function() sh "in" end, timeout = 0,
   verify = function() return machine.read_file("conf") == "good" end }, function()
   ctx:handler("restart", { run = function() sh "restart" end }, function()
     require("ops.ensure").on(ctx, machine):template("conf.j2", "conf")

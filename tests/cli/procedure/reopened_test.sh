@@ -28,18 +28,8 @@ $(sends third "$fails")"
 log_is "first second third"
 run resume last --in-doubt=retry
 exits 3 "the answer for the third says nothing about the first"
-hide_ids
-says <<'SAYS'
-opshost: /PWD/p.lua:5: The step "first" was done, but a clean-up ran since and may have undone it. It sent:
-  `sh -c 'echo first >>log'`: sent, pid 1
-The answer also applies to these steps, if their `done` cannot decide: "second".
-The run RUN is waiting for an answer [answer.needed].
-There is no terminal to ask what to do. Check the state, then run one of these commands:
-  retry      send it again
-             opshost resume RUN --in-doubt retry --reopened retry
-  skip       it is still done
-             opshost resume RUN --in-doubt retry --reopened skip
-SAYS
+mentions 'The step "first" was done, but a clean-up ran since and may have undone it'
+mentions " --answer third@1=retry --answer 'first (reopened)@1=skip' --answer 'second (reopened)@1=skip'"
 log_is "first second third"
 run resume last --in-doubt=retry --reopened=skip
 exits 0 "each kind has its answer"
@@ -52,7 +42,7 @@ $(sends first)
 $(sends second "$fails")"
 run resume last --reopened=retry
 exits 3 "the answer for the first says nothing about the second"
-holds "names both" grep -qF -- ' --reopened retry --in-doubt retry' "$TMPDIR/stderr"
+holds "names both" grep -qF -- " --answer second@1=retry --answer 'first (reopened)@2=skip'" "$TMPDIR/stderr"
 log_is "first second first"
 run resume last --reopened=skip --in-doubt=skip
 exits 0 "both are done"

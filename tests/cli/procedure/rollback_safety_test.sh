@@ -150,5 +150,5 @@ exits 0 "--yes asks nothing"
 run run p.lua
 run resume last --rollback
 exits 0 "neither does a script"
-holds "but it is told which run that is" grep -qE '^The run [0-9-]+ of .*p.lua succeeded .+ ago\. Rolling it back\.$' "$TMPDIR/stderr"
+holds "but it is told which run that is" grep -qE '^The run [0-9-]+ of .*p.lua succeeded .+ ago\. .b. has no undo, .* Rolling it back\.$' "$TMPDIR/stderr"
 finish

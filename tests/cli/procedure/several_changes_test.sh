@@ -26,14 +26,14 @@ same "the question" 'opshost: p.lua:8: The step "three" has a change that is not
 The run RUN is waiting for an answer [answer.needed].
 There is no terminal to ask what to do. Check the state, then run one of these commands:
   retry      send the unfinished change again, and continue
-             opshost resume RUN --in-doubt retry
+             opshost resume RUN --answer three@2=retry
   skip       the unfinished change is done: continue after it
-             opshost resume RUN --in-doubt skip
+             opshost resume RUN --answer three@2=skip
   restart    run the whole step again, including its finished changes
-             opshost resume RUN --in-doubt restart
+             opshost resume RUN --answer three@2=restart
   skip-rest  you have done the rest by hand: treat the whole step as done
-             opshost resume RUN --in-doubt skip-rest' \
-  "$(sed -E 's#^opshost: [^ ]*p\.lua#opshost: p.lua#; s#OPSHOST_STATE=[^ ]* ##; /--in-doubt skip-rest/q' "$TMPDIR/stderr")"
+             opshost resume RUN --answer three@2=skip-rest' \
+  "$(sed -E 's#^opshost: [^ ]*p\.lua#opshost: p.lua#; s#OPSHOST_STATE=[^ ]* ##; /=skip-rest/q' "$TMPDIR/stderr")"
 
 for answer in "retry a b c" "skip a c" "restart a a b c" "skip-rest a"; do
   procedure_2 "$three"

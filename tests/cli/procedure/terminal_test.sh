@@ -77,7 +77,7 @@ stop
 END
 exits 5 "stop"
 shows 'The step "send" did not finish, and what it sent may have been applied:'
-shows 'retry/skip/stop? '
+shows 'retry/skip/repl/stop? '
 shows 'the step "send" is in doubt, and the answer was to stop; check what it changed, then resume'
 holds "nothing was sent again" test "$(wc -l <sent)" = 1
 touch mended
@@ -95,8 +95,8 @@ procedure "$failing" 'on_failure = "ask",'
 on_terminal run p.lua <<<stop
 exits 2 "a failure, and it stops here"
 shows 'The run failed: '
-shows 'Stop here (it can be resumed), or roll back?'
-shows 'stop/rollback? '
+shows 'Stop here (it can be resumed), roll back, or retry?'
+shows 'stop/rollback/retry? '
 holds "what was done stays" test -d made
 touch mended2
 on_terminal resume last

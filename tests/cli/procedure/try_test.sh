@@ -47,9 +47,10 @@ opshost: /PWD/p.lua:7: The step "try/half" did not succeed, and the run continue
 The run RUN is waiting for an answer [answer.needed].
 There is no terminal to ask what to do. Check the state, then run one of these commands:
   retry      send it again
-             opshost resume RUN --in-doubt retry --reopened retry --in-try retry
+             opshost resume RUN --answer 'try/half (given up)@1=retry'
   skip       leave it, and the steps after it in the `try`, as they are
-             opshost resume RUN --in-doubt retry --reopened retry --in-try skip
+             opshost resume RUN --answer 'try/half (given up)@1=skip'
+--answer may be repeated; --in-try WORD answers this kind of question
 SAYS
 run resume last --in-try=stop
 exits 5 "stop"
@@ -143,7 +144,8 @@ opshost: /PWD/p.lua:6: The step "try/on" may have been undone by a clean-up. The
 The run RUN is waiting for an answer [answer.needed].
 There is no terminal to ask what to do. Check the state, then run one of these commands:
   skip       its changes are still there, or you have made them again
-             opshost resume RUN --in-try skip
+             opshost resume RUN --answer 'try/on (not repeated)@1=skip'
+--answer may be repeated; --in-try WORD answers this kind of question
 SAYS
 run resume last --in-try=stop
 exits 5 "stop"
@@ -165,7 +167,7 @@ exits 0 "answered again"
 in_try "$ignored $on $(sends behind)"
 run resume last
 exits 3 "two steps are not reached"
-holds "the question names both" grep -qxF 'The answer also applies to these steps: "try/on".' "$TMPDIR/stderr"
+mentions "--in-try WORD answers this kind of question"
 run resume last --in-try=skip
 exits 0 "one answer is enough"
 log_is behind

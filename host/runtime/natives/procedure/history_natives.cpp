@@ -31,7 +31,10 @@ Value failed_exit_code(const journal::History& history, const journal::Step& ste
 bool has_effect(const journal::History& history, const journal::Step& step) {
   if (step.ever_finished) return history.changed(step);
   return std::ranges::any_of(step.changes, [&history](journal::ChangeId id) {
-    return history.change(id)->answered && !history.change(id)->error;
+    const auto& change = *history.change(id);
+    // The script may accept any exit code, and judge it itself.
+    const Value* code = change.result ? change.result->field("exit_code") : nullptr;
+    return change.answered && !change.error && (code == nullptr || describe(*code) == "0");
   });
 }
 
@@ -51,6 +54,7 @@ std::optional<Fields> step_state(const std::string& path, const Context* context
                 {"in_doubt", journal::is_in_doubt(history, *step)},
                 {"changed", history.changed(*step)},
                 {"has_effect", has_effect(history, *step)},
+                {"sent", std::ranges::count_if(step->changes, [&](auto id) { return history.change(id)->sent(); })},
                 {"may_repeat", journal::may_repeat(history, *step)},
                 {"acted", step->acted},
                 {"attempts", step->attempts},

@@ -42,15 +42,16 @@ local function compare(steps)
   table.sort(differences, function(one, other) return one.path < other.path end)
   -- An answer holds only for the differences that the operator has seen.
   local seen = native.sha256(table.concat(text.map(differences, function(entry) return entry.path .. entry.seen end)))
-  doubt.halt { path = differences[1].path, key = "finished steps@" .. seen:sub(1, 6),
+  local answer = doubt.halt { path = differences[1].path, key = "finished steps@" .. seen:sub(1, 6),
     text = "These finished steps no longer hold, and no later change of this run explains that:"
       .. listing(differences) .. "\nThe rest of the run may rely on them.\n",
-    choices = { "continue", "stop" }, in_tests = "continue", without_answer = "restore these states, and compare again",
-    meanings = { continue = "leave them as they are, and continue" } }
+    choices = { "again", "continue" }, in_tests = "continue",
+    meanings = { again = "you have restored them: compare again", continue = "leave them as they are, and continue" } }
+  if answer == "again" then compare(steps) end
 end
 
 local function compare_waiting()
-  while latch do native.wait_latch(latch, "the comparison of the finished steps", true) end
+  while latch do native.internal("procedure/lanes").await_shared(latch, "the comparison of the finished steps") end
   if run.aborted then error(run.aborted, 0) end
   local steps, own = waiting, native.latch()
   waiting, latch = {}, own

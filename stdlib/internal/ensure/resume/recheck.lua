@@ -189,6 +189,16 @@ function Finished:is_cleaned_up_by(position, commands)
   end)[1] ~= nil
 end
 
+--- Asks whether the step runs again, whose target is back in the state before it.
+---@return boolean
+function Finished:is_wanted_again()
+  local fact = "stays reverted: " .. self.path
+  if native.recorded("fact", fact) then return false end
+  if doubt.repeats_finished(self.path, "reverted") then return true end
+  native.append("fact", { path = fact, value = true })
+  return false
+end
+
 --- For a step whose handler is still to run.
 function Finished:compare()
   for position, goal in ipairs(self.ready.goals) do
@@ -202,7 +212,7 @@ function Finished:compare()
       local is_back = self.state.changed and difference.is_none(difference.from_start(self.ready, position))
       local is_meant = is_back
         and (self:is_removed_by(position, commands) or self:is_cleaned_up_by(position, later.commands))
-      if is_back and not is_meant and self.may_repeat and (not commands[1] or doubt.repeats_reverted(self.path)) then
+      if is_back and not is_meant and self.may_repeat and (not commands[1] or self:is_wanted_again()) then
         return self:reopen(goal.subject .. " is back in the state before it")
       end
       -- A later step that has written the whole subject names the difference itself.

@@ -133,7 +133,7 @@ function recorded_step.undo_options(recorded, frame)
   local subjects, sensitive = { target.id .. " " .. goal.subject }, recorded.is_sensitive or nil
   table.insert(run.ready_steps, { target = target, step = step, goals = { goal }, kind = recorded.kind,
     given = { sensitive = sensitive }, subjects = subjects, frame = frame })
-  run.compare = run.compare or native.internal("ensure/resume/comparison")
+  run.compare = run.compare or native.internal("ensure/resume/comparison").at_end
   return { repeatable = true, timeout = 60, every = 1, is_ready_step = true, subjects = subjects, kind = recorded.kind,
     is_directory = recorded.kind == "directory", sensitive = sensitive, host = target.name, subject = goal.subject,
     undo = function() goal.undo(step) end,

@@ -45,6 +45,7 @@ local calls = {}
 ---@field position procedure.Position
 ---@field count integer  of its calls so far
 ---@field is_unrecorded boolean?  the whole function is repeatable
+---@field is_of_block boolean?  after `enter`, the body may still have a question
 ---@field fresh procedure.FreshStart?  until it has arrived
 ---@field tracker procedure.Tracker?
 ---@field in_call boolean?  the calls that a helper makes are not the function's own
@@ -58,6 +59,7 @@ local calls = {}
 ---@field recorder procedure.Recorder?  this and the following fields belong to past/function_reads.lua
 ---@field inputs procedure.Inputs?
 ---@field temps table<string, any>  the machine of each temporary file that it has from the record
+---@field clock_offset number?  from the real time to the last recorded one
 ---@field first_read string?
 ---@field last_read string?
 ---@field read_count integer
@@ -150,9 +152,7 @@ local function departure(watch, number, text)
   end
   local is_unfinished = number > watch.log.finished and not call_log.has_succeeded(earlier)
   if not (is_unfinished and watch.has_live_read and watch.position.replays) then return { text = text } end
-  for _, one in ipairs(earlier.changes) do
-    if one.sent then return { text = text, kind = "unfinished", number = number } end
-  end
+  if call_log.is_sent(earlier) then return { text = text, kind = "unfinished", number = number } end
   return number < watch.expected and { text = text } or nil
 end
 
@@ -210,7 +210,10 @@ end
 --- From its first change on, the failure of another host does not cut the function in two.
 ---@param watch procedure.Watch
 local function before_sending(watch)
-  if not watch.has_sent then native.must_finish(watch.fiber, true) end
+  if not watch.has_sent then
+    native.must_finish(watch.fiber, true)
+    native.internal("procedure/lanes").current().is_decided = not watch.is_of_block
+  end
   watch.has_sent, watch.has_new_input = true, true
   if watch.tracker then watch.tracker:before_change() end
 end
@@ -305,7 +308,14 @@ function calls.is_in_past()
   return watch ~= nil and watch.count < watch.log.finished
 end
 
---- True if it also gets its recorded reads, so that waiting has no purpose (waiting.lua).
+--- True if an earlier attempt of the current function has come further than it is now.
+---@return boolean
+function calls.has_come_further()
+  local watch = watches[native.step_path()]
+  return watch ~= nil and (watch.count < watch.expected or watch.fresh ~= nil)
+end
+
+--- True while it gets its recorded reads, so that waiting has no purpose (waiting.lua).
 ---@return boolean
 function native.is_replaying() return calls.is_in_past() and watches[native.step_path()].position.replays == true end
 
@@ -333,7 +343,9 @@ local function obstacle_at_end(watch, ok, value)
   if ok or not watch.position.has_failed or watch.has_sent or is_of_question(value) then return nil end
   local failure, last = native.to_error(value), watch.count == #watch.log.calls and watch.log.calls[watch.count] or nil
   local is_of_script = failure.code == "script.error" or failure.code == "procedure.failed"
-  if watch.has_new_input and not (is_of_script and call_log.has_accepted_failure(last)) then return nil end
+  if watch.has_new_input and not (is_of_script and last and call_log.has_accepted_failure(last.changes)) then
+    return nil
+  end
   return { text = "with the recorded results of its changes it fails again: " .. failure.message,
     kind = last and is_of_script and not last.session and "rejected" or nil, number = watch.count }
 end
@@ -350,7 +362,7 @@ function calls.watch(step, position, fn, ...)
   local log = position.log or NO_CALLS
   local watch = setmetatable({ path = step.path, fiber = native.fiber(), log = log, expected = log.expected,
     position = position, count = 0, read_count = 0, temps = {}, fresh = position.fresh, tracker = step.tracker,
-    is_unrecorded = is_unrecorded,
+    is_unrecorded = is_unrecorded, is_of_block = step.is_of_block,
     recorder = run.records_inputs and not is_unrecorded and reads.recorder(step.path) or nil }, Watch)
   watches[step.path], native.intercept, native.on_varying = watch, intercept, on_varying
   if log.finished > 0 then native.must_finish(watch.fiber, true) end

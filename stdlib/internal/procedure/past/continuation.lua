@@ -1,9 +1,11 @@
--- Decides where the unfinished function of an `api = 2` step or undo goes on. It continues at its first unfinished
--- change, unless that change is in doubt, or continuing could be wrong: then the operator decides.
+-- Decides where the unfinished function of a step or an undo goes on. decision.lua says what has to be asked; this file
+-- gives it the facts, and acts on the answer. With api = 2, a function continues at its first unfinished change.
 local native = ...
 
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
+local call_log = native.internal("procedure/records/call_log")
+local decision = native.internal("procedure/decision")
 local doubt = native.internal("procedure/questions/doubt")
 local text = native.internal("front/text")
 local tracked = native.internal("procedure/past/tracked")
@@ -12,22 +14,13 @@ local raw_pcall, raw_error = native.pcall, error
 
 local continuation = {}
 
-local MEANINGS = {
-  retry = "send the unfinished change again, and continue",
-  skip = "the unfinished change is done: continue after it",
-  continue = "the finished changes still hold: send the rest, including an unfinished change",
-  restart = "run the whole step again, including its finished changes",
-  ["skip-rest"] = "you have done the rest by hand: treat the whole step as done",
-  stop = "change nothing",
-}
 local MOST_LISTED = 20
 --- The changes whose effect a read of their path can prove.
 local PROVABLE = { write_file = true, mkdir = true, delete = true }
 
---- Loaded late, because most runs have no such step.
 ---@param path string
 ---@return procedure.CallLog
-local function log_of(path) return native.internal("procedure/records/call_log").read(path) end
+local function log_of(path) return call_log.of(native.attempt_calls(path), native.attempt_changes(path)) end
 
 --- True if the rules of this file apply to the step's last attempt.
 ---@param step table
@@ -63,53 +56,17 @@ local function has_reads(step, log, last)
   return run.records_inputs == true and not log.is_parallel
 end
 
---- Why continuing could be wrong, as far as the journal shows it.
 ---@param step table
----@param record table
----@param log procedure.CallLog
----@return string? obstacle
----@return boolean? can_be_accepted  the operator can judge it
-local function obstacle_of(step, record, log)
-  if record.api ~= step.api then
-    return ("it began with api = %d, and the procedure now has api = %d"):format(record.api, step.api)
-  end
-  if log.is_parallel then
-    local has_finished = log.finished > 0
-    for _, change in ipairs(native.attempt_changes(step.path)) do
-      has_finished = has_finished or change.done and not change.repeatable
-    end
-    return has_finished and "it makes changes inside a fan-out or a lock, whose order is not known" or nil
-  end
-  local session, is_in_transaction
-  for position = 1, log.finished do
-    session = log.calls[position].session or session
-    is_in_transaction = session == "begin" or is_in_transaction and session ~= "commit"
-    if session == "other" or is_in_transaction and position == log.finished then
-      return "a finished change was part of a session, which has ended with its settings, locks and temporary data"
-    end
-  end
-  if log.finished == 0 then return nil end
-  local reverter, read = reverter_of(step, record), log.calls[log.finished].after_read
-  local reasons = {}
-  reasons[#reasons + 1] = reverter and reverter .. " has run since, and may have reverted the finished changes"
-  for position = log.expected + 1, #log.calls do
-    local call = log.calls[position]
-    if call.changes[1] and call.changes[1].sent and not call.session then
-      reasons[#reasons + 1] = "it has made further changes after the failure, which may have reverted the finished ones"
-      break
-    end
-  end
-  reasons[#reasons + 1] = session and "a finished change was made in a session, which has ended with its variables"
-  reasons[#reasons + 1] = read and not has_reads(step, log, log.finished)
-    and ("it calls %s before a finished change, and that may now return what the change has made"):format(read) or nil
-  for position = 1, log.finished do
-    local call = log.calls[position]
-    if call.has_callback and not call.ending.is_pure then
-      reasons[#reasons + 1] = ("a callback of %s may have set variables, and is not called again"):format(call.called)
-      break
-    end
-  end
-  return reasons[1] and table.concat(reasons, "; and "), true
+---@param has_lost_reply boolean?
+---@return procedure.StepFacts
+local function facts_of(step, has_lost_reply)
+  local facts, changes = native.step_state(step.path), native.attempt_changes(step.path)
+  local options = step.options or {}
+  facts.path, facts.script_api, facts.has_lost_reply = step.path, step.api, has_lost_reply
+  facts.has_goal, facts.reverter = options.done or options.verify, reverter_of(step, facts)
+  facts.log, facts.last_result = call_log.of(native.attempt_calls(step.path), changes), call_log.last_result(changes)
+  facts.has_reads = has_reads(step, facts.log, facts.log.finished)
+  return facts
 end
 
 ---@param step table
@@ -117,7 +74,6 @@ end
 ---@return string
 local function changes_text(step, log)
   if log.is_parallel or not log.calls[1] then return native.attempt_text(step.path) end
-  local call_log = native.internal("procedure/records/call_log")
   local first = math.max(log.expected - MOST_LISTED, 0) + 1
   local lines = { first > 1 and ("  finished:   %s\n"):format(text.counted(first - 1, "earlier change")) or nil }
   for position = first, math.min(#log.calls, log.expected + MOST_LISTED) do
@@ -126,20 +82,25 @@ local function changes_text(step, log)
     for _, line in ipairs(call_log.lines(call)) do
       lines[#lines + 1] = (is_finished and "  finished:   " or "  unfinished: ") .. line .. "\n"
     end
+    -- Without a terminal, the report has the error.
+    local failure = not is_finished and native.has_terminal() and call.changes[1] and call.changes[#call.changes].error
+    lines[#lines + 1] = failure and ("    %s\n"):format(native.printable(tostring(failure.message))) or nil
   end
   return table.concat(lines)
 end
 
 ---@param step table
 ---@param log procedure.CallLog
----@param state string
----@param question table  for doubt.choose, without the answers that always fit
+---@param question procedure.OpenQuestion
+---@param failure any
 ---@return string
-local function ask(step, log, state, question)
-  text.append(question.choices, { "skip-rest", "stop" })
-  question.meanings = setmetatable(question.meanings or {}, { __index = MEANINGS })
-  question.text = ('The step "%s" %s:\n%s'):format(step.path, state, changes_text(step, log))
+local function ask(step, log, question, failure)
+  ---@cast question procedure.Asked
+  question.failure = failure
+  question.text = not question.is_whole
+    and ('The step "%s" %s:\n%s'):format(step.path, question.state, changes_text(step, log)) or nil
   local answer = doubt.choose(step, question)
+  if answer == "stop" and failure and question.is_whole then raw_error(failure, 0) end
   if answer == "stop" then doubt.refuse(step) end
   return answer
 end
@@ -148,24 +109,11 @@ end
 ---@param step table
 local function check_ended(step)
   local command = tracked.unended[step.path]
-  if not command or run.options.in_doubt == "skip" or run.options.in_doubt == "skip-rest" then return end
+  if not command or text.starts(doubt.word_for(step) or "", "skip") then return end
   local failure = native.to_error(command.failure)
   raw_error(native.new_error(failure.code, ("%s: %s. When the host is back, a resume fetches the result. If you know"
     .. " that the command has done its work, resume with --in-doubt skip"):format(tracked.reason(command),
     failure.message), { target = failure.target, cause = failure }), 0)
-end
-
---- The answers that fit the state, without those that always do.
----@param log procedure.CallLog
----@param obstacle string?
----@param can_be_accepted boolean?
----@return string[]
-local function choices_for(log, obstacle, can_be_accepted)
-  local choices = { obstacle and can_be_accepted and "continue" or nil }
-  choices[#choices + 1] = not obstacle and "retry" or nil
-  choices[#choices + 1] = log.unfinished and not log.is_parallel and (not obstacle or can_be_accepted) and "skip" or nil
-  choices[#choices + 1] = "restart"
-  return choices
 end
 
 --- The position after the finished changes.
@@ -177,7 +125,7 @@ end
 local function position_in(step, log, reads_live, keeps_all)
   local position = { log = log, may_read = reads_live, may_differ = run.is_edited, has_failed = step.has_failed }
   if reads_live or not has_reads(step, log, log.finished) then return position end
-  local longer = native.internal("procedure/records/call_log").with_reads(log, step.has_failed, keeps_all)
+  local longer = call_log.with_reads(log, step.has_failed, keeps_all)
   -- After a clean-up, a repeatable change such as a stop has to be sent again.
   local is_reverted = not keeps_all and reverter_of(step, native.step_state(step.path))
   if not is_reverted and has_reads(step, longer, longer.finished) then position.log = longer end
@@ -185,51 +133,57 @@ local function position_in(step, log, reads_live, keeps_all)
   return position
 end
 
---- Decides about a function that has sent an unrepeatable change, and has not returned.
+--- Decides about a step or an undo that has sent an unrepeatable change, and whose goal does not hold.
 ---@param step table
 ---@param failure any  of the attempt that has just lost a reply
 ---@return procedure.Position|"skipped"|nil  nil: the whole function runs
 function continuation.decide(step, failure)
-  check_ended(step)
-  local record, log = native.step_state(step.path), log_of(step.path)
-  local obstacle, can_be_accepted = obstacle_of(step, record, log)
-  -- The question of api 1 was about the whole function.
-  if record.api == 1 then return doubt.decide_whole(step, obstacle) == "skip" and "skipped" or nil end
-  local has_read = not obstacle and log.finished > 0 and log.calls[log.finished].after_read
-  ---@type string|false|nil
-  local answer = step.has_failed and doubt.takes(step, "restart")
-    or has_read and (doubt.takes(step, "continue") or doubt.takes(step, "restart") or doubt.takes(step, "skip-rest"))
-  if not answer and (obstacle or log.unfinished) then
-    local state = obstacle and "cannot continue by itself, because " .. obstacle .. ". Its changes"
-      or "has a change that is not repeatable, and that has failed or may have been applied"
-    answer = ask(step, log, state, { choices = choices_for(log, obstacle, can_be_accepted), failure = failure })
+  local facts = facts_of(step, failure ~= nil)
+  -- Once the operator wants a step of a finished ctx:try again, it is like any other.
+  facts.given_up = facts.given_up and not step.is_taken_on
+  local question, log = decision.about(facts), assert(facts.log)
+  local is_whole = facts.acted or question and question.is_whole
+  if not is_whole or facts.api ~= step.api then check_ended(step) end
+  if question and is_whole then
+    return text.starts(ask(step, log, question, failure), "skip") and "skipped" or nil
   end
+  -- These answers are also taken where stored reads have made their question unnecessary.
+  local has_read = facts.has_reads and log.finished > 0 and log.calls[log.finished].after_read
+    and (not question or question.choices[1] == "retry")
+  ---@type string|false|nil
+  local answer = (step.has_failed or has_read) and doubt.takes(step, "restart")
+    or has_read and (doubt.takes(step, "continue") or doubt.takes(step, "skip-rest"))
+    or question and ask(step, log, question, failure)
   if answer == "skip-rest" then return "skipped" end
   if answer == "skip" then
     native.record("return", { path = step.path, number = log.unfinished, is_skipped = true })
-    step.has_failed = nil
+    -- Whoever has seen the risks in this question has accepted them.
+    local has_seen_risks = question and question.choices[1] == "continue" and step.decided_by ~= "--in-doubt"
+    step.has_failed, step.decided = nil, has_seen_risks and "continue" or nil
     return continuation.decide(step)
   end
   step.restarts = answer == "restart"
   if step.restarts or log.is_parallel then return nil end
-  return position_in(step, log, answer == "continue")
+  return position_in(step, log, answer == "continue" and (step.decided_by == "--in-doubt" or not facts.has_reads))
 end
 
 --- The question after a function has met an obstacle.
 ---@param step table
 ---@param log procedure.CallLog
 ---@param obstacle procedure.Hindrance
----@return table
+---@return procedure.Asked
 local function question_about(step, log, obstacle)
   local call, position = log.calls[obstacle.number or #log.calls], assert(obstacle.position)
-  local question = { choices = {}, meanings = {} }
+  local sent = native.step_state(step.path).sent
+  local question = { path = step.path, key = decision.key(step.path, sent), option = "in_doubt", choices = {},
+    meanings = {}, state = decision.cannot_continue(obstacle.text) }
   local function offer(word, meaning)
     question.choices[#question.choices + 1], question.meanings[word] = word, meaning
   end
   if obstacle.kind == "unfinished" then
     if has_reads(step, log, obstacle.number) then
       offer("resend", "send the unfinished change as recorded, and continue with what the step read then")
-      question.in_tests = call.changes[1].repeatable and "resend" or nil
+      question.in_tests = (call.changes[1] or {}).repeatable and "resend" or nil
     end
     offer("continue", "follow the new reads, without the unfinished change")
   elseif obstacle.kind == "replaced" then
@@ -244,12 +198,13 @@ local function question_about(step, log, obstacle)
     end
   end
   -- A command that has failed is what --in-doubt retry is for, also if the script checks its exit code itself.
-  local is_plain = obstacle.kind == "rejected"
-    and native.internal("procedure/records/call_log").has_accepted_failure(call)
-  if question.choices[1] and not is_plain then
-    question.key = ("%s (%s)@%d"):format(step.path, obstacle.kind or "reads", call.record)
+  question.has_failed = obstacle.kind == "rejected" and call_log.has_accepted_failure(call.changes)
+  if question.choices[1] and not question.has_failed then
+    question.step_key, question.option = question.key, nil
+    question.key = decision.key(step.path, sent, obstacle.kind or question.choices[1] == "keep" and "order" or "reads")
   end
-  offer("restart", MEANINGS.restart)
+  offer("restart", decision.MEANINGS.restart)
+  offer("skip-rest", decision.MEANINGS["skip-rest"])
   return question
 end
 
@@ -259,7 +214,7 @@ end
 local function is_provable(call)
   local change = call.changes[1]
   return PROVABLE[call.called:match("^local%.(.*)") or call.called:match("^Host:(.*)") or ""]
-    and (not change.answered or change.error.maybe_applied)
+    and change and (not change.answered or change.error.maybe_applied)
 end
 
 --- Decides about a function that has met an obstacle.
@@ -279,8 +234,7 @@ local function decide_again(step, obstacle)
     position.resends = "if applied"
     return position
   end
-  local answer = ask(step, log, ("cannot continue by itself, because %s. Its changes"):format(obstacle.text),
-    question_about(step, log, obstacle))
+  local answer = ask(step, log, question_about(step, log, obstacle))
   step.restarts, step.keeps_reads = answer == "restart", step.keeps_reads or answer == "keep"
   if answer == "skip-rest" or answer == "restart" then return answer == "skip-rest" and "skipped" or nil end
   if answer == "resend" then
@@ -298,7 +252,8 @@ end
 local function fresh_position(step)
   local options, record = step.options, step.api == 2 and run.records_inputs and native.step_state(step.path)
   if not record or record.api ~= 2 or not record.changed or not record.may_repeat or record.acted then return nil end
-  if step.restarts or options.repeatable or run.is_edited or doubt.takes(step, "restart") then return nil end
+  if step.restarts or options.repeatable or options.done or run.is_edited then return nil end
+  if doubt.takes(step, "restart") then return nil end
   local log = log_of(step.path)
   -- The steps of the built-in libraries are written for a fresh start.
   local own = step.is_undo and options.undo or (options.roots or options).run
@@ -306,11 +261,6 @@ local function fresh_position(step)
     return nil
   end
   step.was_reverted = reverter_of(step, record) ~= nil
-  -- A fresh start would give these variables what the function's own changes have made.
-  if step.tracker and step.tracker:has_restored_run() and record.has_effect and has_reads(step, log, #log.calls) then
-    return position_in(step, log)
-  end
-  if options.done then return nil end
   return { fresh = native.internal("procedure/past/fresh_start").new(step.path, log.calls,
     step.has_failed or not step.is_taken_on) }
 end
@@ -321,24 +271,14 @@ end
 ---@return boolean is_clear  it can continue without a question
 ---@return boolean has_unfinished
 function continuation.assess(step)
-  local log = log_of(step.path)
-  local obstacle = obstacle_of(step, native.step_state(step.path), log)
+  local facts = facts_of(step, true)
+  local log = assert(facts.log)
+  facts.acted = nil
   -- A function may raise a recorded error again, which is no reason to call it once more.
   local last = log.calls[#log.calls]
   local is_new = last ~= nil and step.assessed_call ~= last.record
   step.assessed_call = last and last.record
-  return is_new and log.finished == #log.calls, not obstacle and not log.unfinished, log.unfinished ~= nil
-end
-
---- Decides about a function that has returned, but whose goal is not reached.
----@param step table
----@return "skipped"?  nil: the whole function runs
-function continuation.decide_returned(step)
-  local log = log_of(step.path)
-  local has_one_change = #log.calls == 1 and not log.is_parallel
-  local answer = ask(step, log, "has made all its changes, but its goal is not reached",
-    { choices = has_one_change and { "retry", "skip", "restart" } or { "restart", "skip" } })
-  return (answer == "skip" or answer == "skip-rest") and "skipped" or nil
+  return is_new and log.finished == #log.calls, not decision.about(facts), log.unfinished ~= nil
 end
 
 --- Records an attempt, and calls fn(...) in the scope of the step or undo.
@@ -351,6 +291,7 @@ end
 function continuation.attempt(step, position, scope, fn, ...)
   local options = step.options
   step.decided, step.has_failed = nil, nil
+  doubt.forget_about_cleanups()
   tracked.note_step(step)
   native.append("attempt", { path = step.path, number = not step.is_undo and step.s.attempt or nil,
     api = step.api == 2 and 2 or nil, continues = position and true })
@@ -369,7 +310,7 @@ end
 function continuation.watch(step, position, fn, ...)
   local tracker = step.tracker
   if tracker then
-    local record = tracker.restoration and not step.restarts and native.step_state(step.path)
+    local record = step.is_taken_on and not step.restarts and native.step_state(step.path)
     tracker:begin_run(record and record.has_effect and not record.ever_finished and not (position or {}).replays,
       step.was_stopped)
   end
@@ -396,6 +337,11 @@ end
 ---@return boolean has_returned
 ---@return any value
 function continuation.run(step, position, attempt)
+  -- The question that the operator has answered may not arise a second time.
+  local was_asked = step.is_taken_on and native.internal("procedure/questions/older_options").was_asked(step.path)
+  if was_asked and doubt.takes(step, "skip-rest") then return false, nil end
+  local last = position and position.log.calls[#position.log.calls]
+  if not (last and last.ending.is_skipped and doubt.word_for(step) == "skip") then doubt.check_unused_skip(step) end
   position = position or fresh_position(step)
   while true do
     local ok, value = raw_pcall(attempt, position)
@@ -403,9 +349,9 @@ function continuation.run(step, position, attempt)
     step.obstacle = nil
     if ok then return true, value end
     if not obstacle then raw_error(value, 0) end
-    local decision = decide_again(step, obstacle)
-    if decision == "skipped" then return false, nil end
-    position = decision --[[@as procedure.Position?]]
+    local outcome = decide_again(step, obstacle)
+    if outcome == "skipped" then return false, nil end
+    position = outcome --[[@as procedure.Position?]]
   end
 end
 

@@ -6,6 +6,7 @@ local native = ...
 
 local call_identity = native.internal("procedure/records/call_identity")
 local call_log = native.internal("procedure/records/call_log")
+local function_reads = native.internal("procedure/past/function_reads")
 local reads = native.internal("procedure/records/reads")
 
 ---@class procedure.FreshStart
@@ -17,7 +18,8 @@ local reads = native.internal("procedure/records/reads")
 ---@field has_altered boolean?
 ---@field has_new_temp boolean?  so the paths in its changes differ
 ---@field awaited_write integer?  the call whose file it has got with the old content
----@field written table<string, integer>?  the first call that has written a file, by its path and checksum
+---@field sees_own_writes boolean?
+---@field inputs table<integer, procedure.Inputs?>  by the call that they precede
 local FreshStart = {}
 FreshStart.__index = FreshStart
 
@@ -26,7 +28,7 @@ FreshStart.__index = FreshStart
 ---@param has_failed boolean?
 ---@return procedure.FreshStart
 function FreshStart.new(path, calls, has_failed)
-  return setmetatable({ path = path, calls = calls, next = 1, has_failed = has_failed }, FreshStart)
+  return setmetatable({ path = path, calls = calls, next = 1, inputs = {}, has_failed = has_failed }, FreshStart)
 end
 
 ---@param call procedure.Call
@@ -43,26 +45,43 @@ end
 ---@return any  the path or name that a call works on
 local function subject_of(arguments) return arguments[type(arguments[1]) == "userdata" and 2 or 1] end
 
+--- These programs replace their last argument.
+local REPLACES = { ln = true, cp = true, mv = true, install = true }
+local MOST_AHEAD = 50
+
+--- True if this call has made the present content of a path in the arguments of a read.
+---@param call procedure.Call
+---@param machine any
+---@param arguments table
+---@return boolean
+local function has_written(call, machine, arguments)
+  local first, second = unpack(intent_of(call).arguments)
+  local is_command = type(first) == "table" and REPLACES[first[1] or ""] and call_log.has_succeeded(call)
+  local path = is_command and first[#first] or call.called:find("write_file$") and type(second) == "table" and first
+  if type(path) ~= "string" or not function_reads.mentions(arguments, path, 0) then return false end
+  return is_command or (function_reads.probe(machine, "checksum", path) or {}).value == second.sha256
+end
+
 --- If a read has returned what the function itself wrote after that read, this is what it returned the first time.
---- Otherwise "read, append, write" would append twice.
+--- Otherwise "read, append, write" would append twice, and a backup would get the new content.
+---@param name string
 ---@param key string?
----@param arguments table  of read_file
----@param content string
+---@param arguments table
+---@param outcome procedure.Outcome  the present one
 ---@return procedure.Outcome?
-function FreshStart:before_own_write(key, arguments, content)
-  if not self.written then
-    self.written = {}
-    for position = #self.calls, 1, -1 do
-      local given = self.calls[position].called:find("write_file$") and intent_of(self.calls[position]).arguments or {}
-      local checksum = type(given[2]) == "table" and given[2].sha256
-      if checksum then self.written[tostring(given[1]) .. checksum] = position end
+function FreshStart:before_own_write(name, key, arguments, outcome)
+  local machine = name:find("^local%.") and native.globals.require("local") or name:find("^Host:") and arguments[1]
+  if self.sees_own_writes or not machine then return nil end
+  self.inputs[self.next] = self.inputs[self.next] or reads.before(self.path, self.calls[self.next])
+  local recorded = self.inputs[self.next]:take(key)
+  if not recorded or recorded.digest or reads.digest_of(recorded) == reads.digest_of(outcome) then return nil end
+  for position = self.next, math.min(#self.calls, self.next + MOST_AHEAD) do
+    if has_written(self.calls[position], machine, arguments) then
+      self.awaited_write = position
+      return recorded
     end
   end
-  local writer = self.written[tostring(subject_of(arguments)) .. native.sha256(content)]
-  local outcome = writer and writer >= self.next and reads.before(self.path, self.calls[self.next]):take(key)
-  if not outcome or outcome.digest then return nil end
-  self.awaited_write = writer
-  return outcome
+  return nil
 end
 
 --- If the function has found the old content right this time, the operator has taken back a wrong input. Then it has to
@@ -71,7 +90,7 @@ end
 function FreshStart:second_try()
   if not self.awaited_write then return nil end
   local second = FreshStart.new(self.path, self.calls, self.has_failed)
-  second.written = {}
+  second.sees_own_writes = true
   return second
 end
 

@@ -69,6 +69,8 @@ local function mentions(value, text, depth)
   return type(value) == "userdata" and tostring(value):find(text, 1, true) ~= nil
 end
 
+function_reads.mentions = mentions
+
 --- Stops the function if a call that reaches a server names a temporary file of an earlier attempt that is gone.
 ---@param watch procedure.Watch
 ---@param arguments table
@@ -147,8 +149,8 @@ local function read_present(watch, name, key, fn, ...)
   if next(watch.temps) then function_reads.check_temps(watch, { ... }) end
   watch.has_new_input, watch.has_live_read = true, true
   local outcome = read_live(fn, ...)
-  local is_content = watch.fresh and name:find("read_file$") and type(outcome[2]) == "string"
-  return is_content and watch.fresh:before_own_write(key, { ... }, outcome[2]) or outcome
+  if not watch.fresh or native.is_read_only() then return outcome end
+  return watch.fresh:before_own_write(name, key, { ... }, outcome) or outcome
 end
 
 ---@param watch procedure.Watch
@@ -186,7 +188,14 @@ function function_reads.varying(watch, source, value)
   if not watch.recorder then return value end
   local inputs = next_inputs(watch)
   local outcome = inputs and inputs:take(source)
-  if not outcome or outcome.digest then outcome = pack(true, value) end
+  -- A check that is made again needs the real time. A poll that takes longer now goes on from its recorded start.
+  if native.is_read_only() and not function_reads.are_replayed(watch) then
+    outcome = pack(true, value)
+  elseif not outcome or outcome.digest then
+    outcome = pack(true, value + (source == "time" and inputs and watch.clock_offset or 0))
+  elseif source == "time" then
+    watch.clock_offset = outcome[2] - value
+  end
   watch.recorder:add(source, source, outcome, source == "random" and native.in_sensitive_step())
   return outcome[2]
 end

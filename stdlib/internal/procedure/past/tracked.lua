@@ -14,6 +14,7 @@ local tracked = {}
 ---   ask          waits for a running command and returns { state, reason, result }, state being "never_began",
 ---                "running", "ended" or "unknown"; does not wait for jobs. Raises `*.exit` or `*.signal` for an
 ---                end that was not accepted, `wait.timeout` for a command that does not end
+---   locate       (note, that error): where the command runs, and how to stop it
 ---   forget       deletes the stored data; the outcome is in the journal
 ---   records_before_sending  functions that write their note ("tracked" or "untracked") before they send anything
 tracked.command_stores = {}
@@ -105,8 +106,9 @@ local function state_of_command(change, ok, answer)
       forget(change)
       return "ended", answer
     end
+    if NO_ANSWER[object.code:match("[^.]*$")] then return "may be running", answer end
     stays_open(change, object.message)
-    return NO_ANSWER[object.code:match("[^.]*$")] and "may be running" or "lost", answer
+    return "lost", answer
   elseif answer.state == "ended" then
     -- A Docker engine keeps only the exit code.
     if change.note.module == "docker" then native.append("note", { id = change.id, key = "output", value = "lost" }) end
@@ -133,8 +135,8 @@ local function await(keeper, note, step, timeout)
     local ok, answer = raw_pcall(keeper.ask, note, QUIET_WAIT)
     if ok then return answer end
     if native.is_stop(answer) or not native.to_error(answer).code:find("%.timeout$") then raw_error(answer, 0) end
-    native.warn(('the command of the step "%s" has not ended yet; waiting up to %s for it'):format(step.path,
-      native.duration_text(timeout)))
+    native.warn(('the command of the step "%s" has not ended yet; waiting up to %s for it. It is %s'):format(
+      step.path, native.duration_text(timeout), keeper.locate(note, native.to_error(answer))))
   end
   return keeper.ask(note, timeout)
 end
@@ -156,7 +158,8 @@ local function ask(change, step, timeout)
   if state == "ended" then return failure == nil, failure end
   if state ~= "may be running" then return false, nil end
   local is_running = native.is_stop(failure) or native.to_error(failure).code == "wait.timeout"
-  tracked.unended[step.path] = { step = step, failure = failure, is_running = is_running }
+  tracked.unended[step.path] = { step = step, failure = failure, is_running = is_running,
+    place = keeper.locate(change.note, native.to_error(failure)) }
   if is_running and native.is_plan() and not native.is_stop(failure) then
     failure = native.new_stop("plan.unknown", "its command is still running; the resume waits for it, and the plan"
       .. " assumes that this finishes the step")
@@ -267,8 +270,20 @@ end
 ---@param command { step: table, failure: any, is_running: boolean? }
 ---@return string
 function tracked.reason(command)
-  if command.is_running then return ('the command of the step "%s" is still running'):format(command.step.path) end
+  if command.is_running then
+    return ('the command of the step "%s" is still running (%s)'):format(command.step.path, command.place)
+  end
   return ('the command of the step "%s" may still be running, and its host does not answer'):format(command.step.path)
+end
+
+--- After Ctrl-C: a tracked command outlives this process. Each query takes a moment, so only a few hosts get one.
+function tracked.warn_of_running()
+  local MOST_ASKED = 3
+  for position, path in ipairs(native.steps_with_open_commands("")) do
+    if position > MOST_ASKED then return native.warn("further commands may still be running; a resume names them") end
+    if not tracked.unended[path] then refresh(path, 1) end
+    if tracked.unended[path] then native.warn(tracked.reason(tracked.unended[path])) end
+  end
 end
 
 return tracked

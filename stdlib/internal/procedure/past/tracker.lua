@@ -24,6 +24,7 @@ local function writes() return native.internal("procedure/records/writes") end
 ---@field snapshot procedure.Snapshot
 ---@field most integer  values in a snapshot
 ---@field compared integer
+---@field is_narrowed boolean?  its snapshots have only the fields that the code names
 ---@field only_reads_tables boolean?
 ---@field restoration procedure.Restoration?  until `run` has replaced what it has restored
 ---@field mark table  as it is to be recorded
@@ -40,7 +41,7 @@ Tracker.__index = Tracker
 ---@type procedure.Tracker?
 local owner
 
----@param field "names"|"lost"
+---@param field "names"|"lost"|"skipped"
 ---@param name string
 function Tracker:note(field, name)
   self.mark[field] = self.mark[field] or {}
@@ -48,9 +49,15 @@ function Tracker:note(field, name)
   self.is_dirty = true
 end
 
+---@return nil
 function Tracker:refresh()
-  self.snapshot = script_state.take_within(self.roots, self.most, source_text.is_of_site)
+  self.snapshot = script_state.take_within(self.roots, self.most, source_text.is_of_site,
+    self.is_narrowed and source_text.keys_used or nil)
   if not self.snapshot.is_partial then return end
+  if not self.is_narrowed then
+    self.is_narrowed = true
+    return self:refresh()
+  end
   if self.most == LARGEST then return self:note("lost", UNKNOWN) end
   if self.only_reads_tables == nil then
     self.only_reads_tables = not source_text.may_change_tables(source_text.of(self.snapshot.functions))
@@ -60,12 +67,8 @@ function Tracker:refresh()
   self:refresh()
 end
 
----@return boolean  true: the snapshot is outdated
-function Tracker:collect()
-  -- A plan has unknown values, and stores nothing.
-  local found = native.is_plan() and {} or script_state.writes(self.snapshot)
-  if not found[1] then return false end
-  local batch = writes().describe(found, self.snapshot)
+---@param batch procedure.VariableWrite[]
+function Tracker:add(batch)
   for _, write in ipairs(self.is_in_run and batch or {}) do
     write.is_of_run = true
     table.insert(self.made, write)
@@ -74,7 +77,43 @@ function Tracker:collect()
   self.batches[#self.batches + 1] = encoded
   for _, write in ipairs(encoded and batch or {}) do self:note("names", write.name) end
   for _, name in ipairs(lost) do self:note("lost", name) end
+end
+
+---@return boolean  true: the snapshot is outdated
+function Tracker:collect()
+  -- A plan has unknown values, and stores nothing.
+  local found = native.is_plan() and {} or script_state.writes(self.snapshot)
+  if not found[1] then return false end
+  -- The loop also reaches the writes into a new table, which are added to the list.
+  local others = {}
+  for _, write in ipairs(found) do
+    local creation = writes().as_creation(write, self.snapshot)
+    if creation then
+      self:add { creation }
+      text.append(found, script_state.add_table(self.snapshot, write))
+    else
+      table.insert(others, write)
+    end
+  end
+  self:add(writes().describe(others, self.snapshot))
   return true
+end
+
+--- Setting a flag that another step has set leaves no difference, and that step may never finish.
+function Tracker:claim_flags()
+  local flags = text.map(lanes.current().parent and self.snapshot.cells or {}, function(cell)
+    return cell.value == true and cell.index and source_text.assigned_by(cell.holder)[cell.key]
+      and { holder = cell.holder, key = cell.key, old = true, new = true }
+  end)
+  flags = text.map(flags, function(flag) return writes().is_written(flag) and flag end)
+  if flags[1] then self:add(writes().describe(flags, self.snapshot)) end
+end
+
+--- Call it if the operator skips the rest of `run`, which would have set these variables.
+function Tracker:note_skipped()
+  for name in pairs(self.roots.run and source_text.assigned_by(self.roots.run) or {}) do
+    if not text.find(self.mark.names or {}, name) then self:note("skipped", name) end
+  end
 end
 
 ---@param tracker procedure.Tracker?
@@ -115,10 +154,6 @@ function Tracker:before_change()
   self.is_dirty = true
 end
 
---- True if `run` has set variables in an earlier process.
----@return boolean
-function Tracker:has_restored_run() return self.restoration ~= nil and self.made[1] ~= nil end
-
 --- A new call of `run` will make its writes again, so those of the last call are taken back.
 ---@param has_lost_past boolean?
 function Tracker:rewind(has_lost_past)
@@ -127,7 +162,7 @@ function Tracker:rewind(has_lost_past)
   local is_readable = not restoration or restoration.stored and restoration.position > #restoration.stored
   if is_readable and old.entry then
     self.mark.entry, self.mark.names, self.batches = old.entry, old.names, { writes().REWIND }
-    self.mark.earlier = old.earlier or has_lost_past and self.made[1] and old.entry or nil
+    self.mark.earlier = has_lost_past and (old.earlier or self.made[1] and old.entry) or nil
   end
   variables.rewind(self)
   self:refresh()
@@ -144,6 +179,7 @@ function Tracker:end_run(has_returned)
     self.made, self.mark, self.batches, self.rewound, self.is_dirty = rewound.made, rewound.mark, {}, nil, nil
     self:refresh()
   end
+  if has_returned then self:claim_flags() end
   self:store(true)
   self.is_in_run = nil
 end
@@ -155,6 +191,8 @@ function Tracker:begin_run(has_lost_past, was_stopped)
   self:store()
   if self.restoration or was_stopped and self.made[1] then self:rewind(has_lost_past) end
   self.is_in_run = true
+  if self.conflicts[1] then variables.ask_about(self.path, { conflicts = self.conflicts }) end
+  self.conflicts = {}
 end
 
 ---@param path string
@@ -188,8 +226,8 @@ return function(path, roots, is_sensitive, fn)
       error((...), 0)
     end
     if not is_stored then error(failure, 0) end
-    variables.require_complete(self.restoration or self.conflicts[1] and { path = path, mark = { record = 0 },
-      roots = roots, stored = "", position = 1, made = {}, conflicts = self.conflicts })
+    variables.require_complete(self.restoration)
+    if self.mark.skipped then variables.ask_about(path, { skipped = self.mark.skipped }) end
     if self.mark.earlier then variables.reconcile_attempts(path, roots) end
     return ...
   end

@@ -2,7 +2,8 @@
 -- script. tracker.lua stores the values in a private file. The journal has the mark "variables of PATH":
 --
 --   entry    the last of a chain of entries, each with the reference of the one before it, and with batches of writes
---   names    of the variables in them; lost: of those that could not be stored
+--   names    of the variables in them; lost: of those that could not be stored; skipped: of those that the step
+--            would have set, if the operator had not skipped it
 --   earlier  the `entry` of an attempt that has changed something, if the function has then started afresh
 local native = ...
 
@@ -67,7 +68,7 @@ local function advance(self)
   if not self.stored then return loss(self.mark.names, "the run's private file is missing, or is another user's") end
   while self.position <= #self.stored do
     local batch, next_position = writes().decode(self.stored, self.position, self.roots)
-    if not next_position then return loss(self.mark.names, "the step no longer uses such a variable or table") end
+    if not next_position then return loss(self.mark.names, "the script now has other variables or lists") end
     if batch.rewinds then variables.rewind(self) end
     for _, write in ipairs(batch) do
       if not writes().apply(write, batch.order) then
@@ -79,6 +80,7 @@ local function advance(self)
     self.position = next_position
   end
   if self.conflicts[1] then return loss(self.conflicts, "steps that now run in another order set it, too") end
+  if self.mark.skipped then return loss(self.mark.skipped, "the skipped part of the step sets it") end
   return self.mark.lost and loss(self.mark.lost, "not stored, because it is secret, too long, or no plain data")
 end
 
@@ -101,11 +103,11 @@ function variables.confirm()
     local one = incomplete[1]
     local loss = advance(one)
     if loss and not accepts_losses then
-      doubt.halt { path = one.path, key = ("%s (variables)@%d"):format(one.path, one.mark.record),
+      doubt.halt { path = one.path, key = ("%s (variables)@%s"):format(one.path, native.sha256(loss):sub(1, 4)),
         text = ('"%s" has set variables that cannot be restored:\n  %s\nLater steps, undos and clean-ups would use the'
           .. " values from before it. Continue as the user and on the machine that began the run, or set the values in"
           .. " the script and add --edited.\n"):format(one.path, loss),
-        choices = { "continue", "stop" },
+        choices = { "continue" }, in_tests = "continue",
         meanings = { continue = "the rest of the run needs no lost variable, of this step or of others" } }
       accepts_losses = true
     end
@@ -127,33 +129,47 @@ end
 --- Asks at once, because the code after the step may use the variable.
 ---@param restoration procedure.Restoration?
 function variables.require_complete(restoration)
+  for _, other in ipairs(incomplete) do advance(other) end
   if not restoration or not variables.note_incomplete(restoration) then return end
   local may_complete = restoration.stored and restoration.position <= #restoration.stored and lanes.current().parent
   if not may_complete then variables.confirm() end
 end
 
---- The last write to each variable, and each addition, unless the variables already have these values.
----@param stored string
+--- Asks about variables that this process has lost.
+---@param path string
+---@param names { conflicts: string[]?, skipped: string[]? }
+function variables.ask_about(path, names)
+  variables.require_complete { path = path, mark = { skipped = names.skipped }, roots = {}, stored = "", position = 1,
+    made = {}, conflicts = names.conflicts or {} }
+end
+
+--- The writes of the last call of `run` in a chain, each with a text that is equal for equal ones.
+---@param entry string
 ---@param roots table<string, function>
----@return procedure.VariableWrite[]
-local function writes_not_in_effect(stored, roots)
-  local unkeyed, all, last = native.internal("inputs/digest").unkeyed, {}, {}
-  ---@type integer?
-  local position = 1
-  while position and position <= #stored do
-    local batch
-    batch, position = writes().decode(stored, position, roots)
-    if batch.rewinds then all = {} end
-    for _, write in ipairs(position and batch or {}) do
-      all[#all + 1], last[write.holder] = write.is_of_run and write or nil, last[write.holder] or {}
-      last[write.holder][write.key] = write
+---@return { write: procedure.VariableWrite, text: string }[]
+local function writes_of_run(entry, roots)
+  local stored, position, all = read_chain(entry) or "", 1, {}
+  while position <= #stored do
+    local batch, next_position = writes().decode(stored, position, roots)
+    if not next_position then break end
+    all, position = batch.rewinds and {} or all, next_position
+    for _, write in ipairs(batch) do
+      local parts = { write.name, write.kind ~= "append" and write.key, write.amount or write.new }
+      all[#all + 1] = write.is_of_run and write.kind ~= "create"
+        and { write = write, text = native.internal("inputs/digest").unkeyed(parts) } or nil
     end
   end
-  return text.map(all, function(write)
-    local final = last[write.holder][write.key]
-    local differs = unkeyed((script_state.get(write.holder, write.key))) ~= unkeyed(final.new)
-    return differs and (write == final or write.kind ~= "set") and write
-  end)
+  return all
+end
+
+--- The writes of the earlier attempt that the last one has not made.
+---@param mark table
+---@param roots table<string, function>
+---@return procedure.VariableWrite[]
+local function unrepeated_writes(mark, roots)
+  local is_repeated = {}
+  for _, one in ipairs(writes_of_run(mark.entry, roots)) do is_repeated[one.text] = true end
+  return text.map(writes_of_run(mark.earlier, roots), function(one) return not is_repeated[one.text] and one.write end)
 end
 
 --- A function that has started afresh has read what its own changes had made: `old` is now the new release.
@@ -161,13 +177,13 @@ end
 ---@param roots table<string, function>
 function variables.reconcile_attempts(path, roots)
   local mark = native.recorded("mark", variables.mark_path(path))
-  local differing = mark and mark.earlier and writes_not_in_effect(read_chain(mark.earlier) or "", roots) or {}
+  local differing = mark and mark.earlier and unrepeated_writes(mark, roots) or {}
   if not differing[1] then return end
   local names = text.unique(text.map(differing, function(write) return write.name end))
   local answer = doubt.halt { path = path, key = ("%s (variables)@%d"):format(path, mark.record),
     text = ('The step "%s" has run twice, and the second time it has given these variables other values, perhaps'
       .. " because of its own changes: %s\n"):format(path, table.concat(names, ", ")),
-    choices = { "keep", "continue", "stop" }, in_tests = "keep",
+    choices = { "keep", "continue" }, in_tests = "keep",
     meanings = { keep = "keep the first values; counters and lists get those of both attempts",
       continue = "use the new values" } }
   for _, write in ipairs(answer == "keep" and differing or {}) do writes().apply(write) end

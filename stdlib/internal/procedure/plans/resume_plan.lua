@@ -3,7 +3,6 @@
 local native = ...
 
 local continuation = native.internal("procedure/past/continuation")
-local doubt = native.internal("procedure/questions/doubt")
 local frames = native.internal("procedure/frame")
 local notes = native.internal("plan/notes")
 local plan_step = native.internal("procedure/plans/step_plan")
@@ -153,7 +152,6 @@ function resume_plan.take_on(step, state, take_on)
   planned.describe_step(step.path, name_of(step), step.frame, step.options.undo ~= nil)
   local ok, result = raw_pcall(take_on, step, state)
   current, step.options = outer, options
-  doubt.end_step(step)
   if ok then return result end
   if not planned.is_unknown(result) then raw_error(result, 0) end
   native.plan_unknown(step.path, result)

@@ -2,6 +2,7 @@
 -- again just before its next change. So it does with all checks of a block whose state was left in between.
 local native = ...
 
+local as_then = native.internal("procedure/present/check_variables")
 local doubt = native.internal("procedure/questions/doubt")
 local frames = native.internal("procedure/frame")
 local lanes = native.internal("procedure/lanes")
@@ -102,16 +103,22 @@ end
 ---@param step table
 ---@param record table  native.step_state
 function checks.add_wait(step, record)
+  local function ask()
+    local holds, seen, value = native.internal("procedure/steps/step").ask(step, "done")
+    local has_other_name = holds and type(record.value) == "string" and value ~= record.value
+    return holds and not has_other_name, has_other_name and "it has another value now" or seen
+  end
   add { path = step.path, noun = "condition", passed = record.ended, frame = step.frame, timeout = step.options.timeout,
-    every = step.options.every, ask = function() return native.internal("procedure/steps/step").ask(step, "done") end }
+    every = step.options.every, ask = as_then(step.path, (step.options.roots or step.options).done, ask) }
 end
 
 ---@param path string
 ---@param record table  its `require` record
+---@param fn function  of the script
 ---@param ask fun(): boolean, any
-function checks.add_precondition(path, record, ask)
+function checks.add_precondition(path, record, fn, ask)
   add { path = path, noun = "precondition", passed = record.record, frame = frames.current(), timeout = 0, every = 0,
-    ask = ask }
+    ask = as_then(path .. " (precondition)", fn, ask) }
 end
 
 -- Checking again ------------------------------------------------------------------------------------------------------
@@ -158,13 +165,14 @@ end
 ---@param seen any
 ---@param reason string  why it is checked again
 ---@param may_be_own_work boolean?  a change in doubt may have made it false
+---@return boolean  false: the operator wants another check
 function checks.ask(check, seen, reason, may_be_own_work)
-  doubt.halt { path = check.path, key = ("%s (check)@%d"):format(check.path, check.passed),
+  return doubt.halt { path = check.path, key = ("%s (check)@%d"):format(check.path, check.passed),
     text = ('The %s "%s" no longer holds%s.\n%s\n'):format(check.noun, check.path,
       seen == nil and "" or "; seen: " .. native.seen_in_error(seen), reason),
-    choices = { "continue", "stop" }, in_tests = may_be_own_work and "continue" or nil,
-    without_answer = "make it true, and check again",
-    meanings = { continue = "continue although it does not hold" } }
+    choices = { "again", "continue" }, in_tests = may_be_own_work and "continue" or nil,
+    meanings = { again = "you have made it true: check again", continue = "continue although it does not hold" },
+  } == "continue"
 end
 
 ---@param check procedure.Check
@@ -172,20 +180,19 @@ end
 local function check_now(check, is_in_doubt)
   local gap, block = 0, nil
   if check.frame.block then gap, block = check.frame.block:last_gap() end
-  local holds, seen = checks.look(check.path, frames.scoped, { uses = check.frame.uses }, poll, check)
-  if holds then
-    native.append("mark", { path = "checked again: " .. check.path })
-    return
-  end
-  checks.ask(check, seen, block and gap > check.passed and ('It had passed before "%s" was left.'):format(block.path)
-    or "It had passed before the run stopped, but no change after it is known to have taken effect.", is_in_doubt)
+  local reason = block and gap > check.passed and ('It had passed before "%s" was left.'):format(block.path)
+    or "It had passed before the run stopped, but no change after it is known to have taken effect."
+  repeat
+    local holds, seen = checks.look(check.path, frames.scoped, { uses = check.frame.uses }, poll, check)
+    if holds then native.append("mark", { path = "checked again: " .. check.path }) end
+  until holds or checks.ask(check, seen, reason, is_in_doubt)
 end
 
 --- Parallel items share the checks before their fan-out.
 ---@param check procedure.Check
 ---@param is_in_doubt boolean?
 local function check_once(check, is_in_doubt)
-  while check.latch do native.wait_latch(check.latch, ('the check "%s"'):format(check.path), true) end
+  while check.latch do lanes.await_shared(check.latch, ('the check "%s"'):format(check.path)) end
   if run.aborted then raw_error(run.aborted, 0) end
   if check.is_current then return end
   local latch = native.latch()
@@ -241,11 +248,12 @@ end
 ---@param step table
 ---@param position procedure.Position?
 function checks.before_function(step, position)
-  local record = native.step_state(step.path)
-  if record.has_effect and not record.ever_finished or position and position.log.finished > 0 then consume() end
-  lanes.current().is_in_present = true
-  if step.options.is_wait or step.is_unguarded then return end
-  before_change(step.frame.block, record.changed and not record.failed_exit_code)
+  local record, last = native.step_state(step.path), position and position.log.calls[position.log.finished]
+  if record.has_effect and not record.ever_finished or last and last.ending.is_skipped then consume() end
+  if not step.options.is_wait and not step.is_unguarded then
+    before_change(step.frame.block, record.changed and not record.failed_exit_code)
+  end
+  lanes.current().is_decided = step.options.is_wait or step.api ~= 2
 end
 
 --- Call it before a manual task is ordered. With its answer on the command line, the person has already done it.

@@ -34,6 +34,34 @@ local function is_followed_by_change(record)
   return not record.is_in_loop and record.is_first and step.has_effect or false
 end
 
+--- True if the check has held in an earlier process, and the operator accepts that it fails now.
+---@param path string
+---@param noun string
+---@param seen any
+---@param has_held boolean?
+---@return boolean|"again"
+local function is_accepted(path, noun, seen, has_held)
+  if not run.resuming or run.mode ~= "run" then return false end
+  if not has_held and not native.internal("procedure/past/calls").has_come_further() then return false end
+  local step = native.step_state(native.step_path())
+  return native.internal("procedure/present/checks").ask({ path = path, noun = noun, passed = step.sent }, seen,
+    "It had passed before the run stopped.", step.changed and not step.failed_exit_code) or "again"
+end
+
+--- Calls evaluate() until it returns true, or the operator no longer wants another check.
+---@param path string
+---@param noun string
+---@param has_held boolean?
+---@param evaluate fun(): boolean, any
+---@return boolean passes
+---@return any seen
+local function check(path, noun, has_held, evaluate)
+  local holds, seen = evaluate()
+  local passes = holds or is_accepted(path, noun, seen, has_held)
+  if passes == "again" then return check(path, noun, has_held, evaluate) end
+  return passes == true, seen
+end
+
 ---@param name string
 ---@param fn function
 function in_step.require(name, fn)
@@ -43,15 +71,13 @@ function in_step.require(name, fn)
   if is_passed() or native.is_plan() and native.planned_changes() > 0 then return end
   local is_replayed, is_again = native.is_replaying(), record and visits[path] == 1
   if is_again and not is_replayed and is_followed_by_change(record) then return end
-  local holds, seen = recorded.boolean_answer("the precondition", name, frames.scoped({ read_only = true }, fn))
-  local step = native.step_state(native.step_path())
-  if not holds and is_again and not record.is_in_loop and run.mode == "run" then
-    native.internal("procedure/present/checks").ask({ path = path, noun = "precondition", passed = record.record },
-      seen, "It had passed before the run stopped.", step.changed and not step.failed_exit_code)
-  elseif not holds then
-    recorded.fail_precondition(path, seen)
-  elseif not record or visits[path] == 2 and not record.is_in_loop then
-    native.append("require", { path = path, seen = seen, is_in_loop = record and true, is_first = not step.has_effect })
+  local holds, seen = check(path, "precondition", is_again and not record.is_in_loop, function()
+    return recorded.boolean_answer("the precondition", name, frames.scoped({ read_only = true }, fn))
+  end)
+  if not holds then recorded.fail_precondition(path, seen) end
+  if not record or visits[path] == 2 and not record.is_in_loop then
+    native.append("require", { path = path, seen = seen, is_in_loop = record and true,
+      is_first = not native.step_state(native.step_path()).has_effect })
   end
 end
 
@@ -76,7 +102,9 @@ function in_step.wait(name, options)
     visits[path] = 1
     return steps.new_result(path, false, nil, native.unknown(('value of the wait "%s"'):format(path)))
   end
-  local holds, seen = waiting.shown_until_true(native.step_path(), options.timeout, options.every, look)
+  local holds, seen = check(path, "condition", false, function()
+    return waiting.shown_until_true(native.step_path(), options.timeout, options.every, look)
+  end)
   if not holds then
     frames.fail("procedure.goal", ('the step "%s" waited %s for "%s"%s'):format(native.step_path(),
       native.duration_text(options.timeout), name, seen == nil and "" or "; last seen: " .. native.seen_in_error(seen)))

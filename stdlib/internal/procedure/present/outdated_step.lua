@@ -44,7 +44,7 @@ local function may_repeat(step, record, block)
   return doubt.halt { path = step.path, key = ("%s (outdated)@%d"):format(step.path, record.ended),
     text = ('The step "%s" had finished before "%s" was left, so its result may be outdated. %s. It sent:\n%s')
       :format(step.path, block.path, risk, native.attempt_text(step.path)),
-    choices = has_effect and { "keep", "repeat", "stop" } or { "repeat", "keep", "stop" },
+    choices = has_effect and { "keep", "repeat" } or { "repeat", "keep" },
     of_reopened = { retry = "repeat", skip = "keep", stop = "stop" }, in_tests = "keep",
     meanings = { ["repeat"] = "run it again: its source has changed, and nothing has used its result",
       keep = "keep its result, without what has changed at its source since" } } == "repeat"

@@ -23,10 +23,30 @@ local has_late_work = next(skips.pending_before) ~= nil
 --- The mark has the `group` in which the script has continued after the failure.
 ---@param path string
 ---@return table?
-local function handling_of(path) return native.recorded("mark", "handled: " .. path) end
+local function handling_of(path)
+  local mark = native.recorded("mark", "handled: " .. path)
+  return mark and mark.group and mark
+end
+
+--- The step in which this process has met each error.
+---@type table<any, string?>
+local failed_steps = {}
 
 ---@param path string
-function unreached.note_failure(path) table.insert(lanes.current().failures, path) end
+---@param failure any
+function unreached.note_failure(path, failure)
+  table.insert(lanes.current().failures, path)
+  failed_steps[failure or false] = path
+end
+
+--- Call it when the body of a frame has raised. A failure that the script has raised again is not handled.
+---@param failure any
+function unreached.fail_frame(failure)
+  local path = failed_steps[failure or false]
+  if not path or not handling_of(path) or text.find(lanes.current().failures, path) then return end
+  native.append("mark", { path = "handled: " .. path }, true)
+  table.insert(lanes.current().failures, path)
+end
 
 --- The script continues, so pcall, `collect` or max_fail has handled the failures of the lane so far.
 ---@param lane procedure.Lane?
@@ -39,19 +59,23 @@ local function note_handled(lane, group)
 end
 
 ---@param path string
----@param next_step string?  nil: its group has ended
-local function ask(path, next_step)
+---@param group string
+---@param next_step string?  nil: the group has ended
+local function ask(path, group, next_step)
   local record = text.find(native.recorded_steps(path), path, "path")
   local answer = doubt.halt { path = path, key = ("%s (not reached)@%d"):format(path, record.attempted),
     text = ('The step "%s" has not finished, but the script %s. A value that it reads outside of steps has changed;'
       .. " read such values with ctx:fact. The step sent:\n%s"):format(path,
       next_step and ('goes on to "%s" without it'):format(next_step) or "no longer reaches it",
       native.attempt_text(path)),
-    choices = next_step and { "skip-rest", "continue", "stop" } or { "skip-rest", "stop" },
+    choices = next_step and { "skip-rest", "continue" } or { "skip-rest" },
     meanings = { ["skip-rest"] = "you have done the rest by hand: treat the whole step as done",
       continue = "the script will reach the step later" } }
   if answer ~= "skip-rest" then return end
-  native.append("mark", { path = "not reached: " .. path })
+  -- The branch that the script no longer takes may have finished steps, too.
+  for _, missed in ipairs(text.append(native.unvisited(group), { path })) do
+    native.append("mark", { path = "not reached: " .. missed })
+  end
   native.record("end", { path = path, state = "skipped", by = native.person() }, true)
 end
 
@@ -68,7 +92,7 @@ local function check(group, next_step)
   for _, path in ipairs(unfinished) do
     local handling = handling_of(path)
     local is_inside = group == "" or text.starts(path, group .. "/")
-    if is_inside and not (handling and #handling.group >= #group) then ask(path, next_step) end
+    if is_inside and not (handling and #handling.group >= #group) then ask(path, group, next_step) end
   end
 end
 

@@ -1,6 +1,7 @@
 -- Answers on the command line: reads --answer and --answers, and prints the command that gives a missing one.
 local native = ...
 
+local option = native.internal("history/offers").option
 local run = native.internal("procedure/run")
 local text = native.internal("front/text")
 
@@ -82,15 +83,8 @@ function answers.valid_text(asked)
     function(choice) return '"' .. choice .. '"' end), ", ")
 end
 
---- Output masks what follows "password=". A backslash before the "=" keeps the command whole.
----@param path string
----@param answer string
----@return string
-local function option(path, answer)
-  local word = native.shell_word(path .. "=" .. answer)
-  if native.redact(word) ~= word then word = native.shell_word(path) .. "\\=" .. native.shell_word(answer) end
-  return " --answer " .. word
-end
+---@param word string  of --answer
+function answers.note_recorded(word) is_used[word] = true end
 
 --- The command that continues this process, with all of its options that the next one needs again.
 ---@param except string?  the path of a question whose answer is left out

@@ -97,8 +97,8 @@ function repair.is_wanted(failure)
     and not try.is_caught(failure, false)
 end
 
---- Opens the prompt and waits for the decision: "retry", "skip" and the step's value, or "abort".
-function repair.ask(step, failure)
+-- Without a failure, the prompt takes no decision.
+local function talk(step, failure)
   person.take('the decision about the step "' .. step.path .. '"', true)
   open = { step = step, failure = failure, latch = native.latch() }
   local this, began = open, native.now()
@@ -110,6 +110,15 @@ function repair.ask(step, failure)
     raw_error(stop, 0)
   end
   native.move_deadlines(native.now() - began)
+  return this
+end
+
+--- Opens the prompt, and returns when it is closed.
+function repair.look_around(step) talk(step, nil) end
+
+--- Opens the prompt and waits for the decision: "retry", "skip" and the step's value, or "abort".
+function repair.ask(step, failure)
+  local this = talk(step, failure or "the step has failed")
   native.record("decided", { path = step.path, answer = this.answer, by = native.person() })
   return this.answer, this.value
 end
@@ -134,7 +143,7 @@ function repair.go_on()
   if not this then return end
   open = nil
   this.answer = this.answer or "abort"
-  if this.answer == "abort" and not this.stopped then abort(this) end
+  if this.answer == "abort" and this.failure and not this.stopped then abort(this) end
   native.open_latch(this.latch)
   person.give_back()
 end
@@ -154,6 +163,13 @@ end
 --- Fills the environment of the prompt. Returns what it is about; nil: the run was stopped meanwhile.
 function repair.fill(environment)
   if not open or open.stopped then return nil end
+  if not open.failure then
+    local options = open.step.options or {}
+    local fn = open.step.is_undo and options.undo or (options.roots or options).run
+    local values = fn and is_of_script(get_info(fn, "S")) and upvalues_of(fn) or {}
+    for name, value in pairs(values) do rawset(environment, name, value) end
+    return (next(values) and "Values: " .. names_of(values) .. "\n" or "") .. "Ctrl-D returns to the question.\n"
+  end
   local is_undo = run.mode == "rollback"
   local forbids_skip = is_undo and open.step.frame.forbid_skips
   local values = open.step.raised[open.failure] or {}

@@ -21,13 +21,8 @@ local skips = {
   has_pending = false,
 }
 
---- Ends the whole run. An error would be caught by ctx:try, or counted as one failed item.
 ---@param message string
-local function refuse(message)
-  run.aborted = native.new_stop("procedure.aborted", message)
-  run.aborted.failure, run.aborted.is_refusal = native.new_error("procedure.refused", message), true
-  error(run.aborted, 0)
-end
+local function refuse(message) run.abort(native.new_error("procedure.refused", message)) end
 
 ---@param reason string  the `forbid_skips` of a procedure
 ---@return string
@@ -156,12 +151,16 @@ local function is_other_machine(host, target)
   return known and target and not (target:find(known.address, 1, true) or target:find(host, 1, true)) or false
 end
 
+---@param frame table
+---@return boolean
+function skips.may_skip(frame) return not frame.forbid_skips and not open_try(frame, true) end
+
 --- Records the skips that would go round a failure, so that the last lines and `show` can offer them.
 ---@param frame table  in which it happened
 ---@param failure any
 ---@param step string?  the path of the step whose undo cannot be done
 function skips.offer(frame, failure, step)
-  if native.is_stop(failure) or frame.forbid_skips or open_try(frame, true) then return end
+  if native.is_stop(failure) or not skips.may_skip(frame) then return end
   local code = native.to_error(failure).code
   if OF_WHOLE_RUN[code:match("^[^.]*")] then return end
   local is_down = code:find("%.unreachable$") or code == "ssh.lost"

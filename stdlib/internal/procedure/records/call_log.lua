@@ -9,8 +9,6 @@
 --
 -- While a fresh start is compared with the record (past/fresh_start.lua), both records have `is_fresh`. Those calls
 -- count only from one with `has_arrived`, and then replace all others.
-local native = ...
-
 local call_log = {}
 
 ---@class procedure.Call : procedure.CallIdentity
@@ -20,6 +18,7 @@ local call_log = {}
 ---@field after_read string?  the first function with which the step's function had read a server before it
 ---@field read_count integer?  of the reads before it in its function; nil: the run is older than format 7
 ---@field inputs string|false|nil  see records/reads.lua
+---@field was_sent boolean?  by an earlier attempt; this one may have stopped before it sent the call again
 ---@field is_parallel boolean?  another fiber has made it, so the calls have no order
 ---@field session "begin"|"rows"|"commit"|"other"|nil  it has an effect on a session, or is part of one
 ---@field changes table[]  of native.attempt_changes
@@ -31,6 +30,7 @@ local call_log = {}
 ---@field expected integer  the function has to repeat the calls up to this one
 ---@field unfinished integer?  the call after the finished ones that is not repeatable, and has failed or is in doubt
 ---@field is_parallel boolean?
+---@field has_unrepeatable_success boolean?
 
 --- Statements whose effect ends with their connection.
 local OF_SESSION = { "^use%s", "^set%s", "^lock%s", "^create%s+temporary%s", "^prepare%s", "^xa%s", "^backup%s",
@@ -82,6 +82,15 @@ local function is_unrepeatable(call)
   return false
 end
 
+---@param call procedure.Call
+---@return boolean
+function call_log.is_sent(call)
+  for _, change in ipairs(call.changes) do
+    if change.sent then return true end
+  end
+  return call.was_sent == true
+end
+
 --- A helper that was cut off has made all its changes if its last one is a finished command, commit or edit that is not
 --- repeatable: helpers also work with api = 1, where nothing may follow such a change.
 ---@param call procedure.Call
@@ -96,10 +105,11 @@ function call_log.has_succeeded(call)
   return not call.ending.error and ENDS_WITH_ITS_CHANGE[call.called] == true
 end
 
----@param path string
+---@param records table[]
+---@param changes table[]
 ---@return procedure.Call[]
-local function read_calls(path)
-  local calls, changes, next_change, current = {}, native.attempt_changes(path), 1, nil
+local function read_calls(records, changes)
+  local calls, next_change, current = {}, 1, nil
   local function add_changes_before(record)
     while changes[next_change] and changes[next_change].record < record do
       if current and changes[next_change].is_current then table.insert(current.changes, changes[next_change]) end
@@ -107,12 +117,13 @@ local function read_calls(path)
     end
   end
   local fresh = {}
-  for _, record in ipairs(native.attempt_calls(path)) do
+  for _, record in ipairs(records) do
     add_changes_before(record.record)
     if record.is_fresh and record.kind == "call" and record.number == 1 then fresh = {} end
     if record.has_arrived then calls = fresh end
     local list, number = record.is_fresh and fresh or calls, record.number
     if record.kind == "call" then
+      record.was_sent = list[number] and call_log.is_sent(list[number]) or nil
       record.changes, record.ending, list[number], current = {}, {}, record, record
       for later = record.replaces_rest and #list or 0, number + 1, -1 do list[later] = nil end
     elseif record.is_dropped then
@@ -134,11 +145,32 @@ local function before_open_transaction(calls)
   return calls[position] and calls[position].session == "begin" and position - 1 or #calls
 end
 
----@param path string  of a step
+--- The field of procedure.StepFacts. This machine keeps no exit code for a later process.
+---@param changes table[]
+---@param failure table?  of the step
+---@return string?
+function call_log.last_result(changes, failure)
+  local result
+  for _, change in ipairs(changes) do
+    if change.is_current and change.sent and not change.repeatable then
+      local is_unknown = not change.answered or change.error and change.error.maybe_applied
+      if change.can_be_asked and change.note.module ~= "local" and not change.was_asked then return "on its host" end
+      result = is_unknown and "unknown" or change.error and "failed" or "succeeded"
+    end
+  end
+  local is_of_script = failure and (failure.code == "script.error" or failure.code == "procedure.failed")
+  return result == "succeeded" and is_of_script and call_log.has_accepted_failure(changes) and "rejected" or result
+end
+
+---@param records table[]  `call` and `return`, of one attempt
+---@param changes table[]  of its step
 ---@return procedure.CallLog
-function call_log.read(path)
-  local calls = read_calls(path)
+function call_log.of(records, changes)
+  local calls = read_calls(records, changes)
   local log = { calls = calls, finished = 0, expected = #calls }
+  for _, change in ipairs(changes) do
+    if change.is_current and change.done and not change.repeatable then log.has_unrepeatable_success = true end
+  end
   local count = before_open_transaction(calls)
   for position = 1, count do
     log.is_parallel = log.is_parallel or calls[position].is_parallel
@@ -180,10 +212,10 @@ function call_log.with_reads(log, has_failed, keeps_all)
 end
 
 --- True for a command that has ended with another exit code than 0, which `accept` has allowed.
----@param call procedure.Call?
+---@param changes table[]  the last one counts
 ---@return boolean
-function call_log.has_accepted_failure(call)
-  local result = call and call.changes[1] and call.changes[#call.changes].result
+function call_log.has_accepted_failure(changes)
+  local result = changes[1] and changes[#changes].result
   return type(result) == "table" and (result.exit_code or 0) ~= 0
 end
 

@@ -12,7 +12,7 @@ local METATABLE = "(metatable)"
 
 ---@class procedure.Snapshot
 ---@field functions function[]
----@field upvalues { holder: function, index: integer, key: string, value: any }[]
+---@field cells { holder: any, index: integer?, key: any, value: any }[]  upvalues (with an index) and single fields
 ---@field tables table<table, table>  a copy of each
 ---@field holder_of table<any, any>  these two: where it has first found each object
 ---@field key_of table<any, any>
@@ -38,6 +38,7 @@ end
 local function belongs_to_script(value)
   local metatable = native.get_metatable(value)
   if not metatable then return true end
+  if rawget(metatable, "is_step_result") or rawget(metatable, "is_results") then return true end
   local label = rawget(metatable, "__metatable")
   if label then return label == "list" or label == "params" end
   for _, method in next, metatable do
@@ -62,45 +63,96 @@ local function fits(value, room)
   return count <= room
 end
 
---- Breadth first, so that a place is as short as possible.
+--- Makes one snapshot. It goes breadth first, so that a place is as short as possible.
+---@class procedure.Walk
+---@field snapshot procedure.Snapshot
+---@field queue any[]
+---@field is_known table<any, true?>  queued objects, and the ids of upvalues
+---@field fields table<table, table<any, true>>  the keys of the tables that are watched only in part
+---@field keys_used (fun(fn: function, name: string): any[]?)?
+local Walk = {}
+Walk.__index = Walk
+
+---@param holder any
+---@param key any
+---@param value any
+---@param keys any[]?  the only ones of this table that matter here
+function Walk:add(holder, key, value, keys)
+  local snapshot, kind = self.snapshot, type(value)
+  snapshot.size = snapshot.size + 1
+  if kind == "thread" then snapshot.is_partial = true end
+  if kind ~= "table" and kind ~= "function" and kind ~= "userdata" or self.is_known[value] then return end
+  if snapshot.key_of[value] == nil then snapshot.holder_of[value], snapshot.key_of[value] = holder, key end
+  if not keys then
+    self.queue[#self.queue + 1], self.is_known[value] = value, true
+    return
+  end
+  self.fields[value] = self.fields[value] or {}
+  for _, own in ipairs(keys) do
+    self.fields[value][own] = true
+    self:add(value, own, rawget(value, own))
+  end
+end
+
+---@param fn function
+function Walk:add_upvalues(fn)
+  table.insert(self.snapshot.functions, fn)
+  for index = 1, native.get_info(fn, "u").nups do
+    local id, name, value = native.upvalue_id(fn, index), native.get_upvalue(fn, index)
+    if not self.is_known[id] then
+      table.insert(self.snapshot.cells, { holder = fn, index = index, key = name, value = value })
+    end
+    self.is_known[id] = true
+    local may_narrow = self.keys_used and type(value) == "table" and belongs_to_script(value)
+    self:add(fn, name, value, may_narrow and self.keys_used(fn, name) or nil)
+  end
+end
+
+---@param holder table
+function Walk:add_fields(holder)
+  local copy, metatable = {}, getmetatable(holder)
+  self.snapshot.tables[holder] = copy
+  for key, element in next, holder do
+    copy[key] = element
+    self:add(holder, key, element)
+  end
+  if type(metatable) == "table" then self:add(holder, METATABLE, metatable) end
+end
+
 ---@param roots table<any, function|table>
 ---@param most integer  values
 ---@param is_watched fun(fn: function): boolean
+---@param keys_used (fun(fn: function, name: string): any[]?)?  the only keys of an upvalue that the function uses
 ---@return procedure.Snapshot
-function script_state.take_within(roots, most, is_watched)
-  local snapshot = { functions = {}, upvalues = {}, tables = {}, holder_of = {}, key_of = {}, size = 0 }
-  local queue, is_known, key_of = {}, {}, snapshot.key_of
-  local function add(holder, key, value)
-    local kind = type(value)
-    snapshot.size = snapshot.size + 1
-    if kind == "thread" then snapshot.is_partial = true end
-    if (kind == "table" or kind == "function" or kind == "userdata") and key_of[value] == nil then
-      queue[#queue + 1], snapshot.holder_of[value], key_of[value] = value, holder, key
+function script_state.take_within(roots, most, is_watched, keys_used)
+  local snapshot = { functions = {}, cells = {}, tables = {}, holder_of = {}, key_of = {}, size = 0 }
+  local walk = setmetatable({ snapshot = snapshot, queue = {}, is_known = {}, fields = {}, keys_used = keys_used },
+    Walk)
+  for key, root in next, roots do walk:add(nil, key, root) end
+  for _, holder in ipairs(walk.queue) do
+    if type(holder) == "function" and is_watched(holder) then
+      walk:add_upvalues(holder)
+    elseif type(holder) == "table" and belongs_to_script(holder) then
+      if fits(holder, most - snapshot.size) then walk:add_fields(holder) else snapshot.is_partial = true end
     end
   end
-  for key, root in next, roots do add(nil, key, root) end
-  for _, holder in ipairs(queue) do
-    if type(holder) == "function" and is_watched(holder) then
-      table.insert(snapshot.functions, holder)
-      for index = 1, native.get_info(holder, "u").nups do
-        local id, name, value = native.upvalue_id(holder, index), native.get_upvalue(holder, index)
-        if not is_known[id] then
-          is_known[id] = true
-          table.insert(snapshot.upvalues, { holder = holder, index = index, key = name, value = value })
-          add(holder, name, value)
-        end
-      end
-    elseif type(holder) == "table" and belongs_to_script(holder) then
-      local copy = fits(holder, most - snapshot.size) and {} or nil
-      snapshot.tables[holder], snapshot.is_partial = copy, snapshot.is_partial or not copy
-      for key, element in next, copy and holder or {} do
-        copy[key] = element
-        add(holder, key, element)
-      end
-      if type(getmetatable(holder)) == "table" then add(holder, METATABLE, getmetatable(holder)) end
+  for holder, keys in next, walk.fields do
+    for key in next, snapshot.tables[holder] and {} or keys do
+      table.insert(snapshot.cells, { holder = holder, key = key, value = rawget(holder, key) })
     end
   end
   return snapshot
+end
+
+--- Lets the snapshot have the table of this write as an empty one.
+---@param snapshot procedure.Snapshot
+---@param write procedure.Write
+---@return procedure.Write[]  its content
+function script_state.add_table(snapshot, write)
+  local new, content = write.new, {}
+  snapshot.tables[new], snapshot.holder_of[new], snapshot.key_of[new] = {}, write.holder, write.key
+  for key, value in next, new do content[#content + 1] = { holder = new, key = key, new = value } end
+  return content
 end
 
 ---@param roots (function|table)[]
@@ -154,20 +206,6 @@ function script_state.set(holder, key, value)
   end
 end
 
---- The keys that lead from the roots to an object; nil: the snapshot does not have it.
----@param snapshot procedure.Snapshot
----@param object any
----@return any[]?
-function script_state.place_of(snapshot, object)
-  if snapshot.key_of[object] == nil then return nil end
-  local place = {}
-  while object do
-    table.insert(place, 1, snapshot.key_of[object])
-    object = snapshot.holder_of[object]
-  end
-  return place
-end
-
 --- What has changed since the snapshot.
 ---@param snapshot procedure.Snapshot
 ---@return procedure.Write[]
@@ -177,9 +215,14 @@ function script_state.writes(snapshot)
     local are_both_nan = type(old) == "number" and old ~= old and new ~= new
     if not are_both_nan then writes[#writes + 1] = { holder = holder, key = key, old = old, new = new } end
   end
-  for _, upvalue in ipairs(snapshot.upvalues) do
-    local _, value = native.get_upvalue(upvalue.holder, upvalue.index)
-    if not same(value, upvalue.value) then add(upvalue.holder, upvalue.key, upvalue.value, value) end
+  for _, cell in ipairs(snapshot.cells) do
+    local value
+    if cell.index then
+      value = select(2, native.get_upvalue(cell.holder, cell.index))
+    else
+      value = rawget(cell.holder, cell.key)
+    end
+    if not same(value, cell.value) then add(cell.holder, cell.key, cell.value, value) end
   end
   for holder, copy in next, snapshot.tables do
     for key, value in next, holder do

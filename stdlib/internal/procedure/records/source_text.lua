@@ -2,6 +2,10 @@
 -- counter from an assignment, which matters when a resume reaches parallel steps in another order.
 local native = ...
 
+local script_state = native.internal("procedure/records/script_state")
+
+local bytecode_at = native.open_jit_util().funcbc
+
 local source_text = {}
 
 --- by the name of the chunk
@@ -61,8 +65,8 @@ local function has_any(source, patterns, name)
   return false
 end
 
-local STORES = { "[%w_%])]%b[]%s*=[^=]", "%.[%w_]+%s*=[^=]", "[.[][%w_%]]+%s*,[%w_ ,]*=[^=]", "insert", "remove%s*%(",
-  "sort", "rawset", "move%s*%(", "append", "extend", "merge" }
+local STORES = { "[%w_%])]%b[]%s*=[^=]", "%.[%w_]+%s*=[^=]", "%]%s*,[%w_ ,]*=[^=]",
+  "%.[%w_]+%s*,[%w_ ,]*=[^=]", "insert", "sort", "rawset", "move%s*%(", "append", "extend", "merge" }
 
 --- False only if the code certainly changes no table.
 ---@param source string?
@@ -93,13 +97,60 @@ function source_text.appends(source, name)
   return has_any(source, { "insert", "%[%s*#[^%]]+%+", "append" }, nil) and not has_any(source, { "NAME%[" }, name)
 end
 
+local CACHES = { "(NAME%S*)%s*=%s*%1%s+or%s", "if%s+not%s+(NAME%S*)%s+then.-%s%1%s*=[^=]",
+  "if%s+(NAME%S*)%s*==%s*nil%s+then.-%s%1%s*=[^=]", "if%s+(NAME%S*)%s+then%s+return%s+%1%s" }
+local DECLARES = { "local%s[%w_ ,]-NAME", "for%s[%w_ ,]-NAME" }
+
 --- True if the code fills the variable only when it is empty, so that a later process fills it again.
 ---@param source string?
 ---@param name string
 ---@return boolean
 function source_text.caches(source, name)
-  return source ~= nil
-    and has_any(source, { "NAME%S*%s*=%s*NAME%S*%s+or%s", "if%s+not%s+NAME", "if%s+NAME%S*%s*==%s*nil" }, name)
+  return source ~= nil and has_any(source, CACHES, name)
+end
+
+--- True if the code may move the elements of a list.
+---@param source string?
+---@return boolean
+function source_text.reorders(source)
+  return not source or has_any(source, { "sort", "move%s*%(", "insert%s*%([%w_.]+,[^,(){}\n]+," }, nil)
+end
+
+--- The names of the upvalues that the function itself assigns.
+---@param fn function
+---@return table<string, true?>
+function source_text.assigned_by(fn)
+  -- The opcodes USETV to USETP of LuaJIT 2.1. Their first operand is the upvalue.
+  local FIRST, LAST = 46, 49
+  local names = {}
+  for position = 1, math.huge do
+    local instruction = bytecode_at(fn, position)
+    if not instruction then break end
+    local opcode, index = bit.band(instruction, 255), bit.band(bit.rshift(instruction, 8), 255)
+    if opcode >= FIRST and opcode <= LAST then names[native.get_upvalue(fn, index + 1)] = true end
+  end
+  return names
+end
+
+--- The keys, if the function uses this upvalue only as `results[name]` or `p.version`. With thousands of hosts, each
+--- step would otherwise compare the entries of all others.
+---@param fn function
+---@param name string
+---@return any[]?
+function source_text.keys_used(fn, name)
+  local source, keys = source_text.of { fn }, {}
+  if not source then return nil end
+  for after in source:gmatch("%f[%w_]" .. name .. "%f[^%w_]()") do
+    local key = source:match("^%.([%a_][%w_]*)", after)
+    local variable, field = source:match("^%[([%a_][%w_]*)%.?([%w_]*)%]", after)
+    if variable and not has_any(source, DECLARES, variable) and not source_text.assigned_by(fn)[variable] then
+      key = script_state.get(fn, variable)
+      if field ~= "" then key = script_state.get(key, field) end
+    end
+    if key == nil then return nil end
+    keys[#keys + 1] = key
+  end
+  return keys
 end
 
 return source_text

@@ -6,6 +6,7 @@ local steps = native.internal("procedure/steps/step")
 local continuation = native.internal("procedure/past/continuation")
 local doubt = native.internal("procedure/questions/doubt")
 local enclosures = native.internal("procedure/steps/enclosures")
+local frames = native.internal("procedure/frame")
 local look_ahead = native.internal("procedure/rollback/look_ahead")
 local obstacles = native.internal("procedure/rollback/obstacles")
 local planned = native.internal("procedure/plans/planned")
@@ -67,16 +68,6 @@ local function act(undo, position)
   end))
 end
 
--- Decides about an undo that has sent an unrepeatable change: "skipped", or where its function goes on.
-local function decide_in_doubt(undo, record)
-  if continuation.applies(undo, record) and not record.acted then return continuation.decide(undo) end
-  if record.api == 2 then return continuation.decide_returned(undo) end
-  -- That the goal does not hold tells nothing here: an undo that was cut off may have taken back only a part.
-  local answer = doubt.decide(undo)
-  if answer == "stop" then doubt.refuse(undo) end
-  return answer == "skip" and "skipped" or nil
-end
-
 local function await(undo)
   local what, wanted = goal_of(undo)
   if what then steps.await(undo, what, wanted, native.now() + undo.options.timeout) end
@@ -94,6 +85,7 @@ end
 local function undo_one(undo, record)
   local cut_off = record and record.state == "begun"
   undo.is_taken_on, undo.has_failed = record ~= nil, record and record.state == "failed"
+  undo.sent_before = undo.sent_before or record and record.sent
   if record and record.verdict ~= "verify" then
     tracked.settle(undo, cut_off)
     record = native.step_state(undo.path)
@@ -101,9 +93,10 @@ local function undo_one(undo, record)
   local acted = record and record.verdict == "verify"
   if acted and (is_incomplete(undo) or has_worked(undo)) then return finish(undo, "done") end
   -- A handler waits too: its service may still be starting.
-  local waits = acted and cut_off and not run.options.in_doubt and (not record.may_repeat or undo.options.is_handler)
+  local waits = acted and cut_off and not doubt.word_for(undo) and (not record.may_repeat or undo.options.is_handler)
   if waits and is_awaited(undo) then return finish(undo, "done") end
-  local decision = record and not record.may_repeat and decide_in_doubt(undo, record) or nil
+  -- That the goal does not hold tells nothing here: an undo that was cut off may have taken back only a part.
+  local decision = record and not record.may_repeat and continuation.decide(undo) or nil
   if decision == "skipped" or not act(undo, decision) then return finish(undo, "skipped") end
   if not is_incomplete(undo) then await(undo) end
   finish(undo, "done")
@@ -114,8 +107,13 @@ local function try_undo(undo)
   local record = native.step_state(undo.path)
   repair.begin_attempt(undo)
   native.append("step", { path = undo.path })
-  local ok, failure = raw_pcall(enclosures.within_deadlines, undo.enclosure, function() undo_one(undo, record) end)
-  doubt.end_step(undo)
+  local ok, failure = raw_pcall(enclosures.within_deadlines, undo.enclosure, function()
+    local own = { run = undo.options.undo, sensitive = undo.options.sensitive }
+    frames.tracked(undo.frame, undo.path, own, function(tracker)
+      undo.tracker = tracker
+      undo_one(undo, record)
+    end)
+  end)
   if ok then return true end
   if native.is_stop(failure) then raw_error(failure, 0) end
   native.record("end", { path = undo.path, state = "failed", error = native.to_error(failure) }, true)
@@ -193,6 +191,7 @@ local function show_earlier_undos()
   end
   table.sort(finished, function(one, other) return one.record.ended < other.record.ended end)
   for _, undo in ipairs(finished) do
+    frames.restore_variables(undo.path, { run = run.undos[step_path(undo)].options.undo })
     native.keep_step(undo.path, undo.record.state)
     show_undone(step_path(undo), undo.record.state)
   end
@@ -246,6 +245,9 @@ function rollback.run(after_failure)
   look_ahead.report_postponed()
   if run.ready_steps[1] then run.compare({}) end
   native.record("rollback", { state = skips.has_pending and "partial" or "done" }, true)
+  for _, step in ipairs(run.has_lanes and not skips.has_pending and native.recorded_steps("") or {}) do
+    continuation.delete_reads { path = step.path, api = step.api, has_stored_reads = not step.finished }
+  end
 end
 
 -- Describes a step or its undo for the page, and returns its entry in plan/notes.lua. A title says what the step did,
@@ -263,13 +265,17 @@ local function describe(prefix, path)
 end
 
 -- A lost backup makes the plan fail, and pipelines know that exit code.
-local lost_backups = {}
+local lost_backups, planned_obstacles = {}, {}
+
+--- The error that the planned rollback would raise before its first undo; nil: none.
+function rollback.planned_refusal() return planned_obstacles[1] and look_ahead.error_of(planned_obstacles) end
 
 -- Shows what the undo leaves, and the obstacles for which the rollback needs an answer.
 local function plan_findings(undo, findings, note, behind)
   local answer = run.options.obstacles
   local is_answered = answer == "keep" or answer == "restore"
   for _, obstacle in ipairs(findings.met) do
+    planned_obstacles[#planned_obstacles + 1] = not is_answered and not obstacle.is_uncertain and obstacle or nil
     if not is_answered or obstacle.choice == "keep" and findings.forbids_keeping then
       lost_backups[#lost_backups + 1] = obstacle.error.code == "ensure.no_backup" and not behind and obstacle or nil
       note.is_refused = note.is_refused or not obstacle.is_uncertain

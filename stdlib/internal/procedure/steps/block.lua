@@ -9,6 +9,7 @@ local native = ...
 
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
+local decision = native.internal("procedure/decision")
 local doubt = native.internal("procedure/questions/doubt")
 local enclosures = native.internal("procedure/steps/enclosures")
 local skips = native.internal("procedure/questions/skips")
@@ -283,8 +284,16 @@ function Block:is_healthy_now()
   return ok and is_healthy == true
 end
 
+--- True if only a person can tell whether it is safe to leave the block after a failure.
+---@return boolean
+function Block:needs_person()
+  return self.options.on_failure ~= "leave" and not self.options.verify and not self.options.verify_undo
+end
+
 --- Makes the state hold, unless it does.
 function Block:enter()
+  -- For history/open_questions.lua.
+  native.append("mark", { path = "block " .. self.path, recheck = self.options.recheck, asks = self:needs_person() })
   for _, round in ipairs(self:rounds()) do
     if round.leave then tracked.await_step(round.leave_prefix .. self:step_path("leave", round.number)) end
   end
@@ -328,14 +337,13 @@ function Block:verify()
     { done = check, run = function() end, is_wait = true, reuses_verify = not self.options.verify_undo })
 end
 
---- Asks a question about the block that --in-doubt answers, and raises for "stop".
----@param question string
----@param answer string
----@param meaning string
-function Block:ask(question, answer, meaning)
-  local step = { path = self.leave_path, is_taken_on = run.resuming, is_block = true }
-  if doubt.choose(step, { text = question, choices = { answer, "stop" },
-    meanings = { [answer] = meaning, stop = "keep it in effect" } }) == "stop" then
+--- Raises unless the operator gives the question's one answer.
+---@param question procedure.OpenQuestion
+---@param shown string
+function Block:ask(question, shown)
+  ---@cast question procedure.Asked
+  question.text = shown
+  if doubt.choose({ path = self.leave_path, is_taken_on = run.resuming, frame = self.frame }, question) == "stop" then
     frames.fail("procedure.refused", ('"%s" stays in effect, because the answer was to stop'):format(self.path))
   end
 end
@@ -348,9 +356,11 @@ function Block:leave_round(round, is_unguarded)
   if not result and self.options.find_value then
     leave = function(_, s) self.options.leave(self.options.find_value(s), s) end
   elseif not result and self:takes_value() then
-    self:ask(('`leave` of "%s" needs the value of `enter`, which the journal does not have. `enter` sent:\n%s')
-      :format(self.path, native.attempt_text(round.enter_prefix .. self:step_path("enter", round.number))),
-      "skip-rest", "you have left that state by hand, or it was never entered")
+    self:ask({ path = self.path, key = decision.key(self.path, round.number, "no value"), option = "in_doubt",
+      choices = { "skip-rest" },
+      meanings = { ["skip-rest"] = "you have left that state by hand, or it was never entered" } },
+      ('`leave` of "%s" needs the value of `enter`, which the journal does not have. `enter` sent:\n%s')
+        :format(self.path, native.attempt_text(round.enter_prefix .. self:step_path("enter", round.number))))
     leave = function(_, _) end
   end
   self:run_step("leave", round.number, round.leave_prefix, { is_unguarded = is_unguarded,
@@ -421,9 +431,14 @@ function Block:release()
     if not ok and is_always_left and not native.is_stop(failure) then self:leave() end
     if not ok then raw_error(failure, 0) end
   end
-  if is_open and has_failed and not is_always_left and not self.options.verify and not self.options.verify_undo then
-    self:ask(('The work inside "%s" has failed or was interrupted, and the block has no `verify` that could show'
-      .. " whether it is safe to leave.\n"):format(self.path), "continue", "you have checked it: run `leave`")
+  -- A `leave` that has begun had this answer, and has a question of its own.
+  if is_open and has_failed and self:needs_person() and not self:half_left_round() then
+    local attempted = 0
+    for _, step in ipairs(native.recorded_steps(self.path .. "/")) do
+      attempted = math.max(attempted, step.attempted)
+    end
+    self:ask(decision.about_block(self.path, attempted), ('The work inside "%s" has failed or was interrupted, and the'
+      .. " block has no `verify` that could show whether it is safe to leave.\n"):format(self.path))
   end
   self:leave()
   self:set_phase(phase == "returned" and run.mode ~= "rollback" and "ended" or "released")

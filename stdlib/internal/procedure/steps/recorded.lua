@@ -100,7 +100,9 @@ function recorded.require(name, fn)
   local record = run.mode ~= "plan" and native.recorded("require", path)
   if record then
     frames.restore_variables(path .. " (precondition)", { done = fn })
-    if frames.rechecks(frame) then native.internal("procedure/present/checks").add_precondition(path, record, ask) end
+    if frames.rechecks(frame) then
+      native.internal("procedure/present/checks").add_precondition(path, record, fn, ask)
+    end
     return
   end
   if run.mode ~= "plan" and replay.skips(path) then return end

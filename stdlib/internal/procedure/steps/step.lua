@@ -105,6 +105,7 @@ end
 -- `by`: who skipped the step.
 local function finish(step, state, seen, value, by)
   tracked.release_step(step.path)
+  if step.tracker and state == "skipped" and not native.step_state(step.path).acted then step.tracker:note_skipped() end
   if step.tracker then frames.shielded(step.tracker.store, step.tracker, true) end
   record_with("end", { path = step.path, state = state, seen = seen, by = by }, value)
   tracked.unended[step.path] = nil
@@ -188,26 +189,25 @@ end
 
 local attempt_until_done
 
--- Acts on a result of continuation.decide.
-local function go_on(step, decision, attempts)
-  if decision == "skipped" then return finish(step, "skipped", nil, nil, doubt.by(step)) end
-  return attempt_until_done(step, attempts, decision)
-end
-
--- The same as after_failure, for an api 2 function that has sent an unrepeatable change.
-local function continue_after_failure(step, failure, attempts)
-  local object = native.to_error(failure)
-  if tracked.unended[step.path] then fail_step(step, failure) end
-  local is_finished, is_clear, has_unfinished = continuation.assess(step)
-  local has_lost_reply = object.maybe_applied and (is_finished or has_unfinished)
-  if not has_lost_reply then
-    if not is_clear or not may_retry(step, failure, attempts) then fail_step(step, failure) end
-    pause_before(step, attempts)
+-- For a step that has sent an unrepeatable change. `failure`: of the attempt that has just lost a reply.
+local function decide(step, attempts, failure)
+  local record, position = native.step_state(step.path), continuation.decide(step, failure)
+  if position == "skipped" then
+    return finish(step, record.was_done and "done" or "skipped", record.seen, nil, doubt.by(step))
   end
-  return go_on(step, continuation.decide(step, has_unfinished and object or nil), attempts + 1)
+  -- The host may be back, with the earlier command still running.
+  if failure and tracked.unended[step.path] then tracked.await_step(step.path) end
+  return attempt_until_done(step, attempts, position)
 end
 
--- Decides after a failure whether `run` may be called again, with the same rules as a resume.
+-- The result of the step if its `done` holds.
+local function finish_if_done(step)
+  if not step.options.done then return nil end
+  local reached, seen, value = ask(step, "done")
+  return reached and finish(step, "done", seen, value) or nil
+end
+
+-- Goes on after a failure if the reply to a change was lost, or if the option `retry` can repeat the function safely.
 local function after_failure(step, failure, attempts)
   local object = native.to_error(failure)
   if object.maybe_applied then
@@ -215,30 +215,22 @@ local function after_failure(step, failure, attempts)
     if not settled then fail_step(step, result) end
     if result then return verify(step) end
   end
-  local record = native.step_state(step.path)
-  local verdict = record.verdict
+  local record, retries = native.step_state(step.path), may_retry(step, failure, attempts)
+  local is_lost, is_clear, has_unfinished = object.maybe_applied and record.verdict == "ask", record.may_repeat, true
   -- The answer "retry" would bypass that function.
-  if step.options.may_continue and verdict == "ask" then fail_step(step, failure) end
+  if step.options.may_continue and record.verdict == "ask" then fail_step(step, failure) end
   if step.api == 2 and not record.acted and not record.may_repeat then
-    return continue_after_failure(step, failure, attempts)
+    if tracked.unended[step.path] then fail_step(step, failure) end
+    local is_finished
+    is_finished, is_clear, has_unfinished = continuation.assess(step)
+    is_lost = is_lost and (is_finished or has_unfinished)
+  elseif record.verdict == "ask" and (is_lost or retries) then
+    local result = finish_if_done(step)
+    if result then return result end
   end
-  local lost = object.maybe_applied and verdict == "ask"
-  if not lost and not may_retry(step, failure, attempts) then fail_step(step, failure) end
-  if verdict == "ask" then
-    -- An unrepeatable change was or may have been sent.
-    if step.options.done then
-      local reached, seen, value = ask(step, "done")
-      if reached then return finish(step, "done", seen, value) end
-    end
-    if not lost then fail_step(step, failure) end
-    local answer = doubt.decide(step, object)
-    if answer == "skip" then return finish(step, "skipped", nil, nil, doubt.by(step)) end
-    if answer == "stop" then fail_step(step, failure) end
-  elseif not may_retry(step, failure, attempts) or not native.step_state(step.path).may_repeat then
-    fail_step(step, failure)
-  end
-  if may_retry(step, failure, attempts) then pause_before(step, attempts) end
-  -- The host may be back, with the earlier command still running.
+  if not is_lost and not (retries and is_clear) then fail_step(step, failure) end
+  if retries then pause_before(step, attempts) end
+  if not record.may_repeat then return decide(step, attempts + 1, has_unfinished and object or nil) end
   if tracked.unended[step.path] then tracked.await_step(step.path) end
   return attempt_until_done(step, attempts + 1)
 end
@@ -252,7 +244,7 @@ function attempt_until_done(step, attempts, position)
     if native.is_stop(has_returned) then raw_error(has_returned, 0) end
     return after_failure(step, has_returned, attempts)
   end
-  if not has_returned then return go_on(step, "skipped") end
+  if not has_returned then return finish(step, "skipped", nil, nil, doubt.by(step)) end
   local verified, result = raw_pcall(verify, step, value)
   if verified then return result end
   if native.is_stop(result) or not may_retry(step, result, attempts) then fail_step(step, result) end
@@ -280,22 +272,11 @@ local function run_from_start(step)
   return attempt_until_done(step, 1)
 end
 
--- An unrepeatable change was or may have been sent, and the goal is not reached: asks the operator.
-local function decide(step)
-  local record = native.step_state(step.path)
-  local answer = doubt.decide(step)
-  if answer == "skip" then
-    return finish(step, record.was_done and "done" or "skipped", record.seen, nil, doubt.by(step))
-  end
-  if answer == "stop" then doubt.refuse(step) end
-  return attempt_until_done(step, 1)
-end
-
 -- True if the step's `may_continue` takes over an attempt that has sent an unrepeatable change.
 local function continues_itself(step, record)
   if not step.options.may_continue or record.was_done then return false end
   -- The operator may have finished the step by hand.
-  if ({ skip = true, ["skip-rest"] = true, stop = true })[run.options.in_doubt or ""] then return false end
+  if ({ skip = true, ["skip-rest"] = true, stop = true })[doubt.word_for(step) or ""] then return false end
   if tracked.unended[step.path] then raw_error(tracked.unended[step.path].failure, 0) end
   local failure
   for _, change in ipairs(native.attempt_changes(step.path)) do
@@ -310,8 +291,12 @@ local function settle(step, cut_off)
   local ok, failure = raw_pcall(tracked.settle, step, cut_off)
   if ok then return false end
   local is_exit = not native.is_stop(failure) and native.to_error(failure).code:find("%.exit$")
-  if not (is_exit and continues_itself(step, native.step_state(step.path))) then raw_error(failure, 0) end
-  return true
+  if is_exit and continues_itself(step, native.step_state(step.path)) then return true end
+  -- A person sees the failure in the question, and needs no second resume.
+  local may_ask = is_exit and step.api == 2 and native.has_terminal() and not native.is_plan()
+    and run.on_failure == "stop" and not run.options.in_doubt and not native.step_state(step.path).may_repeat
+  if not may_ask then raw_error(failure, 0) end
+  return false
 end
 
 -- Continues a step whose `run` returned before the interruption, but whose goal was not reached or not checked. The
@@ -322,14 +307,13 @@ local function take_on_acted(step, record, cut_off)
   if holds then return finish_acted(step, record.value, seen, value) end
   step.s.in_doubt = not record.may_repeat
   -- A handler waits too: its service may still be starting.
-  if cut_off and not run.options.in_doubt and (not record.may_repeat or step.options.is_handler) then
+  if cut_off and not doubt.word_for(step) and (not record.may_repeat or step.options.is_handler) then
     local reached, result = raw_pcall(verify, step, record.value)
     if reached then return result end
     if native.is_stop(result) or native.to_error(result).code ~= "procedure.goal" then raw_error(result, 0) end
   end
   if record.may_repeat or continues_itself(step, record) then return attempt_until_done(step, 1) end
-  if record.api == 2 then return go_on(step, continuation.decide_returned(step), 1) end
-  return decide(step)
+  return decide(step, 1)
 end
 
 -- A `done` that fails does not tell: the step's server may be down, or a later step has removed what it reads.
@@ -344,11 +328,12 @@ end
 local function take_on(step, record)
   local before, cut_off = record, record.state == "begun"
   step.is_taken_on, step.has_failed = true, record.state == "failed"
+  step.sent_before = step.sent_before or record.sent
   local after_cleanup = record.was_done and native.internal("procedure/present/reopened").verdict(step, record)
   if after_cleanup == "keep" or after_cleanup == "ask" and has_goal(step) then
     return finish(step, record.finished and record.state or record.changed and "done" or "already", record.seen)
   end
-  if after_cleanup == "ask" then return decide(step) end
+  if after_cleanup == "ask" then return decide(step, 1) end
   if record.verdict ~= "verify" then
     if settle(step, cut_off) then return attempt_until_done(step, 1) end
     record = native.step_state(step.path)
@@ -356,14 +341,7 @@ local function take_on(step, record)
   if record.verdict == "verify" then return take_on_acted(step, record, cut_off) end
   step.s.in_doubt = record.verdict == "ask"
   if step.s.in_doubt and continues_itself(step, record) then return attempt_until_done(step, 1) end
-  if record.verdict == "ask" and is_cut_short(step, record) then return go_on(step, continuation.decide(step), 1) end
-  if record.verdict == "ask" then
-    if step.options.done then
-      local reached, seen, value = ask(step, "done")
-      if reached then return finish(step, "done", seen, value) end
-    end
-    return decide(step)
-  end
+  if step.s.in_doubt then return not is_cut_short(step, record) and finish_if_done(step) or decide(step, 1) end
   -- It made no change, so a clean-up cannot have undone it.
   if before.finished and not step.options.done and not record.changed then
     return finish(step, before.state, before.seen)
@@ -391,13 +369,22 @@ local function is_guarded(step)
   return block and true
 end
 
+--- True if a rollback may go past the step although it has no undo. The built-in steps are designed for that.
+function steps.is_harmless(options)
+  if options.undo or options.is_wait or options.prefix then return nil end
+  return options.needs_no_undo or not native.internal("procedure/records/source_text").is_of_site(options.run) or nil
+end
+
 -- Runs the step or continues it. The failure is recorded before this returns.
 local function try_to_run(step, record)
   repair.begin_attempt(step)
   native.append("step", { path = step.path, at = native.position(), block = step.is_of_block,
     parts = not step.is_undo and frames.parts(frames.current(), step.path) or nil, title = step.options.title,
     undo = step.options.undo and true, handlers = not step.is_of_block and frames.handler_paths() or nil,
-    subjects = step.options.subjects, no_return = step.no_return, guarded = is_guarded(step) or nil })
+    subjects = step.options.subjects, no_return = step.no_return, guarded = is_guarded(step) or nil,
+    goal = not step.options.is_ready_step and step.options.done and true or nil,
+    harmless = steps.is_harmless(step.options) or native.internal("procedure/steps/cleanup").before(step.path)
+      and true })
   local function work(tracker)
     step.tracker = tracker
     local start = record and take_on or run_from_start
@@ -410,7 +397,6 @@ local function try_to_run(step, record)
     local _, failure = raw_pcall(fail_step, step, result)
     result = failure
   end
-  doubt.end_step(step)
   return ok, result
 end
 
@@ -443,11 +429,10 @@ local function runs_in_replay(step, record)
   if run.mode == "run" and not record.given_up then return record.reopened end
   await_cut_off(step, record)
   if run.mode ~= "run" then return false end
-  local answer = native.step_state(step.path).in_doubt and not has_goal(step) and doubt.decide(step) or "skip"
-  if answer == "stop" then doubt.refuse(step) end
-  doubt.answer_next(step, answer)
+  local repeats = native.step_state(step.path).in_doubt and not has_goal(step) and continuation.decide(step) == nil
+  doubt.answer_next(step, repeats and "retry" or "skip")
   frames.current().settled.handled[step.path] = true
-  return answer == "retry"
+  return repeats
 end
 
 --- Raises if the run must not begin or continue this work now.
@@ -482,7 +467,7 @@ local function begin(step, record)
   if not ok and not fails_as_before then ok, result = repaired(step, result) end
   native.end_part(step.path)
   step.raised = nil
-  if has_lane and not ok then unreached().note_failure(step.path) end
+  if has_lane and not ok then unreached().note_failure(step.path, result) end
   if frames.rechecks(step.frame) then present().pass(step.path) end
   local settled = frames.current().settled
   if ok and settled then settled.handled[step.path] = true end

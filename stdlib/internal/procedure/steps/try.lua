@@ -32,7 +32,7 @@ local function ask_about_unreached(replay, reopened, failure)
     if not replay.handled[path] and native.step_state(path).changed then paths[#paths + 1] = path end
     replay.handled[path] = true
   end
-  doubt.confirm_unreached(paths, failure)
+  for _, path in ipairs(paths) do doubt.repeats_finished(path, "not repeated", failure) end
 end
 
 -- Asks inside the frame of the `try`, because the end of the frame records that its steps are not reopened any more.

@@ -37,7 +37,7 @@ function unused_secret.before_change(step, arguments)
     if not native.recorded("mark", mark)
       and native.internal("inputs/secret_use").contains(arguments, native.reveal(secret)) then
       if entry.skipped_by then
-        doubt.halt { path = step, key = step .. " (new value)", choices = { "continue", "stop" },
+        doubt.halt { path = step, key = step .. " (new value)@0", choices = { "continue" },
           text = ('The step "%s" would store the new secret "%s", but "%s" was already done with another value.\n')
             :format(step, entry.path, entry.skipped_by),
           meanings = { continue = "the two values may differ" } }

@@ -69,17 +69,16 @@ end
 --- For in_doubt = "correct": the test knows whether the change was applied.
 ---@param doubt table
 local function ask_test_in_doubt(doubt)
-  local decide = doubt.decide
-  doubt.decide = function(step, failure)
-    native.internal("procedure/run").options.in_doubt = link.ask("doubt", { part = step.path }).answer
-    return decide(step, failure)
-  end
-  -- With api = 2 the question is about the last unrepeatable change. A function that cannot continue gets no answer.
   local choose = doubt.choose
   doubt.choose = function(step, question)
-    if question.key then return choose(step, question) end
+    if question.is_whole and step.options then
+      native.internal("procedure/run").options.in_doubt = link.ask("doubt", { part = step.path }).answer
+    end
+    if question.is_whole or not question.option then return choose(step, question) end
+    -- With api = 2 the question is about the last unrepeatable change. A function that cannot continue gets no answer.
     local find = native.internal("front/text").find
     local is_applied = link.ask("doubt", { part = step.path, is_about_last = true }).answer == "skip"
+    step.decided_by = "--in-doubt"
     for _, answer in ipairs { is_applied and "skip" or "retry", "continue" } do
       if find(question.choices, answer) then return answer end
     end

@@ -1,0 +1,17 @@
+#pragma once
+// An answer such as "rollback" needs the run from its start again, so another `opshost resume` replaces this process.
+#include <span>
+#include <string>
+#include <vector>
+
+namespace opshost::cli {
+
+/// Call it before a resume leaves the directory in which its command line was typed.
+void note_starting_folder();
+
+void resume_at_exit(const std::string& run, const std::vector<std::string>& options);
+
+/// Call it when the command has released the run. Returns if no resume was requested, or if it cannot be started.
+void start_next_resume(std::span<char*> command_line);
+
+}  // namespace opshost::cli

@@ -1,0 +1,95 @@
+-- The commands that answer the open questions of a run. Each also retries the other changes that are known to have
+-- failed, so that it is not refused because of them. No other answer is ever given on the operator's behalf.
+local native = ...
+
+local text = native.internal("front/text")
+
+local offers = {}
+
+--- Questions that get commands of their own, and failed changes that a command names one by one.
+local MOST_LISTED, MOST_NAMED = 3, 20
+
+---@class history.Offer
+---@field word string
+---@field questions procedure.OpenQuestion[]  that get this answer
+---@field options string  to add to the command
+
+--- Output masks what follows "password=". A backslash before the "=" keeps the command whole.
+---@param path string
+---@param answer string
+---@return string
+function offers.option(path, answer)
+  local word = native.shell_word(path .. "=" .. answer)
+  if native.redact(word) ~= word then word = native.shell_word(path) .. "\\=" .. native.shell_word(answer) end
+  return " --answer " .. word
+end
+
+---@param all procedure.OpenQuestion[]
+---@param chosen procedure.OpenQuestion[]
+---@param word string
+---@return history.Offer
+local function offer(all, chosen, word)
+  local words, retries, is_chosen = {}, {}, {}
+  for _, question in ipairs(chosen) do is_chosen[question] = true end
+  for _, question in ipairs(all) do
+    if question.has_failed and (word == "retry" or not is_chosen[question]) then
+      retries[#retries + 1] = offers.option(question.key, "retry")
+    elseif is_chosen[question] and word ~= "again" then
+      local is_for_step = word == "restart" or word == "skip-rest"
+      words[#words + 1] = offers.option(is_for_step and question.step_key or question.key, word)
+    end
+  end
+  if #retries > MOST_NAMED and #retries + #words == #all then retries = { " --in-doubt retry" } end
+  return { word = word, questions = chosen, options = table.concat(retries) .. table.concat(words) }
+end
+
+--- First the answers for all questions of a kind, then those for single ones.
+---@param questions procedure.OpenQuestion[]
+---@return history.Offer[]
+function offers.of(questions)
+  local undecided = text.map(questions, function(question) return not question.has_failed and question end)
+  local listed, list = undecided[1] and undecided or questions, {}
+  local alike = text.map(listed, function(question)
+    return question.option == listed[1].option and question.choices[1] == listed[1].choices[1]
+      and question.choices[2] == listed[1].choices[2] and question
+  end)
+  for position = 1, alike[2] and math.min(undecided[1] and 2 or 1, #listed[1].choices) or 0 do
+    list[position] = offer(questions, alike, listed[1].choices[position])
+  end
+  for _, question in ipairs(text.append({}, listed, MOST_LISTED)) do
+    for _, word in ipairs(question.choices) do
+      local one = offer(questions, { question }, word)
+      list[#list + 1] = not text.find(list, one.options, "options") and one or nil
+    end
+  end
+  return list
+end
+
+--- What an offer does, and where, if that is not the only question.
+---@param one history.Offer
+---@param has_others boolean
+---@return string
+function offers.meaning(one, has_others)
+  local first = one.questions[1]
+  local where = one.questions[2] and ("in all %d steps"):format(#one.questions)
+    or has_others and '"' .. first.path .. '"'
+  return text.join(": ", where, first.meanings[one.word])
+end
+
+--- The end of a question without a terminal. ending/failure.lua looks for its first line.
+---@param questions procedure.OpenQuestion[]
+---@param command string  that continues the run
+---@return string[]
+function offers.lines(questions, command)
+  local lines = { "There is no terminal to ask what to do. Check the state, then run one of these commands:" }
+  for _, one in ipairs(offers.of(questions)) do
+    lines[#lines + 1] = ("  %-10s %s"):format(one.word, offers.meaning(one, questions[2] ~= nil))
+    lines[#lines + 1] = (" "):rep(13) .. command .. one.options
+  end
+  local option = questions[1].option
+  lines[#lines + 1] = text.join("; ", "--answer may be repeated",
+    option and ("--%s WORD answers this kind of question"):format((option:gsub("_", "-"))))
+  return lines
+end
+
+return offers

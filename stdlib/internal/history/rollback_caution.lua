@@ -1,0 +1,10 @@
+-- What a rollback says before it begins, if it would go past a finished step without an undo.
+local native = ...
+
+---@param folder { id: string, path: string }
+---@return string  empty: there is no such step
+return function(folder)
+  local run = native.internal("history/run").read(folder)
+  local caution = native.internal("history/open_questions").rollback_caution(run)
+  return caution and ("%s, but the rollback undoes the steps before that."):format(caution) or ""
+end
