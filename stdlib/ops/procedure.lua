@@ -191,6 +191,8 @@ module.record("Procedure", "A procedure", {
   { "shardable", "boolean", "true: it handles each host independently, so it may run as a fleet: `opshost help fleets`",
     default = false },
   { "forbid_skips", "string", "why --skip-host and --skip-step are refused, such as the risk of two primaries" },
+  { "replaceable", "boolean", "true: a new run is safe wherever this one has stopped, so --if-locked also works after"
+    .. " an unrepeatable change", default = false },
   { "run", "function(Context, any)", "the procedure itself, called as run(ctx, p)", required = true },
 })
 
@@ -240,6 +242,14 @@ module.fn { "unfinished",
   example = [[
 for _, run in ipairs(require("ops.procedure").unfinished { "web1" }) do print(run.run, run.state) end]],
   run = function(hosts) return native.locking_runs(hosts) end,
+}
+module.fn { "run_id",
+  params = {},
+  returns = "string", returns_doc = 'the id, or "RUN" without a run, as in its plan',
+  doc = "Return the id of the current run, for a message that advises a command. `last` may be another run by then",
+  example = [[
+print("continue with: opshost resume " .. require("ops.procedure").run_id())]],
+  run = function() return native.internal("procedure/run").id or "RUN" end,
 }
 module.record("LastOptions", "Which runs count", { { "target", "string", "only runs on this host" } })
 module.fn { "last",

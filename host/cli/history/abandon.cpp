@@ -1,4 +1,6 @@
 // opshost abandon RUN --reason TEXT: gives up a run and frees its targets.
+#include "host/cli/history/abandon.hpp"
+
 #include "host/cli/commands.hpp"
 #include "host/cli/history/run_words.hpp"
 #include "host/cli/history/unfinished_run.hpp"
@@ -19,18 +21,16 @@ namespace {
 
 /// Abandons a run with an unreadable journal. Its clean-ups and targets are unknown; the locks of its targets check for
 /// the mark.
-int abandon_unread(const journal::RunFolder& folder, const std::string& reason) {
+std::string abandon_unread(const journal::RunFolder& folder, const std::string& reason) {
   const auto lock = journal::lock_run(folder);
   if (!lock) {
     throw Error("procedure.run_busy", "another process works on the run " + folder.id + "; wait until it has ended");
   }
   journal::give_up(folder, ValueMap{{"reason", journal::to_journal_form(reason)}, {"who", journal::identity()}});
   journal::release_reserve(folder);
-  standard_output().write(
-      "The run " + folder.id +
-      " is abandoned. Its journal is damaged, so its pending clean-ups are unknown: repair its targets "
-      "by hand.\n");
-  return 0;
+  return "The run " + folder.id +
+         " is abandoned. Its journal is damaged, so its pending clean-ups are unknown: repair its targets "
+         "by hand.\n";
 }
 
 /// nullptr: its journal is damaged.
@@ -56,9 +56,9 @@ std::string given_up_text(const journal::History& history) {
   return text;
 }
 
-int abandon(const std::string& name, const std::string& reason) {
-  if (reason.empty()) throw Error("usage.option", "abandon needs --reason TEXT, which is kept in the journal");
-  const auto folder = find_unfinished_run(name);
+}  // namespace
+
+std::string abandon_run(const journal::RunFolder& folder, const std::string& reason) {
   asio::io_context io;
   const auto run = reopened(io, folder);
   if (!run) return abandon_unread(folder, reason);
@@ -79,14 +79,11 @@ int abandon(const std::string& name, const std::string& reason) {
   journal::update_index(folder);
   tell_copy_of_abandon(*run);
   if (const auto* start = run->history().start()) journal::release_targets(journal::targets_of(*start), folder.id);
-  standard_output().write("The run " + folder.id + " is abandoned." +
-                          (owed.empty() ? "" : " Its clean-up " + owed + " did not run: do it by hand.") +
-                          (in_effect.empty() ? "" : " Still in effect: " + in_effect + ". End that by hand.") + "\n" +
-                          given_up_text(whole));
-  return 0;
+  return "The run " + folder.id + " is abandoned." +
+         (owed.empty() ? "" : " Its clean-up " + owed + " did not run: do it by hand.") +
+         (in_effect.empty() ? "" : " Still in effect: " + in_effect + ". End that by hand.") + "\n" +
+         given_up_text(whole);
 }
-
-}  // namespace
 
 Command abandon_command(const Modules&) {
   auto reason = std::make_shared<std::string>();
@@ -98,7 +95,12 @@ Command abandon_command(const Modules&) {
                        .value_name = "TEXT",
                        .doc = "the reason, kept in the journal",
                        .set = [reason](const std::string& text) { *reason = text; }}},
-          .run = [reason](const std::vector<std::string>& arguments) { return abandon(arguments.front(), *reason); }};
+          .run = [reason](const std::vector<std::string>& arguments) {
+            if (reason->empty())
+              throw Error("usage.option", "abandon needs --reason TEXT, which is kept in the journal");
+            standard_output().write(abandon_run(find_unfinished_run(arguments.front()), *reason));
+            return 0;
+          }};
 }
 
 }  // namespace opshost::cli

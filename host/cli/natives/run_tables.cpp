@@ -1,6 +1,7 @@
 // Journals as Lua tables; stdlib/internal/history/run.lua describes the fields. A folder is {id, path}.
 #include <fnmatch.h>
 
+#include "host/cli/history/abandon.hpp"
 #include "host/cli/history/run_words.hpp"
 #include "host/cli/history/unfinished_run.hpp"
 #include "host/cli/natives/front_end.hpp"
@@ -16,7 +17,9 @@
 #include "host/runtime/journal/store/remove_runs.hpp"
 #include "host/runtime/journal/store/run_index.hpp"
 #include "host/runtime/journal/store/run_summary.hpp"
+#include "host/runtime/journal/store/target_lock.hpp"
 #include "host/runtime/journal/subject_host.hpp"
+#include "host/runtime/log/log.hpp"
 #include "host/runtime/natives/declared.hpp"
 
 namespace opshost::cli {
@@ -68,6 +71,8 @@ Value change_table(const journal::Change& change, const std::string& answered_at
                          {"note", tracked == nullptr ? Value()
                                                      : Value(ValueMap{{"module", text_field(*tracked, "module")},
                                                                       {"kind", text_field(*tracked, "kind")}})},
+                         {"may_be_running", journal::blocks_other_runs(change)},
+                         {"is_job", tracked != nullptr && text_field(*tracked, "kind") == "job"},
                          {"diff", change.diff},
                          {"description", change.description},
                          {"error", decoded(change.error)},
@@ -124,7 +129,7 @@ Any read_run_table(const Any& table, std::optional<std::size_t> last_of_script) 
       changes.push_back(change_table(change, answered_at[id]));
   }
   const auto cleanup = [](const auto* one) {
-    return present_fields({{"path", one->path}, {"error", decoded(one->error)}});
+    return present_fields({{"path", one->path}, {"block", block_of(*one)}, {"error", decoded(one->error)}});
   };
   auto run = present_fields({{"id", folder.id},
                              {"path", folder.path},
@@ -317,6 +322,11 @@ Any queried_runs(const Any& query, std::optional<std::size_t> most) {
   })};
 }
 
+void replace_run(const Any& folder, const std::string& successor) {
+  (void)abandon_run(folder_of(folder), "replaced by the run " + successor);
+  log_for_run(successor);  // opening the other journal has changed that
+}
+
 Any all_folders() { return list_of(journal::list_runs(), folder_table); }
 Any found_folder(const std::string& name) { return folder_table(journal::find_run(name)); }
 Any unfinished_folder(const std::string& name) { return folder_table(find_unfinished_run(name)); }
@@ -344,6 +354,7 @@ void declare_run_tables(lua::Module& natives) {
   natives.observe("run_footprint", run_footprint, {{"folder"}, {"since"}}, "Where the run has worked after that time");
   natives.observe("latest_removed_run", journal::latest_removed_run, {}, "The id of the latest pruned run, or \"\"");
   natives.observe("stored_value", stored_value, {{"path"}, {"field"}}, "A record's field, also if it is in a file");
+  natives.observe("replace_run", replace_run, {{"folder"}, {"successor"}}, "Abandon that run for the current one");
   natives.observe("is_run_busy", is_busy, {{"folder"}}, "True if a process works on the run");
   natives.observe("is_given_up", was_given_up, {{"folder"}}, "True for a damaged run that was abandoned");
   natives.observe("latest_runs", latest_runs, {{"folders"}}, "For each: can ctx:last return it? A text: it is damaged");

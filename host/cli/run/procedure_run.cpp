@@ -130,7 +130,7 @@ int finish(Runtime& runtime, const Outcome& outcome, const Value& returned, std:
     say("opshost: the end of the run is not in its journal: " + error.message() + "\n");
     if (exit_code == 0) exit_code = static_cast<int>(ExitCode::step_failed);
   }
-  if (session.is_shard) return exit_code;
+  if (session.is_shard || returned.field("is_handed_over") != nullptr) return exit_code;
   if (const auto words = text_list_field(outcome.error.detail(), "continues_with"); !words.empty()) {
     resume_at_exit(run->folder().id, words);
     return exit_code;
@@ -248,6 +248,18 @@ std::vector<Option> watching_options(RunOptions& options) {
            .value_name = "WHAT",
            .doc = "stop, ask, rollback, or repl: a prompt at the failed step",
            .set = [&options](const std::string& what) { options.on_failure = checked_choice("--on-failure", what); }},
+          {.name = "--if-locked",
+           .value_name = "WHAT",
+           .doc = "if a stopped run locks a host: stop, run beside it, or replace it",
+           .set =
+               [&options](const std::string& what) {
+                 (void)checked_choice("--if-locked", what.substr(0, what.find(':')));
+                 options.if_locked.push_back(what);
+               }},
+          {.name = "--hand-over",
+           .value_name = "WHAT",
+           .doc = "",
+           .set = [&options](const std::string& what) { options.hand_over = checked_choice("--if-locked", what); }},
           {.name = "--events",
            .value_name = "FILE",
            .doc = "write each event as a line of JSON to FILE (-: stdout)",
@@ -388,6 +400,8 @@ Value options_value(const RunOptions& options) {
   if (options.as_planned) fields.emplace_back("as_planned", true);
   if (options.whole_plan) fields.emplace_back("plan_checksum", options.plan_checksum);
   if (options.note) fields.emplace_back("note", *options.note);
+  if (!options.if_locked.empty()) fields.emplace_back("if_locked", text_list(options.if_locked));
+  if (options.hand_over) fields.emplace_back("hand_over", *options.hand_over);
   if (options.edited) fields.emplace_back("edited", true);
   if (!options.skip_hosts.empty()) fields.emplace_back("skip_hosts", text_list(options.skip_hosts));
   if (!options.skip_steps.empty()) fields.emplace_back("skip_steps", text_list(options.skip_steps));
@@ -430,7 +444,7 @@ int run_procedure(Runtime& runtime, const ProcedureSlot& procedure, ValueMap req
       options.on_failure == "repl" || has_person ? std::make_unique<RepairPrompt>(runtime, session) : nullptr;
   RunScreen screen(runtime, session, options.live, options.events_file);
   const auto [outcome, returned] = start_procedure(runtime, procedure, request);
-  screen.end(outcome.returned ? "" : redact(outcome.error.message()));
+  if (!options.hand_over) screen.end(outcome.returned ? "" : redact(outcome.error.message()));
   const int exit_code = finish(runtime, outcome, returned, records_before, session);
   if (!session.is_shard) notify_site(runtime, outcome, exit_code);
   return exit_code;

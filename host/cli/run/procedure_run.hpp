@@ -30,6 +30,8 @@ struct RunOptions {
   bool ignore_later_runs = false;           ///< --ignore-later-runs
   ValueMap fleet;                           ///< --on and the other options of a fleet, by their names
   std::optional<std::string> note;          ///< --note TEXT
+  std::vector<std::string> if_locked;       ///< --if-locked WHAT[:RUN]
+  std::optional<std::string> hand_over;     ///< --hand-over: stdlib/internal/procedure/locks/hand_over.lua
   /// If the command line comes from the file of --as-planned: the plan for this checkout, and the file's checksum.
   std::shared_ptr<gate::SignedPlan> whole_plan;
   std::string plan_checksum;
@@ -47,7 +49,7 @@ std::vector<Option> reopened_options(const std::shared_ptr<RunOptions>& options)
 /// --skip-host, --skip-step, --obstacles and --ignore-later-runs. `options` must outlive them.
 std::vector<Option> skip_options(RunOptions& options);
 
-/// --on-failure, --events, --note and --no-live. `options` must outlive them.
+/// --on-failure, --if-locked, --events, --note and --no-live. `options` must outlive them.
 std::vector<Option> watching_options(RunOptions& options);
 
 /// Holds the procedure that a script's chunk returned, if it returned one.

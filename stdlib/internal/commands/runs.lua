@@ -49,5 +49,6 @@ return function(_, options)
     native.write(("These are the latest %d runs. Add --all to list all, or a filter such as --since 7d.\n"):format(PAGE)
       .. (not options.state and older_unfinished(rows[count].run) or ""))
   end
+  if not options.json then native.internal("history/refusals").report() end
   return is_denied and 1 or 0
 end

@@ -368,15 +368,21 @@ end
 ---@param facts ending.Facts
 ---@return string[]
 function LINES.locked(run, facts)
-  local what = facts.error.message:match("^(.*)%. Resume it: ") or facts.error.message:match("^(.*)%. Run its pending")
+  local detail = facts.error.detail or {}
+  local what = detail.summary or facts.error.message:match("^(.*)%. Resume it: ")
+    or facts.error.message:match("^(.*)%. Run its pending")
   local commands = text.map(next_commands.for_people(run), function(one) return one.action ~= "skip" and one end)
   if run.owed[1] and not text.find(commands, "cleanup", "action") then
     commands[#commands + 1] = { purpose = "or only run its pending clean-ups", command = command(run, "cleanup") }
   end
   commands[#commands + 1] = { purpose = "or keep its changes, and free its hosts",
     command = command(run, "abandon") .. " --reason TEXT" }
+  for _, offer in ipairs(detail.offers or {}) do
+    commands[#commands + 1] = { purpose = offer.purpose, command = facts.own_command .. " " .. offer.options }
+  end
   return text.append({ ("opshost: %s [%s]"):format(text.join(": ", facts.at, what), facts.error.code),
-    "End that run first; `" .. command(run, "show") .. "` shows where it stopped." }, command_lines(commands))
+    text.join("\n", detail.reason, "End that run first; `" .. command(run, "show") .. "` shows where it stopped.") },
+    command_lines(commands))
 end
 
 ---@param facts ending.Facts

@@ -52,7 +52,7 @@ function list.each(next_folder, visit)
 end
 
 local MEMBERS = { "run", "procedure", "state", "unfinished", "targets", "target_list", "began", "last", "who", "owed",
-  "process", "pending" }
+  "process", "pending", "refused" }
 
 ---@param run history.Summary
 ---@return table
@@ -63,6 +63,7 @@ local function fields_of(run)
   return { run = run.folder.id, procedure = start.procedure, state = run.state, unfinished = run.unfinished,
     targets = table.concat(targets, " "), target_list = targets, began = start.t, last = run.last_time,
     who = start.who_text or "", by = start.who_text or "", owed = run.owed, process = run.process,
+    refused = run.state ~= "done" and native.internal("history/refusals").of(run.folder) or nil,
     pending = run.pending[1] and run.pending, owes = table.concat(text.append(skipped, run.owed), ", ") }
 end
 

@@ -5,6 +5,7 @@ local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local tolerated = native.internal("procedure/steps/tolerated")
 local inputs = native.internal("procedure/start/inputs")
+local locks = native.internal("procedure/locks/locks")
 local params = native.internal("library/params")
 local planned = native.internal("procedure/plans/planned")
 local registry = native.internal("library/registry")
@@ -214,6 +215,7 @@ local function after(definition, ok, value)
   if not ok then raw_error(value, 0) end
   report_unmatched_hooks()
   check_earlier_run()
+  if not skips.has_pending then locks.report_unreached() end
   local failed_hosts = tolerated.error()
   if failed_hosts then raw_error(failed_hosts, 0) end
   if run.handlers[1] and not skips.has_pending then native.internal("procedure/steps/due_handlers").report() end
@@ -239,6 +241,7 @@ local function settle(definition, p, rolls_back)
   for _, command in pairs(native.internal("procedure/past/tracked").unended) do
     if command.is_running then raw_error(command.failure, 0) end
   end
+  if run.options.hand_over then return native.internal("procedure/locks/hand_over")(definition.uses) end
   if run.unleft then raw_error(run.unleft, 0) end
   if rolls_back then roll_back(definition) end
   for _, path in ipairs(not skips.has_pending and native.owed_cleanups() or {}) do
@@ -315,6 +318,8 @@ local function begin(definition, p, request, fleet_options)
     native.internal("procedure/start/skip_options")(definition)
   end
   if run.options.on_failure == "repl" then native.internal("procedure/questions/repair").prepare() end
+  run.id = request.run
+  if run.id then locks.visit_inherited() end
   if native.is_plan() then return end
   local fields, hosts = { mode = request.mode, edited = request.edited, ignored_runs = request.ignored_runs,
     skip_hosts = run.options.skip_hosts, skip_steps = run.options.skip_steps, obstacles = run.options.obstacles,
@@ -323,6 +328,7 @@ local function begin(definition, p, request, fleet_options)
     fields = { procedure = definition.name, summary = definition.summary, uses = definition.uses,
       source = definition.source, fleet = fleet_options, knows_inputs = true, records_inputs = true,
       script = request.script, on_failure = definition.on_failure, unsafe_lua = native.unsafe_lua or nil }
+    run.start, fields.replaceable = fields, definition.replaceable or nil
   end
   if request.mode == "run" and native.chosen_inventory() or request.corrects_hosts then
     fields.inventory, hosts = native.internal("inventory/chosen").record()
@@ -344,8 +350,11 @@ local function begin(definition, p, request, fleet_options)
     fields.libraries = fields.libraries or {}
     fields.libraries[i] = native.internal("library/files").identity(library)
   end
-  native.begin_run(fields, main.targets(definition, p), request.mode == "run" and p or nil, hosts,
-    run.options.journal_copy)
+  locks.take(main.targets(definition, p), function(beside)
+    native.begin_run(fields, main.targets(definition, p), request.mode == "run" and p or nil, hosts,
+      run.options.journal_copy, beside)
+    run.id = native.run_folder().id
+  end)
   function registry.on_use(library) native.append("library", native.internal("library/files").identity(library)) end
   inputs.begin(request)
   native.internal("procedure/questions/doubt").record_given()

@@ -36,6 +36,7 @@
 --   compare  makes that comparison; the first ready step sets it
 --   forget_model  ends the plan with which a rollback looks ahead; ensure/model.lua sets it
 --   loop      the last outermost ctx:each or ctx:rolling, for the state of the hosts in ending/hosts.lua
+--   id        of the run, once it has a journal; start: the fields of its first record, if this process has begun it
 --   site      the table of site.lua; hooks: its field of that name
 --   checkout  inputs/checkout.lua, if the run has moved to another checkout
 --   fleet     the coordinator, if shards do the work (fleet/coordinator.lua)

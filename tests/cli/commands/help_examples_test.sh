@@ -221,6 +221,9 @@ not_run failures 'hosts locked' "it is a table"
 not_run one-liners 'opshost triage' "its result depends on this machine; tests/project/try_test.sh runs it"
 not_run resuming 'a difference' "it is a table"
 not_run resuming skip-rest "it is a table"
+for script in free_disk deploy backup; do
+  not_run runs "$script.lua --if-locked" "it needs a stopped run; tests/cli/procedure/locked_test.sh has one"
+done
 not_run blocks ctx:during "it needs hosts; tests/project/manual/guides_test.sh runs such a block"
 
 # in_procedure TOPIC FRAGMENT: the example is the body of asks.lua.

@@ -293,6 +293,8 @@ If the command has not taken effect, send it again: opshost resume RUN --answer 
 If it has, continue after it: opshost resume RUN --answer hold@1=skip
 Or only run its pending clean-ups: opshost cleanup RUN
 Or keep its changes, and free its hosts: opshost abandon RUN --reason TEXT
+Or run beside it, and resume it later: opshost run steps.lua --target a --if-locked beside:RUN
+Or run its pending clean-ups, abandon it, and start in its place: opshost run steps.lua --target a --if-locked replace:RUN
 SAYS
 first=$(id)
 run cleanup "$first"

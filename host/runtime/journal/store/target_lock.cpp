@@ -7,7 +7,9 @@
 #include <atomic>
 #include <cctype>
 #include <cerrno>
+#include <map>
 #include <span>
+#include <sstream>
 #include <system_error>
 #include <thread>
 
@@ -52,21 +54,30 @@ Descriptor open_target(const std::string& target) {
   return file;
 }
 
-std::string holder_of(const Descriptor& file) {
-  std::array<char, 128> text{};
-  const auto length = ::pread(file.get(), text.data(), text.size(), 0);
-  const std::string id(text.data(), length > 0 ? static_cast<std::size_t>(length) : 0);
-  return id.substr(0, id.find('\n'));
+std::vector<std::string> holders_of(const Descriptor& file) {
+  std::array<char, 256> part{};
+  std::string text;
+  for (ssize_t size = 0; (size = ::pread(file.get(), part.data(), part.size(), static_cast<off_t>(text.size()))) > 0;)
+    text.append(part.data(), static_cast<std::size_t>(size));
+  std::istringstream lines(text);
+  std::vector<std::string> ids;
+  for (std::string id; std::getline(lines, id);) ids.push_back(id);
+  return ids;
 }
+
+bool has_id(const std::vector<std::string>& ids, const std::string& id) { return std::ranges::count(ids, id) > 0; }
 
 [[noreturn]] void throw_not_written(int number) {
   throw Error("journal.not_writable", "the lock of a target cannot be written (" + errno_text(number) +
                                           "); free space on the disk of the journal");
 }
 
-void set_holder(const Descriptor& file, const std::string& id) {
-  const auto text = id.empty() ? id : id + "\n";
-  if (::ftruncate(file.get(), 0) != 0 || ::lseek(file.get(), 0, SEEK_SET) < 0 || write_all(file.get(), text) != 0) {
+/// Truncates last, so that a kill in between loses no holder.
+void set_holders(const Descriptor& file, const std::vector<std::string>& ids) {
+  std::string text;
+  for (const auto& id : ids) text += id + "\n";
+  if (::lseek(file.get(), 0, SEEK_SET) < 0 || write_all(file.get(), text) != 0 ||
+      ::ftruncate(file.get(), static_cast<off_t>(text.size())) != 0) {
     throw_not_written(errno);
   }
 }
@@ -119,28 +130,58 @@ std::string owed_text(const std::vector<const Cleanup*>& owed) {
       .on(target);
 }
 
-/// Throws if the run named in the lock's file is unfinished. A deleted or finished run does not count.
-void check_holder(const std::string& target, const std::string& holder) {
+/// Empty for a deleted run, which holds no lock.
+History history_of_holder(const std::string& holder) {
   const auto run = run_with_id(holder);
-  if (!run || is_given_up(*run)) return;
-  const auto read = read_run(*run);
-  if (keeps_lock(read.history, target)) throw_unfinished(target, holder, read.history);
+  return !run || is_given_up(*run) ? History() : read_run(*run).history;
+}
+
+bool excludes_run(const History& holder, const std::string& id) {
+  return holder.recorded("mark", "replaces " + id) != nullptr ||
+         std::ranges::any_of(holder.changes(), [](const auto& entry) { return blocks_other_runs(entry.second); });
 }
 
 }  // namespace
 
-bool TargetLocks::take(const std::string& target, const std::string& id) {
+bool blocks_other_runs(const Change& change) { return change.may_be_running() && change.note("has_ended") == nullptr; }
+
+ValueList lock_holders(const std::vector<std::string>& targets, const std::string& id) {
+  std::map<std::string, History> histories;
+  ValueList found;
+  for (const auto& target : targets) {
+    if (::access(path_of(target).c_str(), F_OK) != 0) continue;
+    const auto holders = holders_of(open_target(target));
+    for (const auto& holder : holders) {
+      if (holder == id) continue;
+      if (!histories.contains(holder)) histories.emplace(holder, history_of_holder(holder));
+      if (keeps_lock(histories.at(holder), target))
+        found.emplace_back(ValueMap{{"run", holder}, {"target", target}, {"is_shared", has_id(holders, id)}});
+    }
+  }
+  return found;
+}
+
+bool TargetLocks::take(const std::string& target, const std::string& id, const std::vector<std::string>& beside) {
   if (targets_.contains(target)) return false;
   auto file = open_target(target);
   if (!take_lock(file, path_of(target))) {
-    const auto holder = holder_of(file);
+    const auto holders = holders_of(file);
+    const auto holder = holders.empty() ? std::string() : holders.front();
     throw Error("procedure.target_busy", target + " is in use by the run " + holder +
                                              "; wait until it has ended (`opshost show " + holder + "` shows it)")
         .on(target);
   }
-  const auto holder = holder_of(file);
-  if (!holder.empty() && holder != id) check_holder(target, holder);
-  if (holder != id) set_holder(file, id);
+  const auto holders = holders_of(file);
+  std::vector<std::string> kept{id};
+  for (const auto& holder : holders) {
+    if (has_id(kept, holder)) continue;
+    const auto history = history_of_holder(holder);
+    if (!keeps_lock(history, target)) continue;
+    const bool may_share = has_id(holders, id) || has_id(beside, holder);
+    if (!may_share || excludes_run(history, id)) throw_unfinished(target, holder, history);
+    kept.push_back(holder);
+  }
+  if (kept != holders) set_holders(file, kept);
   targets_.insert(target);
   files_.push_back(std::move(file));
   return true;
@@ -153,7 +194,11 @@ void TargetLocks::sync() {
 
 // A release needs no sync: if a power cut undoes it, the lock names a run that has ended, which does not count.
 void TargetLocks::give_back() {
-  for (const auto& file : files_) set_holder(file, {});
+  for (const auto& file : files_) {
+    auto holders = holders_of(file);
+    if (!holders.empty()) holders.erase(holders.begin());
+    set_holders(file, holders);
+  }
   files_.clear();
   targets_.clear();
   synced_ = 0;
@@ -162,7 +207,8 @@ void TargetLocks::give_back() {
 void release_targets(const std::vector<std::string>& targets, const std::string& id) {
   for (const auto& target : targets) {
     const auto file = open_target(target);
-    if (take_lock(file, path_of(target)) && holder_of(file) == id) set_holder(file, {});
+    if (!take_lock(file, path_of(target))) continue;
+    if (auto holders = holders_of(file); std::erase(holders, id) > 0) set_holders(file, holders);
   }
 }
 

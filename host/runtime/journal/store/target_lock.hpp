@@ -1,6 +1,6 @@
 #pragma once
 // Locks on targets: only one run at a time may work on a host, whatever its procedure. An unfinished run keeps its
-// lock.
+// lock, also while another run works beside it. A lock's file has one id a line, the latest first.
 #include <set>
 #include <string>
 #include <vector>
@@ -14,8 +14,8 @@ class TargetLocks {
  public:
   /// Locks the target for the run `id`; false: the run has the lock already. Throws Error("procedure.target_busy") if
   /// another process works on the target, Error("procedure.unfinished") if another run is unfinished there or owes a
-  /// clean-up.
-  bool take(const std::string& target, const std::string& id);
+  /// clean-up, unless that run is in `beside` or shares the lock already.
+  bool take(const std::string& target, const std::string& id, const std::vector<std::string>& beside);
   /// Makes the new locks survive a power cut. Call it before a change is sent to their targets.
   void sync();
   /// Releases all targets. Call it when the run has ended and owes no clean-up.
@@ -26,6 +26,13 @@ class TargetLocks {
   std::vector<Descriptor> files_;
   std::size_t synced_ = 0;  ///< number of the first files that are durable
 };
+
+/// {run, target, is_shared} for each other unfinished run that locks one of the targets. `is_shared`: the run `id` has
+/// these locks, too.
+ValueList lock_holders(const std::vector<std::string>& targets, const std::string& id);
+
+/// True for a command that no process has seen to end (stdlib/internal/procedure/locks/hand_over.lua).
+bool blocks_other_runs(const Change& change);
 
 /// Releases the targets of an abandoned run.
 void release_targets(const std::vector<std::string>& targets, const std::string& id);

@@ -44,9 +44,9 @@ void begin_copy(journal::RunJournal& run, const std::string& target) {
 
 /// Locks the targets, and connects the copy of a new run's journal. If a new run cannot have both, removes its folder.
 void take_targets(journal::RunJournal& run, const std::vector<std::string>& targets, bool is_new,
-                  const std::optional<std::string>& copy) {
+                  const std::optional<std::string>& copy, const std::vector<std::string>& beside) {
   try {
-    for (const auto& target : targets) run.locks().take(target, run.folder().id);
+    for (const auto& target : targets) run.locks().take(target, run.folder().id, beside);
     run.locks().sync();
     if (is_new && copy) begin_copy(run, *copy);
   } catch (const Error&) {
@@ -78,7 +78,7 @@ void keep_plan(journal::RunJournal& run, ValueMap& fields, const gate::SignedPla
 }
 
 void begin_run(const RawValue& about, const std::vector<std::string>& targets, const RawValue& params,
-               const RawValue& hosts, const std::optional<std::string>& copy) {
+               const RawValue& hosts, const std::optional<std::string>& copy, const std::vector<std::string>& beside) {
   auto& context = context_of(about.state);
   auto& vm = Vm::of(about.state);
   // A shard has its journal before it begins.
@@ -96,7 +96,7 @@ void begin_run(const RawValue& about, const std::vector<std::string>& targets, c
   fields.emplace_back("targets", ValueList(targets.begin(), targets.end()));
   auto run = is_new ? journal::RunJournal::create(context.scheduler->io())
                     : std::static_pointer_cast<journal::RunJournal>(context.gate->journal);
-  take_targets(*run, targets, is_new, copy);
+  take_targets(*run, targets, is_new, copy, beside);
   if (auto* observer = run_observer(about.state)) observer->follow(*run);
   keep_field(*run, fields, "params", params);
   keep_field(*run, fields, "hosts", hosts);
@@ -109,18 +109,24 @@ void begin_run(const RawValue& about, const std::vector<std::string>& targets, c
   });
 }
 
-void lock_targets(const std::vector<std::string>& names, const Context* context) {
+void lock_targets(const std::vector<std::string>& names, const std::vector<std::string>& beside,
+                  const Context* context) {
   if (names.empty()) return;
   auto& run = *context->run;
   try {
     for (const auto& name : names) {
-      if (run.locks().take(name, run.folder().id)) run.append("target", {{"name", journal::to_journal_form(name)}});
+      if (run.locks().take(name, run.folder().id, beside))
+        run.append("target", {{"name", journal::to_journal_form(name)}});
     }
   } catch (const Error&) {
     run.locks().sync();  // the script may catch the error, and change the hosts that it has got
     throw;
   }
   run.locks().sync();
+}
+
+Value other_holders(const std::vector<std::string>& names, const Context* context) {
+  return journal::lock_holders(names, context->run == nullptr ? "" : context->run->folder().id);
 }
 
 /// Gives the table the metatable by which is_procedure knows it.
@@ -275,14 +281,15 @@ std::vector<journal::FileHash> files_of(const Vm& vm) {
 }
 
 void declare_run_natives(Module& natives) {
-  natives.observe("begin_run", begin_run, {{"about"}, {"targets"}, {"params"}, {"hosts"}, {"copy"}},
+  natives.observe("begin_run", begin_run, {{"about"}, {"targets"}, {"params"}, {"hosts"}, {"copy"}, {"beside"}},
                   "Begin or resume the run and lock its targets; `params` and `hosts` are kept for a resume");
   natives.observe("run_folder", run_folder, {}, "{id, path} of the current run; not in a plan");
   natives.observe("pause_request", pause_request, {}, "Who has asked the current run to pause, or nil");
   natives.observe("request_pause", request_pause, {{"folder"}, {"person"}}, "Ask the run in that folder to pause");
   natives.observe("detach_run", detach_run, {{"any"}}, "Changes bypass the journal and the saved plan from now on");
   natives.observe("attach_run", attach_run, {{"detached"}}, "End that; takes the result of detach_run");
-  natives.observe("lock_targets", lock_targets, {{"names"}}, "Lock further targets");
+  natives.observe("lock_targets", lock_targets, {{"names"}, {"beside"}}, "Lock further targets");
+  natives.observe("lock_holders", other_holders, {{"names"}}, "{run, target, is_shared} for the locks of other runs");
   natives.observe("mark_procedure", mark_procedure, {{"table"}}, "Make the table what a procedure's file returns");
   natives.observe("is_procedure", is_marked_procedure, {{"value"}}, "True for such a table");
   natives.observe("last_run", last_run, {{"procedure"}, {"target"}},

@@ -234,6 +234,7 @@ end
 function Block:round_to_enter(is_active)
   local rounds = self:rounds()
   local last = rounds[#rounds]
+  if last and last.enter.seen == "partly in effect" then return #rounds + 1, nil end  -- see locks/inherited.lua
   local is_unfinished = last and not last.enter.finished and not last.leave
   if not (is_unfinished and last.enter.changed) then
     local leave = last and last.leave or {}

@@ -136,7 +136,7 @@ end
 ---@param frame table
 ---@return boolean
 function cleanup.has_to_wait(frame)
-  if run.confirm_variables then return true end
+  if run.confirm_variables or run.options.hand_over == "beside" then return true end
   local command = frames.shielded(tracked.may_run_within, frame.path, { "clean-up: ", "undo: " })
   if not command then return false end
   local paths = {}

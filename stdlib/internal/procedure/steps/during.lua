@@ -53,7 +53,7 @@ local function replay_block(block, body)
   if not block:phase() then replay.skips(block.path) end
   local ok, value = call_body(block, body)
   local is_interrupted = not ok and native.is_stop(value) and not frames.is_unwinding(value)
-  if not run.rolls_back and not is_interrupted and block:is_pending() then
+  if not run.rolls_back and not run.options.hand_over and not is_interrupted and block:is_pending() then
     local is_left, failure = raw_pcall(block.release, block)
     if not is_left and native.is_stop(failure) then raw_error(failure, 0) end
     run.unleft = run.unleft or not is_left and failure or nil

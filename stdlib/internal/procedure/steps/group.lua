@@ -93,7 +93,7 @@ end
 
 local function lock(names)
   for _, name in ipairs(run.shardable and names or {}) do run.shardable.check_target(name) end
-  if run.mode ~= "plan" then native.lock_targets(names) end
+  if run.mode ~= "plan" then native.internal("procedure/locks/locks").add(names) end
 end
 
 -- Locks hosts of an inventory for this run, like those of its parameters.

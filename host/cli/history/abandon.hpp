@@ -1,0 +1,12 @@
+#pragma once
+// Abandons a run, for `opshost abandon` and for a run that replaces it.
+#include <string>
+
+#include "host/runtime/journal/store/run_store.hpp"
+
+namespace opshost::cli {
+
+/// Returns the text for the operator. Throws Error if the run is live or finished.
+std::string abandon_run(const journal::RunFolder& folder, const std::string& reason);
+
+}  // namespace opshost::cli

@@ -1,0 +1,60 @@
+-- Takes the locks of hosts. If a stopped run has one, this run stops, runs beside it, or replaces it.
+local native = ...
+
+local run = native.internal("procedure/run")
+
+local locks = {}
+
+--- Fibers take turns, so that only one of them asks about a stopped run.
+---@type userdata?
+local turn
+
+---@param names string[]
+---@param take fun(beside: string[])  takes the locks, although these runs have them too
+function locks.take(names, take)
+  while turn do native.wait_latch(turn, "the decision about a stopped run") end
+  local holders = native.is_plan() and {} or native.lock_holders(names)
+  if not holders[1] or run.shard or run.options.hand_over then return take {} end
+  local latch = native.latch()
+  turn = latch
+  local ok, failure = native.pcall(native.internal("procedure/locks/stopped_run"), holders, take)
+  turn = nil
+  native.open_latch(latch)
+  if not ok then error(failure, 0) end
+end
+
+--- For hosts that the run meets after its start.
+---@param names string[]
+function locks.add(names)
+  locks.take(names, function(beside) native.lock_targets(names, beside) end)
+end
+
+--- The blocks of replaced runs that are still in effect, as inherited.lua has recorded them.
+---@return { block: string, from: string, steps: string[] }[]
+local function inherited()
+  local marks = {}
+  for _, path in ipairs(native.owed_cleanups()) do marks[#marks + 1] = native.recorded("mark", "inherited " .. path) end
+  return marks
+end
+
+--- A resume need not reach the steps of an inherited block.
+function locks.visit_inherited()
+  for _, mark in ipairs(inherited()) do
+    for _, path in ipairs(mark.steps) do native.step_state(path) end
+  end
+end
+
+--- Call it when the procedure has returned.
+function locks.report_unreached()
+  for _, mark in ipairs(inherited()) do
+    local path = mark.block .. " (leave)"
+    if not run.claimed["cleanup:" .. path] then
+      local failure = native.new_error("procedure.in_effect", ('"%s" stays in effect: it is inherited from the run %s,'
+        .. " and this run has not reached it. End it by hand, then free its host: %s abandon %s --reason TEXT")
+        :format(mark.block, mark.from, native.program_for_runs(), run.id), { detail = { is_unreached = true } })
+      native.record("cleanup", { path = path, group = path, state = "failed", error = failure }, true)
+    end
+  end
+end
+
+return locks

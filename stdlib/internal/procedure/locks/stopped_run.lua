@@ -1,0 +1,238 @@
+-- What a run does about the stopped runs that lock its hosts.
+--
+-- A replacement can be killed at any point. Both runs have the lock until the old one is abandoned, which comes last.
+-- The mark "replaces RUN" keeps the old run from continuing, and makes a resume of the new one finish the replacement.
+local native = ...
+
+local footprint = native.internal("history/footprint")
+local inherited = native.internal("procedure/locks/inherited")
+local run = native.internal("procedure/run")
+local Run = native.internal("history/run")
+local text = native.internal("front/text")
+
+---@class procedure.Holder
+---@field run string  its id
+---@field target string
+---@field is_shared boolean
+---@field old history.Run
+---@field answer "beside"|"replace"|nil
+
+local MEANINGS = {
+  beside = "run beside it, and resume it later",
+  replace = "run its pending clean-ups, abandon it, and start in its place",
+}
+
+---@param id string
+---@return history.Run
+local function read(id) return Run.read(native.find_run(id)) end
+
+---@param list string[]
+---@return string
+local function quoted(list) return '"' .. table.concat(list, '", "') .. '"' end
+
+---@param old history.Run
+---@return boolean
+local function is_same_procedure(old)
+  local function identity(start)
+    return { procedure = start.procedure, summary = start.summary, checkout = (start.setup or {}).checkout }
+  end
+  return footprint.is_same_procedure(identity(old.start), identity(run.start or read(run.id).start))
+end
+
+--- Why the answer is impossible; nil: it is valid.
+---@param old history.Run
+---@param answer "beside"|"replace"
+---@return string?
+local function obstacle(old, answer)
+  if old.is_running then return "a process works on it" end
+  if run.id and text.find(old:records_of("mark"), "replaces " .. run.id, "path") then return "it replaces this run" end
+  if old.start.fleet and (not old.result or old.owed[1] or text.find(old.changes, true, "may_be_running")) then
+    return "its pods or their commands may still be running"
+  end
+  for _, change in ipairs(old.changes) do
+    local step = change.is_job and change.sent and old.step[change.step]
+    if step and not step.finished and not (step.error and step.error.code:find("%.exit$")) then
+      return ('the job of "%s" may still be running'):format(step.path)
+    end
+  end
+  if answer == "beside" then return nil end
+  if run.rolls_back or run.options.resume_command then return "a rollback or a clean-up replaces no run" end
+  local has_same_hosts = quoted(old.start.targets) == quoted(text.keys(run.targets))
+  for _, block in ipairs(is_same_procedure(old) and inherited.blocks(old) or {}) do
+    local variable = inherited.lost_variable(old, block)
+    local reason = variable and ("its `enter` has set the variable %s"):format(variable)
+      or (run.fleet or run.options.as_planned) and "this run is a fleet or has a saved plan"
+      or not has_same_hosts and not inherited.hosts(old, block)[1] and "this run has other hosts"
+    if reason then return ('"%s" cannot be inherited, because %s'):format(block, reason) end
+  end
+end
+
+--- Why an answer that does not name the run is not enough.
+---@param old history.Run
+---@param answer "beside"|"replace"
+---@return string?
+local function needs_operator(old, answer)
+  local is_same = is_same_procedure(old)
+  if answer == "replace" and not is_same then return "it is a run of another procedure" end
+  if old.state == "paused" then return "somebody has paused it" end
+  if old.start.replaceable or is_same and (run.start or {}).replaceable then return nil end
+  local change = text.map(old.changes, function(one) return one.sent and not one.repeatable and one end)[1]
+  local task = text.find(old:records_of("answer"), "manual", "kind")
+  local reason = change and ('"%s" has sent an unrepeatable change'):format(change.step)
+    or task and ('"%s" was done by hand'):format(task.path)
+    or old.due_handlers[1] and ('the handler "%s" is due'):format(old.due_handlers[1])
+  return reason and reason .. ", and its procedure does not have `replaceable = true`"
+end
+
+---@param old history.Run
+---@return ("beside"|"replace")[]
+local function valid_answers(old)
+  return text.map({ "beside", "replace" }, function(answer) return not obstacle(old, answer) and answer end)
+end
+
+---@param holder procedure.Holder
+---@return string
+local function describe(holder)
+  local old = holder.old
+  local owed = text.map(old.owed, function(cleanup) return cleanup.path end)
+  local has_ended = old.state == "done" or old.state == "rolled_back"
+  return ("the run %s of %s on %s %s"):format(old.id, old.start.procedure, holder.target, text.join(" and ",
+    not has_ended and ("is not finished (%s)"):format(old.state_text),
+    owed[1] and "has the pending clean-up " .. quoted(owed)))
+end
+
+--- LINES.locked of ending/report.lua prints the details. A run that has begun has another report.
+---@param holder procedure.Holder
+---@param open procedure.Holder[]  the offered options answer for all of them
+---@param reason string?
+---@param answers string[]
+local function refuse(holder, open, reason, answers)
+  local offers = text.map(answers, function(answer)
+    local words = text.map(open, function(one)
+      return not obstacle(one.old, answer) and ("--if-locked %s:%s"):format(answer, one.run)
+    end)
+    return #words == #open and { purpose = "or " .. MEANINGS[answer], options = table.concat(words, " ") }
+  end)
+  local program, summary = native.program_for_runs(), table.concat(text.map(open, describe), "; ")
+  local lines = { ("%s. End that run first; `%s show %s` lists its commands"):format(summary, program, holder.run) }
+  lines[2] = reason
+  for _, offer in ipairs(run.id and offers or {}) do
+    local command = run.options.resume_command
+      or ("%s resume %s%s"):format(program, run.id, run.rolls_back and " --rollback" or "")
+    lines[#lines + 1] = ("%s: %s %s"):format(offer.purpose:gsub("^o", "O"), command, offer.options)
+  end
+  if not run.id then native.internal("history/refusals").add(holder.old, run.procedure) end
+  error(native.new_error("procedure.unfinished", table.concat(lines, "\n"),
+    { target = holder.target, detail = { summary = summary, reason = reason, offers = offers } }), 0)
+end
+
+---@param holder procedure.Holder
+---@return string?
+local function ask(holder)
+  local answers, lines = valid_answers(holder.old), { (describe(holder):gsub("^t", "T")) .. "." }
+  if not answers[1] then return nil end
+  for _, answer in ipairs(answers) do lines[#lines + 1] = ("  %-8s %s"):format(answer, MEANINGS[answer]) end
+  lines[#lines + 1] = "  stop     change nothing, and show how to continue that run"
+  local ok, answer = native.pcall(native.internal("procedure/questions/question").choose_at_terminal,
+    table.concat(lines, "\n"), text.append(answers, { "stop" }))
+  if not ok and (native.is_stop(answer) or native.to_error(answer).code ~= "procedure.refused") then
+    error(answer, 0)
+  end
+  return ok and answer or nil
+end
+
+---@param holder procedure.Holder
+---@return "beside"|"replace"|nil answer
+---@return string? reason  why there is none
+local function decide(holder)
+  if holder.is_shared and native.recorded("mark", "replaces " .. holder.run) then return "replace", nil end
+  local marks = holder.old:records_of("mark")
+  local named, general
+  for _, word in ipairs(run.options.if_locked or {}) do
+    local answer, id = word:match("^(%a+):(.*)")
+    named, general = id == holder.run and answer or named, not id and word or general
+  end
+  local has_answered = run.id
+    and (native.recorded("mark", "beside " .. holder.run) or text.find(marks, "beside " .. run.id, "path"))
+  named = named or has_answered and "beside"
+    or not general and not run.options.yes and native.has_terminal() and ask(holder)
+  local answer = named or general or "stop"
+  if answer == "stop" then return nil, nil end
+  local reason = obstacle(holder.old, answer) or not named and needs_operator(holder.old, answer)
+  if reason then return nil, ("The answer `%s` is refused for %s: %s."):format(answer, holder.run, reason) end
+  return answer, nil
+end
+
+--- What the old run has to finish first, and the answers that remain if it cannot.
+---@param holder procedure.Holder
+---@return string? work
+---@return string[] answers
+local function open_work(holder)
+  local command = text.find(holder.old.changes, true, "may_be_running")
+  if command then return ('The command of "%s" may still be running.'):format(command.step), {} end
+  local owed = text.map(holder.old.owed, function(cleanup) return not cleanup.block and cleanup end)[1]
+  if holder.answer == "beside" or not owed then return nil, {} end
+  return ('Its clean-up "%s" has not succeeded%s.'):format(owed.path, owed.error and ": " .. owed.error.message or ""),
+    { "beside" }
+end
+
+---@param holder procedure.Holder
+local function refuse_open_work(holder)
+  holder.old = read(holder.run)
+  local work, answers = open_work(holder)
+  if work then refuse(holder, { holder }, work, answers) end
+end
+
+---@param holder procedure.Holder
+---@param ids string[]  of all holders
+local function replace(holder, ids)
+  -- Another process may have continued it until this one had the lock.
+  refuse_open_work(holder)
+  local old = holder.old
+  if not old.unfinished then return end
+  local blocks = inherited.blocks(old)
+  for _, block in ipairs(blocks) do native.lock_targets(inherited.hosts(old, block), ids) end
+  native.record("mark", { path = "replaces " .. old.id })
+  inherited.copy(old, is_same_procedure(old))
+  native.internal("procedure/locks/locks").visit_inherited()
+  native.replace_run({ id = old.id, path = old.path }, run.id)
+  native.warn(text.join(". ", ("this run replaces the run %s, which is abandoned"):format(old.id),
+    blocks[1] and "Inherited, and still in effect: " .. quoted(blocks),
+    old.due_handlers[1] and "Its due handlers run only after a new change: " .. quoted(old.due_handlers)))
+end
+
+---@param found procedure.Holder[]  of native.lock_holders
+---@param take fun(beside: string[])
+return function(found, take)
+  local ids = text.unique(text.map(found, function(holder) return holder.run end))
+  local holders = text.map(ids, function(id) return text.find(found, id, "run") end)
+  for _, holder in ipairs(holders) do
+    holder.old = read(holder.run)
+    if holder.old.is_running then return take {} end
+  end
+  for _, holder in ipairs(holders) do
+    local answer, reason = decide(holder)
+    if not answer then
+      refuse(holder, text.map(holders, function(one) return not one.answer and one end), reason,
+        valid_answers(holder.old))
+    end
+    holder.answer = answer
+  end
+  for _, holder in ipairs(holders) do
+    if open_work(holder) then
+      -- The usual reason for a replacement is a corrected script.
+      native.run_opshost("cleanup",
+        { holder.run, "--no-live", "--hand-over", holder.answer, holder.answer == "replace" and "--edited" or nil })
+      refuse_open_work(holder)
+    end
+  end
+  take(ids)
+  for _, holder in ipairs(holders) do
+    if holder.answer == "replace" then
+      replace(holder, ids)
+    elseif not native.recorded("mark", "beside " .. holder.run) then
+      native.append("mark", { path = "beside " .. holder.run })
+      native.warn(describe(holder) .. "; this run works beside it")
+    end
+  end
+end
