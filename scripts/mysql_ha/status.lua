@@ -2,6 +2,7 @@
 -- for each problem. Exit code 2: there are problems. Changes nothing, and also works while a run holds the servers.
 local data, list, ops = require "data", require "ops.list", require "ops"
 local groups, report = require "mysql_ha.lib.group", require "mysql_ha.lib.report"
+local procedure = require "ops.procedure"
 
 local is_for_prometheus = list.contains(ops.args, "--prometheus")
 local group = groups.of_arguments(ops.args, is_for_prometheus and "--prometheus" or "--json")
@@ -9,5 +10,7 @@ local state = report.read(group)
 state.backups = require "mysql_ha.internal.backups.ages"(group)
 -- Exit code 0 also with problems: a job that keeps only the output of a success would go on reporting health.
 if is_for_prometheus then return print(require "mysql_ha.lib.metrics"(state, group.selected)) end
+local unfinished = procedure.unfinished(group.names)
+state.unfinished = unfinished[1] and unfinished
 print(list.contains(ops.args, "--json") and data.to_json(state) or report.text(state))
 if not state.healthy then os.exit(2) end

@@ -53,8 +53,8 @@ local function decide_again(ctx, group, roles, p)
   local now = decide(ctx, group, { to = roles.new, allow_older = p.allow_older })
   for _, field in ipairs { "replicas", "events" } do
     if table.concat(now[field], ",") ~= table.concat(roles[field], ",") then
-      ctx:refuse(("the %s have changed since this run began. End it with `opshost resume last --rollback`, and start "
-        .. "a new one"):format(field))
+      ctx:refuse(("the %s have changed since this run began. End it with `opshost resume %s --rollback`, and start "
+        .. "a new one"):format(field, procedure.run_id()))
     end
   end
   local can_move, seen = clients.can_move(group, group:get(roles.new))
@@ -206,7 +206,7 @@ local function give_up(ctx, group, roles, p, failure)
   if not p.resumable then
     ctx:found(("%s. Try again with `%s`"):format(text, group:command("switchover --to " .. roles.new)))
   elseif is_reopened_now then  -- a resume passes here, and begins the next attempt
-    ctx:fail(text .. ". Try again with `opshost resume last`")
+    ctx:fail(("%s. Try again with `opshost resume %s`"):format(text, procedure.run_id()))
   end
 end
 

@@ -12,7 +12,7 @@ procedure() {
 
 first_line() {
   hide_ids
-  same "stderr's first line" "$1" "$(head -n 1 "$TMPDIR/stderr")"
+  same "stderr's first line" "$1" "$(grep -v -m 1 " other runs are not finished: " "$TMPDIR/stderr")"
 }
 
 # procedure_2 BODY [FIELDS]: the same with api = 2, and a new state. Its function sh(NAME) runs a command that appends

@@ -157,12 +157,25 @@ void go_to_folder_of(journal::RunJournal& run, const Checkout& checkout) {
 /// `last` passes over a run that could only read, but a resume takes it if the run before it needs none.
 journal::RunFolder run_named(const std::string& name, const std::string& mode) {
   auto folder = journal::find_run_to_continue(name);
-  if (name != "last" || !mode.ends_with("resume")) return folder;
-  auto latest = journal::find_run(name);
+  if (name != "last") return folder;
+  const auto latest = mode.ends_with("resume") ? journal::find_run(name) : folder;
   const auto start = latest.id == folder.id ? std::nullopt : journal::read_first(latest);
-  if (!start || start->flag("script")) return folder;
-  const auto summary = journal::read_summary(folder);
-  return summary && summary->unfinished ? folder : latest;
+  auto summary = journal::read_summary(folder);
+  if (start && !start->flag("script") && !(summary && summary->unfinished)) {
+    folder = latest;
+    summary = journal::read_summary(folder);
+  }
+  const auto others = journal::open_runs_text(folder.id);
+  if (!summary || others.empty()) return folder;
+  const auto chosen = "the latest run is " + folder.id + " of " + summary->start.text("procedure");
+  if (summary->start.flag("script"))
+    throw Error("procedure.nothing_to_do",
+                chosen + ", a plain script, which cannot be resumed" + journal::open_run_hint());
+  // The refusal of a finished run lists the others itself.
+  const bool is_over = summary->state == "abandoned" || summary->state == "rolled_back" ||
+                       (summary->state == "done" && !mode.ends_with("rollback"));
+  if (summary->unfinished || !is_over) log(Level::warn, chosen + "; other runs are not finished: " + others);
+  return folder;
 }
 
 Outcome refused(const Error& error) {

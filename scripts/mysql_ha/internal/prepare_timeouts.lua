@@ -3,6 +3,7 @@ local list, version = require "ops.list", require "ops.version"
 local evidence, options = require "mysql_ha.lib.evidence", require "mysql_ha.lib.prepare.options"
 local replication, timeouts = require "mysql_ha.lib.replication", require "mysql_ha.internal.timeouts"
 local times = require("mysql_ha.library").settings.times
+local procedure = require "ops.procedure"
 
 local NAME = timeouts.VARIABLE
 
@@ -60,7 +61,7 @@ local function reconnect(job, server, seconds, pace)
   local kept = thread == "both" and not job.ctx.planning and evidence.needs_relay_log(job.group, server, source)
   if kept then
     job.ctx:fail(("a new heartbeat period would delete the relay log of %s, but %s. When it has applied the relay log, "
-      .. "continue with `opshost resume last`"):format(server.name, kept))
+      .. "continue with `opshost resume %s`"):format(server.name, kept, procedure.run_id()))
   end
   if status then db:stop_replica { thread = thread } end
   if status and pace then db:execute(statement(server, pace)) end

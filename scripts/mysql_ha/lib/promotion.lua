@@ -4,6 +4,7 @@ local replication, semi_sync = require "mysql_ha.lib.replication", require "mysq
 local clients, events = require "mysql_ha.lib.clients", require "mysql_ha.lib.events"
 local groups = require "mysql_ha.lib.group"
 local settings = require("mysql_ha.library").settings
+local procedure = require "ops.procedure"
 
 local promotion = {}
 
@@ -209,8 +210,8 @@ end
 ---@param reason string
 ---@return string
 function promotion.way_out(group, reason)
-  return ("%s. End this run with `opshost abandon last --reason outdated`; then `%s` names the next command")
-    :format(reason, group:command "status")
+  return ("%s. End this run with `opshost abandon %s --reason outdated`; then `%s` names the next command")
+    :format(reason, procedure.run_id(), group:command "status")
 end
 
 --- Reads the roles again, just before a server gets writes. Another server may have become writable since the decision,
@@ -234,9 +235,9 @@ function promotion.with_advice(ctx, group, fn)
     for _, item in ipairs(failure.code == "group.failed" and failure.detail.items or {}) do
       if item.error and not item.code:find("^mysql%.") and item.code ~= "wait.timeout" then error(failure, 0) end
     end
-    ctx:fail(("%s. When the server works again, continue with `opshost resume last`. If it is lost, end this run with "
-      .. "`opshost abandon last --reason lost`; then `%s` names the next command"):format(failure.message,
-      group:command "status"))
+    ctx:fail(("%s. When the server works again, continue with `opshost resume %s`. If it is lost, end this run with "
+      .. "`opshost abandon %s --reason lost`; then `%s` names the next command"):format(failure.message,
+      procedure.run_id(), procedure.run_id(), group:command "status"))
   end
   return result
 end

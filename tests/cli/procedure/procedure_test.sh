@@ -514,7 +514,7 @@ first_line 'opshost: the step "mark" is done, but the resumed procedure did not 
 echo 'require("local").mkdir("plain")' >plain.lua
 run run plain.lua
 exits 0 "a plain script"
-run resume last
+run resume "$("$OPSHOST" show --json last | jq -r .run)"
 exits 5 "its resume"
 first_line 'opshost: the run RUN belongs to a plain script, which cannot be resumed. Run it again, or make it a procedure (`opshost help procedures`) [procedure.nothing_to_do]'
 

@@ -67,16 +67,28 @@ RunFolder find_run_to_continue(const std::string& name) {
   return reading ? *reading : find_run(name);
 }
 
-std::string open_run_hint() {
-  const auto open = first_run({.with = trait::kUnfinished, .without = trait::kScript}, [](const RunFolder& folder) {
+std::string open_runs_text(const std::string& except) {
+  constexpr std::size_t kMostNamed = 5;
+  std::string text;
+  std::size_t count = 0;
+  const auto more = first_run({.with = trait::kUnfinished, .without = trait::kScript}, [&](const RunFolder& folder) {
     try {
-      const auto summary = read_summary(folder);
-      return summary && summary->unfinished && !summary->start.flag("script");
+      const auto run = folder.id == except ? std::nullopt : read_summary(folder);
+      if (!run || !run->unfinished || run->start.flag("script")) return false;
+      if (run->state == "running" || run->state == "rolling back") return false;
+      if (++count > kMostNamed) return true;
+      text += (text.empty() ? "" : ", ") + folder.id + " of " + run->start.text("procedure") + " (" + run->state + ")";
+      return false;
     } catch (const Error&) {
       return false;  // a damaged run cannot be resumed
     }
   });
-  return open ? "; the latest that is not finished is " + open->id : "";
+  return more ? text + ", and more in `opshost runs`" : text;
+}
+
+std::string open_run_hint() {
+  const auto runs = open_runs_text("");
+  return runs.empty() ? "" : "; these runs can continue: " + runs;
 }
 
 }  // namespace opshost::journal

@@ -27,8 +27,11 @@ std::vector<std::string> targets_of(const Record& start);
 /// Like find_run, but "last" passes over the runs of `opshost hosts run`: they are common during a repair.
 RunFolder find_run_to_continue(const std::string& name);
 
-/// "; the latest that is not finished is RUN", or "". For messages only: "last" never selects that run by itself,
-/// because the user may have meant another.
+/// "RUN of PROCEDURE (STATE), ..." for the latest stopped runs that are unfinished, without the run `except`.
+std::string open_runs_text(const std::string& except);
+
+/// That list as the end of a message, or "". "last" never selects such a run by itself, because the user may have meant
+/// another.
 std::string open_run_hint();
 
 }  // namespace opshost::journal

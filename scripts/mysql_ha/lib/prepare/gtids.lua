@@ -4,6 +4,7 @@ local list, mysql, ring = require "ops.list", require "mysql", require "mysql_ha
 local facts, refusals = require "mysql_ha.lib.prepare.facts", require "mysql_ha.lib.prepare.refusals"
 local transactions, version = require "mysql_ha.lib.transactions", require "ops.version"
 local times = require("mysql_ha.library").settings.times
+local procedure = require "ops.procedure"
 
 local gtids = {}
 
@@ -22,8 +23,8 @@ local function await_file(job, server, file)
     local status = server.db:replica_status()
     if not status then return false, server.name .. " is no replica any more" end
     if status.applier ~= "running" then
-      job.ctx:fail(("the applier of %s is stopped%s. Start it, then continue with `opshost resume last`"):format(
-        server.name, status.applier_error and ": " .. status.applier_error.message or ""))
+      job.ctx:fail(("the applier of %s is stopped%s. Start it, then continue with `opshost resume %s`"):format(
+        server.name, status.applier_error and ": " .. status.applier_error.message or "", procedure.run_id()))
     end
     return number_of(status.applied.file) >= number_of(file), "it has applied up to " .. status.applied.file
   end, { timeout = times.apply + delay, every = "200ms", title = ("%s has applied all anonymous transactions%s"):format(
@@ -114,10 +115,10 @@ local function check_position(job, server, source)
   if expected and transactions.reaches(present, expected) and transactions.reaches(expected, present) then return end
   server.db:start_replica()
   job.ctx:fail(expected and ("%s is at %s:%s, which is the GTID position %q on %s, but its gtid_slave_pos is %q. Stop "
-    .. "it, set gtid_slave_pos to BINLOG_GTID_POS() of its position, and continue with `opshost resume last`"):format(
-    server.name, applied.file, applied.position, expected, source.name, present)
-    or ("%s no longer has %s, which %s still has to apply. When it has, continue with `opshost resume last`"):format(
-    source.name, applied.file, server.name))
+    .. "it, set gtid_slave_pos to BINLOG_GTID_POS() of its position, and continue with `opshost resume %s`"):format(
+    server.name, applied.file, applied.position, expected, source.name, present, procedure.run_id())
+    or ("%s no longer has %s, which %s still has to apply. When it has, continue with `opshost resume %s`"):format(
+    source.name, applied.file, server.name, procedure.run_id()))
 end
 
 --- Changes how a replica finds its position, and nothing else of its connection.

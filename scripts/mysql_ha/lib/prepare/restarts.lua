@@ -14,6 +14,7 @@ local restarts = {}
 ---@param server mysql_ha.Server
 ---@param primary mysql_ha.Server
 local function require_roles(job, server, primary)
+local procedure = require "ops.procedure"
   local survey = job.group:survey()
   local own = survey.by_name[server.name]
   local why = server ~= primary and not list.contains(survey.writable, primary.name) and primary.name
@@ -35,8 +36,8 @@ local function require_roles(job, server, primary)
   local state = survey.by_name[primary.name].semi_sync
   if state and state.primary_active and (own.semi_sync or {}).replica_active and own.source == primary.name
     and state.replicas <= state.required then
-    job.ctx:fail(("commits would wait for %s. When the other replicas acknowledge, continue with `opshost resume last`")
-      :format(server.name))
+    job.ctx:fail(("commits would wait for %s. When the other replicas acknowledge, continue with `opshost resume %s`")
+      :format(server.name, procedure.run_id()))
   end
 end
 

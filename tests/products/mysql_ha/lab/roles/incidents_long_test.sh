@@ -151,7 +151,7 @@ refuses "an address that cannot move" "\`opshost run mysql_ha.failover --leave-a
 site "$LOGIN, service = 'mysql'"
 ha failover
 exits 2 "a transaction that cannot be applied"
-mentions "no server is promoted. End this run with \`opshost abandon last --reason outdated\`"
+mentions "no server is promoted. End this run with \`opshost abandon $("$OPSHOST" show --json last | jq -r .run) --reason outdated\`"
 mentions "The binary log of db1 did not help"
 mentions "\`opshost run mysql_ha.failover --old db1 --accept-loss\`"
 long abandon last --reason outdated
