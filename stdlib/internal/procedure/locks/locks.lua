@@ -11,6 +11,7 @@ local turn
 
 ---@param names string[]
 ---@param take fun(beside: string[])  takes the locks, although these runs have them too
+---@return nil
 function locks.take(names, take)
   while turn do native.wait_latch(turn, "the decision about a stopped run") end
   local holders = native.is_plan() and {} or native.lock_holders(names)

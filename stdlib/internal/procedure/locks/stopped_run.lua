@@ -203,6 +203,7 @@ end
 
 ---@param found procedure.Holder[]  of native.lock_holders
 ---@param take fun(beside: string[])
+---@return nil
 return function(found, take)
   local ids = text.unique(text.map(found, function(holder) return holder.run end))
   local holders = text.map(ids, function(id) return text.find(found, id, "run") end)
