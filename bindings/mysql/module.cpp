@@ -139,7 +139,8 @@ void declare_errors(Module& module) {
                               "wait and retry, or raise max_connections");
   module.error<ServerFailure>("mysql.refused", "the server refused the connection for another reason",
                               "look up err.detail.errno in the server's error reference; the server's log may say "
-                              "more. To an admin port of a proxy connect with `plain = true`");
+                              "more. For an admin port of a proxy, or to change an expired password, connect with "
+                              "`plain = true`");
   module.error<ServerFailure>("mysql.unsupported",
                               "the server lacks a feature that the call needs; distributed servers often do",
                               "use the alternative named at the end of the message");

@@ -52,7 +52,7 @@ module.record("RestoreResult", "The result of a restore", {
 module.error("mysql.restore", "mysql stopped in the middle of a dump",
   "fix the statement at err.detail.line; everything before that line was executed", "ClientFailure")
 module.error("mysql.incomplete_dump", "a dump is incomplete, or has another size or checksum; nothing was sent",
-  "create or copy the dump again")
+  "create or copy the dump again; for an SQL file that is not from mysqldump, use db:script")
 module.error("mysql.incompatible_dump", "the server would refuse a part of the dump; nothing was sent",
   "change the dump, the server's setting or the account, as the message says")
 module.error("mysql.other_database", "the dump changes another database than `database`; nothing was sent",
@@ -109,8 +109,11 @@ local REFUSALS = {
   [65] = function(result, options)
     local has_no_header = said(result, "header") == ""
     if has_no_header and options.compact then return "mysql.incomplete_dump", "ends in the middle of a statement" end
-    return "mysql.incomplete_dump", "is incomplete: its last line is not mysqldump's \"-- Dump completed\"",
-      has_no_header and "If it was made with --compact, pass `compact = true`" or nil
+    if has_no_header then
+      return "mysql.incomplete_dump", "has neither mysqldump's header nor its last line \"-- Dump completed\"",
+        "Run other SQL files with db:script. If it was made with --compact, pass `compact = true`"
+    end
+    return "mysql.incomplete_dump", "is incomplete: its last line is not mysqldump's \"-- Dump completed\""
   end,
   [67] = function(result)
     return "mysql.dump_file", "has the format " .. said(result, "format"),

@@ -199,8 +199,8 @@ test("dumps made with --skip-comments or --compact are restored, unless they are
   refused("mysql.incomplete_dump", other, { compact = true })
 
   text = dump_by_hand("--compact")
-  t.equal(refused("mysql.incomplete_dump", other):match("If it.*"),
-    "If it was made with --compact, pass `compact = true`")
+  t.equal(refused("mysql.incomplete_dump", other):match("Run other.*"),
+    "Run other SQL files with db:script. If it was made with --compact, pass `compact = true`")
   t.equal(restored { position = "ignore", compact = true }, "0\t86400\n")
   machine.write_file(path, text:match("^.-INSERT INTO `a`"))
   t.equal(refused("mysql.incomplete_dump", other, { compact = true }),
