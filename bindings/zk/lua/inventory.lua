@@ -132,12 +132,28 @@ local function resolved(options)
   return copy
 end
 
+--- Splits ZooKeeper's usual "zk1:2181,zk2:2181/app". With the option `chroot` too, the binding refuses the path.
+---@param options any
+---@return any
+local function with_chroot(options)
+  local given = type(options) == "table" and options or { hosts = options }
+  local text = rawget(given, "hosts")
+  if type(text) ~= "string" or rawget(given, "chroot") then return options end
+  local hosts, chroot = text:match("^([^/]*[^/:])(/[^,]*)$")
+  if not hosts then return options end
+  local copy = {}
+  for name, value in pairs(given) do copy[name] = value end
+  copy.hosts, copy.chroot = text == options and named_hosts(hosts) or hosts, chroot
+  return copy
+end
+
 local exports = {}
 
 ---@param connect function
 ---@return function
 function exports.connect(connect)
   return function(options, ...)
+    options = with_chroot(options)
     if type(options) == "string" then options = { hosts = named_hosts(options) } end
     if inventory_host.is_host(options) then options = { hosts = options } end
     return connect(type(options) == "table" and resolved(options) or options, ...)

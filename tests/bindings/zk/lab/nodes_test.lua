@@ -294,6 +294,15 @@ test("a tree is deleted from its leaves, and deleting what is gone is no error",
   end)
 end)
 
+test("a path after the servers is the chroot", function()
+  support.with_root({}, function(z, root)
+    z:create(root .. "/config", "one")
+    local hosts = os.getenv "LAB_ZK_CONNECT" .. root
+    t.equal({ zk.connect(hosts):get("/config").data, zk.connect({ hosts = hosts }):get("/config").data },
+      { "one", "one" })
+  end)
+end)
+
 test("wrong arguments are said at once", function()
   t.raises("usage.argument", 'hosts: "zk1:0" has no port from 1 to 65535 after its ":"', function()
     zk.connect({ hosts = "zk1:0" })
