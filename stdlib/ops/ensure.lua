@@ -179,6 +179,7 @@ declare_step("setting", "Ensure one value of an INI, YAML, JSON, XML, properties
   "60s", {
     { "format", '"ini"|"yaml"|"json"|"xml"|"properties"|"shell"|"key value"', "default: by the file's name" },
     { "dialect", "string", 'for INI, as in data.edit_ini; for `key value`, "sshd" or "redis"' },
+    { "also", "table<string, any>", "further values by their keys, which change in the same write of the file" },
   }, EDIT)
 declare_step("archive",
   "Unpack a tar or zip archive into a new or empty directory, completely or not at all. Deleted members are added"

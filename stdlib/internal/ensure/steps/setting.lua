@@ -3,6 +3,7 @@ local native = ...
 
 local content = native.internal("ensure/content/content")
 local key_value = native.internal("ensure/content/key_value")
+local keys = native.internal("front/text").keys
 local step = native.internal("ensure/step")
 
 local BY_EXTENSION = { ini = "ini", cnf = "ini", repo = "ini", service = "ini", socket = "ini", timer = "ini",
@@ -50,8 +51,8 @@ end
 ---@param key any
 ---@param given any
 ---@param options table
----@return table
-return function(target, path, key, given, options)
+---@return fun(text: string, refuse: function): string
+local function edit_of(target, path, key, given, options)
   local function reject(reason) target:fail("usage.argument", "write " .. path, reason) end
   local format, secret = options.format or format_of(path), native.reveal(given)
   if not format then
@@ -66,13 +67,8 @@ return function(target, path, key, given, options)
   if ONLY_TEXT[format] and (type(value) == "number" or type(value) == "boolean") then
     value = native.globals.require("data").to_json(value)
   end
-  local name = ("setting %s %s%s"):format(path, options.absent and "without " or "",
-    type(key) == "table" and table.concat(key, ".") or key)
-  if format == "key value" then
-    local edit = key_value_edit(path, key, given, options, reject)
-    return step(target, name, options, content.edit_goal(target, path, options, secret ~= nil, edit))
-  end
-  return step(target, name, options, content.edit_goal(target, path, options, secret ~= nil, function(text)
+  if format == "key value" then return key_value_edit(path, key, given, options, reject) end
+  return function(text)
     local editor = native.globals.require("data")["edit_" .. (format == "shell" and "assignments" or format)]
     local document = editor(text, { file = path, dialect = options.dialect, keep_quotes = format == "ini" or nil })
     if format == "ini" and value == true and not options.absent and type(document:get(key)) == "string" then
@@ -80,5 +76,28 @@ return function(target, path, key, given, options)
     end
     if options.absent then document:delete(key) else document:set(key, value) end
     return document:text()
+  end
+end
+
+---@param target ensure.Target
+---@param path string
+---@param key any
+---@param given any
+---@param options table
+---@return table
+return function(target, path, key, given, options)
+  if options.also and options.absent then
+    target:fail("usage.argument", "write " .. path, "`also` sets values, so it cannot be combined with `absent`")
+  end
+  local edits, has_secret = { edit_of(target, path, key, given, options) }, native.reveal(given) ~= nil
+  for _, other in ipairs(keys(options.also or {})) do
+    table.insert(edits, edit_of(target, path, other, options.also[other], options))
+    has_secret = has_secret or native.reveal(options.also[other]) ~= nil
+  end
+  local name = ("setting %s %s%s"):format(path, options.absent and "without " or "",
+    type(key) == "table" and table.concat(key, ".") or key)
+  return step(target, name, options, content.edit_goal(target, path, options, has_secret, function(text, refuse)
+    for _, edit in ipairs(edits) do text = edit(text, refuse) end
+    return text
   end))
 end

@@ -60,6 +60,9 @@ edits a.ini '[global]\npid = 1\n\n; pools\ninclude=pool.d/*\n' "on:setting(path,
   '[global]\npid = 1\nk=2\n\n; pools\ninclude=pool.d/*\n'
 edits a.ini 'include=more\n' "on:setting(path, 'k', 2)" 'k=2\ninclude=more\n'
 refuses a.ini '[s]\nenabled = false\n' "on:setting(path, 's.enabled', true)" "true writes the name alone"
+PASSWORD=new-secret edits a.ini '[s]\nu = a\np = b\n' \
+  "on:setting(path, 's.u', 'c', { also = { ['s.p'] = require('ops.secret').env 'PASSWORD' } })" '[s]\nu = c\np = new-secret\n'
+refuses a.ini '[s]\nu = a\nk = "old"\n' "on:setting(path, 's.u', 'c', { also = { ['s.k'] = 'a\"b' } })" "the new one contains a quote"
 
 edits f 'A="x" # 5%\r\n' "on:line(path, [[A=\"\\g<old> q\\\\\"\\2]], { regex = [[^A=\"(?!.*q)(?<old>.*)\"(.*)]], backrefs = true })" \
   'A="x q\\" # 5%\r\n'
