@@ -1,11 +1,18 @@
--- Add or remove an SSH public key in a user's authorized_keys file.
+-- Add or remove an SSH public key in the files from which sshd reads a user's keys.
 local ensure, library, param = require "ops.ensure", require "ops.library", require("ops.procedure").param
 local list, text = require "ops.list", require "ops.text"
+local key_layout = require "everyday.internal.key_layout"
 local hosts, key_file = require "everyday.internal.hosts", require "everyday.internal.key_file"
 
 local authorized_keys = {}
 
 local KEY = param.string { doc = "one public key: the text of a .pub file, or a line of authorized_keys" }
+local SHARED = param.boolean { default = false, doc = "true: it may change a file that other accounts use too" }
+--- Those of sshd(8). A flag can also begin with "no-".
+local FLAGS = { "agent-forwarding", "port-forwarding", "pty", "touch-required", "user-rc", "verify-required",
+  "x11-forwarding" }
+local OPTIONS = { "cert-authority", "restrict", 'command=""', 'environment=""', 'expiry-time=""', 'from=""',
+  'permitlisten=""', 'permitopen=""', 'principals=""', 'tunnel=""' }
 local BASE64 = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"
 
 --- In a plan: "HOST USER" -> blob -> whether the key will allow a login after the steps so far.
@@ -43,13 +50,23 @@ local function public_key(given)
   return key
 end
 
----@param mode string
----@return boolean
-local function is_private(mode) return mode:find("[0145][0145]$") ~= nil end
+--- sshd ignores a line with such an option.
+---@param key everyday.AuthorizedKey
+---@return string?
+local function invalid_option(key)
+  for option in key.options:lower():gsub('\\"', ""):gsub('"[^"]*"', '""'):gmatch("[^,]+") do
+    if not list.contains(OPTIONS, option) and not list.contains(FLAGS, (option:gsub("^no%-", ""))) then
+      return option:match("^[^=]*")
+    end
+  end
+  return nil
+end
 
 ---@param key everyday.AuthorizedKey
 ---@return boolean
-local function allows_login(key) return not ("," .. key.options:lower()):find(",command=") end
+local function allows_login(key)
+  return not ("," .. key.options:lower()):find(",command=") and not invalid_option(key)
+end
 
 ---@param file everyday.KeyFile
 ---@param key everyday.AuthorizedKey
@@ -61,13 +78,17 @@ local function entries_of(file, key)
 end
 
 --- True if this key allows a login, and no other one does.
----@param file everyday.KeyFile
+---@param files everyday.KeyFile[]
 ---@param key everyday.AuthorizedKey
 ---@param changes table<string, boolean>  of the plan
 ---@return boolean
-local function is_last_key(file, key, changes)
+local function is_last_key(files, key, changes)
   local usable = {}
-  for _, entry in ipairs(file.keys) do usable[entry.blob] = usable[entry.blob] or allows_login(entry) end
+  for _, file in ipairs(files) do
+    for _, entry in ipairs(file.ignored and {} or file.keys) do
+      usable[entry.blob] = usable[entry.blob] or allows_login(entry)
+    end
+  end
   for blob, is_usable in pairs(changes) do usable[blob] = is_usable end
   for blob, is_usable in pairs(usable) do
     if is_usable and blob ~= key.blob then return false end
@@ -75,70 +96,210 @@ local function is_last_key(file, key, changes)
   return usable[key.blob] == true
 end
 
---- One ready step. Its attribute `line` has all lines with this key, so an undo touches no other key.
+--- One ready step. Its attribute `line` has all lines with this key, so an undo touches no other key. The lines of the
+--- default file come first, and those of each other file follow a line "# PATH".
+---@class everyday.KeyStep
+---@field ctx any
+---@field host any
+---@field user string
+---@field account string  "USER on HOST"
+---@field key everyday.AuthorizedKey
+---@field wanted table
+---@field is_removal boolean
+---@field options string?  that the key must have; nil: any
+---@field shared boolean
+---@field layout everyday.KeyLayout  as of the last read
+local KeyStep = {}
+KeyStep.__index = KeyStep
+
+---@type table<string, true>
+local has_warned = {}
+
+---@param warning string
+function KeyStep:warn(warning)
+  local message = ("warning: the keys of %s: %s"):format(self.account, warning)
+  if has_warned[message] then return end
+  has_warned[message] = true
+  -- A plan does not show the log.
+  if self.ctx.planning then print(message) else self.ctx:log(message) end
+end
+
+---@param file everyday.KeyFile
+---@return string?
+function KeyStep:sharer(file) return key_layout.sharer(self.host, self.user, self.layout, file.place) end
+
+---@return everyday.KeyFile[] all
+---@return everyday.KeyFile[] holders  those with the key; to add a key, only those that sshd reads
+---@return everyday.KeyFile? main  the first holder, or the file for a new key; the step's modes are its modes
+function KeyStep:files()
+  local all = key_file.read_all(self.host, self.user, self.layout)
+  local files = list.filter(all, function(file) return self.is_removal or not file.ignored end)
+  local holders = list.filter(files, function(file) return entries_of(file, self.key)[1] end)
+  if holders[1] or self.is_removal or not files[2] then return all, holders, holders[1] or files[1] end
+  for _, file in ipairs(files) do
+    if file.place.path:find("^~") or not self:sharer(file) then return all, holders, file end
+  end
+  return all, holders, files[1]
+end
+
+---@return table<string, string>
+function KeyStep:read()
+  self.layout = key_layout.read(self.host, self.user)
+  for _, warning in ipairs(key_layout.warnings(self.layout, self.is_removal)) do self:warn(warning) end
+  local _, holders, main = self:files()
+  local lines, has_options = {}, true
+  for _, file in ipairs(holders) do
+    if file.place.path ~= key_layout.DEFAULT then table.insert(lines, "# " .. file.place.path) end
+    for _, entry in ipairs((entries_of(file, self.key))) do
+      table.insert(lines, entry.line)
+      has_options = has_options and entry.options == (self.options or entry.options)
+      local invalid = not self.is_removal and invalid_option(entry)
+      if invalid then self:warn(("sshd ignores a line of this key, because of its option %q"):format(invalid)) end
+    end
+  end
+  local state = { line = lines[1] and table.concat(lines, "\n") }
+  if self.is_removal then return state end
+  if lines[1] and has_options then state.line = self.wanted.line end
+  for _, name in ipairs { "file_mode", "directory_mode" } do
+    state[name] = main and not key_file.is_private(main[name]) and main[name] or self.wanted[name]
+  end
+  return state
+end
+
+---@param line any  the attribute
+---@param holders everyday.KeyFile[]
+---@param main everyday.KeyFile?
+---@return table<string, string>  path -> the key's new lines there
+function KeyStep:lines_by_path(line, holders, main)
+  local by_path, path = {}, key_layout.DEFAULT
+  local is_new = not self.is_removal and line == self.wanted.line
+  for _, file in ipairs(holders[1] and holders or { main }) do by_path[file.place.path] = is_new and line or "" end
+  if is_new or line == ensure.absent then return by_path end
+  for one in line:gmatch("[^\n]+") do
+    if one:find("^# ") then
+      path = one:sub(3)
+    else
+      by_path[path] = (by_path[path] or "") == "" and one or by_path[path] .. "\n" .. one
+    end
+  end
+  return by_path
+end
+
+---@param state table
+---@param current table
+---@return table[]  for key_file.replace, each with its `file`
+function KeyStep:changes(state, current)
+  local function changed(name) return state[name] ~= current[name] and state[name] end
+  local all, holders, main = self:files()
+  local by_path, changes = changed "line" and self:lines_by_path(state.line, holders, main) or {}, {}
+  for _, file in ipairs(all) do
+    local _, old = entries_of(file, self.key)
+    local new = by_path[file.place.path]
+    local change = { file = file, old = old, new = new or old }
+    -- In a plan, the file lacks the changes of earlier steps.
+    local is_needed = change.new ~= old or file == main and (not self.is_removal or state.line == ensure.absent)
+    for _, name in ipairs { "file_mode", "directory_mode" } do
+      change[name] = file == main and changed(name) or file[name]
+    end
+    if is_needed then table.insert(changes, change) end
+    by_path[file.place.path] = nil
+  end
+  if next(by_path) then
+    error(("cannot restore the key of %s in %s, which `sshd -T` no longer names; restore AuthorizedKeysFile first")
+      :format(self.account, (next(by_path))), 0)
+  end
+  return changes
+end
+
+--- Refuses a key that would not work, and a lockout.
+function KeyStep:check()
+  local ctx, key, account = self.ctx, self.key, self.account
+  local all, _, main = self:files()
+  local is_login = self.layout.is_login
+  if is_login == nil then is_login = all[1].is_login end
+  if not self.is_removal and invalid_option(key) then
+    ctx:refuse(("sshd would ignore the key of %s, because of its option %q; check the spelling in sshd(8), and put a"
+      .. " value in double quotes"):format(account, invalid_option(key)))
+  elseif (self.is_removal or not allows_login(key)) and is_login and is_last_key(all, key, planned[account]) then
+    ctx:refuse(("cannot %s the last key of %s, which is the login that opshost uses; add another key first")
+      :format(self.is_removal and "remove" or "force a command on", account))
+  elseif not main then
+    local reasons = list.map(all, function(file) return file.place.path .. " " .. file.ignored end)
+    ctx:refuse(("sshd reads no key file of %s: %s; correct that first"):format(account, table.concat(reasons, ", ")))
+  elseif not self.is_removal and main.home_mode:find("[2367]$") then
+    ctx:refuse(("sshd ignores the keys of %s, because everybody may write to the home directory (mode"
+      .. " %s); run `chmod o-w` on it"):format(account, main.home_mode))
+  end
+end
+
+--- A shared file may also have the last key of the login.
+---@param file everyday.KeyFile
+function KeyStep:check_shared(file)
+  local sharer, login = self:sharer(file), self.layout.login
+  if not sharer then return end
+  if not self.shared then
+    self.ctx:refuse(("the key file %s of %s is also used by other accounts, such as %s; to change it for all of them,"
+      .. " give `shared = true`"):format(file.place.path, self.account, sharer))
+  end
+  if not login or self.layout.is_login or not self.is_removal and allows_login(self.key) then return end
+  local files = key_file.read_all(self.host, login, key_layout.read(self.host, login))
+  if is_last_key(files, self.key, planned[self.account]) then
+    self.ctx:refuse(("cannot change this key in the shared file %s of %s: it is the last key of %s, which is the login"
+      .. " that opshost uses; add another key first"):format(file.place.path, self.account, login))
+  end
+end
+
+---@param changes table[]
+function KeyStep:write(changes)
+  for _, change in ipairs(changes) do key_file.replace(self.host, self.user, change.file, change) end
+end
+
+---@param current table
+function KeyStep:apply(current)
+  -- It fails in a plan, unless an earlier step may create the user. A central file can outlast its user.
+  if not self.is_removal or self.layout.said.uid ~= "" then hosts.of(self.host):read { "id", self.user } end
+  self:check()
+  local changes = self:changes(self.wanted, current)
+  for _, change in ipairs(changes) do self:check_shared(change.file) end
+  self:write(changes)
+  if self.ctx.planning then planned[self.account][self.key.blob] = not self.is_removal and allows_login(self.key) end
+end
+
 ---@param ctx any
 ---@param host any
 ---@param user string
----@param key everyday.AuthorizedKey
----@param wanted table
----@param options string?  that the key must have; nil: any
+---@param goal { key: everyday.AuthorizedKey, wanted: table, options: string?, shared: boolean }
 ---@return table  StepResult
-local function key_step(ctx, host, user, key, wanted, options)
+local function key_step(ctx, host, user, goal)
   if type(user) ~= "string" or not user:find("^[%w_][%w_.@$-]*$") then
     error(("authorized_keys: %q is not the name of a user"):format(tostring(user)), 0)
   end
-  local account, is_removal = ("%s on %s"):format(user, hosts.name(host)), wanted.line == ensure.absent
+  local account = ("%s on %s"):format(user, hosts.name(host))
   planned[account] = planned[account] or {}
-  local function read()
-    local file = key_file.read(host, user)
-    local entries, lines = entries_of(file, key)
-    local state = { line = entries[1] and lines, file_mode = file.file_mode, directory_mode = file.directory_mode }
-    if is_removal then return state end
-    if entries[1] and not list.filter(entries, function(entry) return options and entry.options ~= options end)[1] then
-      state.line = wanted.line
-    end
-    for _, name in ipairs { "file_mode", "directory_mode" } do
-      if is_private(state[name]) then state[name] = wanted[name] end
-    end
-    return state
-  end
-  local function write(_, _, state, current)
-    local file = key_file.read(host, user)
-    local _, lines = entries_of(file, key)
-    local function value(name, now) return state[name] and state[name] ~= current[name] and state[name] or now end
-    local new = value("line", lines)
-    key_file.replace(host, user, { old = lines, new = new ~= ensure.absent and new or "",
-      file_mode = value("file_mode", file.file_mode), directory_mode = value("directory_mode", file.directory_mode) })
-  end
-  local function apply(_, _, state, current)
-    -- It fails in a plan, unless an earlier step may create the user.
-    hosts.of(host):read { "id", user }
-    local file = key_file.read(host, user)
-    if (is_removal or not allows_login(key)) and file.is_login and is_last_key(file, key, planned[account]) then
-      ctx:refuse(("cannot %s the last key of %s, which is the login that opshost uses; add another key first")
-        :format(is_removal and "remove" or "force a command on", account))
-    elseif not is_removal and file.home_mode:find("[2367]$") then
-      ctx:refuse(("sshd ignores the keys of %s, because everybody may write to the home directory (mode"
-        .. " %s); run `chmod o-w` on it"):format(account, file.home_mode))
-    end
-    write(host, user, state, current)
-    if ctx.planning then planned[account][key.blob] = not is_removal and allows_login(key) end
-  end
-  local step = ensure.define { kind = "authorized key", read = read, apply = apply, restore = write }
-  return step(ctx, host, ("...%s of %s"):format(key.blob:sub(-16), user), wanted)
+  local self = setmetatable({ ctx = ctx, host = host, user = user, account = account, key = goal.key,
+    wanted = goal.wanted, is_removal = goal.wanted.line == ensure.absent, options = goal.options,
+    shared = goal.shared }, KeyStep)
+  local step = ensure.define { kind = "authorized key",
+    read = function() return self:read() end,
+    apply = function(_, _, _, current) self:apply(current) end,
+    restore = function(_, _, before, current) self:write(self:changes(before, current)) end }
+  return step(ctx, host, ("...%s of %s"):format(goal.key.blob:sub(-16), user), goal.wanted)
 end
 
 authorized_keys.present = library.fn {
   name = "authorized_keys.present", arguments = { "ctx", "host", "user", "options" },
   doc = [[
-Ensure a key in the user's ~/.ssh/authorized_keys, as a ready step. `host` needs root, or that user, and the procedure
+Ensure a key among the user's authorized keys, as a ready step. `host` needs root, or that user, and the procedure
 `uses = { ssh = "change" }`. Other keys and comments stay as they are.
 
 - A key that is there with another comment is not changed. Its options stay, unless you give some.
 - A new directory gets the mode 700, and a new file 600. So do those that others may write to, which sshd would ignore.
 - A rollback restores the key's old lines and the modes. It leaves a new file empty.
-- Other files that sshd may read, such as authorized_keys2, are neither read nor changed.]],
-  options = { key = KEY,
+- `sshd -T` names the files. A new key goes to ~/.ssh/authorized_keys if sshd reads that, or else to the user's first
+  own file. Without root or sshd, the step warns and uses only ~/.ssh/authorized_keys.
+- In a directory of root, owner and modes stay, and a new file gets 644. Other files are changed as the user, so root
+  follows no link below another user's home directory.]],
+  options = { key = KEY, shared = SHARED,
     options = param.string { optional = true, doc = [[sshd's options, such as 'from="10.0.0.0/8"'; "" removes all]] } },
   example = [[
 authorized_keys.present(ctx, host, "deploy", { key = require("local").read_file "/etc/keys/alice.pub" })]],
@@ -152,23 +313,26 @@ authorized_keys.present(ctx, host, "deploy", { key = require("local").read_file 
       error(("authorized_keys: the options %q must be one line, with commas between them, and blanks only between"
         .. " double quotes"):format(options), 0)
     end
-    return key_step(ctx, host, user, parsed, { line = line, file_mode = "600", directory_mode = "700" }, options)
+    return key_step(ctx, host, user, { key = parsed, options = options, shared = given.shared,
+      wanted = { line = line, file_mode = "600", directory_mode = "700" } })
   end,
 }
 
 authorized_keys.absent = library.fn {
   name = "authorized_keys.absent", arguments = { "ctx", "host", "user", "options" },
   doc = [[
-Remove each line with this key from the user's ~/.ssh/authorized_keys, whatever its comment and options. A rollback adds
-the lines again. Open sessions continue.
+Remove each line with this key, whatever its comment and options, from the user's ~/.ssh/authorized_keys and all files
+that `sshd -T` names. A rollback adds the lines again. Open sessions continue. The step warns if it cannot ask sshd,
+which needs root, or if sshd has an AuthorizedKeysCommand.
 
 The step refuses to remove the last key of the user that opshost logs in as; a key with a forced command does not count.
 It cannot know whether you have the private half of another key, so try a new key before you remove the old one.]],
-  options = { key = KEY },
+  options = { key = KEY, shared = SHARED },
   example = [[
 authorized_keys.absent(ctx, host, "deploy", { key = require("local").read_file "/etc/keys/bob.pub" })]],
   run = function(ctx, host, user, given)
-    return key_step(ctx, host, user, public_key(given.key), { line = ensure.absent })
+    return key_step(ctx, host, user,
+      { key = public_key(given.key), wanted = { line = ensure.absent }, shared = given.shared })
   end,
 }
 

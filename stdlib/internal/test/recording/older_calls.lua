@@ -49,6 +49,9 @@ older_calls.READS = {
   { file = "ark/lib/recovery/broker_store.lua", mark = "script_name", "^set %-o pipefail\nsaid=$%({ docker cp " },
   { file = "ark/lib/run_scripts.lua", mark = "script_name", "^case ${1%%/%*} in %*/tasks%) name=" },
 
+  { file = "everyday/internal/key_layout.lua", mark = "script_name", '^set %-%- ${SSH_CONNECTION%-}; echo "uid ',
+    "^user=$1 connection=$2 PATH=" },
+
   { file = "hotdb/internal/environment.lua", mark = "script_name", '^cat "/proc/$1/environ" && printf ' },
   { file = "hotdb/internal/replicas.lua", mark = "position_check", sender = "file", "^SHOW MASTER STATUS$",
     "^SHOW BINARY LOG STATUS$" },

@@ -6,7 +6,7 @@ return procedure.define {
   summary = "Replace a key", api = 2, uses = { ssh = "destroy", ["local"] = "observe" },
   params = { user = param.string {}, create = param.boolean { default = false }, add = param.path { optional = true },
     remove = param.path { optional = true }, options = param.string { optional = true },
-    login = param.path { optional = true } },
+    login = param.path { optional = true }, shared = param.boolean { optional = true } },
   run = function(ctx, p)
     local host = p.login and ssh.connect { host = "node2", user = p.user, key = p.login }
       or ssh.connect { host = "node2", as_user = "root" }
@@ -14,6 +14,8 @@ return procedure.define {
     if p.add then
       authorized_keys.present(ctx, host, p.user, { key = machine.read_file(p.add), options = p.options })
     end
-    if p.remove then authorized_keys.absent(ctx, host, p.user, { key = machine.read_file(p.remove) }) end
+    if p.remove then
+      authorized_keys.absent(ctx, host, p.user, { key = machine.read_file(p.remove), shared = p.shared })
+    end
   end,
 }
