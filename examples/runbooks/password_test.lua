@@ -9,7 +9,7 @@ local function shop(site)
   local accounts = require "everyday.testing.mysql_account"(db, { accounts = {
     ["api1@%"] = { password = "first", grants = { "SELECT ON shop.*" } } } })
   local function login(name)
-    local user, password = loaded[name]:match("user = (%w+)\npassword = (%w+)")
+    local user, password = loaded[name]:match("user = (%w+)\npassword = (%S+)")
     local account = accounts[user .. "@%"]
     return account and account.password == password and not account.locked and account.grants[1] and user or "denied"
   end
@@ -29,7 +29,8 @@ end
 t.test("a rotation does not drop a requirement of TLS", function(site)
   local _, accounts = shop(site)
   accounts["api1@%"].ssl_type = "ANY"
-  t.equal(site:run(ROTATE, { inventory = "hosts.ini", fails = "procedure.refused" }).changes, {})
+  site:run(ROTATE, SITE)
+  t.equal(accounts["api2@%"].ssl_type, "ANY")
 end)
 
 t.test("each rotation changes to the other account, and locks the old one", function(site)

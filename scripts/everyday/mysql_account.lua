@@ -2,6 +2,7 @@
 local ensure, library, ops = require "ops.ensure", require "ops.library", require "ops"
 local keys, param = require("ops.table").keys, require("ops.procedure").param
 local grants, has_password = require "everyday.internal.mysql_grants", require "everyday.internal.mysql_password"
+local definition, list = require "everyday.internal.mysql_definition", require "ops.list"
 
 local mysql_account = {}
 
@@ -202,6 +203,172 @@ connections. Raises if the server does not count logins, or if `db` lacks the pr
     local row = db:query(("SELECT total_connections AS total FROM %s WHERE user = ?"):format(counter), { user })[1]
     return { total = row and tonumber(row.total) or 0,
       open = #db:query("SELECT id FROM information_schema.processlist WHERE user = ?", { user }) }
+  end,
+}
+
+local REPLICAS = { type = "any", optional = true, doc = "the replicas that clients log in to: a list of connections" }
+local TIMEOUT = param.duration { default = "10m", doc = "how long a replica may need to catch up" }
+
+mysql_account.hosts = library.fn {
+  name = "mysql_account.hosts", arguments = { "db", "user" },
+  doc = "List the host parts of a user's accounts: `all`, and those that are `unlocked`.",
+  example = [[print(mysql_account.hosts(db, "report").unlocked[1])]],
+  run = function(db, user)
+    local rows = db:query("SELECT host AS part FROM mysql.user WHERE user = ? ORDER BY host", { user })
+    local all = list.map(rows, function(row) return row.part end)
+    return { all = all, unlocked = list.filter(all, function(host)
+      local found = find(db, { user, host })
+      return found and not found.locked
+    end) }
+  end,
+}
+
+--- A replication filter can drop the statements for accounts, so the position alone proves nothing.
+---@param ctx any
+---@param db any
+---@param user string
+---@param options table
+local function await_replicas(ctx, db, user, options)
+  local function unlocked(server) return table.concat(mysql_account.hosts(server, user).unlocked, ", ") end
+  for _, replica in ipairs(options.replicas or {}) do
+    replica:wait_caught_up(db, { timeout = options.timeout })
+    local wanted, found = unlocked(db), unlocked(replica)
+    if found ~= wanted then
+      ctx:fail(("%s is unlocked for the hosts %q on the primary, but for %q on %s; check the replication filters, and"
+        .. " correct the accounts there"):format(user, wanted, found, tostring(replica)))
+    end
+  end
+end
+
+---@class everyday.AccountCopy
+---@field host string
+---@field plugin string
+---@field wanted string[][]  attributes, as pairs of name and value
+---@field held string[]?  the names of the attributes that the copy has; nil: it does not exist
+
+---@param ctx any
+---@param db any
+---@param from string
+---@param user string
+---@return everyday.AccountCopy[]
+local function copies_of(ctx, db, from, user)
+  local parts, existing = mysql_account.hosts(db, from).all, mysql_account.hosts(db, user).all
+  if not parts[1] then ctx:refuse(("cannot copy the user %s, which does not exist; check its name"):format(from)) end
+  for _, host in ipairs(existing) do
+    if not list.contains(parts, host) then
+      ctx:refuse(("%s@%s exists, but %s@%s does not, so clients from there would not get the copy; drop it first")
+        :format(user, host, from, host))
+    end
+  end
+  return list.map(parts, function(host)
+    local source = definition.read(db, { from, host })
+    if source.problem then
+      ctx:refuse(("cannot copy %s@%s: %s; manage it with your own step"):format(from, host, source.problem))
+    end
+    return { host = host, plugin = source.plugin,
+      wanted = list.map(keys(source.attributes), function(name) return { name, source.attributes[name] } end),
+      held = list.contains(existing, host) and keys(definition.read(db, { user, host }).attributes) or nil }
+  end)
+end
+
+--- An existing account is altered and not replaced, because it may be the definer of views and routines.
+---@param ctx any
+---@param db any
+---@param user string
+---@param copy everyday.AccountCopy
+---@param password any
+local function copy_steps(ctx, db, user, copy, password)
+  local account, name = { user, copy.host }, user .. "@" .. copy.host
+  local function set_login(format)
+    db:execute(format:format(definition.login(db, copy.plugin)), { user, copy.host, password })
+  end
+  local function has_login()
+    local found = find(db, account)
+    return found ~= nil and found.plugin == copy.plugin and has_password(db, found, password) == true
+  end
+  if copy.held then
+    local is_comparable = copy.plugin == "mysql_native_password" or copy.plugin == "caching_sha2_password"
+    ctx:step("login of " .. name, { repeatable = true, title = ("account %s: new password"):format(name),
+      irreversible = "the old password of " .. name, done = is_comparable and has_login or nil,
+      run = function() set_login "ALTER USER ?@? %s" end })
+  end
+  local function read() return find(db, account) and definition.read(db, account).attributes or ensure.absent end
+  local function apply(_, _, wanted, current)
+    if wanted == ensure.absent then return db:execute("DROP USER IF EXISTS ?@?", account) end
+    if current == ensure.absent then
+      set_login "CREATE USER ?@? %s ACCOUNT LOCK"
+      current = {}
+    end
+    definition.change(db, account, wanted, current)
+  end
+  local wanted = {}
+  for _, attribute in ipairs(copy.held or {}) do wanted[attribute] = ensure.absent end
+  for _, pair in ipairs(copy.wanted) do wanted[pair[1]] = pair[2] end
+  local step = ensure.define { kind = "account", read = read, apply = apply, restore = apply }
+  step(ctx, db, name, wanted, { name = "definition of " .. name })
+end
+
+mysql_account.copy = library.fn {
+  name = "mysql_account.copy", arguments = { "ctx", "db", "user", "options" },
+  doc = [[
+Make a user equal to another one, but for the password, and wait until the replicas have it. For each host part, it
+copies SHOW CREATE USER and SHOW GRANTS: the plugin, TLS, limits, password rules, the lock, roles and all grants.
+An account that logs in without a stored password, or with several methods, is refused.
+
+A rollback drops a new account. Of an existing one it restores all but the password and its plugin.]],
+  options = { from = param.string { doc = "the user to copy" }, password = { type = "any", doc = "a secret" },
+    replicas = REPLICAS, timeout = TIMEOUT, allow_replica = ALLOW_REPLICA },
+  example = [[mysql_account.copy(ctx, db, "report2", { from = "report", password = ctx:secret "password" })]],
+  run = function(ctx, db, user, options)
+    local password = type(options.password) == "string" and ops.secret.hide(options.password) or options.password
+    on_primary(ctx, db, ("copy %s to %s"):format(options.from, user), options, function()
+      local copies = ctx:fact("before", function() return copies_of(ctx, db, options.from, user) end)
+      for _, copy in ipairs(copies) do copy_steps(ctx, db, user, copy, password) end
+      if not (options.replicas or {})[1] then return end
+      ctx:step("wait for the replicas", { repeatable = true, run = function()
+        if not ctx.planning then await_replicas(ctx, db, user, options) end
+      end })
+    end)
+  end,
+}
+
+mysql_account.lock = library.fn {
+  name = "mysql_account.lock", arguments = { "ctx", "db", "user", "options" },
+  doc = "Lock a user's accounts, with any host part. The step and its undo wait until the replicas have the change.",
+  options = { replicas = REPLICAS, timeout = TIMEOUT, allow_replica = ALLOW_REPLICA },
+  example = [[mysql_account.lock(ctx, db, "report")]],
+  run = function(ctx, db, user, options)
+    on_primary(ctx, db, "locked user " .. user, options, function()
+      local hosts = ctx:fact("hosts", function() return mysql_account.hosts(db, user) end)
+      if not hosts.all[1] then ctx:fail(("cannot lock the user %s, which does not exist"):format(user)) end
+      local function set(lock)
+        for _, host in ipairs(hosts.unlocked) do db:execute("ALTER USER ?@? ACCOUNT " .. lock, { user, host }) end
+        if not ctx.planning then await_replicas(ctx, db, user, options) end
+      end
+      ctx:step("lock", { repeatable = true, title = "lock the accounts of " .. user,
+        run = function() set "LOCK" end,
+        undo = function() set "UNLOCK" end })
+    end)
+  end,
+}
+
+mysql_account.usage = library.fn {
+  name = "mysql_account.usage", arguments = { "servers", "user" },
+  doc = [[
+Add up the `logins` of a user on a list of connections: a primary and its replicas. Beside `open` and `total`, the
+result has `unlisted`: how many further replicas, or other readers of the binary log, are connected to these servers.]],
+  example = [[print(mysql_account.usage({ db }, "report").unlisted)]],
+  run = function(servers, user)
+    local sum = { open = 0, total = 0, unlisted = 0 }
+    for _, db in ipairs(servers) do
+      local logins = mysql_account.logins(db, user)
+      local readers = db:query "SELECT id FROM information_schema.processlist WHERE command LIKE 'Binlog Dump%'"
+      local sources = list.filter(db:replica_channels(), function(channel) return channel.io == "running" end)
+      sum.open, sum.total = sum.open + logins.open, sum.total + logins.total
+      sum.unlisted = sum.unlisted + #readers - math.min(#sources, 1)
+    end
+    sum.unlisted = math.max(sum.unlisted, 0)
+    return sum
   end,
 }
 

@@ -32,6 +32,7 @@ local function execute(accounts, sql, values)
   else
     account = account or { grants = {} }
     accounts[name], account.password = account, rest[3] or account.password
+    if sql:find(" REQUIRE ") then account.ssl_type = sql:find(" REQUIRE SSL") and "ANY" or nil end
     if sql:find(" ACCOUNT ") then account.locked = sql:find(" ACCOUNT LOCK") ~= nil end
   end
   return {}
@@ -64,8 +65,14 @@ local accounts = require "everyday.testing.mysql_account"(site:at "mysql db1", {
     answer("information_schema.innodb_trx$", function() return {} end)
     answer("^SELECT id FROM information_schema.processlist", function() return {} end)
     answer("FROM performance_schema.users", function(_, values)
-      if (accounts[values[1] .. "@%"] or {}).is_used then logins = logins + 1 end
+      for name, account in pairs(accounts) do
+        if account.is_used and name:match("^(.*)@") == values[1] then logins = logins + 1 end
+      end
       return { { total = logins } }
+    end)
+    answer("^SELECT host AS part FROM mysql.user", function(_, values)
+      local names = list.filter(keys(accounts), function(name) return name:match("^(.*)@") == values[1] end)
+      return list.map(names, function(name) return { part = name:match("[^@]*$") } end)
     end)
     answer("^SELECT VERSION", function() return { { version = "10.11.6-MariaDB" } } end)
     answer("^SHOW PRIVILEGES", function()
@@ -82,7 +89,8 @@ local accounts = require "everyday.testing.mysql_account"(site:at "mysql db1", {
     end)
     answer("SHA1", function(_, values) return { { digest = "*" .. values[1] } } end)
     answer("^SHOW CREATE USER", function(it)
-      return { row("CREATE USER x" .. (it.locked and " ACCOUNT LOCK" or "")) }
+      local tls = it.ssl_type == "ANY" and " REQUIRE SSL" or ""
+      return { row("CREATE USER x" .. tls .. (it.locked and " ACCOUNT LOCK" or "")) }
     end)
     answer("^SHOW GRANTS FOR", function(it)
       return list.map(it.grants, function(grant) return row("GRANT " .. grant .. " TO x") end)
