@@ -7,7 +7,8 @@ readonly SETTINGS=/etc/mysql/mariadb.conf.d/99-replication.cnf
 readonly ACCOUNTS="api1@localhost, api2@localhost, api1@'10.94.%', api2@'10.94.%'"
 replica() { on node2 'mariadb -NB' <<<"$1"; }
 clean_up() {
-  replica "STOP SLAVE; RESET SLAVE ALL; DROP DATABASE shop; DROP USER IF EXISTS operator, app"
+  replica "STOP SLAVE; RESET SLAVE ALL; RESET MASTER; SET GLOBAL gtid_slave_pos = '';
+    DROP DATABASE IF EXISTS shop; DROP USER IF EXISTS operator, app"
   for node in node1 node2; do
     on $node "mariadb; rm $SETTINGS; systemctl restart mariadb" <<<"DROP USER IF EXISTS $ACCOUNTS; DROP ROLE reader; RESET MASTER"
   done
