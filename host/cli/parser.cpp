@@ -118,7 +118,8 @@ std::string_view instead_of(const Command& command, const std::string& option) {
   if (is_dry_run && std::ranges::find(command.options, "--plan", &Option::name) != command.options.end())
     return "`--plan` shows what it would do, and does nothing";
   if (!instead.starts_with("`--")) {
-    return option.starts_with("--") || command.arguments_are_the_scripts ? instead : std::string_view();
+    const bool is_login = command.name == "hosts" && (option == "-u" || option == "-K" || option == "-k");
+    return is_login || option.starts_with("--") || command.arguments_are_the_scripts ? instead : std::string_view();
   }
   const auto name = instead.substr(1, instead.find_first_of(" `", 1) - 1);
   const bool has_it = std::any_of(command.options.begin(), command.options.end(),

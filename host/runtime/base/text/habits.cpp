@@ -37,7 +37,15 @@ std::string_view habit_of_option(std::string_view option) {
       {{"--forks", "-f"}, "the script sets the number of parallel hosts: `opshost help fan-out`"},
       {{"--become", "-b"}, "`--sudo` works as root on all hosts"},
       {{"--become-user"}, "`--sudo-user USER` works as that user on all hosts"},
-      {{"--user", "-u", "--private-key"}, "the user and the key come from ~/.ssh/config or the inventory"},
+      {{"--user", "-u", "--private-key"},
+       "the user and the key come from ~/.ssh/config or the inventory; with -i ansible.cfg, also from "
+       "ANSIBLE_REMOTE_USER and ANSIBLE_PRIVATE_KEY_FILE"},
+      {{"--ask-become-pass", "-K"},
+       "set ssh_as_user_password=input in the inventory; with -i ansible.cfg, become_ask_pass or "
+       "ANSIBLE_BECOME_ASK_PASS also asks for sudo's password"},
+      {{"--ask-pass", "-k"},
+       "set ansible_password=input in the inventory; with -i ansible.cfg, ask_pass or ANSIBLE_ASK_PASS also asks "
+       "for the login's password"},
       {{"--namespace", "-n", "--context", "--kubeconfig"},
        "the script or the inventory names the cluster: `opshost help k8s.connect`"},
       {{"-y", "--assume-yes", "--auto-approve", "--force"}, "`--yes` answers every confirmation of a procedure"},
