@@ -24,7 +24,7 @@ module.error("template.limit", "the template, or a value in it, is too large or 
   "look for a loop or a macro that does not end")
 
 module.record("RenderOptions", "How to render a template", {
-  { "file", "string", "name of the template's source, for errors" },
+  { "file", "string", "path or name of the template's source, for errors and to find its Ansible role" },
   { "host", "string", "name of a host; if `--inventory` has it, the template also sees its variables, "
     .. "inventory_hostname, group_names, groups and hostvars" },
   { "expand", "boolean", "true: templates inside all variables are rendered, not only those from an inventory",
@@ -49,6 +49,8 @@ local template = require "ops.template"
 print(template.render("{% for name in servers %}server {{ name }};\n{% endfor %}", { servers = { "a", "b" } }))]],
   run = function(text, vars, options)
     native.internal("inputs/rendered_files").note_render(text)
+    options.path = options.file and native.path_exists(options.file) and native.absolute_path(options.file) or nil
+    options.on_role = native.internal("inputs/rendered_files").note_role
     options.on_failure = native.is_plan() and native.internal("plan/certain").of_template or nil
     return native.internal("template/render")(text, vars, options)
   end,

@@ -119,6 +119,14 @@ Value Inventory::written(const std::string& host) const {
   return number == Model::npos ? Value() : resolver_->written(model_.hosts()[number]);
 }
 
+Value Inventory::own_parts(const std::optional<std::string>& limit) const {
+  ValueList list;
+  for (const std::size_t number : select_hosts(model_, limit.value_or("all"))) {
+    list.push_back(resolver_->own_part(model_.hosts()[number]));
+  }
+  return list;
+}
+
 Value Inventory::written_value(const std::string& host, const std::string& name) const {
   const std::size_t number = model_.find_host(host);
   const Value* value = number == Model::npos ? nullptr : resolver_->find_value(number, name);

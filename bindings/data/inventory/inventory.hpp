@@ -60,7 +60,9 @@ class Inventory {
 
   /// The variables of a host as written (inventory.Written in Lua); null: there is no such host.
   [[nodiscard]] Value written(const std::string& host) const;
-  /// One of them; null: the host does not have it.
+  /// What distinguishes each selected host from the others in its groups (inventory.OwnPart in Lua).
+  [[nodiscard]] Value own_parts(const std::optional<std::string>& limit) const;
+  /// One variable as written; null: the host does not have it.
   [[nodiscard]] Value written_value(const std::string& host, const std::string& name) const;
   /// Where each variable of a host is defined, also one of ansible.cfg or the environment. In Lua,
   /// `sources = native.hidden("ops.inventory")["Inventory:sources"](inventory, "web1")` gives
@@ -89,8 +91,8 @@ class Inventory {
   /// Like group(name).ordered_hosts, but empty for an unknown group, and its variables are not read.
   [[nodiscard]] std::vector<std::string> members(const std::string& name) const;
   [[nodiscard]] std::vector<std::string> groups() const;
-  /// False if no text has a template or a vault value.
-  [[nodiscard]] bool needs_filling() const { return needs_filling_; }
+  /// False if no text has a template or a vault value. In a project, a plain-text password is filled in too.
+  [[nodiscard]] bool needs_filling() const { return needs_filling_ || model_.project() != nullptr; }
   [[nodiscard]] BundledInventory for_bundle(const std::vector<std::string>& named) const {
     return bundled(model_, named);
   }

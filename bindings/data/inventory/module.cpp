@@ -75,7 +75,7 @@ void declare(Module& module) {
       "`known_hosts`, `password` and `via`, or Ansible's names for them, configure the connection. A password must be "
       "a secret reference, such as `env:NAME`. `ssh` follows the options in `ansible_ssh_common_args` and "
       "`ansible_ssh_extra_args`.\n\n"
-      "Only sudo's password may be plain text, in `ansible_become_password`. `ssh` uses it as a secret: scripts cannot "
+      "Sudo's password may be plain text, in `ansible_become_password`. `ssh` uses it as a secret: scripts cannot "
       "read it, and journals, bundles and the pods of a fleet do not get it. A resume reads it from the file of "
       "`--inventory` again.\n\n"
       "`load` also takes directories and executable scripts, and reads `group_vars/` and `host_vars/` in Ansible's "
@@ -83,8 +83,8 @@ void declare(Module& module) {
       "that contains it is refused, unless it is marked with `!unsafe` or `ops.inventory.raw`. Vault values are "
       "secrets, and need `--vault-password-file` or `ANSIBLE_VAULT_PASSWORD_FILE`.\n\n"
       "With the path of an `ansible.cfg`, `load` reads that project as `ansible-playbook` does. Then only Ansible's "
-      "names configure the connection, and `address`, `user` and the other plain names are in `vars` "
-      "(`opshost help ansible-projects`).\n\n"
+      "names configure the connection, and `address`, `user` and the other plain names are in `vars`. "
+      "A plain-text password is a secret there (`opshost help ansible-projects`).\n\n"
       "Booleans are read as in Ansible (`no` in YAML, `False` in INI files). Numbers in quotes or with a leading zero "
       "stay strings. A null variable is nil in `vars`, and `none` in templates.\n\n"
       "Every `connect` takes a host of an inventory, alone or as its `host` (`hosts` of zk): `ssh.connect(host)`, "
@@ -132,6 +132,7 @@ void declare(Module& module) {
       .observe("members", &Inventory::members, {{"group", "its name"}}, "Its hosts in Ansible's order", Hidden{})
       .observe("needs_filling", &Inventory::needs_filling, {}, "True with templates or vault values", Hidden{})
       .observe("written", &Inventory::written, {{"host", "its name"}}, "The variables as written", Hidden{})
+      .observe("own_parts", &Inventory::own_parts, {{"limit", "selection"}}, "What hosts do not inherit", Hidden{})
       .observe("written_value", &Inventory::written_value, {{"host", "its name"}, {"name", "of a variable"}},
                "One variable as written", Hidden{})
       .observe("sources", &Inventory::sources, {{"host", "its name"}}, "The file and line of each variable",

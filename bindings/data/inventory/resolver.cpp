@@ -202,6 +202,27 @@ Value Resolver::written(const Host& host) {
       {"is_partial", is_locked(own) || std::ranges::any_of(common.files, is_locked)}};
 }
 
+Value Resolver::own_part(const Host& host) {
+  const FileVariables* files = model_.files_of_host(host.name);
+  if (files != nullptr && !(files->encrypted.empty() && files->problems.empty())) return ValueMap{{"name", host.name}};
+  const bool merges = model_.project() != nullptr && model_.project()->merges_dicts;
+  std::string shape = model_.sources().file_at(host.offset);
+  for (const std::size_t group : host.groups) shape += " " + std::to_string(group);
+  ValueMap values;
+  InventoryHost forms;
+  const Inherited nothing{};
+  for (const auto& [name, ranked] : variables_of(host, merges ? inherited(host) : nothing)) {
+    if (ranked.is_inherited) continue;
+    values.emplace_back(name, ranked.variable->value);
+    shape.append("\n").append(name).append(" ").append(std::to_string(ranked.rank));
+    find_whole_floats(ranked.variable->value, std::string(name), forms);
+    note_written_form(*ranked.variable, forms);
+  }
+  ValueMap part{{"name", host.name}, {"shape", std::move(shape)}, {"vars", std::move(values)}};
+  if (forms.whole_floats || forms.key_orders || forms.spellings) part.emplace_back("forms", value_of(forms));
+  return part;
+}
+
 void Resolver::fill(const Host& host, const std::map<std::string, Any>& values) {
   const Variables variables = variables_of(host, inherited(host));
   for (const auto& [name, value] : values)

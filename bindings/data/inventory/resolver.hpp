@@ -25,6 +25,7 @@ class Resolver {
   const Value* find_value(std::size_t number, std::string_view name);
   /// See Inventory::written and Inventory::fill.
   Value written(const Host& host);
+  Value own_part(const Host& host);
   void fill(const Host& host, const std::map<std::string, Any>& values);
   HostSources sources(const Host& host);
   /// The group's own variables, last value each.

@@ -21,8 +21,8 @@ local function check_ssh(host)
   if rawget(host, "project") then native.internal("inventory/relative_paths").check(host) end
 end
 
--- A template or vault value that cannot be read is skipped, because the login may need no sudo. If sudo asks, its error
--- names the variable to set.
+-- A template or vault value that cannot be read is skipped, because the login may need no sudo. The second result
+-- says why.
 local function sudo_password(host, given)
   -- Nobody types a password for a jump host. Another one is kept, so that the host's handles share one connection.
   local function secret(name, reference)
@@ -31,17 +31,29 @@ local function sudo_password(host, given)
   end
   local own = secret("ssh_as_user_password", value_of(host, "ssh_as_user_password"))
   if own then return own end
+  local skipped
   for _, name in ipairs(become.password_variables(host, given)) do
     if sudo_passwords.is_plain(host, name) then return sudo_passwords.read(host, name) end
     local refused = host.refused and host.refused[name]
-    if refused and refused.variable then return inventory_host.secret(host, name) end
+    if refused and refused.variable then
+      local ok, result = native.pcall(inventory_host.secret, host, name)
+      if ok then return result end
+      if not (refused.is_optional and native.is_error(result) and result.code == "inventory.vault") then
+        error(result, 0)
+      end
+      skipped = skipped or result.message
+    end
     local reference = not refused and rawget(host.vars, name)
     if type(reference) == "string" and reference ~= "" and not reference:find("{{", 1, true) then
       return secret(name, reference)
     end
+    local why = native.internal("inventory/unrendered").explain(host.name, name)
+    skipped = skipped or why and ("%s cannot be evaluated: %s"):format(name, why)
   end
-  return nil
+  return nil, skipped
 end
+
+local has_warned_of_password = false
 
 local function ssh_options(host, given)
   check_ssh(host)
@@ -51,7 +63,8 @@ local function ssh_options(host, given)
   if given.passphrase == nil then
     options.passphrase = inventory_host.secret(host, "ssh_passphrase", value_of(host, "ssh_passphrase"))
   end
-  if given.as_user_password == nil then options.as_user_password = sudo_password(host, given) end
+  local skipped
+  if given.as_user_password == nil then options.as_user_password, skipped = sudo_password(host, given) end
   options.via = inventory_host.way_to(host, given)
   inventory_host.variables(host, "ssh", { as_user = true, as_user_method = true }, options)
   options.options = ansible_arguments.applied(host, options.options, given.transport or options.transport)
@@ -59,6 +72,10 @@ local function ssh_options(host, given)
   if user == nil then user = native.chosen_sudo() or become.user(host, given) end
   if not become.follows_ansible(host, given) then
     native.internal("inventory/unfollowed").at_login(host, user ~= nil)
+  end
+  if skipped and user and not has_warned_of_password then
+    has_warned_of_password = true
+    native.warn(("sudo on %s gets no password: %s"):format(host.name, skipped))
   end
   options.user_of_inventory = user
   options.as_user_method = given.as_user_method or become.method(host, given, user and true or false)

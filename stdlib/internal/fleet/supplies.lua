@@ -86,6 +86,20 @@ function Collector:add_named(into, what)
   end
 end
 
+-- Without the variable files of its role, a template would have another text in a pod. They may hold secrets, so the
+-- operator has to name them.
+function Collector:check_roles(files)
+  local _, host = next(self.inventory)
+  for _, path in ipairs(host and host.template_settings and sorted(files) or {}) do
+    local role = native.internal("template/roles").of(path, host.template_settings)
+    for _, file in ipairs(role and role.files or {}) do
+      if not files[file.path] then
+        native.warn(("the pods render %s without a file of its role; add --with %s"):format(path, file.path))
+      end
+    end
+  end
+end
+
 function Collector:common(definition, p, named)
   local common = { files = {}, variables = {}, secrets = {} }
   for _, path in ipairs(native.site_scripts(true)) do common.files[path] = true end
@@ -106,6 +120,7 @@ function Collector:common(definition, p, named)
     if definition.params[name].kind == "path" then self:add_file(common, value) end
     if native.is_secret_name(name) then add_secret(common, value) end
   end
+  self:check_roles(common.files)
   return common
 end
 

@@ -10,11 +10,12 @@ local MYSQL_PORT = 3306
 local function recorded_servers(run)
   local ok, hosts = native.pcall(native.stored_value, run.path, run.start.hosts or {})
   if not ok and native.is_stop(hosts) then error(hosts, 0) end
-  local names = {}
+  local names, ports = {}, {}
   -- If the file of the hosts is damaged, the servers keep their addresses.
   for _, host in ipairs(ok and hosts or {}) do
     local port = host.vars and native.internal("inventory/connect_options").raw_value(host, "mysql_port")
-    local place = ("%s:%s"):format(host.address, tonumber(port) or MYSQL_PORT)
+    ports[host.name] = port or ports[host.like]
+    local place = ("%s:%s"):format(host.address, tonumber(ports[host.name]) or MYSQL_PORT)
     names[place] = names[place] == nil and host.name
   end
   return names

@@ -109,6 +109,8 @@ return function()
     local new = inventory:host(old.name)
     local old_details, old_others = describe(old)
     local details, others = describe(new)
+    -- The journal cannot show whether these have changed.
+    for _, name in ipairs(old.blanked or {}) do old_others[name] = others[name] end
     for _, name in ipairs(differing(old_details, details)) do
       lines[#lines + 1] = ("\n%s: %s %s -> %s"):format(old.name, name, old_details[name] or "unset",
         details[name] or "unset")

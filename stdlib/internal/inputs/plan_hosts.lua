@@ -5,7 +5,7 @@ local text = native.internal("front/text")
 
 ---@return string[]  "web1 (10.0.0.7) in web"
 return function()
-  return text.map(native.chosen_inventory() and native.internal("inventory/chosen").hosts() or {}, function(host)
+  return text.map(native.chosen_inventory() and native.internal("inventory/chosen").packed() or {}, function(host)
     local groups = text.append({}, host.groups or {})
     table.sort(groups)
     local port = rawget(host, "port")

@@ -34,6 +34,14 @@ function rendered_files.note_render(text)
   if not early and native.frame() ~= 0 then record(files) end
 end
 
+--- Called with the variable files of a template's role.
+---@param sources ensure.Source[]
+function rendered_files.note_role(sources)
+  local files = early or {}
+  for _, source in ipairs(sources) do files[source.path] = source.sha256 end
+  if not early and native.frame() ~= 0 then record(files) end
+end
+
 --- Called when a run has its journal.
 function rendered_files.begin()
   local files = early or {}

@@ -15,6 +15,8 @@ local settings = {
   YAML_ENDINGS = "defaults.yaml_valid_extensions ANSIBLE_YAML_FILENAME_EXT",
   PLAYBOOK_DIR = "defaults.playbook_dir ANSIBLE_PLAYBOOK_DIR",
   HASH_BEHAVIOUR = "defaults.hash_behaviour ANSIBLE_HASH_BEHAVIOUR",
+  MANAGED = "defaults.ansible_managed",
+  ROLES_PATH = "defaults.roles_path ANSIBLE_ROLES_PATH",
   PRECEDENCE = "defaults.precedence ANSIBLE_PRECEDENCE",
   VARS_PLUGINS = "defaults.vars_plugins_enabled ANSIBLE_VARS_ENABLED",
   VARS_PLUGIN_PATH = "defaults.vars_plugins ANSIBLE_VARS_PLUGINS",
@@ -118,6 +120,13 @@ local UNSUPPORTED = {
   { "defaults.run_vars_plugins ANSIBLE_RUN_VARS_PLUGINS", { "demand" }, "variables have the precedence of `demand`" },
   { "vars_host_group_vars.stage ANSIBLE_VARS_PLUGIN_STAGE", { "task", "all" },
     "variables have the precedence of `task`" },
+  { "defaults.executable ANSIBLE_EXECUTABLE", { "/bin/sh" }, "name that shell in the commands that need it" },
+  { "defaults.error_on_undefined_vars ANSIBLE_ERROR_ON_UNDEFINED_VARS", { "true", "yes", "on", "1" },
+    "an undefined variable is an error" },
+  { "defaults.jinja2_extensions ANSIBLE_JINJA2_EXTENSIONS", {}, "a template that needs an extension is an error" },
+  { "defaults.null_representation ANSIBLE_NULL_REPRESENTATION", {}, "a null prints nothing" },
+  { "privilege_escalation.become_allow_same_user ANSIBLE_BECOME_ALLOW_SAME_USER", { "false", "no", "off", "0" },
+    "a command for the login's own user may run without sudo" },
 }
 
 --- One line for each setting that a project has and opshost does not follow.

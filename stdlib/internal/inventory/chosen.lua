@@ -7,7 +7,7 @@ local refused_variables = native.internal("inventory/refused_variables")
 
 local chosen = {}
 
-local known, given, corrected
+local known, given, corrected, of_run
 
 local loaded = {}
 
@@ -30,12 +30,12 @@ end
 --- Takes the corrected connection details of an earlier resume or of this one. Raises if a secret variable of the hosts
 --- is not available, as with a missing vault password.
 function chosen.resume(request)
-  corrected = request.corrected_hosts
-  if request.corrects_hosts then corrected = native.internal("inputs/corrected_hosts")() end
-  for _, host in ipairs(chosen.hosts()) do
+  corrected, of_run = request.corrected_hosts, nil
+  if request.corrects_hosts then corrected, of_run = native.internal("inputs/corrected_hosts")(), nil end
+  for _, host in ipairs(chosen.packed()) do
     while type(host) == "table" do
       for name, reason in pairs(host.refused or {}) do
-        if reason.variable then refused_variables.check(host, name, "detect") end
+        if reason.variable and not reason.is_optional then refused_variables.check(host, name, "detect") end
       end
       host = host.via
     end
@@ -64,17 +64,55 @@ end
 ---@return string[]
 function chosen.names() return selected().names end
 
---- The hosts that do not come from the inventory's file: those of a shard or a resumed run.
----@return table[]?
+--- From this number of hosts on, a journal has the form of packed_hosts.lua.
+local FEWEST_PACKED = 200
+
+---@return table
+local function packed_hosts()
+  native.globals.require("ops.inventory")
+  return native.internal("inventory/packed_hosts")
+end
+
+---@class inventory.Stored
+---@field list table[]  as packed_hosts.pack returns it; scripts get only copies
+---@field by_name table<string, table>
+---@field outline table[]
+---@field for_scripts table<string, table>
+---@field for_templates table<string, table>
+
+--- The hosts that do not come from the inventory's file: those of a shard, or of a run that has its journal.
+---@return inventory.Stored?
 local function stored()
-  return given and given.hosts or refused_variables.prepare(corrected or native.recorded_hosts())
+  if of_run and native.frame() ~= 0 then return of_run end
+  local list = given and given.hosts or corrected or native.recorded_hosts()
+  of_run = list and { list = list, by_name = {}, outline = {}, for_scripts = {}, for_templates = {} }
+  local whole = {}
+  for i, host in ipairs(list or {}) do
+    of_run.by_name[host.name], of_run.outline[i] = host, { name = host.name, groups = host.groups }
+    whole[#whole + 1] = host.vars and host
+  end
+  if list then refused_variables.prepare(whole) end
+  return of_run
+end
+
+---@param from inventory.Stored
+---@param name string
+---@return table
+local function unpacked(from, name)
+  local host = packed_hosts().unpack(from.by_name[name], from.by_name)
+  native.internal("inventory/blanked_values").guard(host)
+  return refused_variables.prepare(host)
 end
 
 --- The selected hosts. A resumed run keeps its original hosts, even if the inventory has changed. Raises
 --- inventory.not_chosen.
 function chosen.hosts()
-  local hosts = stored()
-  if hosts then return hosts end
+  local kept = stored()
+  if kept then
+    local hosts = native.parse_json("[]")
+    for i, host in ipairs(kept.list) do hosts[i] = unpacked(kept, host.name) end
+    return hosts
+  end
   local from = selected()
   if not from.hosts then
     from.hosts = from.whole:hosts(from.limit)
@@ -86,15 +124,27 @@ function chosen.hosts()
   return from.hosts
 end
 
+--- Like chosen.hosts(), but a host may be an inventory.PackedHost. Callers must not change them.
+---@return table[]
+function chosen.packed()
+  local kept = stored()
+  if kept then return kept.list end
+  local from = selected()
+  if #from.names < FEWEST_PACKED then return chosen.hosts() end
+  from.packed = from.packed or packed_hosts().pack(from.whole, from.limit)
+  return from.packed
+end
+
 --- Like chosen.hosts(), but a host may have only `name` and `groups`: rendering the variables of all hosts can take
 --- seconds. chosen.complete gives the rest.
 ---@return table[]
 function chosen.outline()
-  local hosts = stored()
-  if hosts then return hosts end
+  local kept = stored()
+  if kept then return kept.outline end
   local from = selected()
   local hidden = native.hidden("ops.inventory")
-  if from.hosts or not hidden["Inventory:needs_filling"](from.whole) then return chosen.hosts() end
+  local is_quick = #from.names < FEWEST_PACKED and not hidden["Inventory:needs_filling"](from.whole)
+  if from.hosts or is_quick then return chosen.hosts() end
   if from.outline then return from.outline end
   local list, groups_of = {}, {}
   for i, name in ipairs(from.names) do
@@ -110,11 +160,16 @@ function chosen.outline()
   return list
 end
 
---- The whole host, for one of chosen.outline().
+--- The whole host, for one of chosen.outline() or chosen.packed().
 ---@param host table
 ---@return table
 function chosen.complete(host)
   if host.vars then return host end
+  local kept = stored()
+  if kept then
+    kept.for_scripts[host.name] = kept.for_scripts[host.name] or unpacked(kept, host.name)
+    return kept.for_scripts[host.name]
+  end
   local from = selected()
   from.rendered[host.name] = from.rendered[host.name] or from.whole:host(host.name)
   return from.rendered[host.name]
@@ -125,7 +180,7 @@ function chosen.record()
   if given then return given.record, given.hosts end
   local path, limit = native.chosen_inventory(), native.chosen_limit()
   if not path then return nil end
-  local hosts = chosen.hosts()
+  local hosts = native.internal("front/text").map(chosen.packed(), native.internal("inventory/blanked_values").marked)
   local unsafe = refused_variables.unsafe_texts()
   local machine, file, count = native.globals.require("local"), chosen.absolute()
   local is_file = count == 1 and with_local_reads(machine.stat, path).type ~= "directory"
@@ -141,16 +196,29 @@ end
 --- The inventory's file; nil if none was given, and in a shard of a fleet.
 function chosen.file() return not given and native.chosen_inventory() or nil end
 
---- The selected hosts by their names; empty if no inventory was given.
+--- A host for a template: that of a stored run, or else that of the file, also outside of --limit. nil: there is none.
+---@param name string
+---@return table?
+function chosen.find(name)
+  if not (given or chosen.file()) then return nil end
+  local kept = stored()
+  local found = kept and kept.for_templates or selected().rendered
+  found[name] = found[name] or kept and kept.by_name[name] and unpacked(kept, name)
+    or chosen.file() and chosen.whole():find_host(name) or nil
+  return found[name]
+end
+
+--- chosen.packed() by name; empty if no inventory was given.
 function chosen.by_name()
   local found = {}
-  for _, host in ipairs((given or chosen.file()) and chosen.hosts() or {}) do found[host.name] = host end
+  for _, host in ipairs((given or chosen.file()) and chosen.packed() or {}) do found[host.name] = host end
   return found
 end
 
 --- A shard of a fleet gets the hosts from its coordinator, and has no file.
 function chosen.give(record, hosts)
   native.internal("inventory/ansible_templates").allow(record and record.unsafe)
+  of_run = nil
   given = { record = record, hosts = refused_variables.prepare(hosts) }
 end
 

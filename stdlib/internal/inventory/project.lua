@@ -219,6 +219,25 @@ function Project:description()
     merges_dicts = behaviour ~= nil and behaviour.value == "merge" }
 end
 
+--- Each host of a project has them, so that a resume and a shard render the same text.
+---@class inventory.TemplateSettings
+---@field managed string?
+---@field merges_dicts boolean
+---@field roles_path string[]?
+
+---@return inventory.TemplateSettings
+function Project:template_settings()
+  local config = self.config
+  local managed, roles = config:get(settings.MANAGED), config:get(settings.ROLES_PATH)
+  return {
+    managed = managed and managed.value,
+    merges_dicts = self:description().merges_dicts,
+    roles_path = roles and text.map(Config.list(roles, ":"), function(path)
+      return native.absolute_path(config:path(roles, path))
+    end),
+  }
+end
+
 ---@param inventory table
 function Project:check_group_names(inventory)
   local setting = self.config:get(settings.GROUP_NAMES)

@@ -7,7 +7,8 @@ local unrendered = native.internal("inventory/unrendered")
 
 local raw_error = error
 
-local refused_variables = {}
+--- `unguarded` has the methods of an inventory without the wrappers of `guard`.
+local refused_variables = { unguarded = {} }
 
 --- Raises the reason if the host's variable is refused. Returns its value if it is a secret (inventory/variables.lua).
 function refused_variables.check(host, name, mode)
@@ -16,6 +17,10 @@ function refused_variables.check(host, name, mode)
   if reason.variable then
     native.globals.require("ops.inventory")
     return native.internal("inventory/variables").read(host, reason.variable, mode or "secret")
+  end
+  if reason.stored ~= nil then
+    native.globals.require("ops.inventory")
+    return native.internal("inventory/blanked_values").read(host.name, name, reason.stored)
   end
   -- Journals store the short form: a large project has many such variables.
   if reason.is_bare then raw_error(unrendered.error(host.name, name, reason.message), 0) end
@@ -87,6 +92,7 @@ function refused_variables.guard(methods)
   local find = methods.find_host
   for _, name in ipairs { "hosts", "host", "find_host", "group" } do
     local method = methods[name]
+    refused_variables.unguarded[name] = method
     methods[name] = function(inventory, which, ...)
       local is_valid = type(inventory) == "userdata" and (type(which) == "string" or which == nil and name == "hosts")
       if name == "group" or not is_valid

@@ -2,7 +2,7 @@
 -- of a large inventory are in group_vars, and give the same value on each host.
 local native = ...
 
-local evaluate = native.internal("inventory/evaluation")
+local evaluate = native.internal("inventory/evaluation").one
 
 --- For each variable. A variable with more results depends on the host, so a longer search would be in vain.
 local MOST_RESULTS = 16
@@ -31,16 +31,16 @@ end
 ---@param host string
 ---@param name string
 ---@param mode "detect"|"reveal"|"mask"
----@return any, string?
+---@return any, string?, inventory.Reads
 return function(source, host, name, mode)
   local written, results = source.written(host), source.results[mode][name] or {}
   for _, result in ipairs(results) do
-    if holds_for(result, written) then return result.value, result.problem end
+    if holds_for(result, written) then return result.value, result.problem, result.reads end
   end
   local value, problem, reads = evaluate(source, host, name, mode)
   if not reads.has_host_name then
     table.insert(results, 1, { value = value, problem = problem, reads = reads, written = written })
     results[MOST_RESULTS + 1], source.results[mode][name] = nil, results
   end
-  return value, problem
+  return value, problem, reads
 end

@@ -40,7 +40,7 @@ local function evaluated(source, host, name, place)
     if not shown.problem or problem < shown.problem then shown.problem = problem end
     return masking.text(leaf)
   end)
-  if written.plain_secrets[name] and not text.find(sudo_passwords.VARIABLES, name) then
+  if written.plain_secrets[name] and not written.project and not text.find(sudo_passwords.VARIABLES, name) then
     shown.problem = "it has a plain-text password; encrypt that with ansible-vault, or use a reference such as env:NAME"
   end
   return shown, has_template

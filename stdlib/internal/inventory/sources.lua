@@ -135,6 +135,9 @@ end
 ---@type table<any, string[]?>
 sources.project_files = setmetatable({}, { __mode = "k" })
 
+---@type table<any, inventory.TemplateSettings?>  for the inventory of a project
+sources.template_settings = setmetatable({}, { __mode = "k" })
+
 ---@alias inventory.ReadFile { file: string, sha256: string?, is_folder: boolean? }
 
 --- For each inventory: its group_vars and host_vars, and the files in them.
@@ -176,6 +179,7 @@ function sources.load(list, format)
       return text.is_vault ~= nil and text.file
     end))
     native.internal("inventory/relative_paths").note(project.config)
+    sources.template_settings[inventory] = project:template_settings()
     project:check_group_names(inventory)
     unfollowed.in_project(inventory, project)
   else

@@ -59,6 +59,17 @@ local function add(found, folder, kind, names, endings)
   end
 end
 
+--- The files "main" in a directory of a role. There a name with an ending comes first.
+function variable_files.main(folder)
+  if machine.stat(folder).type ~= "directory" then return {} end
+  local entries = {}
+  for _, entry in ipairs(machine.list(folder)) do entries[entry.name] = entry end
+  for _, ending in ipairs(ENDINGS) do
+    if entries["main" .. ending] then entries.main = nil end
+  end
+  return files_of(entries, "main", ENDINGS)
+end
+
 --- The directory whose variables belong to a source, with a slash; empty for a file in the working directory.
 function variable_files.prefix_of(path)
   return machine.stat(path).type == "directory" and path:gsub("/*$", "/", 1) or path:match("^.*/") or ""

@@ -3,7 +3,7 @@
 local native = ...
 
 local ansible_templates = native.internal("inventory/ansible_templates")
-local evaluate = native.internal("inventory/evaluation")
+local evaluate = native.internal("inventory/evaluation").one
 local names = native.internal("names")
 local shared_result = native.internal("inventory/shared_results")
 local unrendered = native.internal("inventory/unrendered")
@@ -19,6 +19,8 @@ for name in ([[address port user key known_hosts via ssh_options ssh_config ansi
   ansible_ssh_args ansible_ssh_common_args ansible_ssh_extra_args opshost_production opshost_site]]):gmatch("%S+") do
   IS_PUBLIC[name] = true
 end
+local IS_FOR_SUDO = { ansible_become_password = true, ansible_become_pass = true, ansible_sudo_pass = true,
+  ansible_su_pass = true, ansible_doas_pass = true }
 local PASSWORDS = { "password", "ansible_password", "ansible_ssh_pass", "ansible_ssh_password" }
 
 --- In a project the plain names belong to the site, and opshost's own have a prefix.
@@ -30,11 +32,17 @@ local function is_public(written, name)
   return name:find("^opshost_") ~= nil and (IS_PUBLIC[name] or IS_PUBLIC[name:gsub("^opshost_", "")]) == true
 end
 
+---@param written inventory.Written
+---@param name string
+---@return "reveal"|"detect"
+function variables.mode_of(written, name) return is_public(written, name) and "reveal" or "detect" end
+
 --- The fields of a host that only a login over ssh needs, by the end of their variables' names.
 local LOGIN_FIELDS = { user = "user", port = "port", key = "key", file = "key", hosts = "known_hosts" }
 
 ---@class inventory.Filled
 ---@field secret table<string, true?>
+---@field results table<string, inventory.Result>  of the computed variables
 ---@field templates table[]
 ---@field problems table<string, string>  why a variable was not rendered
 ---@field logins table<string, table>  entries of `refused` for those of them that set one of LOGIN_FIELDS
@@ -123,12 +131,17 @@ function variables.fill(inventory, host, find)
   local source = source_of(inventory)
   local written = type(host) == "string" and not states[inventory].filled[host] and source.written(host)
   if not written then return end
-  local filled, computed = { secret = {}, templates = {}, problems = {}, logins = {} }, {}
+  local filled, computed = { secret = {}, templates = {}, problems = {}, logins = {}, results = {} }, {}
   for _, name in ipairs(names.sorted(written.vars)) do
     local has_template, has_mark = inspect(written.vars[name])
+    -- Scripts cannot read sudo's password: see sudo_passwords.lua.
+    has_mark = has_mark or written.project and written.plain_secrets[name] and not IS_FOR_SUDO[name] or false
     if has_template or has_mark then
       local is_shown = is_public(written, name)
-      local value, problem = shared_result(source, host, name, is_shown and "reveal" or "detect")
+      local value, problem, reads = shared_result(source, host, name, variables.mode_of(written, name))
+      filled.results[name] = { value = value, problem = problem, reads = reads, written = written }
+      local ciphertext = reads.vault_problem and has_mark and native.json_text(written.vars[name]):match("AES256[^\\]*")
+      if ciphertext then native.internal("inventory/vault").warn_if_own(ciphertext, reads.vault_problem) end
       if is_shown and has_credential(name, value) then
         -- With a vault value in it, a template stays text, so a connection that needs it is refused.
         value = evaluate(source, host, name, "detect")
@@ -159,6 +172,12 @@ function variables.fill(inventory, host, find)
     end
   end
 end
+
+--- How the variables of a host were computed.
+---@param inventory table
+---@param host string  which the inventory has returned
+---@return table<string, inventory.Result>
+function variables.results(inventory, host) return (states[inventory].filled[host] or { results = {} }).results end
 
 --- Gives the variables that were not rendered their reasons. In a project, reading one raises, as it does in Ansible.
 --- Elsewhere it stays text, and so do the settings of a connection, whose readers know templates.
@@ -198,6 +217,7 @@ function variables.mark(inventory, host)
     local reason = filled.secret[name] and host.refused and host.refused[field]
     if not reason or not reason.message:find(": " .. name .. " of ", 1, true) then return end
     reason.variable, inventories[host.refused] = name, inventory
+    reason.is_optional = filled.results[name].reads.is_optional or nil
   end
   for name in pairs(filled.secret) do mark(name, name) end
   for _, name in ipairs(PASSWORDS) do mark(host.project and "ansible_password" or "password", name) end
@@ -206,6 +226,7 @@ function variables.mark(inventory, host)
   local templates = refuse_unrendered(host, filled)
   table.move(filled.templates, 1, #filled.templates, #templates + 1, templates)
   host.templates = templates[1] and templates or nil
+  host.template_settings = native.internal("inventory/sources").template_settings[inventory]
   variables.mark(inventory, host.via)
 end
 
@@ -219,7 +240,11 @@ function variables.read(host, name, mode)
   local source = inventory and source_of(inventory)
   local value, problem = nil, source and "the inventory no longer has this host"
     or "this process has no inventory file; in a fleet use a reference such as env:NAME"
-  if source and source.written(host.name) then value, problem = evaluate(source, host.name, name, mode) end
+  if source and source.written(host.name) then
+    local reads
+    value, problem, reads = evaluate(source, host.name, name, mode)
+    if reads.vault_problem then error(native.new_error("inventory.vault", reads.vault_problem), 0) end
+  end
   if value ~= nil or mode == "detect" and problem == "secret" then return value end
   error(native.new_error(native.internal("inventory/vault").has_password() and "inventory.template"
     or "inventory.encrypted", ("cannot read %s of %q: %s"):format(name, host.name,

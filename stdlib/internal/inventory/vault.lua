@@ -16,6 +16,9 @@ local vault = {}
 local of_projects = {}
 ---@type table<string, any>, table<string, string?>
 local passwords, decrypted = {}, {}
+--- Deriving a key is slow, and many hosts have the same value.
+---@type table<string, true?>
+local is_wrong = {}
 
 --- The file of --vault-password-file, which sets this variable; nil: there is none.
 ---@return string?
@@ -141,18 +144,36 @@ function vault.decrypt(text, what)
   local tried, first_failure = {}, nil
   for _, source in ipairs(sources_for(label == "" and "default" or label)) do
     local password, failure = password_of(source)
-    local padded = password
+    local attempt = (source.path or "") .. "@" .. (source.label or "") .. text
+    local padded = password and not is_wrong[attempt]
       and native.hidden("ops.inventory").decrypt(password, bytes_of(salt), bytes_of(mac), bytes_of(ciphertext))
     if padded then
       decrypted[key] = padded:sub(1, -padded:byte(-1) - 1)
       return decrypted[key]
     end
+    is_wrong[attempt] = password and true
     first_failure = first_failure or failure
     tried[#tried + 1] = password and (source.path and "in " .. source.path or "that you typed")
   end
   if first_failure and not (tried[1] and vault.password_file()) then error(first_failure, 0) end
   error(native.new_error("inventory.vault", ("cannot decrypt %s: the password %s is wrong, or the vault was altered")
     :format(what, table.concat(tried, " and "))), 0)
+end
+
+local has_warned = false
+
+--- For a value that no password opens. That is usual for the vault id of another team. Otherwise the password is
+--- probably mistyped, which the operator should know before a step fails.
+---@param text string
+---@param problem string
+function vault.warn_if_own(text, problem)
+  local label = text:match("AES256;(%S+)") or "default"
+  for _, source in ipairs(sources_for(label)) do
+    if (source.label or "default") == label and not has_warned then
+      has_warned = true
+      native.warn(problem .. ". A step that uses this value will fail")
+    end
+  end
 end
 
 --- Decrypts the text of a file, if it is a vault and there is a password.

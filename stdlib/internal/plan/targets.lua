@@ -8,7 +8,7 @@ local text = native.internal("front/text")
 ---@param port string
 ---@return boolean
 local function has_port(host, port)
-  for name, value in next, host.vars or {} do
+  for name, value in next, (host.like and native.internal("inventory/chosen").complete(host) or host).vars or {} do
     if name:find("port$") and tostring(value) == port then return true end
   end
   return false

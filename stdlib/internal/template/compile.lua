@@ -13,7 +13,7 @@ local compile = {}
 
 ---@param text string
 ---@return integer
-local function final_breaks(text) return #text - #unicode.rstrip(text, "\n") end
+local function final_breaks(text) return text:byte(-1) ~= 10 and 0 or #text - #unicode.rstrip(text, "\n") end
 
 ---@param text string
 ---@param syntax template.Syntax

@@ -1,98 +1,126 @@
--- The variables that Ansible gives a template for a host of the inventory.
+-- The layers of variables that a template file has for a host: see inventory/lookup.lua. The host's own layer is its
+-- record, which a resume and a shard have without the inventory's file.
 local native = ...
 
+native.globals.require("ops.inventory")
+
 local Variables = native.internal("template/variables")
-local chosen_inventory = native.internal("inventory/chosen")
+local chosen = native.internal("inventory/chosen")
 local inventory_host = native.internal("inventory/connect_options")
-local project_paths = native.internal("inventory/project_paths")
+local inventory_variables = native.internal("inventory/variables")
+local lookup = native.internal("inventory/lookup")
 local refused_variables = native.internal("inventory/refused_variables")
 local values = native.internal("template/values")
+local written_values = native.internal("inventory/written_values")
 
 local hosts = {}
 
 --- The whole inventory: --limit must not shorten a list of backends or cluster members.
 ---@return table
 local function inventory()
-  return chosen_inventory.whole()
+  return chosen.whole()
     or values.unsupported("using groups or hostvars without the inventory's file, as in a shard of a fleet,")
 end
 
----@param names string[]
----@param read fun(name: string): any
----@return template.Dict
-local function lazy_dict(names, read)
-  local dict = values.dict()
-  for _, name in ipairs(names) do values.put(dict, name, function() return read(name) end) end
-  return dict
+---@param name string
+---@return inventory.Written?
+local function written_of(name) return inventory_variables.source_of(inventory()).written(name) end
+
+---@param variables template.Variables
+---@param written inventory.Written
+---@param owner string
+---@return inventory.Layer
+local function written_layer(variables, written, owner)
+  local reader = { mode = "secret", rendering = variables.rendering, is_lazy = true }
+  local converter = variables:with_forms(written.forms, written.is_role)
+  return { names = written.origins, get = function(name)
+    return converter:converted(written_values.read(reader, written, name, owner), name)
+  end }
+end
+
+---@param host table
+---@param name string
+---@param rendering template.Rendering
+---@return any secret
+local function referenced(host, name, rendering)
+  local key, reference = host.name .. " " .. name, host.vars[name]
+  if rawget(host, "project") then written_values.warn_of_reference(name, reference) end
+  rendering.secrets[key] = rendering.secrets[key] or inventory_host.secret(host, name, reference)
+  return rendering.secrets[key]
 end
 
 ---@param variables template.Variables
----@param host table  an InventoryHost
----@param selected table<string, table>  the run's hosts; a resume has them from its journal
-local function add_host(variables, host, selected)
-  local dict = variables.dict
-  variables:put_all(dict, { ansible_host = host.address, ansible_port = rawget(host, "port"),
-    ansible_user = rawget(host, "user"), inventory_hostname = host.name,
-    inventory_hostname_short = host.name:match("^[%d.]+$") or host.name:match("^[^.]*") }, "")
-  variables:put_all(dict, host.vars, "")
-  variables:take_forms(host)
-  for _, name in ipairs(host.nulls or {}) do values.put(dict, name, values.NONE) end
+---@param host table
+---@param has_role boolean
+---@return inventory.Layer
+local function host_layer(variables, host, has_role)
+  local known = { ansible_port = rawget(host, "port"), ansible_user = rawget(host, "user") }
+  local refused, converter = host.refused or {}, variables:with_forms(host)
+  for name, value in next, host.vars do known[name] = value end
+  for _, name in ipairs(host.nulls or {}) do known[name] = native.null end
   for _, name in pairs(host.places or {}) do
-    local reference = rawget(host.vars, name)
-    if reference then
-      variables:put(dict, name, name, function()
-        local secrets, key = variables.rendering.secrets, host.name .. " " .. name
-        secrets[key] = secrets[key] or inventory_host.secret(host, name, reference)
-        return secrets[key]
+    known[name] = known[name] and Variables.deferred(function() return referenced(host, name, variables.rendering) end)
+  end
+  for name in pairs(refused) do
+    known[name] = Variables.deferred(function() return refused_variables.check(host, name) end)
+  end
+  for _, entry in ipairs(host.templates or {}) do
+    if not native.is_secret_name(entry.variable) then
+      known[entry.variable] = not entry.is_blanked and entry.template or Variables.deferred(function()
+        return native.internal("inventory/blanked_values").read(host.name, entry.variable, entry.template, true)
       end)
     end
   end
-  for name in pairs(host.refused or {}) do
-    variables:put(dict, name, name, function() return refused_variables.check(host, name) end)
-  end
-  for _, entry in ipairs(host.templates or {}) do
-    local name = entry.variable
-    if not native.is_secret_name(name) then variables:put(dict, name, name, function() return entry.template end) end
-  end
-  for _, name in ipairs(rawget(host, "project") and native.internal("names").sorted(project_paths) or {}) do
-    values.put(dict, name, function()
-      local written = native.internal("inventory/variables").source_of(inventory()).written(host.name)
-      return written and written.project and project_paths[name](written)
-        or values.undefined(("the variable %s is undefined"):format(name))
-    end)
-  end
-  values.put(dict, "group_names",
-    values.sorted(values.map(host.groups, function(name) return name ~= "all" and name or nil end)))
-  values.put(dict, "groups", function()
-    return lazy_dict(inventory():groups(), function(name)
-      return values.list(native.hidden("ops.inventory")["Inventory:members"](inventory(), name))
-    end)
-  end)
-  values.put(dict, "hostvars", function()
-    return lazy_dict(inventory():names(), function(name)
-      local other = selected[name] or inventory():host(name)
-      local function variables_of(keeps_order)
-        local others = Variables.new(variables.rendering, keeps_order)
-        add_host(others, other, selected)
-        others.ordered = not keeps_order and function() return variables_of(true) end or nil
-        return others
-      end
-      return variables_of(variables.keeps_order).dict
-    end)
-  end)
-  -- Not listed, or printing the variables of a host would never end.
-  table.remove(dict.keys)
+  return { names = known, get = function(name)
+    -- A record has no secrets. Their definitions may use the role's variables, and have entries that are no secrets.
+    local reason = refused[name]
+    local is_open = reason and Variables.is_deferred(known[name])
+      and (reason.is_optional or has_role and (reason.variable or reason.is_bare))
+    local written = is_open and chosen.file() and written_of(host.name)
+    if not (written and written.origins[name]) then return converter:converted(known[name], name) end
+    local value = written_layer(variables, written, host.name).get(name)
+    if not native.is_secret_name(name) or type(value) ~= "string" then return value end
+    variables.rendering.is_secret = true
+    return variables.rendering.mask or value
+  end }
 end
 
---- Adds the variables of a host, if the run has an inventory with that host.
+--- Gives the template the variables of a host.
 ---@param variables template.Variables
----@param name string
----@return table?  the InventoryHost
-function hosts.add(variables, name)
-  local selected = chosen_inventory.by_name()
-  local host = selected[name] or chosen_inventory.file() and inventory():find_host(name)
-  if host then add_host(variables, host, selected) end
-  return host
+---@param host table  an InventoryHost
+---@param role template.Role?
+---@return inventory.View
+function hosts.attach(variables, host, role)
+  local rendering, layers = variables.rendering, { host_layer(variables, host, role ~= nil) }
+  if role then
+    table.insert(layers, 1, written_layer(variables, role.defaults, role.name))
+    table.insert(layers, written_layer(variables, role.vars, role.name))
+  end
+  local site = { inventory = inventory, written = written_of }
+  function site.on_unknown(problem)
+    local cure = problem:find("; ", 1, true) and "" or "; pass its value in vars"
+    rendering.warnings["`default` or a test hides an unknown value: " .. problem .. cure] = true
+  end
+  function site.dict_of(name)
+    local other = chosen.find(name)
+    if not other then return nil end
+    local others = Variables.new(rendering, variables.keeps_order)
+    others.ordered = not variables.keeps_order and function()
+      local ordered = Variables.new(rendering, true)
+      hosts.attach(ordered, other)
+      return ordered
+    end or nil
+    return lookup.dict(others, hosts.attach(others, other))
+  end
+  local view = {
+    name = host.name, groups = host.groups, layers = layers, site = site, reads = { variables = {} },
+    address = function() return host.address end,
+    is_project = rawget(host, "project") ~= nil,
+    is_partial = host.encrypted ~= nil or role and (role.defaults.is_partial or role.vars.is_partial),
+    merges_dicts = (host.template_settings or {}).merges_dicts,
+  }
+  lookup.attach(variables, view)
+  return view
 end
 
 return hosts

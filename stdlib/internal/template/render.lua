@@ -3,52 +3,18 @@ local native = ...
 
 local Variables = native.internal("template/variables")
 local compile = native.internal("template/compile")
-local values = native.internal("template/values")
+local variables_of = native.internal("template/file_variables")
 
 ---@class template.Options
 ---@field file string?
+---@field path string?  the absolute path of the file, if it exists
+---@field destination string?
+---@field on_role fun(files: ensure.Source[])?  gets the files of the role that were read
 ---@field host string?
 ---@field expand boolean
 ---@field dict_order "sorted"|"written"|nil
 ---@field on_masked fun(text: string)?  if the result is a secret, gets the text with placeholders for the secrets
 ---@field on_failure fun(failure: table)?  gets an error of the template before it is raised
-
---- A resume has copies of the inventory's tables.
----@param one any
----@param other any
----@return boolean
-local function is_same(one, other)
-  if rawequal(one, other) or type(one) ~= "table" or type(other) ~= "table" then return rawequal(one, other) end
-  for key in next, other do
-    if type(rawget(one, key)) == "nil" then return false end
-  end
-  for key, value in next, one do
-    if not is_same(value, rawget(other, key)) then return false end
-  end
-  return true
-end
-
----@param vars table
----@param options template.Options
----@param rendering template.Rendering
----@param keeps_order boolean
----@return template.Variables
-local function variables_of(vars, options, rendering, keeps_order)
-  local variables, own = Variables.new(rendering, keeps_order), {}
-  values.put(variables.dict, "ansible_managed", "Ansible managed")
-  local host = options.host and native.internal("template/hosts").add(variables, options.host)
-  for name, value in native.globals.pairs(vars) do
-    -- A script may pass the host's own variables. Their references to secrets must stay resolved.
-    if not (host and is_same(rawget(host.vars, name), value)) then own[name] = value end
-  end
-  variables:drop_forms(own)
-  variables:put_all(variables.dict, own, "")
-  variables.source = vars
-  if host and not keeps_order then
-    variables.ordered = function() return variables_of(vars, options, rendering, true) end
-  end
-  return variables
-end
 
 ---@param text string
 ---@param vars table
@@ -57,7 +23,7 @@ end
 ---@return string
 local function render(text, vars, options, rendering)
   local run = compile.file(native.hidden("data").decoded(text, options.file or ""), rendering)
-  rendering.line = 1
+  rendering.line, rendering.warnings = 1, {}
   return run(variables_of(vars, options, rendering, options.dict_order == "written"):scope())
 end
 
@@ -76,7 +42,7 @@ local function variant(text, vars, options, first, setting)
   return ok and result or nil
 end
 
---- the checksums of templates
+--- the checksums of templates, and the texts of warnings
 ---@type table<string, true>
 local warned = {}
 
@@ -125,6 +91,12 @@ return function(text, vars, options)
   end
   local rendering = { line = 1, expands_all = options.expand, secrets = {} }
   local ok, result = pcall(render, text, vars or {}, options, rendering)
+  if rendering.role and options.on_role then options.on_role(rendering.role.files) end
+  for _, warning in ipairs(ok and native.internal("names").sorted(rendering.warnings) or {}) do
+    warning = (options.file or "a template") .. ": " .. warning
+    if not warned[warning] then native.warn(warning) end
+    warned[warning] = true
+  end
   if ok and rendering.has_spellings then result = spelled(text, vars or {}, options, result, rendering) end
   if ok and rendering.has_dicts then check_order(text, vars or {}, options, result, rendering) end
   -- A template may fail with a placeholder, for example where it parses the secret. Then there is no such text.

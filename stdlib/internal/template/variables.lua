@@ -14,6 +14,8 @@ local values = native.internal("template/values")
 ---@field expands_all boolean  templates are filled in all variables, not only in those of an inventory
 ---@field has_dicts boolean?  it has used a dict of the script with several entries
 ---@field secrets table<string, any>  of the inventory; reading one may run a command
+---@field warnings table<string, true>?  for a template file; they are shown if it renders
+---@field role template.Role?
 ---@field reverses_dicts boolean?
 ---@field has_spellings boolean?  it has used a boolean that Ansible reads as a text
 ---@field spells boolean?  such booleans are texts
@@ -22,6 +24,10 @@ local values = native.internal("template/values")
 ---@field rendering template.Rendering
 ---@field dict template.Dict
 ---@field source table?  the script's table
+---@field find (fun(name: string): any)?  for a name that `dict` lacks
+---@field on_undefined fun(name: string)?
+---@field of_scopes table?  their metatable
+---@field owner template.Variables?  of a converter
 ---@field floats table<string, true>  the paths of whole numbers that the inventory has as floats
 ---@field orders table<string, string[]>  the path of a dict -> that path, then its keys as the inventory has them
 ---@field spellings table<string, string>  the path of a boolean -> the text that Ansible reads
@@ -30,33 +36,42 @@ local values = native.internal("template/values")
 local Variables = {}
 Variables.__index = Variables
 
---- Replaces a password that an inventory has as plain text. A result with it would be stored in journals.
-Variables.PLAIN_PASSWORD = {}
+local Deferred, NO_FORMS, IN_PROGRESS = {}, {}, {}
+local SELF_REFERENCE = "the variable %s refers to itself; rename one of the two"
+
+--- A value that is computed when a template uses it.
+---@param read fun(path: string): any
+---@return table
+function Variables.deferred(read) return setmetatable({ read = read }, Deferred) end
+
+---@param value any
+---@return boolean
+function Variables.is_deferred(value) return getmetatable(value) == Deferred end
 
 ---@param rendering template.Rendering
 ---@param keeps_order boolean?
 ---@return template.Variables
 function Variables.new(rendering, keeps_order)
-  return setmetatable({ rendering = rendering, dict = values.dict(), floats = {}, orders = {}, spellings = {},
-    keeps_order = keeps_order }, Variables)
+  return setmetatable({ rendering = rendering, dict = values.dict(), floats = NO_FORMS, orders = NO_FORMS,
+    spellings = NO_FORMS, keeps_order = keeps_order }, Variables)
 end
 
---- Takes what an inventory knows about its values, and their Lua form does not show.
----@param host table  an InventoryHost
-function Variables:take_forms(host)
-  for _, path in ipairs(host.whole_floats or {}) do self.floats[path:gsub("%.__vault_value", "")] = true end
-  for _, order in ipairs(host.key_orders or {}) do self.orders[order[1]:gsub("%.__vault_value", "")] = order end
-  for name, text in pairs(host.spellings or {}) do self.spellings[name] = text end
-end
+local forms_by_path = setmetatable({}, { __mode = "k" })
 
---- Forgets the forms of the variables that a script overrides.
----@param overrides table
-function Variables:drop_forms(overrides)
-  for _, forms in ipairs { self.floats, self.orders, self.spellings } do
-    for path in pairs(forms) do
-      if type(overrides[path:match("^[^.]*")]) ~= "nil" then forms[path] = nil end
-    end
+--- A converter for the values of one source. It knows what their Lua form does not show, and has the same scope.
+---@param host table  an InventoryHost, or its fields whole_floats, key_orders and spellings
+---@param keeps_order boolean?  whatever the template's option says
+---@return template.Variables
+function Variables:with_forms(host, keeps_order)
+  local forms = forms_by_path[host]
+  if not forms then
+    forms = { floats = {}, orders = {}, spellings = host.spellings or NO_FORMS }
+    for _, path in ipairs(host.whole_floats or {}) do forms.floats[path:gsub("%.__vault_value", "")] = true end
+    for _, order in ipairs(host.key_orders or {}) do forms.orders[order[1]:gsub("%.__vault_value", "")] = order end
+    forms_by_path[host] = forms
   end
+  return setmetatable({ rendering = self.rendering, owner = self, floats = forms.floats, orders = forms.orders,
+    spellings = forms.spellings, keeps_order = keeps_order or self.keeps_order }, Variables)
 end
 
 --- True if two results differ at most in the case of True and False.
@@ -87,22 +102,31 @@ end
 
 ---@return template.Scope
 function Variables:scope()
-  return setmetatable({}, { __index = function(_, name)
+  self.of_scopes = self.of_scopes or { __index = function(_, name)
     local value = values.get(self.dict, name)
+    if value == IN_PROGRESS then values.fail("value", SELF_REFERENCE, name) end
+    if value == nil and self.find then
+      self.dict.entries[name] = IN_PROGRESS
+      value = self.find(name)
+      self.dict.entries[name] = value
+    end
     -- The table may inherit a variable, or raise the reason why an inventory has no value for it.
     if value == nil and self.source and type(self.source[name]) ~= "nil" then
       self:put(self.dict, name, name, function() return self.source[name] end)
       value = values.get(self.dict, name)
     end
     if value == nil and name == "lookup" then return self:lookup() end
+    if value == nil and self.on_undefined then self.on_undefined(name) end
     return value == nil and values.undefined(("the variable %s is undefined"):format(name)) or value
-  end })
+  end }
+  return setmetatable({}, self.of_scopes)
 end
 
 ---@param text string
 ---@param path string
 ---@return any
 function Variables:expanded(text, path)
+  if self.owner then return self.owner:expanded(text, path) end
   if type(self.ordered) == "function" then self.ordered = self.ordered() end
   local ok, result = pcall(function() return compile.variable(text)((self.ordered or self):scope()) end)
   if ok then return result end
@@ -120,7 +144,7 @@ end
 function Variables:put(dict, key, path, read)
   local is_running = false
   values.put(dict, key, function()
-    if is_running then values.fail("value", "the variable %s refers to itself; rename one of the two", path) end
+    if is_running then values.fail("value", SELF_REFERENCE, path) end
     is_running = true
     return self:converted(read(), path)
   end)
@@ -186,10 +210,7 @@ function Variables:converted(value, path)
     if self.spellings[path] then self.rendering.has_spellings = true end
     return self.rendering.spells and self.spellings[path] or value
   end
-  if rawequal(value, Variables.PLAIN_PASSWORD) then
-    values.fail("value", "%s is a plain-text password; encrypt it with ansible-vault, or use a reference such as"
-      .. " env:NAME", path)
-  end
+  if Variables.is_deferred(value) then return self:converted(value.read(path), path) end
   if kind == "table" then return self:collection(value, path) end
   if kind == "number" then
     local is_integer = value % 1 == 0 and math.abs(value) < 2 ^ 53 and not self.floats[path]

@@ -32,8 +32,9 @@ says_nothing
 show 'h.vars.ansible_become, h.vars.ansible_become_user, h.vars.ansible_become_password, h.password' -i ansible.cfg
 exits 0 "become settings; the site's password is not that of the login"
 prints $'true\tapp\tinput\tnil'
-show 'h.vars.password' -i ansible.cfg
-holds "the site's password in plain text cannot be read" grep -q 'inventory.plain_secret' "$TMPDIR/stderr"
+show 'type(h.vars.password)' -i ansible.cfg
+exits 0 "the site's password in plain text is a secret"
+prints userdata
 ANSIBLE_REMOTE_USER=other run eval -i ansible.cfg 'local h = require("ops.inventory").host("web2")
   print(h.user, h.via.name, h.via.user, h.vars.ansible_become_password)'
 exits 0 "the environment overrides the file, and each name of a variable overrides both"

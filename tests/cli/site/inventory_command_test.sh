@@ -231,6 +231,8 @@ run eval -i ansible.cfg 'print(require("ops.inventory").host("app1").vars.beside
 exits 0 "a template may use what is beside a plain-text password"
 prints 5432
 echo 'from_plain: "{{ database.password }}"' >>group_vars/all/vars.yml
-needs "but not the password" 'return inventory.host("app1").vars.from_plain' 'database.password is a plain-text password'
+run eval -i ansible.cfg 'print(type(require("ops.inventory").host("app1").vars.from_plain))'
+exits 0 "with the password it is a secret"
+prints userdata
 
 finish

@@ -34,7 +34,9 @@ return function(from, is_tree)
   end
   return function(target, name, given, goal)
     note_when_used(goal, function(own)
-      if file then sources.note(file, { path = own.path, host = target.name }) end
+      for _, used in ipairs { file, unpack(file and file.companions or {}) } do
+        sources.note(used, { path = own.path, host = target.name })
+      end
       -- The goal lives until the run ends, for its undo.
       file = nil
     end)

@@ -19,6 +19,7 @@ return function(target, from, path, options)
     native.globals.require("ops.template")
     local text = native.internal("template/render")(source.content(file), options.vars, { file = from, expand = false,
       host = target.kind == "Host" and target.name or nil, dict_order = options.dict_order,
+      path = file.path, destination = path, on_role = function(files) file.companions = files end,
       on_failure = native.is_plan() and function(failure)
         native.internal("plan/certain").of_template(failure, file.path, options.vars ~= nil)
       end or nil,

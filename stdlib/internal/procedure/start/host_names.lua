@@ -24,7 +24,7 @@ end
 local function check_listed(failed)
   if not native.chosen_inventory() then return end
   local names, listed = {}, {}
-  for i, host in ipairs(native.internal("inventory/chosen").hosts()) do
+  for i, host in ipairs(native.internal("inventory/chosen").packed()) do
     names[i], listed[host.name] = host.name, true
   end
   for _, result in ipairs(failed) do

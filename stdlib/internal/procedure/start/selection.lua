@@ -14,7 +14,7 @@ local function selected(flag, names)
     fail(flag .. ": " .. native.describe(text) .. " selects hosts of an inventory; give it with --inventory FILE")
   end
   local chosen, found = {}, {}
-  for _, host in ipairs(native.internal("inventory/chosen").hosts()) do chosen[host.name] = true end
+  for _, host in ipairs(native.internal("inventory/chosen").packed()) do chosen[host.name] = true end
   for _, name in ipairs(native.internal("inventory/chosen").whole():names(text)) do
     if chosen[name] then found[#found + 1] = name end
   end

@@ -18,7 +18,7 @@ local function item_names(history)
   add(native.stored_value(history.path, history.start.params or {}))
   for _, step in ipairs(history.steps) do add(text.append({}, step.own_parts, #step.own_parts - 1)) end
   for _, record in ipairs(history:records_of("target", "skippable", "skip")) do add(record.name or record.host) end
-  for _, host in ipairs(native.chosen_inventory() and native.internal("inventory/chosen").hosts() or {}) do
+  for _, host in ipairs(native.chosen_inventory() and native.internal("inventory/chosen").packed() or {}) do
     add(host.name)
   end
   return names
