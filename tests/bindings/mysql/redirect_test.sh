@@ -35,6 +35,7 @@ plans node1 "$change"
 reaches "the named server itself" 10.0.0.1
 plans web1 "$change"
 reaches "through a host without a database" 10.0.0.1
+mentions "leads to node1, and not to its own server. Queries and changes go there"
 
 site cluster alpha beta mysql_host=alpha.example.org
 plans beta "$change"
