@@ -119,7 +119,7 @@ local function difference(source, model, part)
   local view = { inventory = source.inventory, results = source.results, written = function(name)
     return name == part.name and written or source.written(name)
   end }
-  local evaluate = next(model.varying) and evaluation.several(view, part.name)
+  local evaluate = evaluation.several(view, part.name)
   for name, result in pairs(model.varying) do
     local value, problem, reads = evaluate(name, variables.mode_of(written, name))
     if is_free(name, value) and is_free(name, result.value) then

@@ -99,17 +99,17 @@ local function variables_of(vars, options, rendering, keeps_order)
   end
   variables:put_all(variables.dict, own, "")
   variables.source = vars
-  if role then
+  if view and role then
     rendering.role = role
     check_passed(variables, own, role, view.layers[2])
   end
   function variables.find(name)
     -- What `vars` inherits from a metatable overrides a role's default, too.
-    local may_inherit = role and getmetatable(vars) and view.layers[2].names[name] == nil
+    local may_inherit = view and role and getmetatable(vars) and view.layers[2].names[name] == nil
     if may_inherit and type(vars[name]) ~= "nil" then return nil end
     local value = view and lookup.find(view, name)
     if value == nil then value = about_file(variables, name, options, settings or {}, role) end
-    if role then check_role(rendering, view, role, name, value ~= nil) end
+    if view and role then check_role(rendering, view, role, name, value ~= nil) end
     return value
   end
   if host and not keeps_order then

@@ -113,6 +113,9 @@ local function read_own_file(site, call)
   if call.call == "local.temp" and (argv or {}).prefix == "opshost-download-" then
     return { result = disk.real[call.call](argv) }
   end
+  if call.call == "local.read" and argv[4] == "ops.template" then
+    return { result = codec.encode(disk.real[call.call](argv), describe.other) }
+  end
   local is_script = call.call == "local.read" and argv[4] == "ops.ensure"
   if not is_script and not functions.FILE_READS[call.call] then return nil end
   local path = disk.resolve(site.test.folder, is_script and argv[7] or arguments[1])

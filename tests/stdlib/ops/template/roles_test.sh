@@ -93,6 +93,25 @@ mentions 'api_token begins with "env:"'
 echo 'ansible_managed = {file} on {host} for {{{{ inventory_hostname }}}}, 100%%' >>ansible.cfg
 renders '{{ ansible_managed }}' "app.j2 on $(uname -n) for web1, 100%"
 
+printf %s '{{ login }} {{ ansible_managed }}' >roles/app/templates/app.j2
+cat >deploy.lua <<'END'
+local ensure, ssh = require "ops.ensure", require "ssh"
+return require("ops.procedure").define { summary = "Configure", api = 2, uses = { ssh = "change" }, run = function(ctx)
+  ensure.on(ctx, ssh.connect "web1"):template("roles/app/templates/app.j2", "/etc/app.conf")
+end }
+END
+cat >deploy_test.lua <<END
+local t = require "ops.test"
+t.test("renders", function(site)
+  local web = site:host("web1")
+  web.directories["/etc"] = true
+  site:run({ "deploy.lua" }, { inventory = "ansible.cfg" })
+  t.equal(web.files["/etc/app.conf"], "app app.j2 on $(uname -n) for web1, 100%")
+end)
+END
+run test deploy_test.lua
+exits 0 "an offline test needs no stub for the role and ansible_managed"
+
 sed -i /vault_identity_list/d ansible.cfg
 mkdir -p host_vars/web1
 echo 'rack: 1' >host_vars/web1/plain.yml
