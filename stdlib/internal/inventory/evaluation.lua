@@ -158,8 +158,8 @@ local function one(source, host, name, mode)
   return value, problem, reads
 end
 
---- Like `one`, for several variables of a host. Those without a secret or a problem share the set-up, which takes longer
---- than a usual template.
+--- Like `one`, for several variables of a host. Those without a secret or a problem share the set-up, which takes
+--- longer than a usual template.
 ---@param source inventory.Source
 ---@param host string
 ---@return fun(name: string, mode: inventory.Mode): any, string?, inventory.Reads  the reads of all of them

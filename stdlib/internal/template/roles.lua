@@ -3,6 +3,7 @@ local native = ...
 
 local ansible_templates = native.internal("inventory/ansible_templates")
 local files = native.internal("inventory/files")
+local machine = native.globals.require("local")
 local text = native.internal("front/text")
 local variable_files = native.internal("inventory/variable_files")
 local vault = native.internal("inventory/vault")
@@ -49,8 +50,10 @@ local function read(paths, settings, sources)
   local inventory = hidden.parse_all({ { text = "role", format = "ini" } }, "",
     { file = "", merges_dicts = settings.merges_dicts })
   for _, path in ipairs(paths) do
-    table.insert(sources, native.internal("ensure/content/source").open(path))
-    local content, is_vault = vault.open(native.globals.require("local").read_file(path), path)
+    local info, stored = machine.stat(path), machine.read_file(path)
+    table.insert(sources, { path = path, size = #stored, content = stored, sha256 = native.sha256(stored),
+      mode = info.mode, modified = info.modified })
+    local content, is_vault = vault.open(stored, path)
     hidden["Inventory:add_files"](inventory,
       { { kind = "group", name = "all", path = path, text = content, is_vault = is_vault } })
   end
