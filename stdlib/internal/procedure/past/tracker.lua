@@ -171,6 +171,7 @@ end
 --- If the new call has ended before it had any effect, an undo still needs the values of the last one.
 ---@param has_returned boolean
 function Tracker:end_run(has_returned)
+  if not self.is_in_run then return end
   local rewound = not has_returned and self.rewound
   if rewound then
     self:collect()
@@ -188,6 +189,7 @@ end
 ---@param has_lost_past boolean?  it starts afresh after a change that has taken effect
 ---@param was_stopped boolean?  the engine has stopped its last call. The option `retry` keeps the writes instead
 function Tracker:begin_run(has_lost_past, was_stopped)
+  if not self.roots.run then return end
   self:store()
   if self.restoration or was_stopped and self.made[1] then self:rewind(has_lost_past) end
   self.is_in_run = true
@@ -218,7 +220,9 @@ return function(path, roots, is_sensitive, fn)
   local lane, self = lanes.current(), new_tracker(path, roots, is_sensitive)
   local outer = lane.tracker
   local function finish(ok, ...)
-    local is_stored, failure = native.pcall(frames.shielded, self.store, self, true)
+    local is_stored, failure = true, nil
+    -- A failed check starts afresh, so "quiet since" of a wait must not outlive it. end_run has stored the rest.
+    if ok then is_stored, failure = native.pcall(frames.shielded, self.store, self, true) end
     lane.tracker = outer
     on_turn()
     if not ok then

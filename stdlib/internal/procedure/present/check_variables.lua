@@ -2,29 +2,40 @@
 -- fill a list a second time. If it now finds another name, such as that of the leader, the script has used the old one.
 local native = ...
 
+local frames = native.internal("procedure/frame")
 local script_state = native.internal("procedure/records/script_state")
 local source_text = native.internal("procedure/records/source_text")
+local text = native.internal("front/text")
 local variables = native.internal("procedure/past/variables")
 
 local MOST_VALUES = 20000
 
---- Call it when the script passes the check.
+--- Restores the variables of a recorded check. Call it when the script passes the check.
 ---@param path string  under which its variables are stored
----@param fn function  of the script
+---@param options { done: function, roots: { done: function }? }
 ---@param ask fun(): boolean, any
----@return fun(): boolean, any
-return function(path, fn, ask)
-  if native.is_plan() or not source_text.is_of_site(fn) then return ask end
-  local at_its_place = script_state.take_within({ fn }, 0, function(other) return other == fn end)
+---@return fun(): boolean, any  for each poll of the new check
+return function(path, options, ask)
+  local fn = (options.roots or options).done
+  local is_watched = not native.is_plan() and source_text.is_of_site(fn)
+  local own_view = is_watched and script_state.take_within({ fn }, 0, function(other) return other == fn end)
+  frames.restore_variables(path, options)
+  if not own_view then return ask end
+  own_view.tables = {}
+  local restored = script_state.writes(own_view)
   local sets_variables = native.recorded("mark", variables.mark_path(path)) ~= nil
-  at_its_place.tables = {}
+  --- What the earlier polls have written, such as the time since which a server is quiet.
+  local of_polls = {}
   return function()
-    local later = script_state.writes(at_its_place)
-    script_state.restore(at_its_place)
+    local later = script_state.writes(own_view)
+    script_state.restore(own_view)
     local before = sets_variables and script_state.take_within({ fn }, MOST_VALUES, source_text.is_of_site)
+    for _, write in ipairs(of_polls) do script_state.set(write.holder, write.key, write.new) end
     local ok, holds, seen = native.pcall(ask)
-    for _, write in ipairs(before and script_state.writes(before) or {}) do
-      if ok and holds and type(write.old) == "string" and type(write.key) == "string" then
+    of_polls = script_state.writes(before or own_view)
+    for _, write in ipairs(of_polls) do
+      local used = (text.find(restored, write.key, "key") or { new = write.old }).new
+      if ok and holds and type(used) == "string" and type(write.key) == "string" and write.new ~= used then
         holds, seen = false, ("it now gives `%s` another value"):format(write.key)
       end
       script_state.set(write.holder, write.key, write.old)

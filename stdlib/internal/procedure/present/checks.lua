@@ -100,6 +100,7 @@ local function add(check)
   if check.frame.block then table.insert(check.frame.block.checks, check) end
 end
 
+--- Like add_precondition, it also restores the variables that the check has set.
 ---@param step table
 ---@param record table  native.step_state
 function checks.add_wait(step, record)
@@ -109,7 +110,7 @@ function checks.add_wait(step, record)
     return holds and not has_other_name, has_other_name and "it has another value now" or seen
   end
   add { path = step.path, noun = "condition", passed = record.ended, frame = step.frame, timeout = step.options.timeout,
-    every = step.options.every, ask = as_then(step.path, (step.options.roots or step.options).done, ask) }
+    every = step.options.every, ask = as_then(step.path, step.options, ask) }
 end
 
 ---@param path string
@@ -118,7 +119,7 @@ end
 ---@param ask fun(): boolean, any
 function checks.add_precondition(path, record, fn, ask)
   add { path = path, noun = "precondition", passed = record.record, frame = frames.current(), timeout = 0, every = 0,
-    ask = as_then(path .. " (precondition)", fn, ask) }
+    ask = as_then(path .. " (precondition)", { done = fn }, ask) }
 end
 
 -- Checking again ------------------------------------------------------------------------------------------------------

@@ -98,13 +98,10 @@ function recorded.require(name, fn)
   if not is_in_step then frames.claim("require", path) end
   local function ask() return boolean_answer("the precondition", name, frames.reading(fn)) end
   local record = run.mode ~= "plan" and native.recorded("require", path)
-  if record then
-    frames.restore_variables(path .. " (precondition)", { done = fn })
-    if frames.rechecks(frame) then
-      native.internal("procedure/present/checks").add_precondition(path, record, fn, ask)
-    end
-    return
+  if record and frames.rechecks(frame) then
+    return native.internal("procedure/present/checks").add_precondition(path, record, fn, ask)
   end
+  if record then return frames.restore_variables(path .. " (precondition)", { done = fn }) end
   if run.mode ~= "plan" and replay.skips(path) then return end
   if planned.lists_changes() then
     planned.describe_check("precondition", path, name, frames.current())

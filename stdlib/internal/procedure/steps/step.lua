@@ -518,12 +518,13 @@ end
 
 -- For a step that an earlier process has finished.
 local function keep(step, record)
-  frames.restore_variables(step.path, step.options)
-  if record.state == "already" and run.mode == "run" and run.unused_secret then
-    run.unused_secret.note_skipped(step.path, step.options.run)
-  end
   if step.options.is_wait and record.state ~= "skipped" and frames.rechecks(step.frame) then
     present().add_wait(step, record)
+  else
+    frames.restore_variables(step.path, step.options)
+  end
+  if record.state == "already" and run.mode == "run" and run.unused_secret then
+    run.unused_secret.note_skipped(step.path, step.options.run)
   end
   return new_result(step.path, record.changed, record.seen, record.value)
 end
