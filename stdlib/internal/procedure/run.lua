@@ -1,47 +1,81 @@
--- Shared state of the current procedure; only one in a process.
---   mode      "run"; "settle": replay, then only clean-ups and undos; "plan"
---   resuming  the journal has records of an earlier process
---   options   from the command line: yes, in_doubt, reopened, in_try, answers, until, on_failure, skip_hosts,
---             skip_steps, ignore_later_runs, obstacles ("postpone" in the shard of an automatic rollback)
---   resume_plan  resume_plan.lua, if this process plans a resume; the mode is "run" then
---   rolls_back  this process was started to roll back, or to plan that
---   on_failure  the option, or else that field of the procedure
---   forbid_skips  that field of the procedure; targets  name -> true for the hosts in its parameters
---   changes   it may make changes, so it locks its hosts
---   undos     path -> the step with its `undo`
---   api       that field of the procedure
---   records_inputs  the run has begun with journal format 7; has_lanes: it has reached a frame with those rules
---   confirm_variables  the question about lost variables, if it is still to be asked. Clean-ups wait for it
---   unused_secret  unused_secret.lua, once the procedure has called ctx:secret
---   is_edited the operator has accepted edited files
---   dropped   dropped_steps.lua, if the script of the run has been edited
---   load_path_steps  returns ensure/resume/recorded_step.lua, which is in a higher layer
---   blocks    the ctx:during blocks that the procedure has reached (block.lua)
---   unleft    in `opshost cleanup`: the first error that has kept a block in effect
---   handlers  those that the procedure has reached (handler.lua)
---   procedure its absolute path, or its name for `require`
---   aborted   the stop with which a person ended the run at a failed step; its `failure` is that of the step
---   awaits_reopened  it has stopped at a finished step, for the answer of --reopened. That is no reason to roll back
---   follows_skip  a fan-out has ended without a host, so the script may act on its incomplete result
---   found     the error with all problems of ctx:found, for the end of the run
---   skipped_handlers  those that had nothing to do; skipped_verify  the path of such a step (earlier_run.lua)
---   is_unlocked  a new run or plan that may make changes, and locks no host
---   shardable the rules of a shardable procedure (shardable.lua); nil: it is none
---   shard     in a pod of a fleet: what its coordinator has assigned; given_secrets: what it has read, by reference
---   outdated  path -> the finished step whose source was edited since; has_sources: the journal has sources (inputs/)
---   rewritten path -> true for the steps whose source the run itself has changed since
---   accepts_edits  the operator has; confirm_edits: the question about them, if it is still to be asked
---   has_begun  this process has begun or continued a step
---   ready_steps  those that the procedure has reached, for the last comparison
---   compare  makes that comparison; the first ready step sets it
---   forget_model  ends the plan with which a rollback looks ahead; ensure/model.lua sets it
---   loop      the last outermost ctx:each or ctx:rolling, for the state of the hosts in ending/hosts.lua
---   id        of the run, once it has a journal; start: the fields of its first record, if this process has begun it
---   site      the table of site.lua; hooks: its field of that name
---   checkout  inputs/checkout.lua, if the run has moved to another checkout
---   fleet     the coordinator, if shards do the work (fleet/coordinator.lua)
+-- The state of the current procedure; a process has only one. docs/internals/engine.md draws its modes.
 local native = ...
 
+--- What the script is executed for. Only main.lua changes it.
+---@alias procedure.Mode
+---| "run"       makes changes, or plans those of a resume
+---| "settle"    replays the journal, to find the undos and to run the pending clean-ups
+---| "rollback"  calls the undos
+---| "plan"      lists the changes of a new run or of the undos
+
+--- The options of the command line that most files read; host/cli/run adds further ones.
+---@class procedure.Options: table<string, any>
+---@field answers table<string, string>?
+---@field skip_hosts string[]?
+---@field skip_steps string[]?
+---@field obstacles string?  "postpone" in the shard of an automatic rollback
+
+---@class procedure.Run
+---@field mode procedure.Mode
+---
+--- Fixed before the script starts:
+---@field resuming boolean  the journal has records of an earlier process
+---@field rolls_back boolean?  this process was started to roll back, or to plan that
+---@field options procedure.Options
+---@field id string?  once it has a journal
+---@field start table<string, any>?  its first record, if this process has begun the run
+---@field procedure string?  its absolute path, or its name for `require`
+---@field api integer
+---@field on_failure string?  the option, or else that field of the procedure
+---@field forbid_skips string?
+---@field targets table<string, true>  the hosts in its parameters
+---@field changes boolean?  it may make changes, so it locks its hosts
+---@field is_unlocked boolean?  a new run or plan that may make changes, and locks no host
+---@field records_inputs boolean?  the run has begun with journal format 7
+---@field is_edited boolean?  the operator has accepted edited Lua files
+---@field until_at number?  the time of --until
+---@field site table<string, any>  the table of site.lua
+---@field hooks table<string, function>  its field of that name
+---@field shard table<string, any>?  in a pod of a fleet: what its coordinator has assigned
+---@field given_secrets table<string, string>?  what that coordinator has read, by reference
+---
+--- What the script has reached:
+---@field claimed table<string, true>  by "KIND:PATH"
+---@field undos table<string, table>  the steps with an `undo`, by path
+---@field blocks procedure.Block[]
+---@field handlers table[]
+---@field skipped_handlers table[]  those that had nothing to do
+---@field skipped_verify string?  the path of a step with `verify` that had nothing to do
+---@field ready_steps table[]  for the last comparison
+---@field loop { path: string, names: string[], done: table<string, true>, are_hosts: boolean }?  the last outermost one
+---@field has_lanes boolean?  a frame with the rules of format 7
+---@field has_begun boolean?  this process has begun or continued a step
+---@field follows_skip boolean?  a fan-out has ended without a host, so the script may act on its incomplete result
+---
+--- Edited and lost inputs:
+---@field has_sources boolean?  the journal has the sources of steps (inputs/)
+---@field outdated table<string, table>  the finished steps whose source was edited since, by path
+---@field rewritten table<string, true>  the steps whose source the run itself has changed since
+---@field accepts_edits boolean?
+---@field confirm_edits fun()?  the question about them, if it is still to be asked
+---@field confirm_variables fun()?  the same for lost variables. Clean-ups wait for it
+---
+--- How it ends:
+---@field aborted table?  the stop with which a person or a question has ended it; its `failure` is the error to report
+---@field awaits_reopened boolean?  it has stopped to ask about a finished step. That is no reason to roll back
+---@field unleft table?  in `opshost cleanup`: the first error that has kept a block in effect
+---@field found table?  the error with all problems of ctx:found
+---
+--- Modules that only some runs load, and functions of higher layers:
+---@field resume_plan table?  plans/resume_plan.lua, if this process plans a resume
+---@field dropped table?  present/dropped_steps.lua, if the script has been edited
+---@field unused_secret table?  steps/unused_secret.lua, once the procedure has called ctx:secret
+---@field shardable table?  the rules of a shardable procedure
+---@field checkout table?  inputs/checkout.lua, if the run has moved to another checkout
+---@field fleet table?  fleet/coordinator.lua, if shards do the work
+---@field load_path_steps (fun(): table)?  returns ensure/resume/recorded_step.lua
+---@field compare fun(with_old_content: table?)?  makes the last comparison; the first ready step sets it
+---@field forget_model fun()?  ends the plan with which a rollback looks ahead
 local run = { mode = "run", resuming = false, options = {}, undos = {}, handlers = {}, claimed = {}, hooks = {},
   skipped_handlers = {}, site = {}, outdated = {}, rewritten = {}, ready_steps = {}, targets = {}, api = 1,
   blocks = {} }

@@ -102,7 +102,6 @@ local function run_one(frame, entry)
   native.append("end", { path = step, state = ok and "done" or "failed", error = problem })
   native.record("cleanup",
     { path = entry.path, group = frame.path, state = ok and "ran" or "failed", error = problem }, true)
-  if not ok then run.failed_cleanup = run.failed_cleanup or { path = entry.path, error = problem } end
 end
 
 -- A failed clean-up is owed, and the run continues, so the plan continues, too.
@@ -154,7 +153,7 @@ function cleanup.run_all(frame)
     local ok, failure = raw_pcall(run_one, frame, frame.cleanups[i])
     -- The journal itself failed: the remaining clean-ups are owed.
     if not ok then
-      run.failed_cleanup = run.failed_cleanup or { path = frame.cleanups[i].path, error = native.to_error(failure) }
+      native.warn(('the clean-up "%s" stays pending: %s'):format(frame.cleanups[i].path, tostring(failure)))
       break
     end
   end
