@@ -317,8 +317,10 @@ LINES["end"] = function(run, facts)
   local left = text.append(typed_lines(run, facts), not_restored_lines(run))
   if left[1] then text.append(text.append(lines, left), { named .. " is rolled back" .. exceptions(run, facts) }) end
   if run.owed[1] then
-    lines[#lines + 1] = ("%s is %s, but has the pending clean-up %s. Run it with: %s"):format(named, facts.ended_as,
-      quoted(text.map(run.owed, function(cleanup) return cleanup.path end)), command(run, "cleanup"))
+    local runnable = text.map(run.owed, function(one) return not ((one.error or {}).detail or {}).is_unreached end)
+    lines[#lines + 1] = ("%s is %s, but has the pending clean-up %s.%s"):format(named, facts.ended_as,
+      quoted(text.map(run.owed, function(cleanup) return cleanup.path end)),
+      runnable[1] and " Run it with: " .. command(run, "cleanup") or "")
     text.append(lines, owed_errors(run))
   elseif facts.unfinished and (facts.is_terminal or (next_commands.for_people(run)[1] or {}).is_answer) then
     -- After a clean-up the run itself may wait for a resume.

@@ -195,8 +195,9 @@ end
 ---@return boolean
 function footprint.is_same_procedure(start, other)
   local function in_checkout(one)
-    return type(one.checkout) == "string" and text.starts(one.procedure, one.checkout .. "/")
-      and one.procedure:sub(#one.checkout + 1) or one.procedure
+    local checkout = (one.setup or {}).checkout
+    return type(checkout) == "string" and text.starts(one.procedure, checkout .. "/")
+      and one.procedure:sub(#checkout + 1) or one.procedure
   end
   return start.procedure == other.procedure
     or start.summary == other.summary and in_checkout(start) == in_checkout(other)

@@ -33,10 +33,7 @@ local function quoted(list) return '"' .. table.concat(list, '", "') .. '"' end
 ---@param old history.Run
 ---@return boolean
 local function is_same_procedure(old)
-  local function identity(start)
-    return { procedure = start.procedure, summary = start.summary, checkout = (start.setup or {}).checkout }
-  end
-  return footprint.is_same_procedure(identity(old.start), identity(run.start or read(run.id).start))
+  return footprint.is_same_procedure(old.start, run.start or read(run.id).start)
 end
 
 --- Why the answer is impossible; nil: it is valid.

@@ -183,7 +183,7 @@ end
 --- verified. `cut_off`: nothing is known after the step's last change.
 function tracked.settle(step, cut_off, timeout)
   local acted, failed, api = false, nil, (native.step_state(step.path) or {}).api
-  if native.is_plan() then timeout = SHORT_WAIT end
+  if native.is_plan() or run.options.hand_over then timeout = SHORT_WAIT end
   timeout = timeout or api == 2 and not step.options.command_timeout and LONG_COMMAND or step.options.timeout
   tracked.note_step(step)
   tracked.unended[step.path] = nil
