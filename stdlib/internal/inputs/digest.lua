@@ -23,6 +23,7 @@ local function read_key()
   if not stored and native.real_path(file) then return false end
   local random = native.file_bytes("/proc/sys/kernel/random/uuid", 0, 36)
   local new = random and native.sha256(random) or false
+  if native.is_plan() then return new end
   return new and not native.put_state_file(file, new) and new
 end
 

@@ -53,7 +53,7 @@ touch fail-restart-a
 run run p.lua
 rm fail-*
 sed -i 's/"stamp = "/"time = "/' p.lua
-resumes_as_planned "a block that was left" 0 --edited
+resumes_as_planned "a block that was left" 0 --edited --reopened skip
 logged "out-a first-a second-a in-a out-a restart-a in-a out-b first-b second-b restart-b in-b"
 holds "the file has the edit" grep -qx 'time = 0' a/app.conf
 

@@ -188,4 +188,19 @@ exits 0 "the first run generates a password"
 run run p.lua
 exits 3 "a second one asks before it writes one that the account lacks"
 holds "the files agree" cmp account login
+echo "== a repeated step gets its clean-up again"
+procedure_2 'ctx:during("out", { on_failure = "leave", enter = function() sh "out" end, leave = function() sh "in" end }, function()
+  ctx:group("g", function()
+    ctx:cleanup("thaw", function() sh("thaw", { repeatable = true }) end)
+    ctx:step("freeze", function() sh("freeze", { repeatable = true }) end)
+  end)
+  ctx:require("ready", function() return not machine.exists("fail-ready") end)
+end)'
+touch fail-ready
+run run p.lua
+rm fail-ready
+run resume last
+exits 0 "the resume"
+logged "out freeze thaw in out freeze thaw in"
+
 finish

@@ -59,6 +59,12 @@ function cleanup.warn_of_undos(undos)
   end
 end
 
+local function add(frame, entry, is_new)
+  if is_new then native.record("cleanup", { path = entry.path, group = frame.path, state = "registered" }) end
+  frame.cleanups = frame.cleanups or {}
+  table.insert(frame.cleanups, entry)
+end
+
 function cleanup.register(name, fn, options)
   local frame = frames.current()
   local path = frames.path(name)
@@ -73,15 +79,25 @@ function cleanup.register(name, fn, options)
   -- It ran already. If its group or a `try` around it had ended, it is done. Otherwise the group continues now, and the
   -- clean-up is owed again.
   local has_ended = run.mode ~= "run" or frame.settled and not frame.settled.is_reopened
-  if state == "ran" and (has_ended or native.group_ended(frame.path)) then return end
+  local entry = { path = path, name = name, fn = fn, timeout = options.timeout, title = options.title,
+    no_return = frames.no_return() }
+  if state == "ran" and (has_ended or native.group_ended(frame.path) and not frame.has_repeated_step) then
+    frame.finished_cleanups = frame.finished_cleanups or {}
+    return table.insert(frame.finished_cleanups, entry)
+  end
   if state == nil and replay.skips(path) then return end
   if state then tracked.await_step("clean-up: " .. path) end
-  if run.mode ~= "plan" and (state == nil or state == "ran") then
-    native.record("cleanup", { path = path, group = frame.path, state = "registered" })
+  add(frame, entry, run.mode ~= "plan" and (state == nil or state == "ran"))
+end
+
+--- Call it before a finished step runs again. The clean-ups of the groups around it are then due again, too.
+---@param frame table?
+function cleanup.renew(frame)
+  while frame do
+    for _, entry in ipairs(frame.finished_cleanups or {}) do add(frame, entry, true) end
+    frame.finished_cleanups, frame.has_repeated_step = nil, true
+    frame = frame.parent
   end
-  frame.cleanups = frame.cleanups or {}
-  frame.cleanups[#frame.cleanups + 1] = { path = path, name = name, fn = fn, timeout = options.timeout,
-    title = options.title, no_return = frames.no_return() }
 end
 
 local function after_deadline(id, ok, failure)

@@ -558,6 +558,7 @@ function steps.without_hooks(name, options)
   end
   if record and record.ever_finished and step.frame.block and frames.rechecks(step.frame) then
     record = native.internal("procedure/present/outdated_step")(step, record)
+    if not record.finished then native.internal("procedure/steps/cleanup").renew(step.frame) end
   end
   -- The run had continued after this step before its repetition failed, so a replay has to continue, too.
   local is_passed = record and record.ever_finished and run.mode == "settle"
