@@ -1,5 +1,5 @@
 #pragma once
-// The states of a run, and the commands that each one allows. docs/reference/help/failures.md shows the same table.
+// The states of a run, and the commands that each one allows. `opshost help stopped-runs` shows the same table.
 #include <cstdint>
 #include <optional>
 #include <string>

@@ -20,9 +20,10 @@ export PATH=$TMPDIR/bin:$PATH
 
 # Prints the examples of a page, each with a NUL behind it. Code is indented and follows an empty line, unlike the
 # further lines of a list item. A line for the shell is an example by itself; other code is one up to the next prose.
+# A table, with its rule below the header, is none.
 split_examples() {
   awk '
-    function flush() { sub(/\n+$/, "", code); if (code != "") printf "%s%c", code, 0; code = "" }
+    function flush() { sub(/\n+$/, "", code); if (code != "" && code !~ /\n---+  ---/) printf "%s%c", code, 0; code = "" }
     /^$/ { may_be_code = 1; if (code != "") code = code "\n"; next }
     !may_be_code || !/^  / { may_be_code = 0; flush(); next }
     /^  (opshost|ssh|scp) / { flush(); for_shell = 1 }

@@ -193,9 +193,9 @@ failed_run() {
   exits 2 "a failed run"
   touch repaired
 }
-for fragment in 'fixed the cause' 'corrected a script' 'an address or login'; do
+for place in 'failures:fixed the cause' 'failures:corrected a script' 'stopped-runs:an address or login'; do
   failed_run
-  run_line failures "$fragment"
+  run_line "${place%:*}" "${place#*:}"
   holds "  finishes it" test -e second
 done
 failed_run
@@ -203,21 +203,21 @@ EXIT=10 run_line plan 'plan --resume'
 run_line plan 'last --as-planned'
 holds "  finishes it" test -e second
 failed_run
-run_line_on_terminal failures --on-failure
+run_line_on_terminal stopped-runs --on-failure
 failed_run
-EXIT=10 run_line failures 'opshost plan'
+EXIT=10 run_line stopped-runs 'opshost plan'
 run_line failures $'RUN --rollback\n'
 holds "  undoes it" test ! -e first
 failed_run
-EXIT=3 run_line failures 'finish the other hosts'  # web4 is half changed
-EXIT=7 run_line failures 'restore the other hosts'
-EXIT=7 run_line failures --skip-step
-run_line failures 'what was skipped'
+EXIT=3 run_line stopped-runs 'finish the other hosts'  # web4 is half changed
+EXIT=7 run_line stopped-runs 'restore the other hosts'
+EXIT=7 run_line stopped-runs --skip-step
+run_line stopped-runs 'what was skipped'
 holds "  finishes the rollback" test ! -e first
 failed_run
-run_line failures 'opshost cleanup'
-run_line failures 'opshost abandon'
-not_run failures 'hosts locked' "it is a table"
+run_line stopped-runs 'opshost cleanup'
+run_line stopped-runs 'opshost abandon'
+not_run stopped-runs 'hosts locked' "it is a table"
 not_run one-liners 'opshost triage' "its result depends on this machine; tests/project/try_test.sh runs it"
 not_run resuming 'a difference' "it is a table"
 not_run resuming skip-rest "it is a table"
