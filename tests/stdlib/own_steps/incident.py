@@ -52,7 +52,7 @@ class Operator:
             self.procedure = self.procedure.with_files()
         self.printed = 0
         self.wants_rollback = incident.point.phase == "rollback"
-        self.offered = set()  # the answers to --in-doubt that would have been true
+        self.offered = set()  # the answers about a change in doubt that would have been true
 
     async def opshost(self, words):
         result = await self.site.opshost(words, self.timeout)
@@ -91,13 +91,13 @@ class Operator:
         if is_obstructed(result):
             return self.answer_obstacles(result)
         lines = re.findall(r"^(?: +|To answer \w+: +)opshost (.* --.*)$", result.text.replace(" --json", ""), re.M)
-        printed = {words[-1]: words for words in map(shlex.split, lines)}
+        printed = {words[-1].rpartition("=")[2]: words for words in map(shlex.split, reversed(lines))}
         check(printed, "stuck", "the question has no command that answers it")
         words = shlex.split(lines[0])
-        if words[-2] == "--in-doubt":
-            return None if result.unreachable else printed[self.answer_doubt(set(printed))]
-        if words[-2] == "--reopened":
+        if "(reopened)@" in words[-1]:
             return printed["skip"]  # No clean-up of these procedures takes an unrepeatable change back.
+        if re.search(r"@\d+=", words[-1]):
+            return None if result.unreachable else printed[self.answer_doubt(set(printed))]
         if self.do_task(result):
             self.printed -= 1
         else:
@@ -208,7 +208,7 @@ def transcript(log):
 
 
 async def play(folder, incident):
-    """Returns the Violation or None, the log, and the answers to --in-doubt that were possible."""
+    """Returns the Violation or None, the log, and the answers about a change in doubt that were possible."""
     for timeout in TIMEOUTS:
         site = Site(folder, incident.point, FAULTS[incident.fault], bool(incident.meanwhile))
         operator = Operator(site, incident, timeout)

@@ -24,6 +24,8 @@ RULES = {
 }
 # The other kinds of events end a command.
 OWN_METHOD = ("opshost", "fault", "meanwhile", "begin", "exit")
+# What precedes an answer about a change in doubt.
+ANSWER = r"(--in-doubt[= ]|(?<!reopened\))@\d+=)"
 
 
 class Violation(Exception):
@@ -62,9 +64,9 @@ class Oracle:
     def opshost(self, event):
         self.line = event.command
         self.has_skipped |= "--skip-host" in self.line
-        if re.search("--in-doubt[= ]skip", self.line):
+        if re.search(ANSWER + "skip", self.line):
             self.failed.discard(self.faulty)
-        if re.search("--in-doubt[= ]restart", self.line):
+        if re.search(ANSWER + "restart", self.line):
             host, faulty = self.faulty
             self.made -= {(host, command) for command in self.procedure.function_of(faulty)}
 
@@ -83,7 +85,7 @@ class Oracle:
         check(host not in self.running or is_given_up, "beside", f"{what} beside `{self.running.get(host)}`")
         if not change.repeatable:
             check((host, command) not in self.made, "twice", what)
-            is_asked = re.search("--in-doubt[= ](retry|continue|restart)", self.line)
+            is_asked = re.search(ANSWER + "(retry|continue|restart)", self.line)
             check((host, command) not in self.failed or is_asked, "twice", f"{what} had failed")
         check(change.needs <= event.state, "state", f"{what} without {sorted(change.needs - event.state)}")
         check(not (change.clears & OUT and event.state & BROKEN), "broken", f"{host} is {sorted(event.state & BROKEN)}")

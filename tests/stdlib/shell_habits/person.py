@@ -45,7 +45,7 @@ class Operator:
         # Following the new reads would drop work that the hosts show to be unfinished.
         if not words & offered & {"resend", "skip"}:
             words.add("continue")
-        return words | {"yes"}
+        return words | {"yes", "again"}
 
     def wanted(self, offers):
         for action, is_wanted in (("rollback", self.wants_rollback), ("cleanup", self.wants_cleanup)):
