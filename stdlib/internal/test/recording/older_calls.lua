@@ -51,6 +51,9 @@ older_calls.READS = {
 
   { file = "everyday/internal/key_layout.lua", mark = "script_name", '^set %-%- ${SSH_CONNECTION%-}; echo "uid ',
     "^user=$1 connection=$2 PATH=" },
+  { file = "everyday/internal/compose_layout.lua", mark = "script_name", "^format=$2; listed=$%(docker ps " },
+  { file = "everyday/internal/haproxy_socket.lua", mark = "script_name", '^echo "show table" | socat %-t 30 ',
+    '^pid=$%(echo "show info" | socat %-t 30 ' },
 
   { file = "hotdb/internal/environment.lua", mark = "script_name", '^cat "/proc/$1/environ" && printf ' },
   { file = "hotdb/internal/replicas.lua", mark = "position_check", sender = "file", "^SHOW MASTER STATUS$",

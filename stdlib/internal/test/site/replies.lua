@@ -243,6 +243,10 @@ find = function(site, call, before)
   if call.call == "zk.ask" and call.args[2] == "mntr" then
     return { error = { code = "zk.word_refused", message = "the test has no answer for this check" } }
   end
+  -- Or that everyday.helm reads the workloads of a release.
+  if call.at:find("everyday/internal/helm_workloads.lua", 1, true) then
+    return { error = { code = "k8s.forbidden", message = "the test has no answer for this check" } }
+  end
   if is_added_triage_command(call) then return evaluate(site, call, { stdout = "end\n" }, "the default answer") end
   -- Triage skips a container or a pod that is gone.
   if call.at:find("^scripts/triage/internal/%l+/containers%.lua") then
