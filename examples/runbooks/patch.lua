@@ -14,11 +14,13 @@ local function connect(name) return ssh.connect { host = name, as_user = "root" 
 return procedure.define {
   summary = "Patch and reboot a pool of servers", api = 2,
   params = {
-    hosts = param.hosts { doc = "the servers; HAProxy and the label `instance` must have the same names" },
+    hosts = param.hosts { doc = "the servers, named as in HAProxy; the label `instance` has the name or the address" },
     balancer = param.hosts { doc = "the hosts of HAProxy" },
     alertmanager = param.string { doc = "the URL of Alertmanager" },
     serial = param.integer { default = 1, doc = "how many servers are patched at a time" },
     reboot = param.boolean { default = true, doc = "reboot each server after its upgrade" },
+    open_sessions = param.choice { choices = { "fail", "continue" }, default = "fail",
+      doc = "what to do if sessions, such as event streams, are still open after 5 minutes" },
   },
   uses = { ssh = "change", http = "destroy" },
   run = function(ctx, p)
@@ -29,12 +31,14 @@ return procedure.define {
       local is_due = #packages.pending(ctx, host) > 0 or p.reboot and packages.needs_reboot(ctx, host)
       if is_due then table.insert(outdated, name) end
     end
-    haproxy.check(ctx, balancers, { servers = outdated, serial = p.serial })
+    haproxy.check(ctx, balancers, { servers = outdated, serial = p.serial, whole_host = true })
 
     ctx:rolling(outdated, { serial = p.serial }, function(name)
       local host = connect(name)
-      alertmanager.silenced(ctx, p.alertmanager, { instance = name, comment = "patching" }, function()
-        haproxy.drained(ctx, balancers, { server = name }, function()
+      local silence = { instance = name, address_of = host, comment = "patching" }
+      local drain = { server = name, whole_host = true, open_sessions = p.open_sessions }
+      alertmanager.silenced(ctx, p.alertmanager, silence, function()
+        haproxy.drained(ctx, balancers, drain, function()
           packages.upgraded(ctx, host)
           if p.reboot then ensure.on(ctx, host):rebooted() end
         end)

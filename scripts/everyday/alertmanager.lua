@@ -1,5 +1,6 @@
 -- Silence alerts in Prometheus Alertmanager while steps run.
 local data, http = require "data", require "http"
+local hosts = require "everyday.internal.hosts"
 local library, param = require "ops.library", require("ops.procedure").param
 
 local alertmanager = {}
@@ -27,9 +28,14 @@ end
 ---@return table[]  sorted by name
 local function matchers_of(options)
   local matchers, selects = {}, false
-  if options.instance then
-    matchers[1] = { name = "instance", value = options.instance:gsub("[][\\.+*?()|{}^$]", "\\%0") .. "(:[0-9]+)?",
-      isRegex = true }
+  local instances = { options.instance }
+  local address = options.address_of and hosts.address(options.address_of)
+  if address and address ~= options.instance then table.insert(instances, address) end
+  for i, instance in ipairs(instances) do
+    instances[i] = instance:gsub("[][\\.+*?()|{}^$]", "\\%0") .. "(:[0-9]+)?"
+  end
+  if instances[1] then
+    matchers[1] = { name = "instance", value = table.concat(instances, "|"), isRegex = true }
     selects = options.instance ~= ""
   end
   for name, value in pairs(options.labels or {}) do
@@ -77,6 +83,7 @@ Create a silence, run the body, and expire the silence, also after a failure. `u
 - Other silences are not changed.]],
   options = {
     instance = param.string { optional = true, doc = "matches the label `instance`, with any port or none" },
+    address_of = { type = "any", optional = true, doc = "an SSH connection; `instance` may also be its address" },
     labels = { type = "table<string, string>", optional = true, doc = "labels that an alert must have, with values" },
     duration = param.duration { default = "2h", doc = "when it ends by itself" },
     comment = param.string { default = "maintenance", doc = "the reason, for the people on call" },

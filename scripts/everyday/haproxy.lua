@@ -1,67 +1,30 @@
 -- Drain a server in HAProxy while steps run, and return it to the load balancer when it is healthy.
-local library, ops, param = require "ops.library", require "ops", require("ops.procedure").param
+local library, param = require "ops.library", require("ops.procedure").param
 local hosts, socket = require "everyday.internal.hosts", require "everyday.internal.haproxy_socket"
+local layout, states = require "everyday.internal.haproxy_layout", require "everyday.internal.haproxy_states"
+local find, label = layout.find, layout.label
 
 local haproxy = {}
 
 local BACKEND = param.string { optional = true, doc = "the backend; default: every backend that has the server" }
-local SOCKET = param.string { default = "/run/haproxy/admin.sock", doc = "a `stats socket` with `level admin`" }
+local SOCKET = param.string { default = "/run/haproxy/admin.sock",
+  doc = "a `stats socket` with `level admin`: a path, or HOST:PORT" }
+local WHOLE_HOST = param.boolean { default = false,
+  doc = "true, for a reboot: drain every entry with the server's address, on any port. Not with `backend`" }
 
 --- The servers that this process drains. Hosts of one batch all read the pool before the first of them is drained.
 ---@type table<string, boolean?>
 local claimed = {}
 
----@param balancer any
----@param server everyday.HaproxyServer
----@return string
-local function label(balancer, server)
-  return ("%s/%s on %s"):format(server.backend, server.name, hosts.name(balancer))
-end
+--- The servers that the operator lets go, although no active server takes over.
+---@type table<string, boolean?>
+local accepted = {}
 
 ---@param balancer any  a handle, or a list of them
 ---@return any[]
 local function list_of(balancer)
   if type(balancer) ~= "table" or getmetatable(balancer) then return { balancer } end
   return balancer[1] and balancer or error("haproxy: the list of balancers is empty", 0)
-end
-
---- The servers whose field has this value. Raises if there is none.
----@param servers everyday.HaproxyServer[]
----@param field "backend"|"name"
----@param value string
----@param missing string  the start of the error
----@return everyday.HaproxyServer[]
-local function having(servers, field, value, missing)
-  local found, known, is_known = {}, {}, {}
-  for _, server in ipairs(servers) do
-    if server[field] == value then found[#found + 1] = server end
-    if not is_known[server[field]] then known[#known + 1], is_known[server[field]] = server[field], true end
-  end
-  if found[1] then return found end
-  error(("%s %q; it has: %s"):format(missing, value, known[1] and table.concat(known, ", ") or "none"), 0)
-end
-
---- A server's entries in one backend or in all, and all servers that were searched.
----@param balancer any
----@param path string
----@param backend string?
----@param name string
----@return everyday.HaproxyServer[] found
----@return everyday.HaproxyServer[] pool
-local function find(balancer, path, backend, name)
-  local pool, where = socket.servers(balancer, path), "HAProxy on " .. hosts.name(balancer)
-  if backend then
-    pool = having(pool, "backend", backend, where .. " has no backend")
-    where = ("the backend %s of %s"):format(backend, where)
-  end
-  local found = having(pool, "name", name, where .. " has no server")
-  for _, server in ipairs(found) do
-    if server.address ~= found[1].address then
-      error(("%s has the server %s at %s in %s, and at %s in %s; give the option `backend`"):format(where, name,
-        found[1].address, found[1].backend, server.address, server.backend), 0)
-    end
-  end
-  return found, pool
 end
 
 --- Refuses if no healthy server would take over the traffic. A backup server often has only an error page.
@@ -71,12 +34,12 @@ end
 ---@param pool everyday.HaproxyServer[]
 ---@param leaving table<string, boolean?>  by label
 local function refuse_last(ctx, balancer, server, pool, leaving)
-  if not server.has_traffic then return end
+  if not server.has_traffic or accepted[label(balancer, server)] then return end
   local others = {}
   for _, other in ipairs(pool) do
     if other.backend == server.backend and other ~= server then
-      local obstacle = not other.is_healthy and other.status or other.is_out and "DRAIN"
-        or not other.has_traffic and "at weight 0" or leaving[label(balancer, other)] and "in the same batch"
+      local obstacle = not other.is_healthy and other.status or leaving[label(balancer, other)] and "in the same batch"
+        or other.is_out and "DRAIN" or not other.has_traffic and "at weight 0"
         or other.is_backup and not server.is_backup and "a backup"
       if not obstacle then return end
       others[#others + 1] = other.name .. " is " .. obstacle
@@ -85,6 +48,21 @@ local function refuse_last(ctx, balancer, server, pool, leaving)
   local seen = others[1] and table.concat(others, ", ") or "the only one"
   ctx:refuse(("cannot drain %s, because it is the last healthy server (%s); return another server to the pool, or use"
     .. " smaller batches"):format(label(balancer, server), seen))
+end
+
+--- With the default, neither --yes nor a run without a terminal causes an outage.
+---@param ctx any
+---@param server string  its label
+local function ask_about_last(ctx, server)
+  if accepted[server] then return end
+  local name = "last server " .. server
+  local answer = ctx:choose(name, { choices = { "drain", "stop" }, default = "stop",
+    text = server .. " is the only active server. Its requests will go to a backup server, or fail. Drain it?" })
+  if answer == "stop" then
+    ctx:refuse(("cannot drain %s, because it is the last healthy server, apart from backups; to accept that, answer"
+      .. " the question %q with drain"):format(server, name))
+  end
+  accepted[server] = true
 end
 
 ---@param balancer any
@@ -112,19 +90,35 @@ haproxy.check = library.fn {
 Check that `haproxy.drained` can drain each of these servers: the socket works, HAProxy knows and checks the server, and
 another server is healthy. Call it before the first change, so that a wrong name does not stop the run halfway.]],
   options = { backend = BACKEND, socket = SOCKET, servers = { type = "string[]", doc = "their names in HAProxy" },
+    whole_host = WHOLE_HOST,
     canary = param.string { optional = true, doc = "one of them that must get traffic, because you will judge by it" },
     serial = param.integer { default = 1, doc = "how many of them are drained at a time, as in ctx:rolling" } },
   example = [[haproxy.check(ctx, balancer, { backend = "web", servers = { "web1", "web2" } })]],
   run = function(ctx, balancers, options)
-    ctx:require("HAProxy can drain each server" .. (options.backend and " of " .. options.backend or ""), function()
+    local of_backend = options.backend and " of " .. options.backend or ""
+    local alone = ctx:fact("last servers" .. of_backend, function()
+      local labels = {}
+      for _, balancer in ipairs(list_of(balancers)) do
+        for _, name in ipairs(options.servers) do
+          local found, pool = layout.to_drain(balancer, options, name)
+          for _, server in ipairs(found) do
+            local is_last = server.has_traffic and layout.is_alone(server, pool, options.whole_host)
+            if is_last then table.insert(labels, label(balancer, server)) end
+          end
+        end
+      end
+      return labels
+    end, { if_unrecorded = {} })
+    for _, server in ipairs(alone) do ask_about_last(ctx, server) end
+    ctx:require("HAProxy can drain each server" .. of_backend, function()
       for _, balancer in ipairs(list_of(balancers)) do
         local batch = {}
         for i, name in ipairs(options.servers) do
           if (i - 1) % options.serial == 0 then batch = {} end
-          local found, pool = find(balancer, options.socket, options.backend, name)
+          local found, pool = layout.to_drain(balancer, options, name)
           for _, server in ipairs(found) do
-            refuse_unchecked(balancer, server)
-            if name == options.canary then refuse_idle(ctx, balancer, server) end
+            if server.name == name then refuse_unchecked(balancer, server) end
+            if server.name == name and name == options.canary then refuse_idle(ctx, balancer, server) end
             refuse_last(ctx, balancer, server, pool, batch)
             batch[label(balancer, server)] = true
           end
@@ -135,10 +129,30 @@ another server is healthy. Call it before the first change, so that a wrong name
   end,
 }
 
+haproxy.requests = library.fn {
+  name = "haproxy.requests", arguments = { "balancer", "options" },
+  doc = "Count the requests that a server has got since HAProxy's last reload, without health checks. In TCP mode,"
+    .. " count its connections.",
+  options = { backend = BACKEND, socket = SOCKET, server = param.string { doc = "its name in HAProxy" } },
+  example = [[print(haproxy.requests(balancer, { backend = "web", server = "web1" }))]],
+  run = function(balancers, options)
+    local count = 0
+    for _, balancer in ipairs(list_of(balancers)) do
+      local found = find(balancer, options.socket, options.backend, options.server)
+      for _, server in ipairs(found) do count = count + server.requests end
+    end
+    return count
+  end,
+}
+
 --- One backend of one balancer.
 ---@class everyday.HaproxyEntry
 ---@field balancer any
 ---@field name string  of its block
+---@field needs_maint boolean?  a drain would not keep all clients away
+---@field was_down boolean?
+---@field may_stay_down boolean?
+---@field state_before string?
 ---@field read fun(): everyday.HaproxyServer, everyday.HaproxyServer[]
 
 ---@param ctx any
@@ -152,14 +166,37 @@ local function entries_of(ctx, balancers, options)
     local backends = { options.backend }
     backends = backends[1] and backends or ctx:fact("backends of " .. options.server .. on, function()
       local names = {}
-      for i, server in ipairs((find(balancer, options.socket, nil, options.server))) do names[i] = server.backend end
+      for i, server in ipairs((layout.to_drain(balancer, options, options.server))) do
+        names[i] = server.name == options.server and server.backend or server.backend .. "/" .. server.name
+      end
       return names
     end)
-    for _, backend in ipairs(backends) do
-      entries[#entries + 1] = { balancer = balancer, name = "drained from " .. backend .. on, read = function()
-        local found, pool = find(balancer, options.socket, backend, options.server)
+    for i, key in ipairs(backends) do
+      local backend, alias = key:match("^(.-)/(.*)$")
+      local entry = { balancer = balancer, name = "drained from " .. key:gsub("/", " as ") .. on }
+      function entry.read()
+        local found, pool = find(balancer, options.socket, backend or key, alias or options.server)
         return found[1], pool
-      end }
+      end
+      local seen = ctx:fact(entry.name .. " (layout)", function()
+        local server, pool = entry.read()
+        return {
+          needs_maint = options.maint or server.is_sticky or socket.has_stick_table(balancer, options.socket),
+          state = server.state,
+          was_down = server.status:find("^DOWN") ~= nil,
+          last = server.has_traffic and layout.is_alone(server, pool, options.whole_host) and label(balancer, server),
+          staying = i == 1 and layout.staying(balancer, options),
+        }
+      end, { if_unrecorded = {} })
+      for _, other in ipairs(seen.staying or {}) do
+        ctx:log(("warning: %s has the address of %s, and still gets requests. To drain it too, give `whole_host` and no"
+          .. " `backend`"):format(other, options.server))
+      end
+      if seen.last then ask_about_last(ctx, seen.last) end
+      entry.needs_maint, entry.state_before = seen.needs_maint, seen.state
+      -- Under another name, it may be a service that has nothing to do with the body.
+      entry.was_down, entry.may_stay_down = seen.was_down, options.may_stay_down or alias ~= nil
+      table.insert(entries, entry)
     end
   end
   return entries
@@ -167,13 +204,13 @@ end
 
 --- A condition that holds if `problem` returns nothing for each entry.
 ---@param entries everyday.HaproxyEntry[]
----@param problem fun(server: everyday.HaproxyServer): string|false
+---@param problem fun(server: everyday.HaproxyServer, entry: everyday.HaproxyEntry): string|false
 ---@return fun(): boolean, string?
 local function none_has(entries, problem)
   return function()
     for _, entry in ipairs(entries) do
       local server = entry.read()
-      local seen = problem(server)
+      local seen = problem(server, entry)
       if seen then return false, label(entry.balancer, server) .. " " .. seen end
     end
     return true, nil
@@ -184,17 +221,12 @@ end
 ---@return string|false
 local function sessions(server) return server.sessions > 0 and ("has %d open sessions"):format(server.sessions) end
 
---- HAProxy does not check a server in maintenance, and `leave` does not return it.
 ---@param server everyday.HaproxyServer
+---@param entry everyday.HaproxyEntry
 ---@return string|false
-local function failed_check(server)
-  return not server.is_healthy and not server.in_maintenance and ("is %s (%s)"):format(server.status, server.check)
-end
-
----@param server everyday.HaproxyServer
----@return string|false
-local function lost_drain(server)
-  return not server.is_out and "is no longer drained, perhaps after a reload of HAProxy; a resume drains it again"
+local function lost_drain(server, entry)
+  local is_out = server.in_maintenance or server.is_out and not entry.needs_maint
+  return not is_out and "is no longer drained, perhaps after a reload of HAProxy; a resume drains it again"
 end
 
 ---@param ctx any
@@ -203,30 +235,40 @@ end
 ---@param options table
 ---@return table  DuringOptions
 local function drain(ctx, entries, entry, options)
+  local function make_ready()
+    local server = entry.read()
+    local stays = server.state == "maint" and not (ctx.planning and entry.needs_maint)
+    if not stays then socket.set(ctx, entry.balancer, options.socket, server, "state ready") end
+    claimed[label(entry.balancer, server)] = nil
+  end
+  local function leave_maint(state_before, s)
+    states.end_maint(ctx, entry, options, s.attempt)
+    if state_before ~= "drain" then make_ready() end
+  end
   return {
     repeatable = true, timeout = options.timeout,
-    active = function() return entry.read().is_out end,
+    active = function()
+      local state = entry.read().state
+      return state == "maint" or state == "drain" and not entry.needs_maint
+    end,
     enter = function()
       -- All entries, so that a refusal leaves none of them drained.
       for _, each in ipairs(entries) do
         local server, pool = each.read()
-        refuse_unchecked(each.balancer, server)
+        if server.name == options.server then refuse_unchecked(each.balancer, server) end
         refuse_last(ctx, each.balancer, server, pool, claimed)
       end
       local server, pool = entry.read()
       refuse_last(ctx, entry.balancer, server, pool, claimed)
       claimed[label(entry.balancer, server)] = not ctx.planning
-      socket.set(ctx, entry.balancer, options.socket, server, "state drain")
-      -- A resume and a rollback call `enter` again, but do not repeat a finished ctx:wait.
-      if ctx.planning then return end
-      ops.wait_until(none_has({ entry }, sessions), { timeout = options.drain_timeout, what = "no open sessions" })
+      -- A fact, because an `enter` that is repeated after a crash finds its own drain.
+      local before = entry.needs_maint and ctx:fact("state before", function() return server.state end) or nil
+      states.take_out(ctx, entry, server, options)
+      return before
     end,
-    verify = none_has(entries, failed_check),
-    leave = function()
-      local server = entry.read()
-      if not server.in_maintenance then socket.set(ctx, entry.balancer, options.socket, server, "state ready") end
-      claimed[label(entry.balancer, server)] = nil
-    end,
+    find_value = entry.needs_maint and function() return entry.state_before end or nil,
+    verify = none_has(entries, states.failed_check),
+    leave = entry.needs_maint and leave_maint or make_ready,
   }
 end
 
@@ -238,14 +280,24 @@ health check passes. After a failure it stays drained; `opshost help blocks` has
 socat, or a list of such hosts. The procedure needs `uses = { ssh = "change" }`.
 
 - The last healthy server of a backend is refused. Backup servers, and servers that this run is draining, do not count.
+  If the backend has no other active server at all, you are asked; `--yes` does not answer that.
   Two runs that drain at the same moment do not see each other.
+- Without `backend`, entries with the same address and another name are drained too. A warning names those that stay.
 - A server that somebody else has drained or put into maintenance stays so.
 - If the body has changed something, the server is marked as down, so that only health checks after the change count.
 - A reload of HAProxy ends a drain, unless HAProxy loads a `server-state-file`. The run then stops before its next
   change, and a resume drains the server again.
-- HAProxy still sends clients with a persistence cookie or a stick table entry to a drained server while it is up.]],
+- Clients with a cookie or a stick table entry still reach a drained server. So the body runs in the state `maint` if
+  the server has a cookie, has got such requests, or HAProxy has a stick table. A second `maint`, which a colleague sets
+  meanwhile, cannot be detected.]],
   options = {
     backend = BACKEND, socket = SOCKET, server = param.string { doc = "its name in HAProxy" },
+    whole_host = WHOLE_HOST,
+    maint = param.boolean { default = false, doc = "true: always use the state `maint`, as `use-server` rules need" },
+    may_stay_down = param.boolean { default = false,
+      doc = "true: skip the health check where it was down before, as a replica is in the backend for the primary" },
+    open_sessions = param.choice { choices = { "fail", "continue" }, default = "fail",
+      doc = "what to do after `drain_timeout`; continue: for event streams and WebSockets" },
     drain_timeout = param.duration { default = "5m", doc = "how long its sessions may take to end" },
     timeout = param.duration { default = "2m", doc = "how long it may take to become healthy after the body" },
   },
@@ -260,7 +312,7 @@ end)]],
     local check_again = { repeatable = true, impact = "none", run = function()
       for _, entry in ipairs(entries) do
         local server = entry.read()
-        if server.check ~= "" and not server.in_maintenance then
+        if server.check ~= "" and not server.in_maintenance and not entry.needs_maint then
           socket.set(ctx, entry.balancer, options.socket, server, "health down")
         end
       end
@@ -270,7 +322,8 @@ end)]],
       if entries[i] then
         return ctx:during(entries[i].name, drain(ctx, entries, entries[i], options), function() within(i + 1) end)
       end
-      ctx:wait("no open sessions", none_has(entries, sessions), { timeout = options.drain_timeout })
+      local awaited = options.open_sessions == "fail" and entries or {}
+      ctx:wait("no open sessions", none_has(awaited, sessions), { timeout = options.drain_timeout })
       -- A plan has not drained the server, and must not report the drain as lost.
       ctx:guard(options.server .. " is drained", none_has(ctx.planning and {} or entries, lost_drain), function()
         ctx:handler("restart the health check", check_again, function() result = body() end)

@@ -20,4 +20,12 @@ function hosts.name(target)
   return name:match("^host %S+ %((.*)%)$") or (name:gsub("^host ", ""))
 end
 
+---@param host any  an SSH connection
+---@return string  without a port; an IPv6 address has brackets
+function hosts.address(host)
+  local address = tostring(host):match("^<host ([^%s>]+)") or error(tostring(host) .. " is not an SSH connection", 0)
+  address = address:gsub("^.*@", "")
+  return address:match("^%b[]") or address:find(":.*:") and "[" .. address .. "]" or address:match("^[^:]*")
+end
+
 return hosts

@@ -35,3 +35,47 @@ for _, verb in ipairs { "resume", "rollback" } do
     t.equal(states(), "ready ready")
   end)
 end
+
+-- web1 has a cookie, and is api1 in a second backend.
+local function sticky_shop(site, state)
+  local backends = haproxy(site:host "lb1", { backends = { web = { "web1", "web2" }, api = { "api1", "api2" } } })
+  local web1, api1 = backends.web.web1, backends.api.api1
+  web1.cookie, web1.state, web1.address, api1.address = "a", state, "10.0.0.1", "10.0.0.1"
+  local function states() return web1.state .. " " .. api1.state end
+  site:at("http"):allow("post", "http://web1/restart", function()
+    t.equal(states(), "maint drain")
+    return { status = 200 }
+  end)
+  return states, web1
+end
+local STICKY = { MAINTAIN[1], balancers = "lb1" }
+
+for verb, state in pairs { resume = "ready", rollback = "drain" } do
+  t.crash_test(("a %s returns a sticky server to the state %s"):format(verb, state), function(site)
+    local states = sticky_shop(site, state)
+    site:run(STICKY)
+    site[verb](site)
+    t.equal(states(), state .. " ready")
+  end)
+end
+
+t.test("a colleague's maint of a broken sticky server stays", function(site)
+  local states, web1 = sticky_shop(site, "ready")
+  web1.healthy = false
+  site:run(STICKY, { fails = "wait.timeout" })
+  web1.state = "maint"
+  site:resume()
+  t.equal(states(), "maint ready")
+end)
+
+t.test("a rollback repairs a broken sticky server", function(site)
+  local states, web1 = sticky_shop(site, "ready")
+  site:at("http"):allow("post", "http://web1/restart", function()
+    t.equal(states(), "maint drain")
+    web1.healthy = not web1.healthy
+    return { status = 200 }
+  end)
+  site:run(STICKY, { fails = "wait.timeout" })
+  site:rollback()
+  t.equal({ states(), web1.healthy }, { "ready ready", true })
+end)

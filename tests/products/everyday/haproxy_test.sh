@@ -59,7 +59,7 @@ return procedure.define {
   run = function(ctx, p)
     ctx:rolling(require("ops.text").fields(p.servers), { serial = 2 }, function(name)
       haproxy.drained(ctx, machine, { server = name, backend = p.backend, socket = os.getenv "PWD" .. "/" .. p.socket,
-        timeout = p.work:find "^rm" and "1s" or "30s", drain_timeout = "1s" }, function()
+        timeout = p.work:find "^rm" and "1s" or "30s", drain_timeout = "1s", may_stay_down = true }, function()
         ctx:step("work", function() machine.run(ops.shell(p.work)) end)
       end)
     end)
@@ -85,6 +85,11 @@ exits 0 "a server in two backends, of which a colleague has drained one"
 same "the drained servers meanwhile" "web/a api/a" "$(awk '$7 == 8 { print $2 "/" $4 }' during | xargs)"
 same "the drained servers" api/a "$(out)"
 admin "set server api/a state ready" >/dev/null
+
+drain --servers down
+exits 0 "a server that was down before"
+drain --servers off
+exits 0 "a server in maintenance"
 
 drain --backend web --servers "a b"
 exits 5 "a batch with both healthy servers"
