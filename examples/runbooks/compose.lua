@@ -5,7 +5,7 @@ local compose, mysql, ssh = require "everyday.compose", require "mysql", require
 local ensure, procedure = require "ops.ensure", require "ops.procedure"
 local param = procedure.param
 
-local PROJECT, ENV, SERVICE, SCHEMA = "/srv/shop", "/srv/shop/.env", "web", "shop"
+local PROJECT, ENV, SERVICE, IMAGE, SCHEMA = "/srv/shop", "/srv/shop/.env", "web", "shop", "shop"
 
 return procedure.define {
   summary = "Release the Compose application", api = 2,
@@ -14,8 +14,9 @@ return procedure.define {
     database = param.host { doc = "the MySQL primary" },
     tag = param.string { doc = "the tag of the new image; the Compose file reads it as ${TAG}" },
     backups = param.string { doc = "a directory for dumps: on this machine, or on the database's `via` host" },
+    url = param.string { optional = true, doc = "a page as users reach it; it must answer after a rollback too" },
   },
-  uses = { ssh = "change", mysql = "destroy" },
+  uses = { ssh = "change", mysql = "destroy", http = "observe" },
   run = function(ctx, p)
     local host, db = ssh.connect { host = p.host, as_user = "root" }, mysql.connect(p.database)
     local function dump(label)
@@ -39,7 +40,8 @@ return procedure.define {
           mysql.restore(db, backup.value, { replace = true })  -- also drops the migration's new tables
         end })
     end
-    compose.up(ctx, host, PROJECT, { stop = { SERVICE }, while_stopped = migrate }, function()
+    local options = { image = IMAGE .. ":" .. p.tag, url = p.url, stop = { SERVICE }, while_stopped = migrate }
+    compose.up(ctx, host, PROJECT, options, function()
       ensure.on(ctx, host):setting(ENV, "TAG", p.tag)
     end)
   end,

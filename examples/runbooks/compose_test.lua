@@ -9,7 +9,10 @@ local function shop(site)
   local host, db, dumps = site:host "app1", { schema = 1 }, {}
   host.files["/srv/shop/.env"] = "TAG=1\n"
   local app = require "everyday.testing.compose"(host, { directory = "/srv/shop", services = { web = "shop:${TAG}" } })
-  app.on_start = function(_, web) web.health = web.image == "shop:3" and "unhealthy" or "healthy" end
+  app.on_start = function(_, web)
+    web.health = web.image == "shop:3" and "unhealthy" or "healthy"
+    web.has_served = true
+  end
   local function change_schema(schema)
     t.equal(app.containers.web.state, "exited")
     db.schema = schema
@@ -44,7 +47,8 @@ end)
 t.test("a bad release is rolled back, and the corrected one works", function(site)
   local state = shop(site)
   site:run(release "3", { fails = "procedure.failed" })
-  site:rollback()
+  site:rollback { yes = true, fails = "answer.needed" }
+  site:rollback { answers = { [WRITES] = "discard" } }
   t.equal(state(), "shop:1 running, schema 1")
   site:run(release "4")
   t.equal(state(), "shop:4 running, schema 2")

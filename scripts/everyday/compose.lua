@@ -1,15 +1,17 @@
 -- Release a Docker Compose project, wait for its health, and return to the old images in a rollback.
-local data, library, list, ops = require "data", require "ops.library", require "ops.list", require "ops"
+local http, library, list, ops = require "http", require "ops.library", require "ops.list", require "ops"
 local keys, param = require("ops.table").keys, require("ops.procedure").param
 local open = require "everyday.internal.compose_project"
+local read_layout, rollback = require "everyday.internal.compose_layout", require "everyday.internal.compose_rollback"
 
 local compose = {}
 
-local UP = { "up", "--detach", "--no-build", "--pull", "never" }
+local PROJECT = param.string { optional = true, doc = "the project's name; default: that of its containers" }
+local FILES = { type = "string[]", optional = true, doc = "the Compose files; default: those of its containers" }
 
---- Runs Compose with its own configuration, and with $1 as a further YAML document that overrides it.
-local WITH_OVERRIDE = [[config=$(docker compose config) && override=$1 && shift &&
-printf '%s\n---\n%s\n' "$config" "$override" | docker compose --file - "$@"]]
+--- The layouts of the enclosing calls, by host and directory. Inside them, the services may be stopped.
+---@type table<string, everyday.ComposeLayout?>
+local enclosing = {}
 
 ---@param ... string[]
 ---@return string[]
@@ -20,9 +22,25 @@ local function joined(...)
 end
 
 ---@param project everyday.ComposeProject
----@param ... string[]
-local function send(project, ...)
-  project.host:run(joined({ "docker", "compose" }, ...), { cwd = project.directory, repeatable = true })
+---@param options table
+---@return everyday.ComposeLayout?
+local function enclosing_layout(project, options)
+  return not (options.project or options.files) and enclosing[tostring(project.host) .. project.directory] or nil
+end
+
+--- Runs `body` with the layout that the project had before the first change.
+---@param project everyday.ComposeProject
+---@param fact string
+---@param options table
+---@param body function
+local function with_layout(project, fact, options, body)
+  local key = tostring(project.host) .. project.directory
+  local outer = enclosing[key]
+  project.layout = enclosing_layout(project, options)
+    or project.ctx:fact(fact, function() return read_layout(project, options) end, { if_unrecorded = {} })
+  enclosing[key] = project.layout
+  body()
+  enclosing[key] = outer
 end
 
 local function nothing() end
@@ -76,7 +94,7 @@ local function pull(project, options)
   ctx:step("pull", { repeatable = true, timeout = "30m",
     title = "pull the images of " .. table.concat(wanted.services, ", "),
     run = function()
-      send(project, { "pull", "--quiet", "--" }, wanted.services)
+      project:send({ "pull", "--quiet", "--" }, wanted.services)
       local services = ctx.planning and {} or project:services()
       for _, name in ipairs(keys(services)) do
         if not project:image_id(services[name].image) then
@@ -91,55 +109,56 @@ local function pull(project, options)
     end })
 end
 
---- Starts the services that ran before, each with its old image.
----@param project everyday.ComposeProject
----@param before table<string, table>
----@param timeout number
-local function restore(project, before, timeout)
-  local running, pinned, healthy = {}, {}, {}
-  local services = next(before) and project:services() or {}
-  for _, name in ipairs(keys(before)) do
-    local old = before[name]
-    if old.state == "running" and services[name] then
-      table.insert(running, name)
-      healthy[name] = old.health ~= "unhealthy" or nil
-      if project:image_id(services[name].image) ~= old.image_id then pinned[name] = { image = old.image_id } end
-    end
-  end
-  if not running[1] then return end
-  local command = next(pinned) and { "sh", "-c", WITH_OVERRIDE, "compose", data.to_json { services = pinned } }
-    or { "docker", "compose" }
-  project.host:run(joined(command, UP, { "--no-deps", "--" }, running), { cwd = project.directory, repeatable = true })
-  project:await_health(timeout, healthy)
-end
-
 --- Stops the services, and keeps them stopped for the steps of `body` and for their undos.
 ---@param project everyday.ComposeProject
 ---@param services string[]
 ---@param body function?
-local function stop(project, services, body)
+---@param confirm function  asks before a rollback discards writes
+local function stop(project, services, body, confirm)
   local ctx, names = project.ctx, table.concat(services, ", ")
-  local function send_stop() send(project, { "stop", "--" }, services) end
+  local function send_stop() project:send({ "stop", "--" }, services) end
   local function any_runs() return next(running_of(project, services)) ~= nil end
   -- `restore` starts them again, once the old files are back. A rollback calls it for an unfinished step only if the
   -- step's undo has sent a change.
   ctx:step("stop", { run = send_stop, undo = send_stop, title = "stop " .. names,
     impact = names .. ": down until the new containers are healthy" })
   if not body then return end
-  ctx:handler("stopped", { run = nothing, running = any_runs, stop = send_stop }, function()
+  -- Somebody may have started them after a failed migration.
+  local function stop_again()
+    confirm()
+    send_stop()
+  end
+  ctx:handler("stopped", { run = nothing, running = any_runs, stop = stop_again }, function()
     ctx:guard("stopped: " .. names, function() return not any_runs() end, body)
   end)
 end
 
---- Asks while the new release still serves. Without a default, --yes is no answer.
+--- The services to stop: those of `stop`, and with `image` the others that run and get it, such as workers.
 ---@param project everyday.ComposeProject
-local function confirm_undo(project)
-  local answer = project.ctx:choose("later writes", { choices = { "discard", "stop" },
-    text = ("The new release in %s has been serving. The rollback also undoes the steps before its start, such as a "
-      .. "migration. Restoring a backup discards all later writes. Discard them, or stop?"):format(project.directory) })
-  if answer == "stop" then
-    project.ctx:refuse("the new release keeps running; to keep its data, release the old image in a new run")
+---@param before table<string, table>
+---@param options table
+---@return string[]
+local function services_to_stop(project, before, options)
+  if not options.image then return options.stop end
+  local services = project:services()
+  local function has_image(name) return services[name].image == options.image end
+  local main = options.stop[1] and options.stop or keys(services)
+  if not list.filter(main, has_image)[1] then
+    local seen = list.map(main, function(name) return name .. " has " .. services[name].image end)
+    project.ctx:refuse(("the files of %s do not ask for the image %s: %s. Check which variable their `image` reads")
+      :format(project.directory, options.image, table.concat(seen, ", ")))
   end
+  return joined(options.stop, list.filter(keys(services), function(name)
+    return has_image(name) and (before[name] or {}).state == "running" and not list.contains(options.stop, name)
+  end))
+end
+
+---@param url string
+---@return boolean
+---@return string
+local function answers(url)
+  local is_up, seen = http.answers(url)
+  return is_up, tostring(seen) .. (is_up and "" or "; a proxy may need a restart to find the new containers")
 end
 
 ---@param project everyday.ComposeProject
@@ -154,10 +173,17 @@ local function release(project, before, options)
     for name in pairs(ctx.planning and options.pull == "always" and project:services() or {}) do
       changes[name], new_images[name] = changes[name] or "recreate if the pull finds a newer image", true
     end
-    return { changes = changes, has_new_image = #list.filter(options.stop, function(it) return new_images[it] end) > 0 }
+    local has_new_image = #list.filter(options.stop, function(it) return new_images[it] end) > 0
+    return { changes = changes, has_new_image = has_new_image, stop = services_to_stop(project, before, options) }
   end)
+  local stopped, is_confirmed = todo.stop or options.stop, false
+  local function confirm(has_served)
+    if is_confirmed or not (has_served or rollback.may_have_served(project, before, stopped)) then return end
+    rollback.confirm(project)
+    is_confirmed = true
+  end
   if todo.has_new_image then
-    stop(project, options.stop, options.while_stopped)
+    stop(project, stopped, options.while_stopped, confirm)
   elseif options.while_stopped then
     ctx:log(("compose.up skips `while_stopped` in %s, because there is no new image for %s. For steps that run"
       .. " every time, use compose.stopped"):format(project.directory, table.concat(options.stop, ", ")))
@@ -176,7 +202,7 @@ local function release(project, before, options)
       return true, "current and healthy", true
     end,
     run = function()
-      local _, failure = ops.try(function() send(project, UP) end, { "ssh.exit" })
+      local _, failure = ops.try(function() project:send(rollback.UP, project:selection()) end, { "ssh.exit" })
       -- Compose reports a failed dependency without its log.
       if not failure or select(3, project:problem()) then project:await_health(options.timeout) end
       if failure then error(failure, 0) end
@@ -184,12 +210,14 @@ local function release(project, before, options)
     end,
     -- The old files may not have the new services, so this cannot wait for `restore`.
     undo = function(has_served)
-      if has_served and todo.has_new_image and options.while_stopped then confirm_undo(project) end
+      if todo.has_new_image and options.while_stopped then confirm(has_served) end
       local new = list.filter(changed, function(name) return not before[name] end)
       local replaced = list.filter(changed, function(name) return before[name] end)
-      if new[1] then send(project, { "rm", "--stop", "--force", "--" }, new) end
-      if replaced[1] then send(project, { "stop", "--" }, replaced) end
+      if new[1] then project:send({ "rm", "--stop", "--force", "--" }, new) end
+      if replaced[1] then project:send({ "stop", "--" }, replaced) end
     end })
+  if not options.url then return end
+  ctx:wait("the URL answers", function() return answers(options.url) end, { timeout = options.timeout })
 end
 
 compose.up = library.fn {
@@ -201,14 +229,21 @@ container without a health check has to run for 5 seconds. Nothing is sent if al
 
 A rollback stops the changed services, undoes `while_stopped` and `body`, and starts the services with their old images,
 even if a tag has moved. So do not prune images while you may need a rollback. It removes the containers of new
-services. It restores no volumes, and no file that was changed outside of `body`. If the release became healthy after
+services. It restores no volumes, and no file that was changed outside of `body`. If the services were started after
 `while_stopped`, the rollback first asks whether later writes may be discarded; `--yes` does not answer that.
 
 - `host` is an SSH connection with Compose 2.24 or newer. `uses` needs ssh = "change".
+- The project keeps the name, files, env files, profiles and `--scale` with which its containers were started.
 - The plan lists the old and new images. It includes what ready steps would write directly in `directory`.
 - Nothing is built, and the containers of services that the files no longer have keep running.
+- A service that had exited with code 0 is started, and may exit again. In `one_shot`, it causes no `up` by itself.
 - Compose repeats one-shot services with every `up`, also in a resume. Use `compose.run` for a migration.]],
   options = {
+    project = PROJECT, files = FILES,
+    image = param.string { optional = true,
+      doc = "the image that the files must ask for after `body`. `stop` then includes all services that get it" },
+    url = param.string { optional = true,
+      doc = 'must answer at the end, and after a rollback if it did before. `uses` needs http = "observe"' },
     pull = param.choice { choices = { "missing", "always" }, default = "missing",
       doc = "always: every run pulls, for tags that move, such as latest" },
     stop = param.strings { default = {}, doc = "services to stop after the pull, if one of them gets a new image" },
@@ -228,25 +263,61 @@ end)]],
     if options.while_stopped and not options.stop[1] then ctx:fail("compose.up: `while_stopped` needs `stop`") end
     ctx:group("compose " .. project.directory, function()
       ctx:require("Docker Compose 2.24 or newer is installed", function() return project:has_compose() end)
-      local before = ctx:fact("containers before", function()
-        local found = {}
-        for _, it in ipairs(project:containers()) do
-          if it.state == "running" or not found[it.service] then
-            found[it.service] = { image_id = it.image_id, state = it.state, health = it.health }
-          end
+      with_layout(project, "layout", options, function()
+        local before = ctx:fact("containers before", function() return rollback.snapshot(project) end)
+        for name, old in pairs(before) do
+          local has_ended = old.state == "exited" and old.exit_code == 0 and not list.contains(options.stop, name)
+          project.ended[name] = has_ended and old.started or nil
         end
-        return found
-      end)
-      -- Only the undo of a handler comes after those of the files.
-      ctx:handler("containers", { run = nothing, timeout = options.timeout,
-        undo = function() restore(project, before, options.timeout) end,
-      }, function()
-        if body then body() end
-        release(project, before, options)
+        local has_answered = options.url
+          and ctx:fact("the URL before", function() return (answers(options.url)) end, { if_unrecorded = false })
+        -- Only the undo of a handler comes after those of the files.
+        ctx:handler("containers", { run = nothing, timeout = options.timeout,
+          undo = function() rollback.restore(project, before, options.timeout) end,
+          verify_undo = has_answered and function() return answers(options.url) end or nil,
+        }, function()
+          if body then body() end
+          release(project, before, options)
+        end)
       end)
     end)
   end,
 }
+
+--- Keeps the services stopped during `body`.
+---@param project everyday.ComposeProject
+---@param options table
+---@param body function
+local function hold(project, options, body)
+  local ctx, services = project.ctx, options.services
+  -- A fact, because an `enter` that is repeated after a crash finds them stopped.
+  local before = ctx:fact("running in " .. project.directory, function()
+    local has_compose, seen = project:has_compose()
+    if not has_compose then ctx:fail(seen) end
+    check_names(project, project:services(), services)
+    return running_of(project, services)
+  end)
+  local function start(names) if names[1] then project:send({ "start", "--" }, names) end end
+  local function await_health() if next(before) then project:await_health(options.timeout, before) end end
+  local block = { on_failure = options.on_failure, repeatable = true,
+    active = function() return next(running_of(project, services)) == nil end,
+    enter = function()
+      local running = running_of(project, services)
+      for name in pairs(before) do running[name] = true end
+      project:send({ "stop", "--" }, services)
+      return keys(running)
+    end,
+    leave = function(names) start(names or keys(before)) end }
+  -- The wait is not in `leave`: a rollback repeats a failed `leave` before the undos that would repair the service.
+  ctx:handler("healthy in " .. project.directory, { run = await_health, timeout = options.timeout, impact = "none",
+    -- The block does not start services that had crashed before the rollback entered it.
+    undo = function()
+      local running = running_of(project, services)
+      start(list.filter(keys(before), function(name) return running[name] == nil end))
+      await_health()
+    end,
+  }, function() ctx:during("stopped in " .. project.directory, block, body) end)
+end
 
 compose.stopped = library.fn {
   name = "compose.stopped", arguments = { "ctx", "host", "directory", "options", "body" },
@@ -257,6 +328,7 @@ stopped before stays stopped. The block waits for the health of each service, un
 A rollback stops the services again for the undos of `body`. `opshost help blocks` has the rules after a failure.
 If `body` changes the project's files, put the block into the body of `compose.up`, which applies them.]],
   options = {
+    project = PROJECT, files = FILES,
     services = param.strings { doc = "the services to stop" },
     on_failure = param.choice { choices = { "stay", "leave" }, default = "stay",
       doc = "if `body` fails. stay: they stay stopped, for a restore; leave: they start, for a backup" },
@@ -269,33 +341,7 @@ end)]],
   run = function(ctx, host, directory, options, body)
     local project, services = open(ctx, host, directory), options.services
     if not services[1] then ctx:fail("compose.stopped: `services` is empty; name the services to stop") end
-    -- A fact, because an `enter` that is repeated after a crash finds them stopped.
-    local before = ctx:fact("running in " .. project.directory, function()
-      local has_compose, seen = project:has_compose()
-      if not has_compose then ctx:fail(seen) end
-      check_names(project, project:services(), services)
-      return running_of(project, services)
-    end)
-    local function start(names) if names[1] then send(project, { "start", "--" }, names) end end
-    local function await_health() if next(before) then project:await_health(options.timeout, before) end end
-    local block = { on_failure = options.on_failure, repeatable = true,
-      active = function() return next(running_of(project, services)) == nil end,
-      enter = function()
-        local running = running_of(project, services)
-        for name in pairs(before) do running[name] = true end
-        send(project, { "stop", "--" }, services)
-        return keys(running)
-      end,
-      leave = function(names) start(names or keys(before)) end }
-    -- The wait is not in `leave`: a rollback repeats a failed `leave` before the undos that would repair the service.
-    ctx:handler("healthy in " .. project.directory, { run = await_health, timeout = options.timeout, impact = "none",
-      -- The block does not start services that had crashed before the rollback entered it.
-      undo = function()
-        local running = running_of(project, services)
-        start(list.filter(keys(before), function(name) return running[name] == nil end))
-        await_health()
-      end,
-    }, function() ctx:during("stopped in " .. project.directory, block, body) end)
+    with_layout(project, "layout of " .. project.directory, options, function() hold(project, options, body) end)
   end,
 }
 
@@ -307,6 +353,7 @@ After a crash, a resume fetches the command's result. After a failure, a resume 
 
 A rollback removes the container if it still runs, and calls `undo`. Without `undo`, the command's changes remain.]],
   options = {
+    project = PROJECT, files = FILES,
     service = param.string { doc = "the service whose image and settings it gets" },
     command = { type = "string[]", doc = "the program and its arguments" },
     undo = { type = "function", optional = true, doc = "reverts the command, also one that stopped halfway" },
@@ -316,12 +363,14 @@ A rollback removes the container if it still runs, and calls `undo`. Without `un
   example = [[compose.run(ctx, host, "/srv/shop", "migrate", { service = "web", command = { "/app/migrate" } })]],
   run = function(ctx, host, directory, name, options)
     local project = open(ctx, host, directory)
+    local layout = enclosing_layout(project, options)
     -- The container can outlive a timeout. With a fixed name, Docker refuses a second one beside it.
     local container = ("opshost%s-%s"):format(project.directory, name):gsub("[^%w_.-]", "-")
     return ctx:step(name, { timeout = options.timeout, irreversible = options.irreversible,
       title = ("%s: run %s in a container of %s"):format(name, table.concat(options.command, " "), options.service),
       run = function()
-        host:run(joined({ "docker", "compose", "run", "--rm", "--no-deps", "-T", "--name", container, "--" },
+        project.layout = layout or ctx:fact("layout", function() return read_layout(project, options) end)
+        host:run(project:command({ "run", "--rm", "--no-deps", "-T", "--name", container, "--" },
           { options.service }, options.command), { cwd = project.directory, timeout = options.timeout })
       end,
       undo = options.undo and function()

@@ -7,6 +7,8 @@ local keys = require("ops.table").keys
 ---@field host any
 ---@field directory string
 ---@field one_shot string[]
+---@field layout everyday.ComposeLayout
+---@field ended table<string, string>  the start times of the services that had exited with code 0 before the run
 local Project = {}
 Project.__index = Project
 
@@ -23,11 +25,51 @@ done
 for path in "$1"/* "$1"/.[!.]*; do [ ! -e "$path" ] || [ -e "${path##*/}" ] || ln -s "$path" .; done
 printf '%s\n' "$copy"; docker compose config --format json]]
 
+local DRY_RUN = { "--dry-run", "--progress", "plain", "create", "--no-build", "--pull", "missing" }
+
+---@param layout everyday.ComposeLayout
+---@return everyday.ComposeProject
+function Project:with(layout) return setmetatable({ layout = layout }, { __index = self }) end
+
+---@param ... string[]
+---@return string[]
+function Project:command(...)
+  local argv = { "docker", "compose", unpack(self.layout.flags or {}) }
+  for _, part in ipairs { ... } do
+    for _, word in ipairs(part) do table.insert(argv, word) end
+  end
+  return argv
+end
+
+--- Adds the project's flags to each `docker compose` of a shell script.
+---@param script string
+---@return string
+function Project:script(script)
+  local function quoted(word) return " '" .. word:gsub("'", [['\'']]) .. "'" end
+  local flags = self.layout.flags or {}
+  local profiles = list.filter(flags, function(flag) return flag:find("^%-%-profile=") end)
+  return (script:gsub("docker compose( %S+)", function(following)
+    -- A configuration from stdin has the name and the files in it.
+    local needed = following == " --file" and profiles or flags
+    return "docker compose" .. table.concat(list.map(needed, quoted)) .. following
+  end))
+end
+
 ---@param args string[]
 ---@param accept "any"?
 ---@return table  CommandResult
 function Project:read(args, accept)
-  return self.host:read({ "docker", "compose", unpack(args) }, { cwd = self.directory, accept = accept })
+  return self.host:read(self:command(args), { cwd = self.directory, accept = accept })
+end
+
+---@param ... string[]
+function Project:send(...) self.host:run(self:command(...), { cwd = self.directory, repeatable = true }) end
+
+---@return string[]  the containers that `up` would recreate
+function Project:outdated()
+  local dry, names = self:read(DRY_RUN, "any"), {}
+  for name in (dry.stdout .. dry.stderr):gmatch("(%S+) +Recreate%f[%W]") do names[name] = true end
+  return keys(names)
 end
 
 ---@return boolean
@@ -44,10 +86,28 @@ end
 --- Compose names the image of a service that has only `build` after the project.
 ---@param text string  the output of `config`
 ---@return table<string, table>
-local function parse_services(text)
-  local config = data.from_json(text)
-  for name, service in pairs(config.services) do service.image = service.image or config.name .. "-" .. name end
+function Project:parse_services(text)
+  local config, enabled = data.from_json(text), self.layout.enabled
+  for name, service in pairs(config.services) do
+    service.image = service.image or config.name .. "-" .. name
+    service.count = service.scale or (service.deploy or {}).replicas
+    service.kept_count = not service.count and (self.layout.scale or {})[name] or nil
+    if enabled and service.profiles and not enabled[name] then config.services[name] = nil end
+  end
   return config.services
+end
+
+--- The arguments with which `up` and `create` keep the scale, and start no further service of a profile.
+---@return string[]
+function Project:selection()
+  if not self.layout.enabled and not next(self.layout.scale or {}) then return {} end
+  local services, args = self:services(), {}
+  for _, name in ipairs(keys(services)) do
+    local count = services[name].kept_count
+    if count then table.insert(args, ("--scale=%s=%d"):format(name, count)) end
+  end
+  for _, word in ipairs(self.layout.enabled and { "--", unpack(keys(services)) } or {}) do table.insert(args, word) end
+  return args
 end
 
 --- The configuration. In a plan it is the one that the planned files will give.
@@ -61,10 +121,11 @@ function Project:services()
       input = ops.secret.format("%s%s\n%s\n%s\n", input or "", name, files[name], END_OF_FILE)
     end
   end
-  if not input then return parse_services(self:read { "config", "--format", "json" }.stdout), false end
-  local result = self.host:read({ "sh", "-c", PREVIEW, "preview", self.directory, END_OF_FILE }, { stdin = input })
+  if not input then return self:parse_services(self:read { "config", "--format", "json" }.stdout), false end
+  local script = self:script(PREVIEW)
+  local result = self.host:read({ "sh", "-c", script, "preview", self.directory, END_OF_FILE }, { stdin = input })
   local copy, text = result.stdout:match("^(.-)\n(.*)")
-  return parse_services((text:gsub(copy:gsub("%p", "%%%0"), function() return self.directory end))), true
+  return self:parse_services((text:gsub(copy:gsub("%p", "%%%0"), function() return self.directory end))), true
 end
 
 --- Without the containers of `compose run`. A project that is not installed yet has none.
@@ -109,6 +170,19 @@ function Project:is_one_shot(services, name)
   return list.contains(self.one_shot, name)
 end
 
+--- A service that had exited before the run may be an init service, or a server that somebody has stopped. So it is
+--- started once, and may then exit again, unless it has the settings of a server.
+---@param services table<string, table>
+---@param container table
+---@return boolean
+function Project:has_completed(services, container)
+  if container.state ~= "exited" or container.exit_code ~= 0 then return false end
+  if self:is_one_shot(services, container.service) then return true end
+  local service, started = services[container.service] or {}, self.ended[container.service]
+  local is_server = service.ports or service.restart == "always" or service.restart == "unless-stopped"
+  return started ~= nil and container.started > started and not is_server
+end
+
 --- What `up` would do.
 ---@return table<string, string> changes  by service: "shop:1 -> shop:2"
 ---@return table<string, true> new_images  by service
@@ -117,19 +191,19 @@ function Project:changes()
   local containers, changes, new_images = self:containers(), {}, {}
   -- Compose's own decision: `config --hash` differs from the label for services with env_file or a shared network.
   local dry = containers[1]
-    and self:read({ "--dry-run", "--progress", "plain", "create", "--no-build", "--pull", "missing" }, "any")
+    and self.host:read(self:command(DRY_RUN, self:selection()), { cwd = self.directory, accept = "any" })
   local now = is_planned and containers[1]
-    and parse_services(self:read { "config", "--format", "json" }.stdout)
+    and self:parse_services(self:read { "config", "--format", "json" }.stdout)
   for _, name in ipairs(keys(services)) do
     local service = services[name]
     local own = list.filter(containers, function(container) return container.service == name end)
-    local id, count = self:image_id(service.image), service.scale or (service.deploy or {}).replicas or 1
+    local id, count = self:image_id(service.image), service.count or service.kept_count or 1
     if #own ~= count then
       changes[name] = own[1] and ("%d -> %d containers"):format(#own, count) or "create with " .. service.image
       new_images[name] = not own[1] or nil
     end
     for _, container in ipairs(own) do
-      local has_ended = self:is_one_shot(services, name) and container.state == "exited" and container.exit_code == 0
+      local has_ended = self:has_completed(services, container)
       if container.image_id ~= id then
         local old, new = container.image, service.image
         if old == new then old, new = old .. " " .. container.image_id:sub(8, 19), id and id:sub(8, 19) or "pulled" end
@@ -165,7 +239,10 @@ function Project:problem(only)
       local is_starting = it.health == "starting" or not it.health and it.started > stable
       if is_one_shot or is_starting then waiting = waiting or it end
     elseif it.state == "exited" then
-      if not is_one_shot or it.exit_code ~= 0 then return it, "has exited with code " .. it.exit_code, true end
+      local advice = it.exit_code == 0 and " (if that is normal, list it in `one_shot`)" or ""
+      if not self:has_completed(services, it) then
+        return it, "has exited with code " .. it.exit_code .. advice, true
+      end
     else
       waiting = waiting or it
     end
@@ -199,6 +276,6 @@ return function(ctx, host, directory, one_shot)
   if type(directory) ~= "string" or not directory:find("^/.") then
     ctx:fail(("the directory of a Compose project must be an absolute path, got %q"):format(tostring(directory)))
   end
-  return setmetatable({ ctx = ctx, host = host, directory = directory:gsub("/+$", ""), one_shot = one_shot or {} },
-    Project)
+  return setmetatable({ ctx = ctx, host = host, directory = directory:gsub("/+$", ""), one_shot = one_shot or {},
+    layout = {}, ended = {} }, Project)
 end

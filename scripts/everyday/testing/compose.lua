@@ -22,7 +22,8 @@ local function inspected(project)
     local it = project.containers[name]
     return { Name = "/app-" .. name .. "-1", Image = "sha256:" .. hex(it.image),
       Config = { Image = it.image, Labels = { ["com.docker.compose.service"] = name } },
-      State = { Status = it.state, ExitCode = 0, StartedAt = "2020-01-01T00:00:00Z",
+      State = { Status = it.state, ExitCode = 0,
+        StartedAt = (it.has_served and "2021" or "2020") .. "-01-01T00:00:00Z",
         Health = { Status = it.state == "running" and it.health or "unhealthy" } } }
   end))
 end
@@ -34,7 +35,8 @@ Answer the calls of `everyday.compose` on `host`, which is a `site:host` with th
 run at first, and every image can be pulled. Returns a table with these fields:
 
 - `containers`: for each service its `image`, `state` ("running" or "exited") and `health`.
-- `on_start`: set it to a function(name, container), which can set `health` to "unhealthy", or `state`.
+- `on_start`: set it to a function(name, container), which can set `health` to "unhealthy", or `state`. Also
+  set `has_served` to get the question with which a real rollback of such a container begins.
 - `on_run`: set it to a function(image, command) for `compose.run`. It may return an answer: `{ exit_code = 1 }`.]],
   options = {
     directory = param.string { doc = "the project's directory" },
@@ -60,7 +62,14 @@ local shop = require "everyday.testing.compose"(host, { directory = "/srv/shop",
       project.containers[name] = { image = image_of(name), state = "running", health = "healthy" }
       images[image_of(name)] = true
     end
-    local function read(pattern, answer) host:allow("read", t.like(pattern), answer) end
+    local function allow(verb, pattern, answer)
+      host:allow(verb, t.like(pattern), answer)
+      -- With the option `project` or `files`.
+      local command = pattern:match("docker compose( .*)")
+      if not command then return end
+      host:allow(verb, t.like(pattern:sub(1, -#command - 1) .. " %S*project%-directory.-" .. command), answer)
+    end
+    local function read(pattern, answer) allow("read", pattern, answer) end
     read("docker compose version", { stdout = "2.29.7\n" })
     read("^docker compose config", function() return { stdout = config() } end)
     read("^sh .*docker compose config", function(_, how) return { stdout = "/tmp/copy\n" .. config(how.stdin) } end)
@@ -77,7 +86,7 @@ local shop = require "everyday.testing.compose"(host, { directory = "/srv/shop",
     read("^date %+%%s$", { stdout = "1800000000\n" })
 
     local function for_each(verb, change)
-      host:allow("run", t.like("^docker compose " .. verb .. " "), function(argv)
+      allow("run", "^docker compose " .. verb .. " ", function(argv)
         for _, name in ipairs(selected(argv, options.services)) do change(name, project.containers[name]) end
         return {}
       end)
@@ -95,7 +104,7 @@ local shop = require "everyday.testing.compose"(host, { directory = "/srv/shop",
       project.containers[name] = { image = image_of(name), state = "running", health = "healthy" }
       if project.on_start then project.on_start(name, project.containers[name]) end
     end)
-    host:allow("run", t.like "^docker compose run ", function(argv)
+    allow("run", "^docker compose run ", function(argv)
       local command = selected(argv, {})
       return project.on_run and project.on_run(image_of(table.remove(command, 1)), command) or {}
     end)

@@ -22,7 +22,7 @@ serves 1 "$OLD"
 repair dk1 migration-fails
 
 fault dk1 release-2-unhealthy
-long run "${RELEASE[@]}" --tag 2 --on-failure rollback
+long run "${RELEASE[@]}" --tag 2 --on-failure rollback --answer "$DISCARD"
 mentions "the service web of /srv/shop is unhealthy"
 serves 1 "$OLD"
 repair dk1 release-2-unhealthy

@@ -66,6 +66,16 @@ same "the containers" "otherapp-db-1 otherapp-setup-1 otherapp-web-1" \
   "$(on dk1 'docker ps -a --filter name=otherapp- --format {{.Names}}' | sort | xargs)"
 same "the label" "" "$(on dk1 'docker ps -q --filter label=team=shop')"
 
+# The rollback of a moved tag creates containers from stdin, so Compose's label no longer names the files.
+sed -i '/worker:/d' other.yml
+in_project 'echo "services: {web: {profiles: [site], environment: {PRICE: \"7\"}}}" >second.yml
+  docker compose --progress quiet -f compose.yml -f second.yml up -d web; docker tag shop:2 other:latest'
+long run up.lua
+long resume last --rollback --yes
+same "web with a second file, after a rollback" "1 7" "$(web)"
+long run up.lua
+same "web after the next release" "2 7" "$(web)"
+
 on dk1 'mv /usr/local/lib/docker/cli-plugins/docker-compose /root/'
 long plan up.lua
 on dk1 'mv /root/docker-compose /usr/local/lib/docker/cli-plugins/'

@@ -1,0 +1,92 @@
+-- Records the containers of a Compose project, and returns to them in a rollback.
+local data, list = require "data", require "ops.list"
+local keys = require("ops.table").keys
+
+local rollback = {}
+
+rollback.UP = { "up", "--detach", "--no-build", "--pull", "never" }
+
+--- Runs Compose with its own configuration, and with $1 as a further YAML document that overrides it.
+local WITH_OVERRIDE = [[config=$(docker compose config) && override=$1 && shift &&
+printf '%s\n---\n%s\n' "$config" "$override" | docker compose --file - "$@"]]
+
+---@param project everyday.ComposeProject
+---@return table<string, table>  by service
+function rollback.snapshot(project)
+  local found = {}
+  for _, it in ipairs(project:containers()) do
+    local service = found[it.service] or { count = 0, started = "" }
+    if it.state == "running" or not service.state then
+      service.image_id, service.state, service.health = it.image_id, it.state, it.health
+      service.exit_code = it.exit_code
+    end
+    if it.started > service.started then service.started = it.started end
+    service.count = service.count + 1
+    found[it.service] = service
+  end
+  return found
+end
+
+--- Starts the services that ran before, each with its old image and scale.
+---@param project everyday.ComposeProject
+---@param before table<string, table>
+---@param timeout number
+function rollback.restore(project, before, timeout)
+  local running, pinned, healthy, args = {}, {}, {}, { unpack(rollback.UP) }
+  local services = next(before) and project:services() or {}
+  for _, name in ipairs(keys(before)) do
+    local old = before[name]
+    if old.state == "running" and services[name] then
+      table.insert(running, name)
+      healthy[name] = old.health ~= "unhealthy" or nil
+      if project:image_id(services[name].image) ~= old.image_id then
+        pinned[name] = { image = old.image_id, labels = project.layout.labels }
+      end
+      if old.count and old.count ~= (services[name].count or 1) then
+        table.insert(args, ("--scale=%s=%d"):format(name, old.count))
+      end
+    end
+  end
+  if not running[1] then return end
+  for _, word in ipairs { "--no-deps", "--", unpack(running) } do table.insert(args, word) end
+  local command = project:command(args)
+  if next(pinned) then
+    command = { "sh", "-c", project:script(WITH_OVERRIDE), "compose", data.to_json { services = pinned }, unpack(args) }
+  end
+  project.host:run(command, { cwd = project.directory, repeatable = true })
+  project:await_health(timeout, healthy)
+  for _, it in ipairs(project.ctx.planning and {} or project:containers()) do
+    if list.contains(running, it.service) and it.image_id ~= before[it.service].image_id then
+      project.ctx:fail(("after the rollback, %s runs %s instead of its old image; remove that container, and resume")
+        :format(it.name, it.image))
+    end
+  end
+end
+
+--- True if one of the stopped services has been started since, or is gone. An unhealthy one can accept writes too.
+---@param project everyday.ComposeProject
+---@param before table<string, table>
+---@param stopped string[]
+---@return boolean
+function rollback.may_have_served(project, before, stopped)
+  local now = rollback.snapshot(project)
+  for _, name in ipairs(stopped) do
+    -- A container that was never started has the year 1.
+    local since = (before[name] or {}).started or "1970"
+    if now[name] and now[name].started > since or before[name] and not now[name] then return true end
+  end
+  return false
+end
+
+--- Asks while the new release still serves. Without a default, --yes is no answer.
+---@param project everyday.ComposeProject
+function rollback.confirm(project)
+  local answer = project.ctx:choose("later writes", { choices = { "discard", "stop" },
+    text = ("The new release in %s may have served. The rollback also undoes the steps before its start, such as a "
+      .. "migration. Restoring a backup discards all later writes. Discard them, or stop?"):format(project.directory) })
+  if answer == "stop" then
+    project.ctx:refuse("the new release keeps running; to keep its data, release the old image in a new run")
+  end
+end
+
+return rollback
