@@ -2,12 +2,13 @@
 -- stays low; otherwise the release is rolled back.
 --   opshost plan canary.lua --hosts @web --balancer lb1 --prometheus http://prometheus:9090 --release 1.1
 local ensure, procedure = require "ops.ensure", require "ops.procedure"
-local service, ssh = require "ops.service", require "ssh"
+local http, service, ssh = require "http", require "ops.service", require "ssh"
 local haproxy, prometheus = require "everyday.haproxy", require "everyday.prometheus"
 local releases, param = require "everyday.releases", procedure.param
 
 local RELEASES, CURRENT = "/srv/shop/releases", "/srv/shop/current"
-local ERROR_RATE = [[(sum(rate(http_requests_total{instance=~"$host(:[0-9]+)?", code=~"5.."}[1m])) or vector(0))
+-- It counts the good requests, so that a wrong label gives no data instead of no errors.
+local ERROR_RATE = [[1 - sum(rate(http_requests_total{instance=~"$host(:[0-9]+)?", code=~"[1-4].."}[1m]))
   / sum(rate(http_requests_total{instance=~"$host(:[0-9]+)?"}[1m]))]]
 
 return procedure.define {
@@ -18,6 +19,8 @@ return procedure.define {
     prometheus = param.string { doc = "the URL of Prometheus" },
     release = param.string { doc = "the version" },
     watch = param.duration { default = "5m", doc = "how long the canary must stay below 1% of errors" },
+    min_rate = param.number { default = 0.1, doc = "the requests a second that HAProxy must send it meanwhile" },
+    url = param.string { optional = true, doc = "a page that shows a server's version: http://HOST:8080/version" },
   },
   uses = { ssh = "change", http = "observe" },
   run = function(ctx, p)
@@ -29,10 +32,16 @@ return procedure.define {
       releases.prune(ctx, host, { directory = RELEASES, current = CURRENT, release = p.release, keep = 3 })
       local running = ctx:fact("running", function() return host:stat(CURRENT, { follow = false }).target end)
       if running == directory then return end
+      local function serves(version)
+        return p.url and version and function()
+          local page = http.get((p.url:gsub("HOST", name))).body
+          return page:find("%f[%w.]v?" .. version:gsub("%p", "%%%0") .. "%f[^%w.-]") ~= nil, page
+        end
+      end
+      local restart = { run = function() service.restart(host, "shop") end,
+        verify = serves(p.release), verify_undo = serves(running and running:match("([^/]+)/*$")) }
       haproxy.drained(ctx, balancer, { backend = "web", server = name }, function()
-        ctx:handler("restart", { run = function() service.restart(host, "shop") end }, function()
-          on:link(CURRENT, directory)
-        end)
+        ctx:handler("restart", restart, function() on:link(CURRENT, directory) end)
       end)
     end
 
@@ -40,6 +49,8 @@ return procedure.define {
     haproxy.check(ctx, balancer, { backend = "web", servers = p.hosts, canary = canary })
     prometheus.watched(ctx, p.prometheus, "few errors on the canary", {
       query = ERROR_RATE, variables = { host = canary }, max = 0.01, duration = p.watch,
+      requests = function() return haproxy.requests(balancer, { backend = "web", server = canary }) end,
+      min_requests = math.ceil(p.min_rate * p.watch),
     }, function() ctx:rolling({ canary }, {}, release) end)
     ctx:rolling({ unpack(p.hosts, 2) }, { serial = 1 }, release)
   end,

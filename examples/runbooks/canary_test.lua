@@ -10,7 +10,7 @@ end
 
 -- Two web servers with the release 1.0. `started[i]` lists the programs that a server has started.
 -- 1.2 answers with errors, and 1.3 has no metrics.
-local function shop(site)
+local function shop(site, has_no_users)
   site:host("local").files = { ["shop-1.1.tar.gz"] = t.archive { shop = "new" },
     ["shop-1.2.tar.gz"] = t.archive { shop = "bad" }, ["shop-1.3.tar.gz"] = t.archive { shop = "silent" } }
   local pool = haproxy(site:host "lb1", { backends = { web = { "web1", "web2" } } }).web
@@ -28,7 +28,10 @@ local function shop(site)
     end
     hosts[i] = host
   end
-  prometheus(site, URL, function() return ({ old = 0, new = 0.001, bad = 0.2 })[started[1][#started[1]]] end)
+  prometheus(site, URL, function()
+    pool.web1.requests = has_no_users and 0 or (pool.web1.requests or 0) + 10
+    return ({ old = 0, new = 0.001, bad = 0.2 })[started[1][#started[1]]]
+  end)
   return hosts, started, pool
 end
 
@@ -53,6 +56,12 @@ t.test("a canary without traffic is refused", function(site)
   local _, _, pool = shop(site)
   pool.web1.state = "drain"
   t.equal(site:run(release("1.2", "web1"), { fails = "procedure.refused" }).changes, {})
+end)
+
+t.test("a canary that gets only health checks is rolled back", function(site)
+  local _, started = shop(site, true)
+  site:run(release "1.1", { fails = "procedure.failed" })
+  t.equal(started, { { "old", "new", "old" }, { "old" } })
 end)
 
 t.crash_test("a resume finishes the release with one restart", function(site)

@@ -76,7 +76,8 @@ end
 ---@return fun(): boolean, string
 local function watcher(ask, fail, query, options)
   local reads, names = promql.reads(query), {}
-  local changed_at, fresh_since, held_since
+  local changed_at, fresh_since, held_since, counter
+  local requests = 0
   return function()
     changed_at = changed_at or ask("time()")[1].text
     for _, selector in ipairs(fresh_since and {} or reads.selectors) do
@@ -92,6 +93,16 @@ local function watcher(ask, fail, query, options)
     names = {}
     for _, one in ipairs(series) do names[one.name], missing[one.name] = true, nil end
     if problem or next(missing) then fail(problem or next(missing) .. " has no data any more") end
+    if options.requests then
+      local before = counter
+      counter = options.requests()
+      -- A lower value means that the counter has restarted.
+      if before then requests = requests + (counter < before and counter or counter - before) end
+      if held >= options.duration and requests < options.min_requests then
+        fail(("only %d requests have arrived, and %d are needed to judge; send traffic, or watch for longer")
+          :format(requests, options.min_requests))
+      end
+    end
     return held >= options.duration, ("has held for %s; %s is %s")
       :format(ops.duration_text(math.floor(held)), series[1].name, series[1].text)
   end
@@ -112,7 +123,8 @@ Try a query, run the body, and then require that each series of the query stays 
   recording rule adds the range at the end of its name, as in `job:errors:rate5m`; for another one, add its range to
   `duration`.
 - A resume watches for the whole time again, unless the watch had passed. A run whose body changes nothing watches too.
-- A counter of errors may not exist before the first error. Write `(sum(rate(errors[1m])) or vector(0)) / sum(...)`.]],
+- For an error rate, count the good requests: `1 - sum(rate(good[1m])) / sum(rate(all[1m]))`. With `or vector(0)`, a
+  misspelt label would look like no errors. Health checks alone also look good, so give `requests`.]],
   options = {
     query = param.string { doc = "PromQL, without the comparison" },
     variables = { type = "table<string, string>", optional = true,
@@ -121,6 +133,8 @@ Try a query, run the body, and then require that each series of the query stays 
     max = param.number { optional = true, doc = "the highest good value" },
     duration = param.duration { default = "5m", doc = "how long the query must hold" },
     every = param.duration { default = "5s", doc = "the pause between two queries" },
+    requests = { type = "function", optional = true, doc = "returns a counter of real requests: see haproxy.requests" },
+    min_requests = param.integer { default = 1, doc = "how much that counter must grow during `duration`" },
     data_before = param.boolean { default = true, doc = "false: the query may have no data or NaN before the body" },
     request = { type = "any", optional = true, doc = "options of http.get, such as `token`, `ca_file` or `via`" },
   },
@@ -149,6 +163,11 @@ end)]],
       end
       return query
     end)
+    local label = query:match('([%w_]+)%s*=~?%s*"5[^"]*".*or%s+vector%(0%)')
+    if label then
+      ctx:log(('warning: "%s" sees no errors if the metric lacks the label `%s`, because of `or vector(0)`. Count the'
+        .. " good requests instead"):format(name, label))
+    end
     body()
 
     local poll
