@@ -4,7 +4,7 @@
 --
 --   opshost plan kubernetes.lua --context prod --chart ./chart --image shop:2.1 --url https://shop.example/health
 local helm, job = require "everyday.helm", require "everyday.job"
-local http, k8s, procedure = require "http", require "k8s", require "ops.procedure"
+local k8s, list, procedure = require "k8s", require "ops.list", require "ops.procedure"
 local param = procedure.param
 
 return procedure.define {
@@ -14,8 +14,12 @@ return procedure.define {
     namespace = param.string { default = "shop", doc = "the namespace" },
     release = param.string { default = "shop", doc = "the name of the Helm release" },
     chart = param.string { doc = "the chart, as for helm" },
+    chart_version = param.string { optional = true, doc = "its version; needed for a chart in a repository" },
     values = param.strings { optional = true, doc = "the files with the release's other values" },
     image = param.string { doc = "the new image" },
+    image_key = param.string { default = "image", doc = "the chart's value for it, such as web.image" },
+    helm_arguments = param.strings { optional = true, doc = "further flags, such as --force-conflicts" },
+    secrets = param.strings { default = {}, doc = "the Secrets with the migration's environment variables" },
     migrate = param.string { default = "./manage.py migrate", doc = "the command of the migration, in that image" },
     url = param.string { doc = "the health check of the application" },
     timeout = param.duration { default = "5m", doc = "how long the rollout may take" },
@@ -23,17 +27,21 @@ return procedure.define {
   uses = { k8s = "destroy", ["local"] = "change", http = "observe" },
   run = function(ctx, p)
     local cluster = k8s.connect { context = p.context, namespace = p.namespace }
-    local release = { chart = p.chart, values_files = p.values, values = { image = p.image }, timeout = p.timeout }
+    if not (p.chart_version or p.chart:find("^[./]") or p.chart:find("%.tgz$") or not p.chart:find("/")) then
+      ctx:refuse("give --chart-version, or a new image also brings the newest chart; begin a local path with ./")
+    end
+    local release = { chart = p.chart, version = p.chart_version, values_files = p.values, image = p.image,
+      image_key = p.image_key, arguments = p.helm_arguments, url = p.url, timeout = p.timeout }
     helm.check(ctx, cluster, p.release, release)
 
+    local env = p.secrets[1] and list.map(p.secrets, function(name) return { secretRef = { name = name } } end)
     job.run(ctx, cluster, { manifest = {
       apiVersion = "batch/v1", kind = "Job", metadata = { name = p.release .. "-migrate" },
       spec = { backoffLimit = 0, template = { spec = {
         restartPolicy = "Never",
-        containers = { { name = "migrate", image = p.image, command = { "sh", "-c", p.migrate } } },
+        containers = { { name = "migrate", image = p.image, command = { "sh", "-c", p.migrate }, envFrom = env } },
       } } },
     } })
     helm.release(ctx, cluster, p.release, release)
-    ctx:wait("the application answers", function() return http.answers(p.url) end)
   end,
 }

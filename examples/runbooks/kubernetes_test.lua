@@ -40,6 +40,13 @@ t.test("a bad release is rolled back", function(site)
   t.equal(state.revisions[3], { values = { image = "shop:1" }, status = "deployed" })
 end)
 
+t.test("a chart with a registry, a repository and a tag", function(site)
+  local state = shop(site)
+  state.values.image = { registry = "registry.example", repository = "shop", tag = "1" }
+  site:run(RELEASE)
+  t.equal(state.values.image, { registry = "docker.io", repository = "shop", tag = "2" })
+end)
+
 t.crash_test("a resume repeats neither the migration nor the upgrade", function(site)
   local state = shop(site)
   site:run(RELEASE)

@@ -1,6 +1,7 @@
 -- Install or upgrade a Helm release on Kubernetes, with its diff in the plan and a rollback.
 local library, machine, text = require "ops.library", require "local", require "ops.text"
 local manifests, Release = require "everyday.internal.helm_manifests", require "everyday.internal.helm_release"
+local http, ops, workloads = require "http", require "ops", require "everyday.internal.helm_workloads"
 local keys, param = require("ops.table").keys, require("ops.procedure").param
 
 local OPTIONS = {
@@ -8,6 +9,13 @@ local OPTIONS = {
   version = param.string { optional = true, doc = "the version of the chart; default: the newest" },
   values = { type = "any", optional = true, doc = "a table of values, without secrets; it overrides `values_files`" },
   values_files = { type = "string[]", optional = true, doc = "files of values; paths from the working directory" },
+  image = param.string { optional = true, doc = "an image that the chart must render, and that must run at the end" },
+  image_key = param.string { optional = true,
+    doc = "the value to set to `image`, such as web.image: a string or `repository` and `tag`, as in the chart" },
+  url = param.string { optional = true,
+    doc = 'must answer at the end, and after a rollback if it did before. `uses` needs http = "observe"' },
+  arguments = { type = "string[]", optional = true,
+    doc = "further flags of `helm upgrade`, such as --force-conflicts; `helm rollback` gets those that it knows" },
   namespace = param.string { optional = true, doc = "it must exist; default: that of the connection" },
   timeout = param.duration { default = "5m", doc = "how long Helm waits for each hook, and for the objects" },
 }
@@ -49,7 +57,8 @@ end
 ---@param latest table?
 local function refuse_reset(release, latest)
   if release.options.values_files or not latest or latest.info.status == "uninstalled" then return end
-  local paths = dropped(latest.config, release.options.values or {}, "", {})
+  local values = release.options.arguments and release:render().config or release:values()
+  local paths = dropped(latest.config, values, "", {})
   if not paths[1] then return end
   release.ctx:refuse(("the upgrade would reset these values of the Helm release %s to the chart's defaults: %s. Save "
     .. "them with `helm get values -o yaml`, and give that file in `values_files`. To drop them, give "
@@ -100,6 +109,56 @@ local function settled(release, before, advice)
   return latest, is_own
 end
 
+--- Helm 4 does not overwrite a field that another program has set.
+---@param failure table
+---@return boolean
+local function is_conflict(failure) return ((failure.detail or {}).stderr or ""):find('conflicts? with "') ~= nil end
+
+---@param release everyday.HelmRelease
+---@param revision table  with the wanted objects
+---@param ... string  flags
+local function send_upgrade(release, revision, ...)
+  local flags, arguments, how = release:upgrade(...)
+  local _, failure = ops.try(function() release:change(flags, arguments, how) end, { "local.exit" })
+  if not failure then return end
+  if is_conflict(failure) then
+    release.ctx:log("another program, such as kubectl, has set these fields. To overwrite them, give Helm the argument"
+      .. " --force-conflicts")
+  else
+    workloads.explain(release, revision)
+  end
+  error(failure, 0)
+end
+
+---@param release everyday.HelmRelease
+---@param revision integer
+local function send_rollback(release, revision)
+  local function send(extra)
+    local flags = { "rollback", unpack(release:arguments "rollback") }
+    flags[#flags + 1] = extra
+    release:change(flags, { release.name, tostring(revision) })
+  end
+  local _, failure = ops.try(send, { "local.exit" })
+  if not failure then return end
+  local answer = is_conflict(failure) and release.ctx:choose("conflicts", { choices = { "overwrite", "stop" },
+    text = text.trim(failure.detail.stderr) .. "\nOverwrite these fields with those of the old revision?" })
+  if answer ~= "overwrite" then error(failure, 0) end
+  send "--force-conflicts"
+end
+
+--- The check at the end of a release or a rollback.
+---@param release everyday.HelmRelease
+---@param url string?
+---@return boolean
+---@return any seen
+local function is_serving(release, url)
+  local latest = release.options.image and release:status()
+  local drift = latest and workloads.drift(release, latest)
+  if drift then return false, drift end
+  if url then return http.answers(url) end
+  return true, nil
+end
+
 ---@param release everyday.HelmRelease
 ---@param cluster any
 ---@param before everyday.HelmBefore
@@ -110,17 +169,24 @@ local function upgrade(release, cluster, before)
     -- Helm refuses to continue after this record. Deleting it changes no object, and the upgrade adopts them.
     cluster:object("secret", ("sh.helm.release.v1.%s.v%d"):format(release.name, latest.version),
       { namespace = release.namespace }):delete { again = true }
-    release:change(release:upgrade("--labels=" .. Release.label(before.mark, latest.version)))
+    send_upgrade(release, latest, "--labels=" .. Release.label(before.mark, latest.version))
     return
   end
   refuse_pending(release, latest)
   if latest and latest.info.status == "uninstalled" then latest = nil end
   local is_same, objects, rendered = release:compare(latest)
+  workloads.require_image(release, rendered)
   if latest and latest.info.status == "deployed"
-    and (is_same or is_own and manifests.same(latest.config or {}, rendered.config or {})) then return end
+    and (is_same or is_own and manifests.same(latest.config or {}, rendered.config or {})) then
+    local drift = workloads.drift(release, latest)
+    if not drift then return end
+    -- Without `image`, another program may own the images.
+    release.ctx:log(release.options.image and drift or ("warning: %s. To correct that, give `image`"):format(drift))
+    if is_own or not release.options.image then return end
+  end
   local diff, losses = manifests.compare(manifests.of(latest), objects)
   -- With the checksum among the arguments, a saved plan refuses a chart that has changed since.
-  release:change(release:upgrade(label, "--description=opshost, diff " .. text.checksum(diff):sub(1, 12)))
+  send_upgrade(release, rendered, label, "--description=opshost, diff " .. text.checksum(diff):sub(1, 12))
   for _, file in ipairs(before.is_new and type(rendered.chart.files) == "table" and rendered.chart.files or {}) do
     losses[#losses + 1] = file.name:find("^crds/") and "the definitions of " .. file.name .. ", which Helm keeps" or nil
   end
@@ -141,7 +207,7 @@ local function undo(release, before)
     if is_own then release:change({ "uninstall" }, { release.name }) end
   elseif is_own or latest.version == before.revision or latest.info.status ~= "deployed" then
     -- Objects may have changed without a new revision, if the record of a pending one was deleted.
-    release:change({ "rollback" }, { release.name, tostring(before.target) })
+    send_rollback(release, before.target)
   end
 end
 
@@ -157,7 +223,9 @@ helm.check = library.fn {
       local latest = release:status()
       refuse_pending(release, latest)
       refuse_reset(release, latest)
-      return true, "chart version " .. release:render().chart.metadata.version
+      local rendered = release:render()
+      workloads.require_image(release, rendered)
+      return true, "chart version " .. rendered.chart.metadata.version
     end)
   end,
 }
@@ -171,7 +239,8 @@ Secrets. Values of earlier revisions are not reused; without `values_files`, the
 passwords in Secrets or in `values_files`.
 
 - The step changes nothing if the deployed revision has the same values and objects. A field that differs in each
-  rendering, such as a random password, is no difference; neither is an edit with kubectl.
+  rendering, such as a random password, is no difference. Neither is an edit with kubectl, except that of an image if
+  you give `image`.
 - A rollback runs `helm rollback`, or `helm uninstall` after a first installation. That deletes new volume claims with
   their data. It keeps the claims of StatefulSets and the files of `crds/`, and does not undo the work of hooks.
 - A resume and a rollback refuse if somebody else has made a later revision.
@@ -185,7 +254,13 @@ require("everyday.helm").release(ctx, cluster, "shop", { chart = "./chart", valu
     local release = Release.new(ctx, cluster, name, options)
     local step = ("helm %s in %s"):format(name, release.namespace)
     local before = ctx:fact(step .. ", before", function() return read_before(release) end)
+    local has_answered = options.url
+      and ctx:fact(step .. ", URL before", function() return (http.answers(options.url)) end, { if_unrecorded = false })
+    local has_goal = options.image or options.url
     return ctx:step(step, { repeatable = true,
+      verify = has_goal and function() return is_serving(release, options.url) end,
+      verify_undo = has_goal and before.target
+        and function() return is_serving(release, has_answered and options.url or nil) end,
       title = ("%s the Helm release %s in %s on %s, from %s"):format(before.is_new and "install" or "upgrade", name,
         release.namespace, release.access.context, options.chart),
       undo_title = before.is_new and ("uninstall the Helm release %s, with its volume claims"):format(name)

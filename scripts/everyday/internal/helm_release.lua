@@ -1,9 +1,11 @@
 -- The commands of Helm 3 and 4 for one release, on the cluster of a k8s connection.
-local data, machine, ops = require "data", require "local", require "ops"
+local data, list, machine, ops = require "data", require "ops.list", require "local", require "ops"
 local find_secret, manifests = require "everyday.internal.find_secret", require "everyday.internal.helm_manifests"
 
 ---@class everyday.HelmRelease
 ---@field ctx any
+---@field cluster any
+---@field all_values table?
 ---@field name string
 ---@field namespace string
 ---@field options table
@@ -16,6 +18,17 @@ local ENV = { HELM_KUBEAPISERVER = "", HELM_KUBETOKEN = "", HELM_KUBEASUSER = ""
 
 --- The label of a revision that a run has made. Later revisions inherit labels, so its value includes the number.
 local LABEL = "opshost-revision"
+
+--- Of the flags of `helm upgrade`: those that other commands take too, and those that a user cannot give.
+local FLAGS = {
+  rollback = { "cleanup-on-fail", "force", "force-conflicts", "force-replace", "history-max", "no-hooks", "server-side",
+    "wait-for-jobs" },
+  show = { "ca-file", "cert-file", "devel", "insecure-skip-tls-verify", "key-file", "pass-credentials", "password",
+    "plain-http", "registry-config", "repo", "repository-cache", "repository-config", "username", "version" },
+  reuse = { "reuse-values", "reset-then-reuse-values" },
+  reserved = { "description", "dry-run", "kube-apiserver", "kube-context", "kubeconfig", "namespace", "output",
+    "timeout", "wait" },
+}
 
 ---@param ctx any
 ---@param cluster any
@@ -35,7 +48,68 @@ function Release.new(ctx, cluster, name, options)
   local access = cluster:tool_options()
   local namespace = options.namespace or access.namespace
     or ctx:fail(("the Helm release %s has no namespace; give `namespace`, here or in k8s.connect"):format(name))
-  return setmetatable({ ctx = ctx, name = name, namespace = namespace, options = options, access = access }, Release)
+  for _, argument in ipairs(options.arguments or {}) do
+    local flag = argument:match("^%-%-([%l-]+)=") or argument:match("^%-%-([%l-]+)$")
+    if not flag or list.contains(FLAGS.reserved, flag) then
+      ctx:fail(("the Helm release %s cannot take the argument %q; write --NAME or --NAME=VALUE, and none of: %s")
+        :format(name, argument, table.concat(FLAGS.reserved, ", ")))
+    end
+  end
+  if options.image_key and not options.image then ctx:fail("everyday.helm: `image_key` needs `image`") end
+  return setmetatable({ ctx = ctx, cluster = cluster, name = name, namespace = namespace, options = options,
+    access = access }, Release)
+end
+
+---@param kind "rollback"|"show"|"reuse"
+---@return string[]  the user's arguments of that kind
+function Release:arguments(kind)
+  return list.filter(self.options.arguments or {}, function(argument)
+    return list.contains(FLAGS[kind], argument:match("^%-%-([^=]*)"))
+  end)
+end
+
+--- An image in the form of the chart's default: a string, or a table with `repository` and `tag`.
+---@param image string
+---@param default any
+---@param given any  the user's value
+---@return string|table
+local function image_value(image, default, given)
+  if type(default) ~= "table" then return image end
+  local value = type(given) == "table" and given or {}
+  local name, digest = image:match("^([^@]*)(.*)$")
+  local repository, tag = name:match("^(.*):([^:/]+)$")
+  repository = repository or name
+  local registry, path = repository:match("^([^/]*[.:][^/]*)/(.*)$")
+  if registry and default.registry ~= nil then
+    value.registry, repository = registry, path
+  elseif type(default.registry) == "string" and default.registry ~= "" then
+    -- In the chart's own registry, the same name may be somebody else's image.
+    value.registry = "docker.io"
+  end
+  value[default.repository == nil and default.name ~= nil and "name" or "repository"] = repository
+  value.tag = (tag or "latest") .. digest
+  -- The chart's own digest would win over the tag.
+  if type(default.digest) == "string" then value.digest = "" end
+  return value
+end
+
+---@return table  `values`, with the image at `image_key`
+function Release:values()
+  local options = self.options
+  if self.all_values or not options.image_key then return self.all_values or options.values or {} end
+  local flags = { "show", "values", unpack(self:arguments "show") }
+  flags[#flags + 1] = options.version and "--version=" .. options.version
+  local shown = self:helm("read", flags, { options.chart }).stdout:gsub("^Pulled: .-\nDigest: .-\n", "")
+  local default = data.from_yaml_all(shown)[1]
+  local values = data.from_json(data.to_json(options.values or {}))
+  local parent = values
+  for key, dot in options.image_key:gmatch("([^.]+)(%.?)") do
+    default = type(default) == "table" and default[key] or nil
+    parent[key] = dot == "" and image_value(options.image, default, parent[key]) or parent[key] or {}
+    parent = parent[key]
+  end
+  self.all_values = values
+  return values
 end
 
 ---@param verb "read"|"run"
@@ -108,18 +182,22 @@ end
 ---@return table
 function Release:upgrade(...)
   local flags = { "upgrade", "--install", "--reset-values", ... }
+  if self:arguments("reuse")[1] then table.remove(flags, 3) end
   flags[#flags + 1] = self.options.version and "--version=" .. self.options.version
   for _, file in ipairs(self.options.values_files or {}) do
     -- Helm reads the flag as a line of CSV.
     flags[#flags + 1] = "--values=" .. (file:find('[,"]') and '"' .. file:gsub('"', '""') .. '"' or file)
   end
+  for _, argument in ipairs(self.options.arguments or {}) do table.insert(flags, argument) end
   flags[#flags + 1] = "--values=-"
-  return flags, { self.name, self.options.chart }, { stdin = data.to_json(self.options.values or {}) }
+  return flags, { self.name, self.options.chart }, { stdin = data.to_json(self:values()) }
 end
 
 ---@return table  the release that an upgrade would make
 function Release:render()
-  return data.from_json(self:helm("read", self:upgrade("--dry-run=server", "--output=json")).stdout)
+  local output = self:helm("read", self:upgrade("--dry-run=server", "--output=json")).stdout
+  -- Some versions first report the download of an OCI chart.
+  return data.from_json(output:match("%f[^\n%z]{.*") or output)
 end
 
 --- Compares the latest revision with the wanted one. A second rendering shows which values are random.

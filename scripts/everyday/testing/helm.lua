@@ -24,15 +24,17 @@ local function json(value) return { stdout = data.to_json(value) } end
 ---@return table
 local function failure(message) return { exit_code = 1, stderr = "Error: " .. message .. "\n" } end
 
---- The chart of the stand-in has one ConfigMap with the values.
+--- The chart of the stand-in has one ConfigMap with the values, and with the image of the value `image`.
 ---@param number integer
 ---@param revision table
 ---@return table
 local function release_of(number, revision)
+  local image = revision.values.image
+  if type(image) == "table" then image = ("%s:%s"):format(image.repository, image.tag) end
   return { version = number, config = revision.values, chart = { metadata = { version = "1.0.0" } },
     info = { status = revision.status, description = "a revision of the test" },
     manifest = data.to_yaml { apiVersion = "v1", kind = "ConfigMap", metadata = { name = "values" },
-      data = { values = data.to_json(revision.values) } } }
+      data = { values = data.to_json(revision.values), image = image } } }
 end
 
 ---@param state table
@@ -54,6 +56,7 @@ end
 ---@param options table
 ---@return table
 local function answer(state, argv, options)
+  if argv[2] == "show" then return { stdout = data.to_yaml(state.values or {}) } end
   local command, revisions, flags, arguments = argv[2], state.revisions, parse(argv)
   if command == "upgrade" then
     local revision = { values = data.from_json(options.stdin), label = flags.labels, status = "pending-upgrade" }
