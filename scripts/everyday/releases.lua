@@ -22,6 +22,17 @@ end
 ---@return string
 local function version_key(name) return (name:gsub("%d+", function(digits) return ("%20s"):format(digits) end)) end
 
+--- The date and time in a name such as 20250131120000, 2025-01-31_1200, v20250131-a1b2c3 or 1738324800.
+---@param name string
+---@return string?  14 digits
+local function date_of(name)
+  if name:find("^1%d+$") and #name == 10 then return tostring(os.date("!%Y%m%d%H%M%S", tonumber(name))) end
+  local day, rest = name:match("^%D*(20%d%d%p?[01]%d%p?[0-3]%d)(.*)")
+  if not day then return nil end
+  local time = rest:match("^[T%p]?(%d%d%p?%d%d%p?%d%d)Z?%f[%W]") or rest:match("^[T%p]?(%d%d%p?%d%d)Z?%f[%W]") or ""
+  return ((day .. time):gsub("%D", "") .. "000000"):sub(1, 14)
+end
+
 ---@param ctx any
 ---@param host any
 ---@param options table
@@ -46,7 +57,14 @@ local function surplus(ctx, host, options)
       end
     end
   end
+  -- A copy or a `touch` changes the time of a directory, but not a date in its name.
+  local has_dates = true
+  for _, other in ipairs(others) do
+    other.date = date_of(other.name)
+    has_dates = has_dates and other.date ~= nil
+  end
   table.sort(others, function(a, b)
+    if has_dates and a.date ~= b.date then return a.date > b.date end
     if a.time ~= b.time then return a.time > b.time end
     return version_key(a.name) > version_key(b.name)
   end)
@@ -68,8 +86,9 @@ Remove the oldest releases of an ssh host, so that `keep` remain with the new on
 the release that runs until then always stays. `uses` needs `ssh = "change"`. Each host needs its own group, as in
 `ctx:rolling`.
 
-- Each subdirectory is a release, unless its name begins with a dot. Its age is the time at which `archive` has unpacked
-  it, or else its modification time. A release to which a link in `directory` points stays, and does not count.
+- Each subdirectory is a release, unless its name begins with a dot. If all names are timestamps, they give the order.
+  Otherwise its age is the time at which `archive` has unpacked it, or else its modification time.
+- A release to which a link in `directory` points stays, and does not count.
 - A removed release moves to the run's backup, from which a rollback restores it. So its disk space is free only after
   `opshost runs --prune` has deleted the run.]],
   options = {

@@ -52,3 +52,15 @@ t.test("a release that was started before the resume stays", function(site)
   site:resume { fails = "procedure.guard" }
   t.equal(left(), "bcde")
 end)
+
+t.test("timestamps in the names count more than modification times", function(site)
+  local host = site:host "web1"
+  local names = { "20250401090000", "2025-03-01_0900", "20250201-a1b2c3", "1735722000" }
+  for time, name in ipairs(names) do
+    host.files["/srv/releases/" .. name .. "/index"] = name
+    host.attributes["/srv/releases/" .. name] = { modified = time }
+  end
+  host.links["/srv/current"] = "releases/" .. names[1]
+  site:run(PRUNE)
+  for i, name in ipairs(names) do t.equal(host.files["/srv/releases/" .. name .. "/index"], i <= 2 and name or nil) end
+end)
