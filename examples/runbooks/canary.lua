@@ -34,7 +34,10 @@ return procedure.define {
       if running == directory then return end
       local function serves(version)
         return p.url and version and function()
-          local page = http.get((p.url:gsub("HOST", name))).body
+          local url = p.url:gsub("HOST", name)
+          local is_up, problem = http.answers(url)
+          if not is_up then return false, problem end
+          local page = http.get(url).body
           return page:find("%f[%w.]v?" .. version:gsub("%p", "%%%0") .. "%f[^%w.-]") ~= nil, page
         end
       end
