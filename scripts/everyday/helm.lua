@@ -213,6 +213,10 @@ end
 
 local helm = {}
 
+--- The marks of this run's upgrades, by namespace and name.
+---@type table<string, integer?>
+local marks = {}
+
 helm.check = library.fn {
   name = "helm.check", arguments = { "ctx", "cluster", "name", "options" }, options = OPTIONS,
   doc = "Require that helm is installed, that the chart renders with these values, and that no other operation on the "
@@ -221,6 +225,9 @@ helm.check = library.fn {
     local release = Release.new(ctx, cluster, name, options)
     ctx:require(("helm can release %s in %s"):format(name, release.namespace), function()
       local latest = release:status()
+      -- A resume repeats this check, and the step continues its own revision.
+      local mark = marks[release.namespace .. "/" .. name]
+      if mark and latest and is_pending(latest) and release:is_own(mark, latest) then return true end
       refuse_pending(release, latest)
       refuse_reset(release, latest)
       local rendered = release:render()
@@ -254,6 +261,7 @@ require("everyday.helm").release(ctx, cluster, "shop", { chart = "./chart", valu
     local release = Release.new(ctx, cluster, name, options)
     local step = ("helm %s in %s"):format(name, release.namespace)
     local before = ctx:fact(step .. ", before", function() return read_before(release) end)
+    marks[release.namespace .. "/" .. name] = before.mark
     local has_answered = options.url
       and ctx:fact(step .. ", URL before", function() return (http.answers(options.url)) end, { if_unrecorded = false })
     local has_goal = options.image or options.url
