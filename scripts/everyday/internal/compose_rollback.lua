@@ -56,9 +56,13 @@ function rollback.restore(project, before, timeout)
   project.host:run(command, { cwd = project.directory, repeatable = true })
   project:await_health(timeout, healthy)
   for _, it in ipairs(project.ctx.planning and {} or project:containers()) do
-    if list.contains(running, it.service) and it.image_id ~= before[it.service].image_id then
+    local is_new = before[it.service] and it.image_id ~= before[it.service].image_id
+    if is_new and list.contains(running, it.service) then
       project.ctx:fail(("after the rollback, %s runs %s instead of its old image; remove that container, and resume")
         :format(it.name, it.image))
+    elseif is_new then
+      project.ctx:log(("warning: the stopped container %s keeps the image %s. If it has to run with the old one, use"
+        .. " `docker compose up`, not `start`"):format(it.name, it.image))
     end
   end
 end
