@@ -3,6 +3,7 @@ local library, param = require "ops.library", require("ops.procedure").param
 local hosts, socket = require "everyday.internal.hosts", require "everyday.internal.haproxy_socket"
 local layout, states = require "everyday.internal.haproxy_layout", require "everyday.internal.haproxy_states"
 local find, label = layout.find, layout.label
+local warn_operator = require "everyday.internal.warn_operator"
 
 local haproxy = {}
 
@@ -189,8 +190,8 @@ local function entries_of(ctx, balancers, options)
         }
       end, { if_unrecorded = {} })
       for _, other in ipairs(seen.staying or {}) do
-        ctx:log(("warning: %s has the address of %s, and still gets requests. To drain it too, give `whole_host` and no"
-          .. " `backend`"):format(other, options.server))
+        warn_operator(ctx, ("%s has the address of %s, and still gets requests. To drain it too, give `whole_host` and"
+          .. " no `backend`"):format(other, options.server))
       end
       if seen.last then ask_about_last(ctx, seen.last) end
       entry.needs_maint, entry.state_before = seen.needs_maint, seen.state

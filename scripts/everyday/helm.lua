@@ -3,6 +3,7 @@ local library, machine, text = require "ops.library", require "local", require "
 local manifests, Release = require "everyday.internal.helm_manifests", require "everyday.internal.helm_release"
 local http, ops, workloads = require "http", require "ops", require "everyday.internal.helm_workloads"
 local keys, param = require("ops.table").keys, require("ops.procedure").param
+local warn_operator = require "everyday.internal.warn_operator"
 
 local OPTIONS = {
   chart = param.string { doc = "as for helm: REPOSITORY/NAME, a URL, or a path from the working directory" },
@@ -181,7 +182,7 @@ local function upgrade(release, cluster, before)
     local drift = workloads.drift(release, latest)
     if not drift then return end
     -- Without `image`, another program may own the images.
-    release.ctx:log(release.options.image and drift or ("warning: %s. To correct that, give `image`"):format(drift))
+    warn_operator(release.ctx, drift .. (release.options.image and "" or ". To correct that, give `image`"))
     if is_own or not release.options.image then return end
   end
   local diff, losses = manifests.compare(manifests.of(latest), objects)

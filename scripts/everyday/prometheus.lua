@@ -1,6 +1,7 @@
 -- Watch a Prometheus query after a change, such as the error rate of a canary.
 local data, http, library, ops = require "data", require "http", require "ops.library", require "ops"
 local param, promql = require("ops.procedure").param, require "everyday.internal.promql"
+local warn_operator = require "everyday.internal.warn_operator"
 
 --- Prometheus returns the last sample of a series for 5 minutes by default.
 local LOOKBACK = 600
@@ -165,7 +166,7 @@ end)]],
     end)
     local label = query:match('([%w_]+)%s*=~?%s*"5[^"]*".*or%s+vector%(0%)')
     if label then
-      ctx:log(('warning: "%s" sees no errors if the metric lacks the label `%s`, because of `or vector(0)`. Count the'
+      warn_operator(ctx, ('"%s" sees no errors if the metric lacks the label `%s`, because of `or vector(0)`. Count the'
         .. " good requests instead"):format(name, label))
     end
     body()

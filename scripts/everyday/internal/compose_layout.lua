@@ -1,6 +1,7 @@
 -- Finds out from the labels of its containers how a Compose project was started: name, files, profiles and scale.
 local data, list = require "data", require "ops.list"
 local keys = require("ops.table").keys
+local warn_operator = require "everyday.internal.warn_operator"
 
 ---@class everyday.ComposeLayout
 ---@field flags string[]?  for `docker compose`; none if a bare command gives the same configuration
@@ -24,7 +25,7 @@ done]]
 ---@param format string
 ---@param ... any
 local function warn(project, format, ...)
-  project.ctx:log(("warning: %s: %s"):format(project.directory, format:format(...)))
+  warn_operator(project.ctx, ("%s: %s"):format(project.directory, format:format(...)))
 end
 
 ---@param project everyday.ComposeProject

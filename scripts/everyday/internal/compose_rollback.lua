@@ -61,7 +61,8 @@ function rollback.restore(project, before, timeout)
       project.ctx:fail(("after the rollback, %s runs %s instead of its old image; remove that container, and resume")
         :format(it.name, it.image))
     elseif is_new then
-      project.ctx:log(("warning: the stopped container %s keeps the image %s. If it has to run with the old one, use"
+      -- ctx:log is silent in a rollback.
+      print(("warning: the stopped container %s keeps the image %s. If it has to run with the old one, use"
         .. " `docker compose up`, not `start`"):format(it.name, it.image))
     end
   end

@@ -24,10 +24,11 @@ local function await_sessions(ctx, entry, options, requests)
   local _, failure = ops.try(function()
     return ops.wait_until(have_ended, { timeout = options.drain_timeout, what = "no open sessions" })
   end, { "wait.timeout" })
-  if not old then ctx:log("warning: the sessions of HAProxy's old process are not counted; install ss (iproute2)") end
+  -- ctx:log is silent in a rollback.
+  if not old then print("warning: the sessions of HAProxy's old process are not counted; install ss (iproute2)") end
   if not failure then return false end
   if options.open_sessions ~= "continue" then error(failure, 0) end
-  ctx:log("warning: continuing, although " .. seen)
+  print("warning: continuing, although " .. seen)
   return true
 end
 

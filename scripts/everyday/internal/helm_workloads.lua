@@ -1,6 +1,7 @@
 -- Compares the images of a Helm release with those in the cluster, and explains pods that are not ready.
 local list, ops = require "ops.list", require "ops"
 local manifests, keys = require "everyday.internal.helm_manifests", require("ops.table").keys
+local warn_operator = require "everyday.internal.warn_operator"
 
 local workloads = {}
 
@@ -51,7 +52,7 @@ local function each(release, revision, codes, visit)
       local namespace = type(own) == "string" and own ~= "" and own or release.namespace
       local _, failure = ops.try(function() visit(object, namespace) end, codes)
       if failure then
-        release.ctx:log(("warning: cannot check %s: %s"):format(object.metadata.name, failure.message))
+        warn_operator(release.ctx, ("cannot check %s: %s"):format(object.metadata.name, failure.message))
       end
     end
   end
