@@ -26,7 +26,7 @@ proxy() { on dk1 "echo set server proxy/web state $1 | socat stdio /run/haproxy/
 # runs RELEASE
 runs() {
   same "the containers" "prod-cron=$1 prod-cron=$1 prod-web=$1 prod-worker=$1" "$(on dk1 '
-    for name in $(docker ps --filter label=com.docker.compose.project --format {{.Names}}); do
+    for name in $(docker ps --filter label=com.docker.compose.project.working_dir=/srv/shop --format {{.Names}}); do
       echo "${name%-*}=$(docker exec "$name" printenv RELEASE)"
     done' | sort | xargs)"
   same "the second file's settings" "production /uploads/reset" \
