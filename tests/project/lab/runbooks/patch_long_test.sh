@@ -51,7 +51,7 @@ stop_client
 afresh
 fault node1 upgrade-breaks
 start_client "http://$LAB_DK1/"
-sed -i 's/{ server = name }/{ server = name, timeout = "10s" }/' patch.lua
+sed -i 's/{ server = name,/& timeout = "10s",/' patch.lua
 long run "${PATCH[@]}" --no-reboot
 exits 2 "the upgrade breaks the web server"
 mentions "web/node1 on dk1 is DOWN"
