@@ -51,7 +51,7 @@ end
 
 --- The last outermost ctx:each or ctx:rolling of this process. That of a fleet has run in its shards.
 ---@param run history.Run
----@return { names: string[], done: table<string, true?>, are_hosts: boolean? }?
+---@return { path: string?, names: string[], done: table<string, true?>, are_hosts: boolean? }?
 local function last_loop(run)
   if not run.start.fleet then return native.internal("procedure/run").loop end
   local done = {}
@@ -72,12 +72,16 @@ local function forward_states(run, failure)
   end
   local steps, states, is_open = steps_by_name(run, loop.names), {}, false
   for _, work in ipairs(run.pending) do states[work.host or ""] = "skipped" end
+  -- An earlier process may have finished a host that this one has not reached.
+  local was_done = {}
+  for _, item in ipairs(run:records_of("item")) do was_done[item.path] = true end
   for _, name in ipairs(loop.names) do
     local own, code = steps[name], codes[name]
     local last = own[1] and (' after "%s"'):format(own[#own].name)
     states[name] = states[name] or loop.done[name] and "done" or open_state(run, own, false)
       or own[1] and own[#own].step.state == "failed" and ('failed at "%s"'):format(own[#own].name)
       or code == "answer.needed" and "waiting for an answer" or code and "failed" .. (last or "")
+      or was_done[text.join("/", loop.path ~= "" and loop.path, name)] and "done"
       or last and "stopped" .. last or "not begun"
     is_open = is_open or states[name] ~= "done"
   end

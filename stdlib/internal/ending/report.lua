@@ -200,7 +200,8 @@ local function useful_commands(run, facts, failure)
     -- The host to skip is that of an earlier failure, and not that of the obstacle.
     if (facts.error.detail or {}).obstacles then return nil end
     if one.purpose:find("this step$") then return not is_down and one end
-    local is_only_host = #targets == 1 and one.purpose:sub(-#targets[1] - 1) == " " .. targets[1]
+    local is_only_host = #targets == 1
+      and (one.purpose .. " "):gsub(",", " "):find(" " .. targets[1] .. " ", 1, true)
     -- A host that answers can be rolled back like the others.
     local is_needless = one.purpose:find("^or roll back") and not is_down and not facts.tried_rollback
     return not (is_of_input or is_only_host or is_needless) and one
@@ -275,6 +276,8 @@ local function add_ending(lines, run, facts, failure, has_hosts)
     return add(named .. " is not finished.")
   end
   add_commands(lines, named .. " is not finished.", commands)
+  local skipped = facts.ended_as == "partial" and text.map(run.pending, function(work) return work.host end) or {}
+  if skipped[1] then add("If a skipped host is gone for good: " .. abandon) end
   local plans = text.map(run:records_of("start", "session"), function(record) return record.plan end)
   if plans[1] and not facts.rolling_back and (facts.error or {}).code ~= "gate.not_planned" then
     add(("A resume must still match the plan %s; `plan --resume` can save a new one."):format(plans[#plans].name))
@@ -348,6 +351,9 @@ function LINES.refusal(run, facts)
   else
     lines[#lines + 1] = advice_line(run, failure)
     local edited = detail.needs_edited and " --edited" or ""
+    local later = detail.later_runs and not facts.unfinished and facts.error.message:match("Roll back (%S+) first")
+    lines[#lines + 1] = later and ("To roll back the later run first: %s resume %s --rollback"):format(
+      native.program_for_runs(), later) or nil
     if facts.unfinished or detail.can_keep then
       local commands = next_commands.for_people(run, facts.error)
       -- The journal does not have the edited files yet.
@@ -357,9 +363,6 @@ function LINES.refusal(run, facts)
       add_commands(lines, ("The run %s is %s."):format(run.id, facts.unfinished and "not finished" or "still done"),
         commands)
     elseif detail.later_runs then
-      local later = facts.error.message:match("Roll back (%S+) first")
-      lines[#lines + 1] = later and ("To roll back the later run first: %s resume %s --rollback"):format(
-        native.program_for_runs(), later)
       lines[#lines + 1] = "To roll back anyway: " .. facts.own_command .. " --ignore-later-runs" .. edited
     end
   end

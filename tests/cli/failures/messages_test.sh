@@ -90,7 +90,7 @@ program migrate "$BROKEN"
 run run deploy.lua --hosts web1
 fails resume last
 program migrate true
-follow 'in-doubt retry'
+follow '=retry'
 
 situation "A command times out after it has printed lines"
 deploy 'ctx:step("migrate", function() host:run({ "migrate", "--to", "42" }, { timeout = "1s" }) end)'

@@ -101,6 +101,8 @@ A rollback does not undo
   start
   start the worker
   note
+  If undoing the earlier steps would then do harm, add ctx:point_of_no_return; if not, set
+    needs_no_undo = true.
 
 ? depends on an earlier change on its host, or on a value that only the run has.
 The run repeats its checks after earlier changes, so it may skip, add or alter a change.
@@ -375,7 +377,7 @@ ctx:step("switch", { run = act, irreversible = "the switch" })
 for _, name in ipairs(items) do ctx:step(name, { run = act }) end
 END
 same "their list" $'A rollback does not undo\n  b\n  all changes after "switch" on this machine' \
-  "$(grep -A 3 'does not undo' "$TMPDIR/stdout")"
+  "$(sed -n '/If undoing/q; /does not undo/,$p' "$TMPDIR/stdout")"
 
 printf '%s\n' 'workers = 8' 'auth = {{ pin | b64encode }}' 'user bob none' 'user eve {{ pin }}' '{{ pin | upper }} x' >app.j2
 printf '%s\n' 'workers = 4' 'auth = b2xk' 'user eve old' 'OLD x' >app.conf

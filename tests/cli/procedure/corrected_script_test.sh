@@ -212,7 +212,7 @@ touch fail-migrate
 run run p.lua
 run resume last --edited --yes
 exits 3 "a resume of an unedited script that misses a failed step"
-answers --rollback
+answers '--rollback.*'
 exits 0 "the printed rollback"
 holds "has undone the step" test ! -e mark
 run run p.lua

@@ -193,7 +193,7 @@ kill -TERM "$(pgrep -P "$(in_tmux display-message -p '#{pane_pid}')")"
 sees 'opshost: interrupted; changes in flight get 10 s to answer'
 touch end
 wait_until is_back
-holds "the next command is there" has 'is not finished. To continue'
+holds "the next command is there" has 'opshost resume'
 holds "the cursor is visible" test "$(in_tmux display-message -p '#{cursor_flag}')" = 1
 
 procedure 'ctx:step("make", { run = function() machine.mkdir("made") end })'
@@ -216,8 +216,8 @@ shows "a clean-up says what is left to do" <<'END'
 p.lua  cleaning up  RUN TIME
   clean-up: unlock  done TIME
 The run RUN is not finished.
-To retry the failed command and continue: opshost resume RUN --in-doubt retry
-Or, if you have done its work by hand: opshost resume RUN --in-doubt skip
+To retry the failed command and continue: opshost resume RUN --answer break@1=retry
+Or, if you have done its work by hand: opshost resume RUN --answer break@1=skip
 $
 END
 open_shell 60 16

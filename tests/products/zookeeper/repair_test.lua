@@ -158,8 +158,8 @@ t.test("restored members that have started by themselves are kept, and the last 
   for i = 1, 2 do state[i].host.services.zookeeper, state[i].was_running = "running", true end
   contains(site:resume({ yes = true, fails = "procedure.guard" }).error.message, "restored members have started by "
     .. "themselves, and zk1 leads them. A rollback would discard their new writes. End this run with `opshost abandon "
-    .. "last --reason started`; then, for each member that does not serve, run `opshost run zookeeper.rebuild --target "
-    .. "MEMBER`")
+    .. run.run .. " --reason started`; then, for each member that does not serve, run `opshost run zookeeper.rebuild "
+    .. "--target MEMBER`")
   local folder = site:run({ "state_folder" }, { scripts = "../mysql_ha/site" }).value
   require("local").run { "sh", "-c", 'OPSHOST_STATE=$0 "/proc/$PPID/exe" abandon "$1" --reason test', folder, run.run }
   site:run({ "zookeeper.rebuild", target = "zk3" }, SITE)

@@ -17,10 +17,15 @@ local text = native.internal("front/text")
 ---@field old history.Run
 ---@field answer "beside"|"replace"|nil
 
-local MEANINGS = {
-  beside = "run beside it, and resume it later",
-  replace = "run its pending clean-ups, abandon it, and start in its place",
-}
+---@param answer string
+---@param old history.Run
+---@return string
+local function meaning_of(answer, old)
+  if answer == "beside" then return "run beside it, and resume it later" end
+  local block = inherited.blocks(old)[1]
+  if not block then return "run its pending clean-ups, abandon it, and start in its place" end
+  return ('abandon it, and start in its place with "%s" still in effect'):format(native.printable(block))
+end
 
 ---@param id string
 ---@return history.Run
@@ -108,7 +113,8 @@ local function refuse(holder, open, reason, answers)
     local words = text.map(open, function(one)
       return not obstacle(one.old, answer) and ("--if-locked %s:%s"):format(answer, one.run)
     end)
-    return #words == #open and { purpose = "or " .. MEANINGS[answer], options = table.concat(words, " ") }
+    return #words == #open
+      and { purpose = "or " .. meaning_of(answer, holder.old), options = table.concat(words, " ") }
   end)
   local program, summary = native.program_for_runs(), table.concat(text.map(open, describe), "; ")
   local lines = { ("%s. End that run first; `%s show %s` lists its commands"):format(summary, program, holder.run) }
@@ -128,7 +134,9 @@ end
 local function ask(holder)
   local answers, lines = valid_answers(holder.old), { (describe(holder):gsub("^t", "T")) .. "." }
   if not answers[1] then return nil end
-  for _, answer in ipairs(answers) do lines[#lines + 1] = ("  %-8s %s"):format(answer, MEANINGS[answer]) end
+  for _, answer in ipairs(answers) do
+    lines[#lines + 1] = ("  %-8s %s"):format(answer, meaning_of(answer, holder.old))
+  end
   lines[#lines + 1] = "  stop     change nothing, and show how to continue that run"
   local ok, answer = native.pcall(native.internal("procedure/questions/question").choose_at_terminal,
     table.concat(lines, "\n"), text.append(answers, { "stop" }))

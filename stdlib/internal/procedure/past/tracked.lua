@@ -131,12 +131,17 @@ local function keeper_of(change)
 end
 
 local function await(keeper, note, step, timeout)
-  if timeout > SHORT_WAIT then
-    local ok, answer = raw_pcall(keeper.ask, note, QUIET_WAIT)
+  -- A busy host may need more than the first wait to name the process.
+  for round = 1, timeout > SHORT_WAIT and 2 or 0 do
+    local ok, answer = raw_pcall(keeper.ask, note, math.min(QUIET_WAIT ^ round, timeout))
     if ok then return answer end
-    if native.is_stop(answer) or not native.to_error(answer).code:find("%.timeout$") then raw_error(answer, 0) end
-    native.warn(('the command of the step "%s" has not ended yet; waiting up to %s for it. It is %s'):format(
-      step.path, native.duration_text(timeout), keeper.locate(note, native.to_error(answer))))
+    local failure = not native.is_stop(answer) and native.to_error(answer)
+    if not failure or not failure.code:find("%.timeout$") then raw_error(answer, 0) end
+    if round == 2 or (failure.detail or {}).seen ~= "no answer" and failure.code == "wait.timeout" then
+      native.warn(('the command of the step "%s" has not ended yet; waiting up to %s for it. It is %s'):format(
+        step.path, native.duration_text(timeout), keeper.locate(note, failure)))
+      break
+    end
   end
   return keeper.ask(note, timeout)
 end

@@ -1,5 +1,5 @@
 -- The questions of a stopped run, as a table: the facts of a step, and the key and the answers that follow from them.
-local t = require "ops.test"
+local t = require "testing"
 
 local decision = assert(loadfile(t.path("../stdlib/internal/procedure/decision.lua")))()
 

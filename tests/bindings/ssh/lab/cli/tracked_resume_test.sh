@@ -61,10 +61,22 @@ wait "$pid" || status=$?
 exits 130 "a run that is interrupted while its command runs"
 hide_ids
 holds "the error says that it goes on" grep -qF "; last seen: it continues on the host, as the job opshost.RUN.1; it may have been applied [interrupted]" "$TMPDIR/stderr"
+holds "and how to stop it" grep -q 'to stop it, run there: pkill -s [0-9]' "$TMPDIR/stderr"
 touch "$world/go"
 run resume last
 exits 0 "a resume takes the end of what went on"
 holds "it is not run again" effects 1
+
+fresh
+killed_in --line "$slow"
+"$OPSHOST" resume last --rollback 2>waiting &
+pid=$!
+wait_until grep -qs 'pkill -s' waiting
+pkill -s "$(grep -oP 'pkill -s \K\d+' waiting)"
+status=0
+wait "$pid" || status=$?
+exits 0 "a rollback continues after the printed command has stopped the process"
+rm -rf "$home"/.opshost/jobs/*/opshost.*
 
 # It ended while nobody listened ---------------------------------------------------------------------------------------
 

@@ -104,7 +104,7 @@ carry_out() {
   # What becomes of a conflicting row is the person's choice, and must not delay the service.
   if ((status == 3)) && grep -q 'the refused row" needs an answer' outcome; then return; fi
   holds "it is done, or ends with findings (code $status)" test "$status" = 0 -o "$status" = 2
-  if grep -q 'opshost abandon last' outcome; then long abandon last --reason outdated; fi
+  if grep -q 'opshost abandon [0-9-]* --reason [a-z]' outcome; then long abandon last --reason outdated; fi
 }
 
 # The first command of the status, except the rejoin of a host that is off.
