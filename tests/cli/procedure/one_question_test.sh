@@ -55,6 +55,14 @@ logged ""
 run resume last
 exits 0 "and is not kept"
 
+procedure_2 'ctx:choose("s", { text = "And the rest?", choices = { "do", "skip" } }) ctx:step("s", function() sh "a" end)'
+touch fail-a
+run run p.lua --answer s=skip
+rm fail-a
+run resume last --answer s=skip --in-doubt retry
+exits 0 "the answer to a question is none for a step of the same name"
+logged a
+
 procedure_2 'ctx:during("out", { enter = function() sh "out" end, leave = function() sh "in" end }, function()
   ctx:step("s", function() sh "a" end)
 end)'

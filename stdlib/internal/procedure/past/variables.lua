@@ -10,7 +10,6 @@ local native = ...
 local doubt = native.internal("procedure/questions/doubt")
 local lanes = native.internal("procedure/lanes")
 local run = native.internal("procedure/run")
-local script_state = native.internal("procedure/records/script_state")
 local text = native.internal("front/text")
 
 local variables = { FILE = "variables" }

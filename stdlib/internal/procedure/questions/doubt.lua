@@ -53,10 +53,15 @@ end
 
 local function recorded_answer(key) return (native.recorded("mark", answer_mark(key)) or {}).answer end
 
--- The path alone answers for the attempt that an earlier process has left.
+-- The path alone answers for the attempt that an earlier process has left. It does not in a shard, which may be started
+-- again with the same answers, or if a question of the procedure has that path, too.
 local function given_answer(step, key)
   local is_of_step = step.is_taken_on and key == decision.key(step.path, step.sent_before or 0)
-  return answers().given(key) or is_of_step and answers().given(step.path) or nil
+    and not run.shard and not run.claimed["question:" .. step.path]
+  local word = answers().given(key)
+  if word or not is_of_step then return word end
+  word = answers().given(step.path)
+  return (WORDS[word or ""] or word == "stop") and word or nil
 end
 
 local function record_answer(step, answer, by)
@@ -179,7 +184,8 @@ end
 function doubt.check_unused_skip(step)
   for _, word in ipairs(step.is_taken_on and not step.decided_by and run.options.answer_words or {}) do
     local key, answer = word:match("^(.*)=([%l-]+)$")
-    if (answer == "skip" or answer == "skip-rest") and key:gsub("@%d+$", "") == step.path then
+    local is_skip = (answer == "skip" or answer == "skip-rest") and not run.claimed["question:" .. key]
+    if is_skip and key:gsub("@%d+$", "") == step.path then
       native.append("mark", { path = answer_mark(key) })
       run.abort(native.new_error("procedure.refused", ('the step "%s" has no open question that "%s" answers, so it has'
         .. " sent nothing. Without that answer, it continues by itself"):format(step.path, word)))

@@ -116,10 +116,11 @@ exits 2 "a host fails behind a try, and its clean-up runs"
 rm "$world/fail.h1"
 run resume last
 exits 3 "a pod cannot ask"
-holds "the message names the option" grep -qF -- "--in-try retry" "$TMPDIR/stderr"
+holds "the message names the option" grep -qF -- "--in-try WORD" "$TMPDIR/stderr"
+printed=$(grep -m 1 -oP "opshost \Kresume .*=retry'?$" "$TMPDIR/stderr")
 are_marked h1 half
-run resume last --in-try=retry
-exits 0 "the resume with the answer"
+eval "run $printed"
+exits 0 "the resume with the printed answer"
 are_marked "h1 h1" half
 are_marked h1
 
