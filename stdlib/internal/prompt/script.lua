@@ -9,6 +9,8 @@ local tokens = native.internal("source/tokens")
 
 local tag = tokens.tag
 
+local READING = text.words("require print shell connect read read_file exists query")
+
 ---@class prompt.Line
 ---@field text string as it was typed; of a shell command: without its "!"
 ---@field is_shell boolean?
@@ -105,6 +107,25 @@ local function printing(source, count, printer, keeps_last)
   return keeps_last and ("_ = %s\n%s(_)"):format(value, printer) or ("%s((%s))"):format(printer, value)
 end
 
+--- Whether a line that is left out starts a procedure, or calls a function that is not known to only read.
+---@param typed string
+---@param real string? the line with its real calls; nil: it starts a script or a procedure
+---@return boolean
+local function may_change(typed, real)
+  if not real then
+    for path in typed:gmatch("[%a_][%w_]*%.[%w_.]*[%w_]") do
+      if native.internal("prompt/names/library").kind(path) == "procedure" then return true end
+    end
+    return false
+  end
+  local list = tokens.list(real)
+  for i, token in ipairs(list) do
+    local is_call = token.tag == "<name>" and text.find({ "(", "{", "<string>" }, tag(list, i + 1))
+    if is_call and not text.find(READING, token.text) then return true end
+  end
+  return false
+end
+
 ---@param lines prompt.Line[]
 ---@param variables table<string, true?> the names that the lines have set
 ---@param modules string[] those that the prompt loads without `require`
@@ -133,6 +154,9 @@ return function(lines, variables, modules)
         or real and "it has a secret" or "a script cannot start another one; use opshost run"
       body[i] = ("-- %s:\n--   %s\n"):format(line.failed and "failed" or "left out, because " .. why,
         (native.redact_lua(typed_text(line)):gsub("\n", "\n--   ")))
+      if not line.failed and may_change(line.text, real) then
+        body[i] = body[i] .. native.internal("prompt/stop_line") .. "\n"
+      end
     end
   end
   local head = table.concat(text.map(modules, function(name)

@@ -83,4 +83,19 @@ exits 1 "a name with a slash"
 rm -r repaired a b
 run run session.lua
 holds "the saved session has the real calls" test "$status" = 0 -a -e repaired
+
+for first in ':sh! here cp orders archive/' ':sh! here,there touch archive/x' ':sh here test -d archive' \
+  ':sh here,there test -d archive' '!cp orders archive/'; do
+  rm -f session.lua
+  mkdir archive
+  touch orders
+  on_terminal repl -i shop.ini <<<"$first"$'\n:sh! here rm orders\n:save session.lua'
+  touch orders
+  run run -i shop.ini session.lua
+  exits 0 "the saved $first"
+  rm -r archive
+  touch orders
+  run run -i shop.ini session.lua
+  holds "the script stops when $first fails" test "$status" != 0 -a -e orders
+done
 finish

@@ -39,20 +39,34 @@ local function obvious_change(line)
   return nil
 end
 
+--- Any failure stops the script, also that of a read: it may be the check before a change.
 ---@param request prompt.Request
 ---@param verb string
 ---@param results prompt.Result[]
 ---@return string
 local function script_of(request, verb, results)
-  local is_local = not results[2] and results[1].host.is_local
-  -- The module `local` has no default user.
-  local user = request.options["-u"] or is_local and not results[1].error and hosts.local_user(results[1].host)
-  local options = text.join(", ", 'accept = "any"', user and "as_user = " .. native.lua_string(user),
-    request.options["-t"] and "timeout = " .. native.lua_string(request.options["-t"]))
-  local target = is_local and 'require("local").'
-    or ('require("ssh").hosts(%s):'):format(native.lua_string(request.hosts))
-  return ('require("ops").print(%s%s({ "sh", "-c", %s }, { %s }))'):format(target, verb,
-    native.lua_string(request.rest), options)
+  local calls, remote = {}, {}
+  ---@param target string
+  ---@param user string|true|nil
+  local function add_call(target, user)
+    local options = text.join(", ", user and "as_user = " .. native.lua_string(user),
+      request.options["-t"] and "timeout = " .. native.lua_string(request.options["-t"]))
+    calls[#calls + 1] = ('require("ops").print(%s%s({ "sh", "-c", %s }%s))'):format(target, verb,
+      native.lua_string(request.rest), options == "" and "" or ", { " .. options .. " }")
+  end
+  for _, result in ipairs(results) do
+    if result.host.is_local then
+      -- The module `local` has no default user.
+      add_call('require("local").', request.options["-u"] or not result.error and hosts.local_user(result.host) or nil)
+    else
+      remote[#remote + 1] = type(result.host.entry) == "string" and result.host.entry or result.host.name
+    end
+  end
+  if remote[1] then
+    local selection = native.lua_string(calls[1] and table.concat(remote, ",") or request.hosts)
+    add_call(('require("ssh").hosts(%s, { on_error = "stop" }):'):format(selection), request.options["-u"])
+  end
+  return table.concat(calls, "\n")
 end
 
 --- Each host's difference from the most common output.

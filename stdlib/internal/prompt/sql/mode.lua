@@ -35,6 +35,17 @@ function mode.enter(hosts, sessions)
   return {}
 end
 
+---@param statement sql.Statement
+---@return boolean
+local function outlasts_session(statement)
+  local sql = statement.text:lower()
+  local is_setting = sql:find("^set%s+names%s") or sql:find("^set%s+[@%w_]+%s*=[^,(]*$") and not sql:find("password")
+    or sql:find("^set%s+session%s[^,(]*$")
+  local is_control = sql:find("^use%s") or sql:find("^start%s+transaction") or sql == "begin" or sql == "commit"
+    or sql == "rollback"
+  return not (statement.only_reads or is_setting or is_control)
+end
+
 ---@param line string
 ---@return prompt.Done
 function mode.run(line)
@@ -42,7 +53,8 @@ function mode.run(line)
     leave()
     return {}
   end
-  local failures = current.sessions:run(native.internal("prompt/sql/sessions").statements(line))
+  local statements = native.internal("prompt/sql/sessions").statements(line)
+  local failures = current.sessions:run(statements)
   for _, failure in ipairs(failures) do
     -- With a new session, the rest of a transaction would be committed statement by statement.
     if current and (failure.code == "mysql.session_ended" or failure.code == "mysql.lost") then
@@ -50,7 +62,11 @@ function mode.run(line)
       leave()
     end
   end
-  return { failed = failures[1] ~= nil, script = "-- in the SQL mode: " .. line:gsub("\n", "\n-- ") }
+  local script = "-- in the SQL mode: " .. line:gsub("\n", "\n-- ")
+  if not failures[1] and native.internal("front/text").map(statements, outlasts_session)[1] then
+    script = script .. "\n" .. native.internal("prompt/stop_line")
+  end
+  return { failed = failures[1] ~= nil, script = script }
 end
 
 return mode

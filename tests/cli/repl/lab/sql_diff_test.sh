@@ -40,4 +40,19 @@ for wrong in "db1" "@db --json"; do
 done
 on_terminal repl <<<':sql db1,again --diff SELECT @@port'
 holds "the prompt" grep -qF '(no difference; 1 row equal on db1, again)' "$TMPDIR/stdout"
+
+on_terminal repl <<'END'
+:sql db1
+USE mysql;
+SET @n = 1;
+SELECT @n;
+:save reads.lua
+DROP DATABASE IF EXISTS never_created;
+\q
+:save changes.lua
+END
+run run reads.lua
+exits 0 "a saved SQL mode that has only read"
+run run changes.lua
+holds "a script stops at a change of the SQL mode" grep -qF 'the change above was not saved' "$TMPDIR/stderr"
 finish

@@ -54,6 +54,14 @@ local db = mysql.connect{host = "db1", password = require("ops").secret.input("p
 ]])
   end)
 
+  case("the script stops at a change that is left out", function()
+    t.equal(script({}, { { text = "db:execute(copy) -- password='hunter-two'" } }), [[
+-- left out, because it has a secret:
+--   db:execute(copy) -- password='***'
+error("the change above was not saved; replace this line with that change, or delete this line")
+]])
+  end)
+
   case("shell commands become calls, and comments if they failed", function()
     t.equal(script({}, { { text = 'df -h | grep "/$"', is_shell = true },
       { text = "false", is_shell = true, failed = true } }), [[
