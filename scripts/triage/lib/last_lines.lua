@@ -1,5 +1,5 @@
 -- Turns the end of a log into evidence, and finds the causes that it names.
-local list, ops = require "ops.list", require "ops"
+local evidence, list = require "triage.internal.logs.evidence", require "ops.list"
 
 local last_lines = {}
 
@@ -72,7 +72,7 @@ function last_lines.add(problem, lines)
     seen[line] = true
   end
   problem.evidence, problem.because = problem.evidence or {}, problem.because or {}
-  for _, line in ipairs(kept) do table.insert(problem.evidence, ops.secret.mask(line:sub(1, 4096))) end
+  for _, line in ipairs(kept) do table.insert(problem.evidence, evidence(line)) end
   for _, cause in ipairs(CAUSES) do
     if text:find(cause[1], 1, true) then table.insert(problem.because, cause[2]) end
   end

@@ -1,5 +1,6 @@
 -- What triage makes of single log lines. The lines have the forms that the real programs write.
 local t = require "testing"
+local evidence = require "triage.internal.logs.evidence"
 local lines = require "triage.internal.logs.lines"
 
 local function nginx(level, text, client, path)
@@ -86,10 +87,15 @@ end)
 t.test("secrets are masked", function()
   for _, text in ipairs { "ERROR mysql://app:hunter2@db/shop", "ERROR password=hunter2", '{"token":"hunter2"}',
     "ERROR Authorization: Bearer hunter2", "ERROR CREATE USER a IDENTIFIED BY 'hunter2'",
-    "ERROR mysql://app:hunter?2@db/shop",
+    "ERROR mysql://app:hunter?2@db/shop", "#0 /srv/my app/a.php(3): PDO->__construct('db', 'app', 'hunter2')",
+    [[child 7 said into stderr: "#1 [internal function]: Db::open('hunter2')"]], "PHP   2. open($p = 'hunter2') a:3",
+    "Stack trace: #0 a.php(3): open('hunter2') #1 {main}",
     "PHP Fatal error: PDOException in a.php:3\\nStack trace:\\n#0 a.php(3): PDO->__construct('db', 'app', 'hunter2')",
     nginx("error", REFUSED, nil, "/a?sig=hunter2"), "ERROR " .. ("x"):rep(1377) .. " db://app:hunter2-and-more@db" } do
-    t.truthy(not lines.shown(text):find("hunter"), text)
+    local problem = {}
+    require("triage.lib.last_lines").add(problem, { text })
+    t.equal(problem.evidence, { evidence(text) })
+    t.truthy(not evidence(text):find("hunter"), text)
   end
   local crashed = {}
   require("triage.lib.last_lines").add(crashed, { "cannot open mysql://app:hunter2@db/shop" })

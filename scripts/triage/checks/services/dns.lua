@@ -1,5 +1,6 @@
 -- The check services.dns: name servers that do not answer. They are queried only after a service has logged a failed
 -- lookup, because a host that needs no DNS is healthy without it.
+local evidence = require "triage.internal.logs.evidence"
 local list = require "ops.list"
 local settings = require("triage.library").settings
 
@@ -59,7 +60,7 @@ return function(host, report)
   for _, form in ipairs(NAMES) do name = name or line:match(form) end
   -- The host may never have needed DNS, and then the new name is the fault.
   local start = name and name .. " does not resolve, and " or "DNS fails: "
-  report:problem { stage = "resource", cause = "dns", subjects = { "resource:dns" }, evidence = { line },
+  report:problem { stage = "resource", cause = "dns", subjects = { "resource:dns" }, evidence = { evidence(line) },
     next = { sh = { "cat", "/etc/resolv.conf" } },
     text = not servers[1] and start .. "the host has no name server"
       or (#silent == #servers and start .. "no name server answers (%s)" or "a name server does not answer (%s)")

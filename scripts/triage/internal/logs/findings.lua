@@ -1,5 +1,5 @@
 -- Turns the error lines of one writer, such as a unit or a container, into one problem or one note.
-local list = require "ops.list"
+local evidence, list = require "triage.internal.logs.evidence", require "ops.list"
 local format, settings = require "triage.lib.format", require("triage.library").settings
 local lines, trend = require "triage.internal.logs.lines", require "triage.internal.logs.trend"
 
@@ -175,7 +175,7 @@ local function problem_of(shown, log, waited)
     if index > SHOWN or not pattern.is_problem then break end
     problem.harms = problem.harms or pattern.is_failure or pattern.trend.rate >= 1 or nil
     local times = pattern.is_behind and amount(pattern.trend, log, true) or format.count(pattern.trend.count, "time")
-    table.insert(problem.evidence, (index > 1 and ("and %s: "):format(times) or "") .. lines.shown(pattern.text))
+    table.insert(problem.evidence, (index > 1 and ("and %s: "):format(times) or "") .. evidence(pattern.text))
     for _, need in ipairs(lines.needs(pattern.text)) do table.insert(problem.needs, need) end
   end
   return problem
@@ -194,7 +194,7 @@ local function add_limit(problem, main, logs)
         problem.text = ("%s %s 503 because of its own limit, %s"):format(log.name,
           problem.has_stopped and "answered" or "answers", amount(found, log, problem.has_stopped))
         problem.since = found.is_start_known and os.time() - found.oldest or nil
-        problem.stage, problem.evidence[1], problem.next = "state", lines.shown(entry.text), log.next
+        problem.stage, problem.evidence[1], problem.next = "state", evidence(entry.text), log.next
         return true
       end
     end
@@ -212,7 +212,7 @@ function findings.report(logs, report)
     local problem = shown[1] and shown[1].is_problem and problem_of(shown, log, report.waited or 0) or nil
     local noted = not problem and shown[1]
       or list.filter(shown, function(pattern) return pattern.is_behind and not pattern.is_problem end)[1]
-    if noted then report:note(("%s: %s"):format(text_of(noted, log), lines.shown(noted.text)), log.host) end
+    if noted then report:note(("%s: %s"):format(text_of(noted, log), evidence(noted.text)), log.host) end
     problems[#problems + 1] = problem
     if problem and (problem.stage == "state" or add_limit(problem, shown[1], logs)) then reasons[log.name] = problem end
   end

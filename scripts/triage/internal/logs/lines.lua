@@ -1,5 +1,5 @@
 -- What a log line says: whether it is an error, its pattern, and what its writer has failed to reach.
-local last_lines, ops = require "triage.lib.last_lines", require "ops"
+local last_lines = require "triage.lib.last_lines"
 
 local lines = {}
 
@@ -184,22 +184,6 @@ function lines.client(text, unit)
     if lower:find(form) then return { unit = unit, of_mysql = true } end
   end
   return has_any(lower, { "timeout", "timed out" }) and { unit = unit } or nil
-end
-
---- A line as evidence: without its time, the client's part and secrets.
----@param text string
----@return string
-function lines.shown(text)
-  -- A line that was cut may end in the middle of a secret, which no rule would recognise then.
-  if #text > 1400 then text = text:sub(1, 1400):gsub("[^%s,]*$", "...", 1) end
-  text = text:gsub("^%[?%d%d%d%d[-/]%d%d[-/]%d%d[T ]+[%d:.,]+[Z+%d:-]*%]? +", "")
-    :gsub("^%[%u%l%l %u%l%l [%d :.]+%] ", ""):gsub(" %d+#%d+: %*%d+ ", " "):gsub(", client: [^,]*, server: [^,]*", "")
-    :gsub(', host: ".*', "")
-  -- Web servers log PHP's stack trace in one line. It has the arguments of calls, such as the password for PDO.
-  text = text:gsub("(%S)%s*Stack trace:.*", "%1"):gsub("\\n$", "")
-  -- A "?" before an "@" may be part of a password, whose beginning must not remain.
-  text = text:gsub("(://[^%s/:]*:)[^%s/]*%?[^%s/]*@", "%1***@"):gsub("(/[^%s\"?]*)%?[^%s\"]+", "%1?...")
-  return ops.secret.mask(text)
 end
 
 ---@param text string

@@ -176,7 +176,7 @@ local function just_logged(host, unit, began)
   for line in output:gmatch("[^\n]+") do
     local text = line:find("^%S") and line:lower() or ""
     if list.filter(ERROR_WORDS, function(word) return text:find(word, 1, true) ~= nil end)[1] then
-      return { ("%s: %s"):format(unit, ops.secret.mask(line)) }
+      return { ("%s: %s"):format(unit, line) }
     end
   end
   return {}
@@ -224,7 +224,7 @@ local function problem_of(host, failure, sent, began)
   problem.subjects[#problem.subjects + 1] = request.server.unit and "unit:" .. request.server.unit
   local message = line and line:gsub("^%S+ %S+ %[%a+%] %d+#%d+: %*?%d* ?", ""):gsub("^%b[] %b[] %b[] ", "")
     :gsub("%[client %S+%] ", ""):gsub(", client: .*", ""):gsub(", referer: .*", "")
-  local logged = message and { ops.secret.mask(message) } or unit and just_logged(host, unit, began) or {}
+  local logged = message and { message } or unit and just_logged(host, unit, began) or {}
   last_lines.add(problem, logged)
   problem.client = logged[1] and log_lines.client(logged[1], unit)
     or unit and not logged[1] and failure.answer.failure == "hang" and { unit = unit } or nil
