@@ -1,4 +1,4 @@
--- The area "kubernetes": the API server, nodes, pods, rollouts, services and volume claims.
+-- The area "kubernetes": the API server, nodes, pods, rollouts, services, routes and volume claims.
 local list, ops, tables = require "ops.list", require "ops", require "ops.table"
 local clusters, dates = require "triage.checks.kubernetes.clusters", require "triage.lib.dates"
 local format, settings = require "triage.lib.format", require("triage.library").settings
@@ -189,6 +189,7 @@ return {
     { name = "kubernetes.pods", site = clusters.check("pods", require "triage.checks.kubernetes.pods") },
     { name = "kubernetes.rollouts", site = clusters.check("workloads", rollouts) },
     { name = "kubernetes.services", site = clusters.check("services", services) },
+    { name = "kubernetes.routes", site = clusters.check("routes", require "triage.checks.kubernetes.routes") },
     { name = "kubernetes.claims", site = clusters.check("volume claims", claims) },
   },
 }

@@ -1,10 +1,10 @@
--- The area "tls": server certificates that have expired, or will soon. It reads what a server sends, not its files: a
--- renewed file that the server has not loaded is a common cause of an outage.
+-- The area "tls": server certificates that clients reject, or that expire soon. It reads what a server sends, not its
+-- files: a renewed file that the server has not loaded is a common cause of an outage.
 local k8s, list, machine, ops = require "k8s", require "ops.list", require "local", require "ops"
 local clusters, mysql = require "triage.checks.kubernetes.clusters", require "triage.checks.mysql.server"
 local addresses, urls = require "triage.internal.web.addresses", require "triage.internal.web.urls"
 local certificates, web = require "triage.internal.tls.certificates", require "triage.internal.web.servers"
-local settings = require("triage.library").settings
+local settings, trust = require("triage.library").settings, require "triage.internal.tls.trust"
 
 local MOST_HANDSHAKES = 30
 
@@ -103,6 +103,26 @@ local function of_ports(host, report, read)
   if targets[1] then certificates.probe(report, targets, read) end
 end
 
+---@param requests triage.WebRequest[]
+---@return triage.TlsClient[]
+local function url_clients(requests)
+  local clients = {}
+  for _, request in ipairs(requests) do clients[#clients + 1] = trust.client(request, true) end
+  return clients
+end
+
+--- Sites that share a certificate are verified one by one, because it may lack the name of one.
+---@param host triage.Host
+---@param report triage.Report
+---@param read function
+local function of_names(host, report, read)
+  local clients = host.reachable and url_clients(urls.of_host(host)) or {}
+  for _, server in ipairs(web.of(host)) do
+    for _, site in ipairs(server.sites) do clients[#clients + 1] = trust.client(site) end
+  end
+  trust.verify(report, clients, read)
+end
+
 ---@param host triage.Host
 ---@param report triage.Report
 local function servers(host, report)
@@ -112,6 +132,7 @@ local function servers(host, report)
   ops.group(function(group)
     if has_mysql(host) then group:spawn(of_mysql, host, report, read) end
     group:spawn(of_ports, host, report, read)
+    group:spawn(of_names, host, report, read)
   end)
 end
 
@@ -151,7 +172,11 @@ end
 ---@param report triage.Report
 ---@param site triage.Site
 local function of_urls(_, report, site)
-  certificates.probe(report, url_targets(urls.of_site(site)), read_here, { host = "local", runs_on = "local" })
+  local listed = urls.of_site(site)
+  ops.group(function(group)
+    group:spawn(certificates.probe, report, url_targets(listed), read_here, { host = "local", runs_on = "local" })
+    group:spawn(trust.verify, report, url_clients(listed), read_here, "local")
+  end)
 end
 
 ---@param site triage.Site

@@ -56,13 +56,14 @@ local function is_added_sabre_read(call)
   return call.call == "Object:read" and tostring(call.args[1]):find("/namespaces/default-sabre-server/", 1, true) ~= nil
 end
 
---- True for triage's commands for logs, web servers and changes, which older recordings and stubs lack.
+--- True for triage's commands for logs, web servers, trust and changes, which older recordings and stubs lack.
 ---@param call test.Call
 ---@return boolean
 local function is_added_triage_command(call)
   local name = type(call.args[1]) == "table" and call.args[1][4]
   return name == "opshost-changes" or name == "opshost-triage"
-    and (call.at:find("^scripts/triage/internal/logs/") or call.at:find("^scripts/triage/internal/web/servers")) ~= nil
+    and (call.at:find("^scripts/triage/internal/logs/") or call.at:find("^scripts/triage/internal/web/servers")
+      or tostring(call.args[1][3]):find(" -verify_hostname ", 1, true)) ~= nil
 end
 
 --- The call in one line, with its place.
@@ -248,6 +249,9 @@ find = function(site, call, before)
     return { error = { code = "k8s.forbidden", message = "the test has no answer for this check" } }
   end
   if is_added_triage_command(call) then return evaluate(site, call, { stdout = "end\n" }, "the default answer") end
+  if call.at:find("^scripts/triage/checks/kubernetes/routes%.lua") then
+    return { error = { code = "k8s.no_kind", message = "the test has no answer" } }
+  end
   -- Triage skips a container or a pod that is gone.
   if call.at:find("^scripts/triage/internal/%l+/containers%.lua") then
     return { error = { code = call.module .. ".not_found", message = "the test has no answer" } }

@@ -37,6 +37,10 @@ local faults = {
   fault("k create service clusterip shop --tcp 80", "service shop", { name = "a selector matches no pod",
     source = "Restate: [Helm Chart] Service selector mismatch causes endpoints to not populate",
     check = "kubernetes.services", says = "shop has no endpoints.*app=shop matches no pod" }),
+  fault("k create ingress lost --rule 'shop/cart=cart:80'", "ingress lost", { name = "a route has no service",
+    check = "kubernetes.routes", says = "default/lost .*shop/cart: service cart does not exist" }),
+  fault("k create ingress port --default-backend web:81", "ingress port", { name = "a route has a wrong port",
+    check = "kubernetes.routes", says = "service web has no port 81; it has 80" }),
   fault(created("PersistentVolumeClaim", "data",
     '"spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}'), "pvc data", {
     source = "consul-helm: Persistent Volume Claims is Pending",
