@@ -8,7 +8,8 @@ return {
   applies = function(host) return host.reachable or containers.has_engine(host) end,
   without_hosts = function(site) return clusters.of(site)[1] ~= nil end,
   checks = {
-    { name = "logs.host", host = host_logs.check, applies = host_logs.has_logs, after_requests = true },
+    { name = "logs.host", host = host_logs.check, applies = host_logs.has_logs, after_requests = true,
+      on_failure = host_logs.note_rare },
     { name = "logs.containers", host = containers.of_docker, applies = containers.has_engine, after_requests = true },
     { name = "logs.pods", site = containers.of_clusters, applies = function() return false end },
   },

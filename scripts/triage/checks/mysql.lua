@@ -10,7 +10,7 @@ return {
     { name = "mysql.status", site = function(hosts, report) require "triage.checks.mysql.status"(hosts, report) end },
     { name = "mysql.locks", host = server.check(sessions.locks) },
     { name = "mysql.transactions", host = server.check(sessions.transactions) },
-    { name = "mysql.queries", host = server.check(sessions.queries) },
+    { name = "mysql.queries", host = server.check(sessions.queries), on_failure = server.check(sessions.running) },
     { name = "mysql.connections", host = server.check(sessions.connections) },
     { name = "mysql.auto_increment", host = server.check(require "triage.checks.mysql.auto_increment") },
   },

@@ -10,8 +10,6 @@ local changes = {}
 local MAX_LINES = 4
 -- In seconds: how long before a start a change counts, and how long after it, because both times are rounded.
 local BEFORE, AFTER = 3600, 3
--- Changes within so many seconds are probably parts of one operation.
-local LATER = 60
 -- The periods that are read. Most problems are recent, and the short period costs a host much less.
 local DAY, MONTH = 86400 + BEFORE, 31 * 86400
 
@@ -31,16 +29,21 @@ local function read(host, age)
   return { changes = found, unseen = unseen, runs = all }
 end
 
+---@param a triage.Change
+---@param b triage.Change
+---@return boolean
+local function is_earlier(a, b) return a.last < b.last or a.last == b.last and a.text < b.text end
+
 ---@param some triage.Change[]
 ---@return triage.Change[]  in the order of `last`
 local function merged(some)
   local result = merge.of_host(some)
   for _, change in ipairs(result) do change.last = change.last or change.time end
-  table.sort(result, function(a, b) return a.last < b.last or a.last == b.last and a.text < b.text end)
+  table.sort(result, is_earlier)
   return result
 end
 
---- The changes that are named after the problem, and one other if it is clearly later. Without the former, all count.
+--- The changes that are nearest in time. The latest one that is named after the problem is always among them.
 ---@param near triage.Change[]
 ---@param names string[]
 ---@return triage.Change[]
@@ -53,10 +56,13 @@ local function preferred(near, names)
     if is_own or not change.is_vague then table.insert(is_own and own or others, change) end
   end
   if not own[1] then return merged(others[1] and others or near) end
-  own, others = merged(own), merged(others)
-  local latest = others[#others]
-  own[#own + 1] = latest and latest.last > own[#own].last + LATER and latest or nil
-  return own
+  own = merged(own)
+  local named, all = table.remove(own), merged(others)
+  for _, change in ipairs(own) do all[#all + 1] = change end
+  table.sort(all, is_earlier)
+  local nearest = { named, unpack(all, math.max(#all - MAX_LINES + 2, 1)) }
+  table.sort(nearest, is_earlier)
+  return nearest
 end
 
 --- The lines of `before` for these changes.
@@ -87,7 +93,7 @@ end
 --- a day ago needs a second command. A host that fails or hangs raises no error. Nothing is changed.
 ---@param host triage.Host  one without a survey has no lines
 ---@param since number?  the start, in seconds since 1970 on this machine's clock. nil: unknown, so the last hour counts
----@param names string[]?  words and paths of the problem, such as "nginx". Changes with such a name are preferred
+---@param names string[]?  words and paths of the problem, such as "nginx". The latest change with one is shown
 ---@return string[] lines  at most 4, oldest first, safe to print: "06:41:07 UTC, 12 s before: /etc/app.conf changed"
 ---@return string[] unseen  what could not be read, and how to allow it. With these, no lines do not mean "no change"
 function changes.before(host, since, names)

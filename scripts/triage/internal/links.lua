@@ -275,7 +275,7 @@ local function urgency(root, new_since)
     newest = finding.since and math.max(newest or 0, finding.since) or newest
   end
   local is_old = not fails and newest ~= nil and newest < new_since
-  return { is_problem and 0 or 1, is_old and 2 or has_stopped and 0.5 or (fails or newest) and 0 or 1,
+  return { is_problem and 0 or 1, has_stopped and 3 or is_old and 2 or (fails or newest) and 0 or 1,
     is_old and -newest or 0, fails and (root.effects[1] or root.findings[2]) and 0 or 1,
     STAGES[root.findings[1].stage] }
 end

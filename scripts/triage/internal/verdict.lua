@@ -23,7 +23,9 @@ local function without_quiet(entries, notes)
       return true
     end
     for _, finding in ipairs(entry.findings) do
-      table.insert(notes, { host = finding.host, check = finding.check, text = finding.text })
+      local line = finding.has_stopped and finding.evidence[1]
+      local text = line and ("%s: %s"):format(finding.text, line) or finding.text
+      table.insert(notes, { host = finding.host, check = finding.check, text = text })
     end
     return false
   end)

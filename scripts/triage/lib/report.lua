@@ -32,7 +32,8 @@ local settings = require("triage.library").settings
 ---@field since? number  its start, in seconds since 1970 on this machine's clock; nil: unknown
 ---@field harms? boolean  true: requests fail now, so it is a problem however old it is
 ---@field last_seen? number  of a logged error: the time of its last line, as for `since`
----@field has_stopped? boolean  true: further lines are overdue, so it explains nothing that began after `last_seen`
+---@field has_stopped? boolean  true: further lines are overdue. It is a note, unless it explains a problem that
+---  began before `last_seen`
 ---@field client? triage.Client  a unit whose servers count as `needs`, although their addresses are not known
 ---@field explains? string[]  it is the cause only of findings whose evidence has one of these phrases, in lower case
 ---@field harmless? boolean  true: it is a note, unless it explains a problem
@@ -117,6 +118,7 @@ end
 ---@param finding triage.Finding
 ---@return boolean
 function report.is_quiet(finding)
+  if finding.has_stopped then return finding.kind == "problem" end
   return finding.kind == "problem" and not finding.harms
     and (finding.harmless or finding.since ~= nil and finding.since < os.time() - settings.recent)
 end

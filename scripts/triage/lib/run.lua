@@ -99,7 +99,12 @@ local function require_known(areas, names, where)
   end
 end
 
----@alias triage.Job { report: triage.Report, run: function, subject: any, after_requests: boolean? }
+---@class triage.Job
+---@field report triage.Report
+---@field run function
+---@field subject any
+---@field after_requests boolean?
+---@field on_failure function?
 
 --- The checks to run: one list for the whole site, and one for each host.
 ---@param site triage.Site
@@ -119,7 +124,7 @@ local function jobs_of(site, areas, only)
       if check.applies then chosen = list.filter(chosen, check.applies) end
       for _, host in ipairs(check.host and chosen or {}) do
         table.insert(of_host[host], { report = reports.new(check.name, host.name), run = check.host, subject = host,
-          after_requests = check.after_requests })
+          after_requests = check.after_requests, on_failure = check.on_failure })
       end
       local without_hosts = check.without_hosts or area.without_hosts
       if check.site and (chosen[1] or without_hosts and without_hosts(site)) then
@@ -130,6 +135,30 @@ local function jobs_of(site, areas, only)
   local result = list.map(site.hosts, function(host) return of_host[host] end)
   table.insert(result, 1, of_site)
   return result
+end
+
+--- Thresholds decide only whether to raise an alarm. Once a request has failed, the checks note what is below them.
+---@param groups triage.Job[][]
+---@param site triage.Site
+---@param has_failed table<string, boolean>  by host
+---@return table<triage.Job, triage.Report>
+local function below_thresholds(groups, site, has_failed)
+  local chosen, found = {}, {}
+  for _, jobs in ipairs(groups) do
+    for _, job in ipairs(jobs) do
+      local first = job.report.findings[1]
+      chosen[#chosen + 1] = job.on_failure and not (first and first.kind == "unknown") and job or nil
+    end
+  end
+  ops.each(chosen, { parallel = library.settings.parallel }, function(job)
+    local report = reports.new(job.report.check, job.report.host)
+    attempt(report, function(host) job.on_failure(host, report, has_failed[host.name] == true) end, job.subject, site)
+    for _, failure in ipairs(report.findings) do
+      report:note("the details for the failed request are missing: " .. failure.text)
+    end
+    found[job] = report
+  end)
+  return found
 end
 
 --- Reads logs again after a request has failed: on its host, and where they had a problem. A slow failure is logged
@@ -146,20 +175,30 @@ local function repeat_logs(groups, site, began)
       end
     end
   end
-  for _, jobs in ipairs(next(has_failed) and groups or {}) do
+  if not next(has_failed) then return end
+  for _, jobs in ipairs(groups) do
     for _, job in ipairs(jobs) do
       local first = job.report.findings[1]
       local is_worthwhile = first and first.kind == "problem" or not first and has_failed[job.report.host]
       chosen[#chosen + 1] = job.after_requests and is_worthwhile and job or nil
     end
   end
-  ops.each(chosen, { parallel = library.settings.parallel }, function(job)
+  ---@param job triage.Job
+  local function run_again(job)
     local report = reports.new(job.report.check, job.report.host)
     report.waited = ops.now() - began
     attempt(report, job.run, job.subject, site)
     local is_unknown = list.filter(report.findings, function(one) return one.kind == "unknown" end)[1]
     if not is_unknown and #report.unseen <= #job.report.unseen then job.report = report end
+  end
+  local details = {}
+  ops.group(function(group)
+    group:spawn(function() details = below_thresholds(groups, site, has_failed) end)
+    ops.each(chosen, { parallel = library.settings.parallel }, run_again)
   end)
+  for job, report in pairs(details) do
+    for _, note in ipairs(report.notes) do table.insert(job.report.notes, note) end
+  end
 end
 
 ---@param options triage.Options

@@ -161,7 +161,7 @@ t.test("a problem gets the changes of the hour before it, on our clock, from one
   t.equal({ #changes.before(host, nil), commands }, { 2, 1 })
 end)
 
-t.test("a problem prefers the changes of its own service, and a touched file comes last", function()
+t.test("a problem shows the nearest changes and one of its own service, and a touched file comes last", function()
   local function shown(names, ...)
     local all = list.map({ ... }, function(one)
       return { time = NOW - one[2], kind = "file", verb = "changed", name = one[1], text = one[1], is_vague = one[3] }
@@ -169,10 +169,11 @@ t.test("a problem prefers the changes of its own service, and a touched file com
     return table.concat(list.map(changes.lines(all, NOW, names), function(line) return line:match("%S+$") end), " ")
   end
   local own, touched = { "/etc/shop/shop.env", 300 }, { "/etc/nginx/a", 2, true }
-  t.equal(shown({ "shop" }, own, { "/etc/workshop", 290 }, touched), "/etc/shop/shop.env")
-  t.equal(shown({ "shop" }, own, { "/etc/motd", 30 }, { "/etc/hosts", 9 }), "/etc/shop/shop.env /etc/hosts")
+  t.equal(shown({ "shop" }, own, { "/etc/workshop", 290 }, touched), "/etc/shop/shop.env /etc/workshop")
+  t.equal(shown({ "shop" }, own, { "/a/a", 220 }, { "/b/b", 150 }, { "/c/c", 80 }, { "/d/d", 9 }),
+    "/etc/shop/shop.env /b/b /c/c /d/d")
   t.equal({ shown({}, own, touched), shown({}, touched), shown({ "nginx" }, own, touched) },
-    { "/etc/shop/shop.env", "/etc/nginx/a", "/etc/nginx/a" })
+    { "/etc/shop/shop.env", "/etc/nginx/a", "/etc/shop/shop.env /etc/nginx/a" })
 end)
 
 t.test("the command lists a run of opshost, and fails for a host that it cannot read", function()

@@ -221,3 +221,11 @@ t.test("a listed path on a network mount is not even looked up", function()
   local _, remarks = host_logs.parse(machine.read(argv, { stdin = program, timeout = "3m" }).stdout)
   t.equal({ remarks.remote, remarks.missing }, { listed })
 end)
+
+t.test("for a failed request, a rare error is noted if it is new", function()
+  local report = reports.new("logs.host", "web1")
+  local log = read(folder_of { ["a.log"] = log_of { { ODD, 2 * DAY, 0, 2 * MINUTE }, { REFUSED, 40, 0, 20 } } }).a
+  findings.note_rare({ log }, report)
+  t.equal({ verdict(log), #report.notes }, { "quiet", 1 })
+  t.equal(report.notes[1].text:match("has logged 3 times, last .- ago: (.*)"), REFUSED)
+end)

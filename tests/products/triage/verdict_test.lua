@@ -180,18 +180,22 @@ local function logged(where, name, fields)
   return fields
 end
 
-t.test("an error that had stopped before a failure began is not its cause, and comes last", function()
+t.test("an error that had stopped before a failure began is not its cause, but a note", function()
   local function stopped()
     return logged("web1", "nginx", { since = NOW - 90, last_seen = NOW - 60, has_stopped = true })
   end
+  local repaired = stopped()
+  repaired.evidence = { "refused" }
+  local _, result = printed { repaired }
+  t.equal({ result.healthy, result.notes[1].text }, { true, "nginx logs errors: refused" })
   local earlier = errors("web2", { "address:web1:80" })
   earlier.since = NOW - 80
   t.equal(printed { stopped(), errors("web2", { "address:web1:80" }) },
-    "web2  port 80 answers 502\nweb1  nginx logs errors\n2 problems")
+    "web2  port 80 answers 502\nnote on web1: nginx logs errors\n1 problem")
   t.equal(printed { stopped(), earlier },
     "web1  nginx logs errors\nweb2  so probably: port 80 answers 502\n1 problem with 1 effect")
   t.equal(printed { stopped(), logged("web2", "app", { since = NOW - 9 }) },
-    "web2  app logs errors\nweb1  nginx logs errors\n2 problems")
+    "web2  app logs errors\nnote on web1: nginx logs errors\n1 problem")
 end)
 
 t.test("a client without an address follows the database that it uses", function()

@@ -162,6 +162,30 @@ local function grouped(rows, key_of)
   return groups
 end
 
+--- A session's state, and its statement without the values.
+---@param row table
+---@return string
+local function kind_of(row)
+  local statement = row.Info:gsub("\\.", ""):gsub("['\"].*", function(rest)
+    return (rest:gsub("(['\"]).-%1", "?"):gsub("['\"].*", "?"))
+  end)
+  return ("(%s) %s"):format(row.State or "", statement:gsub("%f[%w_]%d+", "?"))
+end
+
+--- Notes what the server is busy with while requests fail. A few statements can occupy all workers of a small pool.
+---@param seen triage.MysqlServer
+---@param report triage.Report
+function sessions.running(seen, report)
+  local running = list.filter(seen.sessions, function(row) return is_client(row) and row.Info and row.Time >= 1 end)
+  local kinds = grouped(running, kind_of)
+  for index = 1, math.min(#kinds, 3) do
+    local longest = 0
+    for _, row in ipairs(kinds[index].rows) do longest = math.max(longest, row.Time) end
+    report:note(("requests fail, and MySQL has been running %s for up to %s: %s"):format(
+      format.count(#kinds[index].rows, "statement"), format.age(longest), kinds[index].key))
+  end
+end
+
 --- Statements that pile up without a lock, such as after a lost index. One slow report or backup is no finding.
 ---@param seen triage.MysqlServer
 ---@param report triage.Report
@@ -175,9 +199,7 @@ function sessions.queries(seen, report, host)
   if #slow < limits.slow_sessions then return end
   local longest = 0
   for _, row in ipairs(slow) do longest = math.max(longest, row.Time) end
-  local kinds = grouped(slow, function(row)
-    return ("(%s) %s"):format(row.State or "", row.Info:gsub("'[^']*'?", "?"):gsub("%f[%w_]%d+", "?"))
-  end)
+  local kinds = grouped(slow, kind_of)
   report:problem { stage = "symptom", cause = "queries", subjects = server.subjects(host), harms = true,
     needs = { server.files(seen) }, since = os.time() - longest, next = PROCESSLIST,
     text = ("%d statements have been running for more than %s"):format(#slow, format.age(limits.slow_statement)),

@@ -165,7 +165,8 @@ end
 ---@return triage.Problem
 local function problem_of(shown, log, waited)
   local found = shown[1].trend
-  local has_stopped = not log.is_undated and had_stopped(found, waited) or nil
+  local continuing = list.filter(shown, function(one) return one.is_problem and not had_stopped(one.trend, waited) end)
+  local has_stopped = not log.is_undated and not continuing[1] or nil
   local problem = { host = log.host, text = text_of(shown[1], log, has_stopped), subjects = log.subjects,
     next = log.next, evidence = {}, needs = {}, stage = gives_reason(shown[1]) and "state" or "symptom",
     since = found.is_start_known and not log.is_undated and os.time() - found.oldest or nil,
@@ -218,12 +219,33 @@ function findings.report(logs, report)
   end
   for _, problem in ipairs(problems) do
     local reason = problem.stage == "symptom" and reasons[(problem.subjects[1] or ""):match("^unit:(.*)")]
-    if reason and not (reason.has_stopped and reason.last_seen + MOMENT < (problem.last_seen or 0)) then
+    if reason and (problem.has_stopped or not reason.has_stopped) then
       reason.harms = true
     else
       report:problem(problem)
     end
   end
+end
+
+--- Notes the newest errors that are too rare for an alarm. A server may log the reason of a hang only once.
+---@param logs triage.Log[]
+---@param report triage.Report
+function findings.note_rare(logs, report)
+  local rare = {}
+  for _, log in ipairs(logs) do
+    local is_shown = {}
+    for _, pattern in ipairs(shown_of(log)) do is_shown[pattern.text] = true end
+    for _, pattern in ipairs(format.matches(settings.logs.ignore, log.name) and {} or patterns_of(log)) do
+      local found = trend.of(pattern.counts, log.spans, settings.recent, 1)
+      local is_new = found and found.oldest <= settings.recent and found.newest <= (log.started or math.huge) + MOMENT
+      if found and is_new and not is_shown[pattern.text] and gives_reason(pattern) then
+        rare[#rare + 1] = { age = found.newest, text = ("requests fail, and %s has logged %s: %s"):format(log.name,
+          amount(found, log, true), evidence(pattern.text)) }
+      end
+    end
+  end
+  table.sort(rare, function(a, b) return a.age < b.age or a.age == b.age and a.text < b.text end)
+  for index = 1, math.min(#rare, SHOWN) do report:note(rare[index].text) end
 end
 
 return findings

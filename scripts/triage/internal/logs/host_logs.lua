@@ -126,17 +126,31 @@ function host_logs.has_logs(host)
 end
 
 ---@param host triage.Host
----@param report triage.Report
----@return nil
-function host_logs.check(host, report)
+---@param repeats integer  a log with fewer possible errors is left out
+---@return table result  of the command
+local function read(host, repeats)
   local remote = {}
   for _, line in ipairs(host.survey.lines.mount) do
     local path = line:match("^(/%S+) .* 1$")
     remote[#remote + 1] = path and path:gsub("\\040", " ")
   end
   local argv, program = script { recent = settings.recent, budget = settings.timeout * 0.6, remote = remote,
-    repeats = settings.logs.repeats, has_journal = host.survey.has.systemd == true, files = host_logs.listed(host) }
-  local result = host:read(argv, { stdin = program, max_output = "8MiB" })
+    repeats = repeats, has_journal = host.survey.has.systemd == true, files = host_logs.listed(host) }
+  return host:read(argv, { stdin = program, max_output = "8MiB" })
+end
+
+---@param host triage.Host
+---@param report triage.Report
+---@param has_failed boolean  a request to this host
+function host_logs.note_rare(host, report, has_failed)
+  if has_failed then findings.note_rare(host_logs.parse(read(host, 1).stdout), report) end
+end
+
+---@param host triage.Host
+---@param report triage.Report
+---@return nil
+function host_logs.check(host, report)
+  local result = read(host, settings.logs.repeats)
   if not result.stdout:find("end\n$") or result.stdout_dropped > 0 then
     return report:unknown { text = "the logs cannot be read; that needs sh, awk, cut, dd, grep, ls, stat and tr",
       evidence = { result.stderr:match("[^\n]+") or "no error message" } }

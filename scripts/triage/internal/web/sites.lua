@@ -125,7 +125,8 @@ local function line_for(request, logged)
     local line = logged[index]
     local path, name = line:match(', request: "GET (%S+) '), line:match(', host: "([^":]*)')
     if path == request.path and name == (request.name or request.address) and not line:find("%[warn%]")
-      or line:find(":error%]") and line:find(place or "", 1, true) or not path and line:find("%[alert%]") then
+      or line:find(":error%]") and line:find(place or "", 1, true) and log_lines.weight(line, 3)
+      or not path and line:find("%[alert%]") then
       return line
     end
   end

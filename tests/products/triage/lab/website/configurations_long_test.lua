@@ -103,7 +103,8 @@ t.test("the certificate of a second server name is read, also on a host that is 
     os.getenv("LAB_NODES_KNOWN_HOSTS")), { mode = "0600" })
   local result = data.from_json(machine.read({ catalogue.OPSHOST, "run", "triage.site", "web", "--only", "tls",
     "--json" }, { accept = { 2 }, env = { HOME = home } }).stdout)
-  site.assert_has(result.findings, "^web the certificate of port 443 for old.test expired")
+  site.assert_has(result.findings, "^web the certificate of port 443 for old.test expired",
+    "^web clients reject the certificate of port 443 for old.test | it is for other names")
   t.equal({ #result.findings, #result.notes }, { 1, 0 })
   nginx("")
 end)

@@ -22,6 +22,17 @@ t.test("half of the requests fail, and the cause comes first", function()
   t.equal({ result.findings[1].host, result.findings[2].follows }, { "node2", "web.requests" })
 end)
 
+t.test("while requests fail, one log line and one running statement are shown", function()
+  site.sh("node1", [[systemd-run -q -u slow mariadb -e "SELECT SLEEP(300), 'hunter2'"
+    until mariadb -Ne 'SELECT INFO FROM information_schema.PROCESSLIST WHERE TIME > 1' | grep -q SLEEP; do
+      sleep 0.2
+    done]])
+  site.sh("node2", "logger -t pool 'server reached max_children'")
+  local notes = site.triage().notes
+  site.sh("node1", "systemctl stop slow")
+  site.assert_has(notes, "^node2 requests fail, .* 1 time, .*max_children", "^node1 .*: .* SELECT SLEEP%(%?%), %?$")
+end)
+
 t.test("all requests fail, and the application's error is the evidence", function()
   site.lab("break", "website", "password-changed")
   t.equal(site.successes(), 0)
