@@ -105,7 +105,8 @@ t.test("the certificate of a second server name is read, also on a host that is 
     "--json" }, { accept = { 2 }, env = { HOME = home } }).stdout)
   site.assert_has(result.findings, "^web the certificate of port 443 for old.test expired",
     "^web clients reject the certificate of port 443 for old.test | it is for other names")
-  t.equal({ #result.findings, #result.notes }, { 1, 0 })
+  t.equal(#result.findings, 2)
+  for _, note in ipairs(result.notes) do t.truthy(note.text:find("private issuer"), note.text) end
   nginx("")
 end)
 
