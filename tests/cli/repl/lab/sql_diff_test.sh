@@ -41,13 +41,13 @@ done
 on_terminal repl <<<':sql db1,again --diff SELECT @@port'
 holds "the prompt" grep -qF '(no difference; 1 row equal on db1, again)' "$TMPDIR/stdout"
 
-on_terminal repl <<'END'
+on_terminal repl <<END
 :sql db1
-USE mysql;
+USE $LAB_MYSQL_DATABASE;
 SET @n = 1;
 SELECT @n;
 :save reads.lua
-DROP DATABASE IF EXISTS never_created;
+DROP TABLE IF EXISTS never_created;
 \q
 :save changes.lua
 END
