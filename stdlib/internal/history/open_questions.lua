@@ -75,6 +75,7 @@ local function facts_of(run, step, notes)
     facts.has_reads = facts.has_reads and call.read_count ~= nil and call.inputs ~= false
   end
   facts.last_result = call_log.last_result(changes, step.error)
+  facts.ends_with_command = step.state == "begun" and ((changes[#changes] or {}).note or {}).kind == "run"
   return facts
 end
 

@@ -15,6 +15,7 @@ local decision = {}
 ---@field was_done boolean?  it was finished then
 ---@field has_lost_reply boolean?  just now, in this process
 ---@field last_result "succeeded"|"failed"|"rejected"|"unknown"|"on its host"|nil  of its last unrepeatable change
+---@field ends_with_command boolean?  it was interrupted after a tracked command, which finishes it with api 1
 ---@field log procedure.CallLog?  with api 2
 ---@field reverter string?  what has run since the attempt, and may have reverted its finished changes
 ---@field has_reads boolean?  the reads before its finished changes are stored
@@ -173,6 +174,7 @@ function decision.about(step)
   question.has_failed = question.option == "in_doubt" and question.choices[1] == "retry" and not step.acted
     and (step.last_result == "failed" or step.last_result == "rejected")
   question.may_vanish = step.last_result == "on its host" or step.acted and not step.reopened
+    or step.api == 1 and step.ends_with_command and step.last_result == "succeeded" and not step.reopened
     or question.is_whole and step.has_goal and (step.was_done or step.last_result == "succeeded")
   return question
 end

@@ -193,7 +193,7 @@ kill -TERM "$(pgrep -P "$(in_tmux display-message -p '#{pane_pid}')")"
 sees 'opshost: interrupted; changes in flight get 10 s to answer'
 touch end
 wait_until is_back
-holds "the next command is there" has 'opshost resume'
+holds "the next command is there" has 'is not finished. To continue'
 holds "the cursor is visible" test "$(in_tmux display-message -p '#{cursor_flag}')" = 1
 
 procedure 'ctx:step("make", { run = function() machine.mkdir("made") end })'

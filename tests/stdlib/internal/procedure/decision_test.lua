@@ -32,6 +32,8 @@ local BARRED = "s@2: restart skip-rest"
 
 for _, case in ipairs {
   { "a failed change", {}, PLAIN .. ", failed" },
+  { "api 1, killed after its command", { api = 1, script_api = 1, last_result = "succeeded", ends_with_command = true },
+    "s@2: retry skip, may vanish" },
   { "a later attempt", { sent = 3, last_result = "unknown" }, "s@3: retry skip restart skip-rest" },
   { "a lost reply", { last_result = "unknown" }, PLAIN },
   { "a result on the host", { last_result = "on its host" }, PLAIN .. ", may vanish" },
