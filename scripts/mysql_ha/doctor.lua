@@ -2,9 +2,28 @@
 -- says what a failover would do now.
 -- Exit code 2: something differs or is unknown. Changes nothing.
 local assumptions, groups, ops = require "mysql_ha.lib.assumptions", require "mysql_ha.lib.group", require "ops"
-local report = require "mysql_ha.lib.report"
+local archive, report = require "mysql_ha.internal.backups.archive", require "mysql_ha.lib.report"
+local doctor, single = require "ops.doctor", require "mysql_ha.internal.single"
 
 local group = groups.of_arguments(ops.args)
+local state = #group.servers == 1 and single.name(group:survey()) and report.read(group)
+if state and not (state.servers[1].unlisted or {})[1] then
+  local server = group.servers[1]
+  print(server.name .. " is a single server, so the settings of a failover are not checked.")
+  doctor.declare("mysql_ha", {
+    { id = "supported", text = "The server logs all transactions with GTIDs.",
+      check = function()
+        local obstacle = archive.obstacle(server, true)
+        return not obstacle, obstacle or state.servers[1].version
+      end },
+    { id = "health", text = "The server is writable.",
+      check = function()
+        local row = assumptions:check(group, { "health" })[1]
+        return row.verdict == "confirmed", row.seen
+      end },
+  }):doctor(group)
+  return print(("Next: `%s`"):format(group:command "backup"))
+end
 for _, server in ipairs(group.servers) do
   if not server.runner then
     print(("%s: without ssh, opshost cannot fence it, or check its options. Set settings.mysql_ha.service.")

@@ -9,6 +9,7 @@ local events, evidence = require "mysql_ha.lib.events", require "mysql_ha.lib.ev
 local groups, replication = require "mysql_ha.lib.group", require "mysql_ha.lib.replication"
 local report, restarted = require "mysql_ha.lib.report", require "mysql_ha.internal.restarted"
 local settings = require("mysql_ha.library").settings
+local single = require "mysql_ha.internal.single"
 
 local EXIT_FAILED, EXIT_REFUSED = 2, 5
 local REQUEST = { procedure = "repair" }
@@ -40,13 +41,17 @@ local function decide()
     local result = decision.decide(evidence.read(group, REQUEST, survey), settings)
     return { refusal = not result.primary and decision.sentence(result.findings[1]) or nil }
   end
-  local run = procedure.unfinished(group.names)[1]
+  -- A restore test changes no member, and the restart of its host has interrupted it.
+  local run = list.filter(procedure.unfinished(group.names), function(one)
+    return one.procedure ~= "mysql_ha.restore_test"
+  end)[1]
   if run then
     return { refusal = ("the run %s of %s holds the servers (%s). See `opshost show %s`"):format(run.run,
       run.procedure, run.state, run.run) }
   end
   local silent = list.filter(survey.members, function(member) return not member.reachable end)[1]
   if silent then return refuse(("%s does not answer: %s"):format(silent.name, silent.error.message)) end
+  survey.root = survey.root or single.name(survey)
   if not survey.root then return refuse "the replicas do not show which server was the primary" end
   local doubt = restarted.doubt(restarted.read(group:get(survey.root)))
   if doubt then return refuse(("%s stays read-only: %s"):format(survey.root, doubt)) end

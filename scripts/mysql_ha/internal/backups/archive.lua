@@ -1,6 +1,7 @@
 -- Copies the binary logs that the repository lacks. Every part can be repeated, and two calls can run at once.
 local list, machine, mysql, ops = require "ops.list", require "local", require "mysql", require "ops"
 local encryption, history = require "mysql_ha.internal.backups.encryption", require "mysql_ha.internal.backups.history"
+local single = require "mysql_ha.internal.single"
 local states = require "mysql_ha.internal.backups.states"
 local repositories = require "mysql_ha.internal.backups.repository"
 local scanner, sets = require "mysql_ha.internal.backups.scanner", require "mysql_ha.lib.salvage.sets"
@@ -163,7 +164,8 @@ local function collect(repository, catalog, server, result, role)
     local tip = catalog.tip
     if is_certain or role ~= "other" and (not tip or states.is_beyond(gtids, tip.gtids)) then
       time = math.max(time, tip and tip.time or 0)
-      catalog.tip = { gtids = gtids, time = time, server = server.name, recoverable = tip and tip.recoverable }
+      catalog.tip = { gtids = gtids, time = time, server = server.name, recoverable = tip and tip.recoverable,
+        is_cut_off = tip and tip.is_cut_off }
       if not is_certain then repository:write("archive.json", catalog.tip) end
     end
   end
@@ -211,10 +213,13 @@ end
 
 --- Why the logs of a server are of no use for a recovery, or must not be stored; nil: they can be archived.
 ---@param server mysql_ha.Server
+---@param is_single boolean?  true: it applies no transactions of other servers
 ---@return string?
-function archive.obstacle(server)
+function archive.obstacle(server, is_single)
+  local unlogged = is_single and single.why_unlogged(server)
+  if unlogged then return unlogged end
   local variables = server.db:variables()
-  local lacking = shape.obstacle(variables, server.db:replica_channels()) or shape.lacking(variables)
+  local lacking = shape.obstacle(variables, server.db:replica_channels()) or not is_single and shape.lacking(variables)
   if lacking then
     return ("the logs of %s do not have all transactions: %s. `opshost run mysql_ha.doctor` names the cure"):format(
       server.name, lacking)
@@ -255,7 +260,7 @@ function archive.run(repository, group, catalog, survey)
     result.refusal = "no server answers, so the newest logs are not archived"
     return result
   end
-  result.refusal = archive.obstacle(source)
+  result.refusal = archive.obstacle(source, single.name(survey) ~= nil)
   if not result.refusal and survey.primary and tip and has_gone_back(source, tip) then
     result.is_reused, result.refusal = true, ("%s lacks transactions that it has written itself, and that %s has, as "
       .. "after a recovery or a reset of its logs. %s"):format(source.name, repository.name, NEW_REPOSITORY)
@@ -289,6 +294,7 @@ function archive.run(repository, group, catalog, survey)
   local is_recoverable = leads_to_tip(anchor) or list.filter(catalog.backups, leads_to_tip)[1] ~= nil
   if catalog.tip then
     catalog.tip.recoverable = is_recoverable and catalog.tip.time or catalog.tip.recoverable
+    catalog.tip.is_cut_off = not is_recoverable or nil
     repository:write("archive.json", catalog.tip)
   end
   if not result.refusal and not is_recoverable then

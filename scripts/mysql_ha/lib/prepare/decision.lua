@@ -90,6 +90,8 @@ end
 --- A write to a replica is on no other server. A server that starts writable is a second primary after a failover.
 ---@param draft mysql_ha.Draft
 local function of_read_only(draft)
+  -- A single server has no successor, so read_only would only turn each restart into an outage.
+  if #draft.servers == 1 and not (draft.primary.readers or {})[1] then return end
   local writable = draft:where(function(setup, member) return setup ~= draft.primary and member.writable end)
   local closes = not writable[1] or draft:agrees("read-only replicas", "make read-only", ("These replicas are "
     .. "writable: %s. Once they are read-only, only %s takes writes. Make them read-only?"):format(listed(writable),

@@ -1,0 +1,26 @@
+-- A site with one server and no replication. It needs none of the settings of a failover.
+local shape = require "mysql_ha.lib.checks.shape"
+
+local single = {}
+
+--- The name of the only server, if it answers and has no source.
+---@param survey table
+---@return string?
+function single.name(survey)
+  local member = survey.members[1]
+  return #survey.members == 1 and member.reachable and not member.status and member.name or nil
+end
+
+--- Why the server can be recovered only to its backups, with the cure; nil: it logs its transactions with GTIDs.
+---@param server mysql_ha.Server
+---@return string?
+function single.why_unlogged(server)
+  local lacking = shape.lacking(server.db:variables())
+  if not lacking or lacking == shape.NO_UPDATES then return nil end
+  local options = server:is_mariadb() and "log_bin"
+    or "log_bin, server_id = 1, gtid_mode = ON and enforce_gtid_consistency = ON"
+  return ("%s on %s, so changes after a backup cannot be recovered. For that, add %s to its options, restart it, and "
+    .. "take a backup"):format(lacking, server.name, options)
+end
+
+return single
