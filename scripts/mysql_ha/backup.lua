@@ -5,6 +5,8 @@ local archive, copy = require "mysql_ha.internal.backups.archive", require "mysq
 local data, groups = require "mysql_ha.lib.seed.data", require "mysql_ha.lib.group"
 local history = require "mysql_ha.internal.backups.history"
 local repositories = require "mysql_ha.internal.backups.repository"
+local applier, room = require "mysql_ha.internal.backups.applier", require "mysql_ha.internal.backups.room"
+local single = require "mysql_ha.internal.single"
 local param, settings = procedure.param, require("mysql_ha.library").settings
 
 -- The lock shows that no other backup is receiving its data.
@@ -18,21 +20,46 @@ find logs -name '*.part' -mmin +1440 -delete]]
 ---@param group mysql_ha.Group
 ---@param repository mysql_ha.Repository
 ---@param p table
+---@param restarted string?  a replica whose applier a plan has not really started
 ---@return table
-local function inspect(ctx, group, repository, p)
+local function inspect(ctx, group, repository, p, restarted)
   local survey = group:survey()
+  local only = single.name(survey)
+  local unlogged = only and single.why_unlogged(group:get(only))
   local obstacle = repository:obstacle(group)
     or not survey.primary and ("%d servers are writable, so it is unknown which one has the right data; see `%s`")
       :format(#survey.writable, group:command "status")
     or copy.is_running(repository) and ("another backup is writing to %s"):format(repository.name)
-    or archive.obstacle(group:get(survey.primary))
+    or not unlogged and archive.obstacle(group:get(survey.primary), only ~= nil)
   if obstacle then ctx:refuse(obstacle) end
   local names = copy.sources(group, survey)
+  if restarted then table.insert(names, #names, restarted) end
   if p.from and not list.contains(names, p.from) then
     ctx:refuse(("%s is not an up-to-date replica without errant transactions, filters and skipped errors; --from can "
       .. "be %s"):format(p.from, table.concat(names, " or ")))
   end
-  return copy.inspect(ctx, group:get(p.from or names[1]), repository, p.method)
+  local job = copy.inspect(ctx, group:get(p.from or names[1]), repository, p.method)
+  job.unlogged, job.backup.is_unlogged = unlogged, unlogged and true
+  return job
+end
+
+--- Starts the applier that a killed backup has left stopped.
+---@param ctx ops.procedure.Context
+---@param group mysql_ha.Group
+---@return string?  its server
+local function restart_applier(ctx, group)
+  local left = ctx:fact("stopped applier", function() return applier.left_stopped(group) end, { if_unrecorded = false })
+  if not left then return nil end
+  ctx:step("start the applier", {
+    title = ("start the applier of %s, which a killed backup has stopped"):format(left.server), repeatable = true,
+    run = function()
+      applier.start(group, left)
+      local primary = not ctx.planning and group:survey().primary
+      if not primary then return end
+      group:get(left.server).db:wait_caught_up(group:get(primary).db, { timeout = settings.times.copy })
+    end,
+  })
+  return left.server
 end
 
 --- Archives the logs, and then makes the backup count. A backup is worth keeping also if its logs cannot be archived.
@@ -44,8 +71,10 @@ local function publish(repository, group, backup)
   local catalog = repository:catalog()
   catalog.backups = list.filter(catalog.backups, function(one) return one.name ~= backup.name end)
   catalog.backups[#catalog.backups + 1] = backup
-  local result, failure = ops.try(function() return archive.run(repository, group, catalog, group:survey()) end,
-    archive.FAILURES)
+  local result, failure = ops.try(function()
+    if backup.is_unlogged then return { problems = {} } end
+    return archive.run(repository, group, catalog, group:survey())
+  end, archive.FAILURES)
   result = result or { problems = { "the logs are not archived: " .. failure.message } }
   if result.is_reused then
     repository:delete({ backup }, {})
@@ -73,9 +102,18 @@ return procedure.define {
   uses = { mysql = "change", ssh = "destroy", ["local"] = "destroy" },
   run = function(ctx, p)
     local group, repository = groups.of_arguments { "--servers", table.concat(p.servers, ",") }, repositories.open()
-    local job = ctx:fact("source", function() return inspect(ctx, group, repository, p) end)
+    local restarted = restart_applier(ctx, group)
+    local job = ctx:fact("source", function()
+      return inspect(ctx, group, repository, p, ctx.planning and restarted or nil)
+    end)
     job.server, job.repository = group:get(job.backup.server), repository
     if job.skipped then ctx:log(("The backup is a dump, because %s"):format(job.skipped)) end
+    if job.unlogged then ctx:log("Warning: " .. job.unlogged) end
+    local shortage = job.needs_room and room.make(ctx, repository, job.needs_room)
+    if shortage then
+      ctx:found("no backup is taken: " .. shortage)
+      return nil
+    end
     ctx:step("prepare the repository", {
       title = ("create %s if needed, and delete what interrupted backups have left there"):format(repository.name),
       repeatable = true,
@@ -102,12 +140,14 @@ return procedure.define {
       ctx:found(("the dump is not an exact copy: %s. A copy of the files would be"):format(backup.losses))
     end
     ctx:step("retention", {
-      title = ("delete the backups that are older than %s, except the newest and the last tested one, and their logs")
+      title = ("delete the backups and logs that no recovery of the last %s needs, except the last tested backup")
         :format(ops.duration_text(settings.backup.keep)),
       repeatable = true, irreversible = "the deleted backups",
       run = function()
         local catalog = repository:catalog()
-        if not backup then table.insert(catalog.backups, { gtids = (catalog.tip or {}).gtids or "", finished = 0 }) end
+        if not backup then
+          table.insert(catalog.backups, { gtids = (catalog.tip or {}).gtids or "", finished = os.time() })
+        end
         local backups, logs = history.expired(catalog, (backup and backup.finished or os.time()) - settings.backup.keep)
         if backups[1] or logs[1] then repository:delete(backups, logs) end
         if backups[1] then
@@ -117,7 +157,7 @@ return procedure.define {
     })
     if not backup then return nil end
     ctx:log(("The backup %s of %s has %s, and the GTIDs %s"):format(backup.name, backup.server, data.text(backup.size),
-      backup.gtids))
+      backup.gtids ~= "" and backup.gtids or "(none)"))
     return { name = backup.name, server = backup.server, method = backup.method, gtids = backup.gtids }
   end,
 }

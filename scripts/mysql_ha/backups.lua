@@ -68,8 +68,8 @@ local function find()
   if found.compressed > 0 then say("%d compressed transactions were not searched.", found.compressed) end
   if unarchived then say("Newer logs were not searched: %s.", unarchived) end
   if found.count > 0 then
-    say("To get the table as it was before one of them: %s", group:command("recover --target SPARE --before GTID "
-      .. "--table " .. quoted(given.table)))
+    say("To get the table as it was before one of them: %s", group:command("recover --target HOST --into /var/lib "
+      .. "--before GTID --copy-back " .. quoted(given.table)))
   end
   return { transactions = data.list(found.transactions), count = found.count, compressed = found.compressed,
     unarchived = unarchived }
@@ -112,10 +112,16 @@ end
 local owner = group.names[1] and repository:other_owner(group)
 if owner then error(owner, 0) end
 local result = { is_current = false }
+for _, backup in ipairs(catalog.unlogged) do
+  say("%s  of %s by %s, %s, without a binary log", backup.name, backup.server, backup.method, size_text(backup.size))
+end
 if catalog.backups[1] then
   result = given.table and find() or overview()
+elseif catalog.unlogged[1] then
+  say "There are no logs. `mysql_ha.recover --until latest --backup NAME` recovers the data of one backup."
 else
   say("%s has no backup. Run `%s`.", repository.name, group:command "backup")
 end
+result.unlogged = catalog.unlogged[1] and data.list(catalog.unlogged)
 if is_json then print(data.to_json(result)) end
 if result.is_current == false then os.exit(2) end

@@ -41,7 +41,7 @@ return library.define {
     backup = {
       directory = param.string { optional = true, doc = "the repository of backups and logs; one for each cluster" },
       host = param.string { optional = true, doc = "the ssh host that has this directory; default: this machine" },
-      keep = param.duration { default = "14d", doc = "the age at which a backup and its logs are deleted" },
+      keep = param.duration { default = "14d", doc = "the recovery window: how far back a recovery can go" },
       plain_text = param.boolean { default = false,
         doc = "true: the data of servers that encrypt their files may be stored without encryption" },
     },

@@ -8,6 +8,16 @@ local is_for_prometheus = list.contains(ops.args, "--prometheus")
 local group = groups.of_arguments(ops.args, is_for_prometheus and "--prometheus" or "--json")
 local state = report.read(group)
 state.backups = require "mysql_ha.internal.backups.ages"(group)
+local backups = state.backups or {}
+if backups.has_gap then
+  table.insert(state.findings, { command = group:command "backup",
+    text = "the archive has a gap, so no backup leads to the present state" })
+end
+if backups.archive_failed then
+  table.insert(state.findings, { command = group:command "archive_logs",
+    text = "the last attempt to archive the binary logs has failed" })
+end
+state.healthy = #state.findings == 0
 -- Exit code 0 also with problems: a job that keeps only the output of a success would go on reporting health.
 if is_for_prometheus then return print(require "mysql_ha.lib.metrics"(state, group.selected)) end
 local unfinished = procedure.unfinished(group.names)

@@ -73,6 +73,12 @@ return function(state, cluster)
   if state.backups then
     declare("backup_repository_up", "The repository of the backups can be read.")
     sample("backup_repository_up", not state.backups.error)
+    declare("archive_gap", "No backup leads to the newest archived state.")
+    sample("archive_gap", state.backups.has_gap)
+    declare("archive_failed", "The last archive_logs has failed.")
+    sample("archive_failed", state.backups.archive_failed)
+    declare("restore_test_passed", "A kept backup has passed a restore test.")
+    if not state.backups.error then sample("restore_test_passed", state.backups.restore_test ~= nil) end
     for _, age in ipairs(AGES) do
       declare(age[1] .. "_age_seconds", age[2])
       sample(age[1] .. "_age_seconds", state.backups[age[1]] and math.max(os.time() - state.backups[age[1]], 0))

@@ -145,7 +145,11 @@ function report.text(state)
   local backups = state.backups
   lines[#lines + 1] = backups and (backups.error and ("Backups: %s."):format(backups.error)
     or backups.archive and os.date("!Backups: recoverable until %Y-%m-%dT%H:%M:%SZ.", backups.archive)
+    or backups.backup and os.date("!Backups: the newest is of %Y-%m-%dT%H:%M:%SZ, without logs.", backups.backup)
     or "Backups: none yet. `opshost run mysql_ha.backup` takes one.")
+  if backups and backups.backup and not backups.restore_test then
+    lines[#lines + 1] = "Warning: no kept backup has passed a restore test. mysql_ha.restore_test runs one."
+  end
   return report.tree(state.servers, state.primary) .. "\n" .. table.concat(list.map(lines, report.printable), "\n")
 end
 

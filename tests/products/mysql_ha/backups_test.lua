@@ -193,7 +193,8 @@ for product, is_mariadb in pairs { MariaDB = true, MySQL = false } do
     catalog.tip = { gtids = state(40010), time = 4000, server = "db1" }
     local windows = history.windows(catalog)
     t.equal({ #windows, #windows[1].backups, #windows[1].pieces, history.abandoned(catalog) }, { 1, 14, 4000, {} })
-    t.equal(#select(2, history.expired(catalog, 2)), 280)
+    t.equal(#select(2, history.expired(catalog, 2)), 0)
+    t.equal(#select(2, history.expired(catalog, 3)), 280)
     table.remove(catalog.logs, 2000)
     t.equal(list.map(history.windows(catalog), function(window) return #window.backups end), { 8, 6 })
   end)

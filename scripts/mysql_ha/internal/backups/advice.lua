@@ -1,6 +1,5 @@
 -- What a recovery tells its operator: the transactions around the stop, and the commands that follow.
 local data, stop = require "mysql_ha.lib.seed.data", require "mysql_ha.internal.backups.stop"
-local identifier = require("mysql_ha.lib.checks.grants").quoted
 local quoted = require("mysql_ha.lib.discovery.arguments").quoted
 
 local advice = {}
@@ -30,12 +29,14 @@ end
 local VERBS = { "drop%s+table%s+if%s+exists", "drop%s+table", "truncate%s+table", "truncate", "alter%s+table",
   "delete%s+from", "update" }
 
---- The table that the first transaction after a recovery changes, as far as it shows that.
+--- The table or database that the first transaction after a recovery changes, as far as it shows that.
 ---@param found mysql_ha.FoundStop?
 ---@return string?
 function advice.table_of(found)
   if not found or found.table then return found and found.table end
   local text = found.stop.text:gsub("`", "")
+  local dropped = text:lower():match("^drop%s+database%s") or text:lower():match("^drop%s+schema%s")
+  if dropped then return text:match("([^%s;]+)[%s;]*$") end
   for _, verb in ipairs(VERBS) do
     local at = text:lower():match("^" .. verb .. "%s+()")
     local name = at and text:match("^[^%s,;]+", at)
@@ -59,30 +60,20 @@ function advice.afterwards(job, primary)
       .. "SET GLOBAL read_only = OFF"):format(is_mariadb and "" or "SET GLOBAL super_read_only = OFF; ", data.MARKER)))
     lines[4] = "Then list it in the inventory, enable its events, set a new settings.mysql_ha.backup.directory, and "
       .. "run `opshost run mysql_ha.backup`. mysql_ha.rebuild gives it replicas."
-    return lines
-  end
-  local database, name = (job.table or "DATABASE.TABLE"):gsub("`", ""):match("^([^.]+)%.(.+)$")
-  local file, side = "/root/recovered.sql", database .. "_recovered"
-  -- Without DROP TABLE the load cannot replace later writes. Nor must it carry GTIDs, or switch the binary log off.
-  local dump = ("  on %s: %s --single-transaction --skip-add-drop-table --hex-blob"):format(spare,
-    is_mariadb and "mariadb-dump" or "mysqldump --set-gtid-purged=OFF")
-  local what = ("-- %s %s >%s"):format(quoted(database), quoted(name), file)
-  for _, line in ipairs {
-    ("To copy %s.%s back, run as root, and copy the file to %s in between. If the table is gone:"):format(database,
-      name, primary),
-    dump .. " " .. what,
-    ("  on %s: %s --binary-mode --database=%s <%s"):format(primary, client, quoted(database), file),
-    "If it exists, load the old rows beside it, and take those that you need with INSERT ... SELECT:",
-    -- A trigger that names its database would be created on the live table.
-    dump .. " --skip-triggers " .. what,
-    ("  on %s: %s -e %s && %s --binary-mode --database=%s <%s"):format(primary, client,
-      quoted("CREATE DATABASE " .. identifier(side)), client, quoted(side), file),
-    ("A dump changes a few values, such as a FLOAT with more than 6 digits; %s keeps the exact ones. Before clients "
-      .. "write to the copy, CHECKSUM TABLE on both servers shows whether it is exact."):format(spare),
-  } do
-    lines[#lines + 1] = line
   end
   return lines
+end
+
+--- The command that copies the table back. A dump would round FLOAT values.
+---@param job mysql_ha.Recovery | { table: string? }
+---@param group mysql_ha.Group
+---@param p table  the parameters of the recovery
+---@return string
+function advice.copy_back(job, group, p)
+  local point = p.before and "--before " .. quoted(p.before) or "--until " .. quoted(p["until"])
+  return "To copy the data back exactly, into a new schema on the primary: " .. group:command(
+    ("recover --target %s --into %s %s --backup %s --copy-back %s"):format(quoted(job.target.name),
+    quoted(job.spare.work:match("^(.+)/") or "/"), point, job.backup.name, quoted(job.table or "DATABASE.TABLE")))
 end
 
 return advice

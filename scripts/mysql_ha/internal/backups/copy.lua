@@ -1,5 +1,6 @@
 -- Takes the copy of a backup: chooses its source and its method, and writes its data file to the repository.
 local list, machine, mysql, ops = require "ops.list", require "local", require "mysql", require "ops"
+local applier, room = require "mysql_ha.internal.backups.applier", require "mysql_ha.internal.backups.room"
 local data, donors = require "mysql_ha.lib.seed.data", require "mysql_ha.internal.donors"
 local dump, encryption = require "mysql_ha.lib.seed.dump", require "mysql_ha.internal.backups.encryption"
 local grants, member = require "mysql_ha.lib.checks.grants", require "mysql_ha.lib.member"
@@ -18,12 +19,16 @@ local copy = {}
 ---@field is_replica boolean
 ---@field directory string?  the server's data directory
 ---@field command string[]?  as in mysql_ha.InstalledServer
+---@field has_many_files boolean?  true: more than the login of its host may open
 ---@field unsafe_table string?  one whose engine has no transactions
 
 local TRANSFER = "mysql-backup"
 local FILES = { ["mariadb-backup"] = "data.xbstream", clone = "data.tar", dump = "data.sql.gz" }
 -- Room for what is written during the copy.
 local MARGIN = 1.1
+-- Argument of both: the data directory. mariadb-backup keeps every tablespace open.
+local MANY_FILES = [=[[ $(($(find "$1/" -name '*.ibd' | wc -l) * 2)) -lt "$(ulimit -Sn)" ] || echo many]=]
+local LEFT_CLONES = 'du -sck "$1".backup-*T*Z-* 2>/dev/null | tail -n 1'
 
 --- The replicas that are fit to be copied, and last the primary.
 ---@param group mysql_ha.Group
@@ -80,6 +85,7 @@ local function obstacle_to_files(job, is_encrypted)
   if missing then return missing end
   job.directory, job.backup.data_size = layout.directory, data.size_of_copy(server, layout)
   if not is_clone then
+    job.has_many_files = server:host():read({ "bash", "-c", MANY_FILES, "bash", job.directory }).stdout ~= "" or nil
     local said = server:host():read { "mariadb-backup", "--version" }
     local found = (said.stdout .. said.stderr):match("(%d+%.%d+%.%d+)%-MariaDB")
     return found ~= job.backup.version and ("mariadb-backup on %s has the version %s, not %s"):format(server.name,
@@ -88,6 +94,11 @@ local function obstacle_to_files(job, is_encrypted)
   local confined = private_server.confinement(server, job.directory)
   if confined then return confined end
   local free = data.disk(server, job.directory .. ".backup")
+  if free < job.backup.data_size * MARGIN then
+    -- The clone of a killed backup is deleted first.
+    local left = server:host():read({ "sh", "-c", LEFT_CLONES, "sh", job.directory }).stdout
+    free = free + 1024 * (tonumber(left:match("^%d+")) or 0)
+  end
   if free < job.backup.data_size * MARGIN then
     return ("it needs %s beside %s on %s, where %s are free"):format(data.text(job.backup.data_size * MARGIN),
       job.directory, server.name, data.text(free))
@@ -139,12 +150,10 @@ function copy.inspect(ctx, server, repository, wanted)
     reasons[#reasons + 1], job.backup.method = ("%s is not possible: %s"):format(method, obstacle), nil
   end
   if not job.backup.method then ctx:refuse(table.concat(reasons, ". ")) end
-  local free = repository:free_space()
   local needed = job.backup.method == "dump" and dump.size(server) or job.backup.data_size
-  if free < needed * MARGIN then
-    ctx:refuse(("the backup needs about %s in %s, where %s are free. Free space there, or shorten "
-      .. "settings.mysql_ha.backup.keep"):format(data.text(needed * MARGIN), repository.name, data.text(free)))
-  end
+  local shortage = room.shortage(repository, needed * MARGIN)
+  if shortage and not room.can_grow(repository) then ctx:refuse(shortage) end
+  job.needs_room = shortage and needed * MARGIN
   -- The random part keeps two runs of one second apart.
   job.backup.name = ("%s-%s"):format(name, machine.temp():match("%w+$"):lower())
   job.backup.path = ("backups/%s/%s"):format(job.backup.name, FILES[job.backup.method])
@@ -217,11 +226,13 @@ local function copy_files(ctx, job)
       { timeout = times.copy })
     script = { SEND_CLONE, work, unpack(job.command) }
   else
-    script = { MARIADB_BACKUP, job.directory, server:value "@@socket" }
+    local limit = job.has_many_files and "ulimit -Sn hard\n" or ""
+    script = { limit .. MARIADB_BACKUP, job.directory, server:value "@@socket" }
   end
   local sent = transfer.run(ctx, server, job.repository,
     { name = TRANSFER, on_server = script, in_repository = { STORE, backup.path } })
   return sent and (sent.stdout:match("gtids (%S*) end") or sent.stderr:match("GTID of the last change '([%d,-]*)'")
+    or backup.is_unlogged and ""
     or ctx:fail(("mariadb-backup on %s has not reported the GTIDs of its copy"):format(server.name)))
 end
 
@@ -234,12 +245,13 @@ local function copy_by_dump(ctx, job)
   local file = repository.host and machine.temp { parent = "/var/tmp" } .. "/data.sql.gz" or path
   repository:run('mkdir -p "${1%/*}"', { job.backup.path })
   xa.await_none(ctx, job.server)
-  local result = mysql.dump(job.server.db, file, { all_databases = true, position = true, timeout = times.copy,
-    local_file = job.server.route and true })
+  local result = mysql.dump(job.server.db, file, { all_databases = true, position = not job.backup.is_unlogged,
+    timeout = times.copy, local_file = job.server.route and true })
   if repository.host then repository.host:put(file, path, { mode = "0600", timeout = times.copy }) end
   repository:run('chmod 600 "$1"; sync "$1"', { job.backup.path })
   if ctx.planning then return nil, nil end
-  return result.position, result.losses and result.losses[1] and result.losses or nil
+  local gtids = job.backup.is_unlogged and "" or result.position
+  return gtids, result.losses and result.losses[1] and result.losses or nil
 end
 
 --- The steps that write the data file. Without its manifest it does not count yet.
@@ -257,11 +269,17 @@ function copy.take(ctx, job)
   end
   -- A dump has no snapshot of tables without transactions.
   local pauses = backup.method == "dump" and job.unsafe_table ~= nil
+  local counts = pauses
+    and ctx:fact(applier.FACT, function() return applier.counts(server) end, { if_unrecorded = false })
   local step = {
     title = ("copy %s to %s/%s, by %s"):format(server.name, repository.name, backup.path, backup.method),
     repeatable = true, timeout = times.copy,
     impact = pauses and server.name .. " applies no changes meanwhile" or nil,
     run = function()
+      -- Before a resume, a timer may have started the applier.
+      if counts and not ctx.planning and not applier.has_only_stopped(server, counts) then
+        server.db:stop_replica { thread = "applier" }
+      end
       local gtids, losses
       progress(ctx, function()
         return ("%s of about %s are in the repository"):format(data.text(tonumber(repository:read({ "sh", "-c",

@@ -344,18 +344,27 @@ function history.abandoned(catalog)
   return found
 end
 
---- What retention deletes. It keeps the newest and the last tested backup, and every log that a kept backup lacks.
+--- What retention deletes. It keeps the backups of the recovery window, the newest one before it, the last tested
+--- one, and every log that a kept backup lacks.
 ---@param catalog mysql_ha.Catalog
----@param oldest number  backups that have finished before this time have expired
+---@param oldest number  the start of the recovery window
 ---@return mysql_ha.Backup[]
 ---@return mysql_ha.ArchivedLog[]
 function history.expired(catalog, oldest)
-  local tested, expired, kept = nil, {}, {}
-  for _, backup in ipairs(catalog.backups) do
+  local _, abandoned = history.windows(catalog)
+  local all, tested, base, expired, kept = { unpack(catalog.unlogged or {}) }, nil, nil, {}, {}
+  for _, backup in ipairs(catalog.backups) do all[#all + 1] = backup end
+  for _, backup in ipairs(all) do
     if backup.tested and (not tested or backup.tested >= tested.tested) then tested = backup end
+    local is_before = backup.finished < oldest and not list.contains(abandoned, backup)
+    if is_before and (not base or backup.finished >= base.finished) then base = backup end
   end
-  for i, backup in ipairs(catalog.backups) do
-    table.insert((i == #catalog.backups or backup == tested or backup.finished >= oldest) and kept or expired, backup)
+  for _, backup in ipairs(all) do
+    if backup ~= all[#all] and backup ~= tested and backup ~= base and backup.finished < oldest then
+      expired[#expired + 1] = backup
+    elseif not backup.is_unlogged then
+      kept[#kept + 1] = backup
+    end
   end
   return expired, list.filter(kept[1] and catalog.logs or {}, function(log)
     for _, backup in ipairs(kept) do

@@ -72,6 +72,9 @@ function private_server.confinement(server, directory)
     server.name, directory) or nil
 end
 
+--- A bash command. Without memory, the kernel then kills this script's processes before the host's own server.
+private_server.OOM_FIRST = "echo 1000 >/proc/self/oom_score_adj\n"
+
 --- Bash functions for a script with the variables `work` and `owner`, and the array `command`. The data is in
 --- $work/new. `serve OPTION...` starts the server, `sql` is its client, and `shut_down` ends it cleanly.
 private_server.FUNCTIONS = [=[

@@ -27,6 +27,7 @@ local FIELDS = { ["logs/"] = "path size checksum server identity before after ru
 ---@field utc_offsets string?  of the host, in January and in July
 ---@field losses string?  what a dump has not copied exactly
 ---@field memory_tables string[]?  no copy has their rows
+---@field is_unlogged boolean?  true: its server logged no GTIDs, so no log may be applied to it
 ---@field tested integer?  when it was last recovered
 
 ---@class mysql_ha.ArchivedLog : mysql_ha.Stored
@@ -45,10 +46,12 @@ local FIELDS = { ["logs/"] = "path size checksum server identity before after ru
 ---@field time integer  everything that was committed before it is in `gtids`
 ---@field server string
 ---@field recoverable integer?  the last `time` to which a backup led
+---@field is_cut_off boolean?  true: no backup leads to this state
 
 ---@class mysql_ha.Catalog
 ---@field backups mysql_ha.Backup[]  the oldest first
 ---@field logs mysql_ha.ArchivedLog[]  the oldest first
+---@field unlogged mysql_ha.Backup[]?  those that no log continues, the oldest first; `backups` lacks them
 ---@field tip mysql_ha.Tip?
 
 ---@class mysql_ha.Repository
@@ -161,8 +164,22 @@ function Repository:catalog(without_logs)
   table.sort(catalog.backups, function(a, b)
     return a.finished < b.finished or a.finished == b.finished and a.name < b.name
   end)
+  catalog.unlogged = list.filter(catalog.backups, function(backup) return backup.is_unlogged end)
+  catalog.backups = list.filter(catalog.backups, function(backup) return not backup.is_unlogged end)
   table.sort(catalog.logs, function(a, b) return a.closed < b.closed or a.closed == b.closed and a.path < b.path end)
   return catalog
+end
+
+--- The backups with and without logs, the oldest first.
+---@param catalog mysql_ha.Catalog
+---@return mysql_ha.Backup[]
+function repository.all_backups(catalog)
+  local all = { unpack(catalog.backups) }
+  for _, backup in ipairs(catalog.unlogged or {}) do
+    local earlier = list.filter(all, function(one) return one.finished <= backup.finished end)
+    table.insert(all, #earlier + 1, backup)
+  end
+  return all
 end
 
 ---@param group mysql_ha.Group

@@ -3,6 +3,7 @@
 local list, data = require "ops.list", require "mysql_ha.lib.seed.data"
 local history, private_server = require "mysql_ha.internal.backups.history",
   require "mysql_ha.internal.backups.private_server"
+local kept = require "mysql_ha.internal.backups.kept"
 local progress, scanner = require "mysql_ha.internal.progress", require "mysql_ha.internal.backups.scanner"
 local transfer, times = require "mysql_ha.internal.backups.transfer", require("mysql_ha.library").settings.times
 
@@ -19,6 +20,7 @@ local restore = {}
 ---@field count integer  of the transactions to apply
 ---@field lines string[]  the transactions around the stop
 ---@field is_test boolean
+---@field copy mysql_ha.CopyBack?
 
 local TRANSFER, REPLAYER = "mysql-recover", "mysql-replay"
 
@@ -134,6 +136,33 @@ rm -f "$1/copied" "$1/replayed"
 find "$1" -mindepth 1 -maxdepth 1 ! -name old -exec rm -rf {} + && rmdir --ignore-fail-on-non-empty "$1"]=]):format(
   TRANSFER, REPLAYER)
 
+-- Formatted with WORK and the reserve in KiB. It watches for as long as the script after it runs.
+local DISK_GUARD = [=[
+(
+  set +e
+  trap '' TERM PIPE
+  work=%s reserve=%d
+  while kill -0 $$ 2>/dev/null; do
+    free=$(df -Pk "${work%%/*}/" | awk 'NR == 2 { print $4 }')
+    ((${free:-reserve} < reserve)) || { sleep 0.1; continue; }
+    echo "No space left beyond the reserve of $((reserve / 1024))MiB, so the recovery deletes $work" >&2
+    pid=$(cat "$work/pid" 2>/dev/null)
+    ! grep -qsaF -- "--datadir=$work/new" "/proc/$pid/cmdline" || kill -KILL "$pid"
+    kill 0
+    rm -rf "$work" || rm -rf "$work"
+    break
+  done
+) </dev/null >/dev/null 8>&- &
+]=]
+
+--- Bash commands that end a script of a private recovery, and delete the copy, before the disk is full.
+---@param job mysql_ha.Recovery
+---@return string
+function restore.disk_guard(job)
+  if not job.spare.is_private then return "" end
+  return private_server.OOM_FIRST .. DISK_GUARD:format(job.spare.work, kept.RESERVE / 1024)
+end
+
 --- Deletes the copy and its helper files. The old data stays.
 ---@param job mysql_ha.Recovery
 function restore.clear(job)
@@ -163,7 +192,8 @@ local function copy_backup(ctx, job)
   end, function()
     transfer.run(ctx, target, job.repository, { name = TRANSFER, in_repository = { 'send <"$1"', backup.path },
       to_server = true,
-      on_server = { 'install -d -m 700 -o "$2" "$1" "$1/new"\n' .. UNPACK[backup.method], work, job.spare.owner } })
+      on_server = { restore.disk_guard(job) .. 'install -d -m 700 -o "$2" "$1" "$1/new"\n' .. UNPACK[backup.method],
+        work, job.spare.owner } })
   end)
 end
 
@@ -171,7 +201,10 @@ end
 ---@param job mysql_ha.Recovery
 local function copy_logs(ctx, job)
   local target, work = job.target, job.spare.work
-  local pieces = history.route(job.repository:catalog(), job.backup, job.state, job.server)
+  -- The guard of the disk may have deleted the copy before a resume.
+  if job.spare.is_private and not ctx.planning and not target:host():exists(work) then copy_backup(ctx, job) end
+  local pieces = job.backup.is_unlogged and {}
+    or history.route(job.repository:catalog(), job.backup, job.state, job.server)
   if not pieces or restore.count(pieces) ~= job.count then
     ctx:fail(("%s no longer has the planned logs. Roll this run back, and begin a new one"):format(job.repository.name))
   end
@@ -179,7 +212,8 @@ local function copy_logs(ctx, job)
     return ("copied %s of the logs"):format(data.text(data.size(target, { work .. "/logs" })))
   end, function()
     if job.count == 0 then return end
-    transfer.run(ctx, target, job.repository, { name = TRANSFER, on_server = { 'receive of="$1/logs"', work },
+    transfer.run(ctx, target, job.repository, { name = TRANSFER,
+      on_server = { restore.disk_guard(job) .. 'receive of="$1/logs"', work },
       in_repository = { 'input | perl -e "$1" cut "$2" | send', scanner.SCRIPT, ("%d"):format(job.count) },
       to_server = true, input = scanner.input(assert(pieces)) })
   end)
@@ -214,6 +248,8 @@ function restore.replay(ctx, job, prepare)
     function(name) return "--replicate-ignore-table=" .. name end)
   -- Beside a running server there may be no memory for a second buffer pool of its size.
   options[#options + 1] = job.is_test and spare.is_running and "--innodb-buffer-pool-size=256M" or nil
+  if spare.is_private and spare.is_running then options[#options + 1] = table.concat(kept.LITTLE_MEMORY, "\n") end
+  local script = restore.disk_guard(job) .. REPLAY
   ctx:step("replay", {
     title = ("apply %d transactions to the copy, in a server without a network"):format(job.count),
     repeatable = true, timeout = times.copy,
@@ -230,7 +266,7 @@ function restore.replay(ctx, job, prepare)
       progress(ctx, function()
         return (host:read({ "cat", spare.work .. "/progress" }, { accept = "any" }).stdout:gsub("\n", ""))
       end, function()
-        ended = host:run({ "bash", "-c", REPLAY, REPLAYER, spare.work, spare.owner, job.backup.method, job.backup.gtids,
+        ended = host:run({ "bash", "-c", script, REPLAYER, spare.work, spare.owner, job.backup.method, job.backup.gtids,
           job.result, data.MARKER, table.concat(options, "\n"), unpack(spare.command) },
           { tracked = false, accept = "any" })
       end)

@@ -1,6 +1,7 @@
 -- The checks of the host that a recovery uses. They only read.
 local list, version = require "ops.list", require "ops.version"
 local boot, data = require "mysql_ha.lib.boot", require "mysql_ha.lib.seed.data"
+local kept = require "mysql_ha.internal.backups.kept"
 local private_server = require "mysql_ha.internal.backups.private_server"
 local series = require("mysql_ha.lib.program").series
 local transfer = require "mysql_ha.internal.backups.transfer"
@@ -17,9 +18,13 @@ local spare = {}
 ---@field databases string[]  those that it has now
 ---@field is_running boolean
 ---@field writable_by string?  the option file that needs read_only
+---@field is_private boolean?  true: the recovery ends in the private server
+---@field refusal string?  in a test: why the real recovery would be refused
 
 -- Room for temporary files, and for data that the logs add.
 local MARGIN = 1.1
+-- The path of a socket has at most 107 bytes.
+local LONGEST_PARENT = 70
 local SYSTEM = { "mysql", "sys", "performance_schema", "lost+found" }
 local PROGRAMS = { ["mariadb-backup"] = "mariadb-backup mbstream", clone = "tar", dump = "gzip" }
 
@@ -94,53 +99,15 @@ local function mismatch(installed, backup, pieces)
   return nil
 end
 
---- Refuses a host that cannot take the recovery.
----@param ctx ops.procedure.Context
+--- Checks that the host's service can run on the copy, and adds what that needs to `found`.
 ---@param target mysql_ha.Server
----@param repository mysql_ha.Repository
----@param backup mysql_ha.Backup
----@param pieces mysql_ha.Piece[]
----@param is_test boolean  true: its own server and data are left alone
----@return mysql_ha.Spare
-function spare.inspect(ctx, target, repository, backup, pieces, is_test)
-  ---@param reason string|false|nil
-  local function refuse_if(reason)
-    if reason then ctx:refuse(("%s cannot take the recovery: %s"):format(target.name, reason)) end
-  end
-  local host, installed = target:host(), private_server.inspect(target)
-  refuse_if(not installed and ("it has neither mysqld nor mariadbd. Install the version %s"):format(backup.version))
-  ---@cast installed -nil
-  refuse_if(mismatch(installed, backup, pieces) or transfer.obstacle(target, repository, PROGRAMS[backup.method]
-    .. (backup.is_mariadb and " mariadb" or " mysql")))
-  local directory = data.real_path(target, installed.running_in or installed.options.datadir or "/var/lib/mysql")
-  refuse_if(private_server.confinement(target, directory))
-  local found = { command = installed.command, directory = directory, is_running = installed.running_in ~= nil,
-    outer_logs = {}, log_folders = {}, databases = {}, owner = installed.options.user or "mysql" }
-  local files = host:exists(directory) and host:list(directory) or {}
-  local names = list.map(files, function(file) return file.name end)
-  for _, file in ipairs(files) do
-    if file.type ~= "file" and file.type ~= "socket" and not list.contains(SYSTEM, file.name)
-      and not file.name:find("^[#.]") then
-      table.insert(found.databases, file.name)
-    end
-  end
-  if list.contains(names, "mysql") then
-    found.owner = host:read({ "stat", "-c", "%U", directory .. "/mysql" }).stdout:match("%S+")
-  end
-  local number = 1
-  while host:exists(directory .. ".recover-" .. number) do number = number + 1 end
-  found.work = directory .. ".recover-" .. number
-  local needed = backup.data_size + (backup.method == "dump" and backup.size or 0)
-  -- A log is stored once, and adds rows of about its size.
-  for _, piece in ipairs(pieces) do needed = needed + 2 * piece.log.size end
-  local free = data.disk(target, found.work)
-  refuse_if(free < needed * MARGIN and ("it needs %s beside %s, where %s are free. Free space there; earlier "
-    .. "recoveries leave their old data in %s.recover-*"):format(data.text(needed * MARGIN), directory, data.text(free),
-    directory))
-  if is_test then return found end
-
+---@param installed mysql_ha.InstalledServer
+---@param found mysql_ha.Spare
+---@param refuse_if fun(reason: string|false|nil)
+local function inspect_swap(target, installed, found, refuse_if)
+  local directory = found.directory
   refuse_if(select(2, data.disk(target, directory)) == directory and ("%s is a mount point, so it cannot be renamed. "
-    .. "Make a directory inside it the datadir"):format(directory))
+    .. "Make a directory inside it the datadir, or use --into"):format(directory))
   for name, value in pairs(installed.options) do
     local path = value:find("^/") and data.real_path(target, value)
     if name == "log_bin" or name == "relay_log" then
@@ -160,6 +127,85 @@ function spare.inspect(ctx, target, repository, backup, pieces, is_test)
   if not boot.is_read_only(target) then
     found.writable_by = installed.option_file
     refuse_if(not found.writable_by and "it would start writable. Give it the option read_only = ON")
+  end
+end
+
+--- Why a private directory cannot be made in `parent`; nil: it can.
+---@param target mysql_ha.Server
+---@param parent string  without links
+---@param found mysql_ha.Spare
+---@return string?
+local function obstacle_to_parent(target, parent, found)
+  if #parent > LONGEST_PARENT or parent:find("[^%w/._-]") then
+    return ("--into needs a path of at most %d letters, digits and /._- for the socket, and that is %s"):format(
+      LONGEST_PARENT, parent)
+  end
+  if (parent .. "/"):sub(1, #found.directory + 1) == found.directory .. "/" then
+    return ("its server would take a directory in %s for a database. Name another one with --into"):format(parent)
+  end
+  local entered = target:host():read({ "su", "-s", "/bin/sh", "-c", "cd " .. parent, found.owner }, { accept = "any" })
+  if entered.exit_code == 0 then return nil end
+  return ("%s is no directory that the user %s can enter. Create it, or name another one with --into"):format(parent,
+    found.owner)
+end
+
+--- Refuses a host that cannot take the recovery.
+---@param ctx mysql_ha.Refuser
+---@param target mysql_ha.Server
+---@param repository mysql_ha.Repository
+---@param backup mysql_ha.Backup
+---@param pieces mysql_ha.Piece[]
+---@param p { test: boolean, into: string?, cleans_up: boolean? }
+---@return mysql_ha.Spare
+function spare.inspect(ctx, target, repository, backup, pieces, p)
+  ---@param reason string|false|nil
+  local function refuse_if(reason)
+    if reason then ctx:refuse(("%s cannot take the recovery: %s"):format(target.name, reason)) end
+  end
+  local host, installed = target:host(), private_server.inspect(target)
+  refuse_if(not installed and ("it has neither mysqld nor mariadbd. Install the version %s"):format(backup.version))
+  ---@cast installed -nil
+  refuse_if(mismatch(installed, backup, pieces) or transfer.obstacle(target, repository, PROGRAMS[backup.method]
+    .. (backup.is_mariadb and " mariadb" or " mysql")))
+  local directory = data.real_path(target, installed.running_in or installed.options.datadir or "/var/lib/mysql")
+  local parent = p.into and data.real_path(target, p.into)
+  local stem = parent and parent:gsub("/$", "") .. "/mysql" or directory
+  refuse_if(private_server.confinement(target, stem))
+  local found = { command = installed.command, directory = directory, is_running = installed.running_in ~= nil,
+    outer_logs = {}, log_folders = {}, databases = {}, owner = installed.options.user or "mysql" }
+  local files = host:exists(directory) and host:list(directory) or {}
+  local names = list.map(files, function(file) return file.name end)
+  for _, file in ipairs(files) do
+    if file.type ~= "file" and file.type ~= "socket" and not list.contains(SYSTEM, file.name)
+      and not file.name:find("^[#.]") then
+      table.insert(found.databases, file.name)
+    end
+  end
+  if list.contains(names, "mysql") then
+    found.owner = host:read({ "stat", "-c", "%U", directory .. "/mysql" }).stdout:match("%S+")
+  end
+  refuse_if(parent and obstacle_to_parent(target, parent, found))
+  -- The clean-up of a killed test may come much later, so a recovery that is kept never has the name of a test.
+  local prefix = stem .. (p.cleans_up and ".test-" or parent and ".private-" or ".recover-")
+  local number = 1
+  while host:exists(prefix .. number) do number = number + 1 end
+  found.work, found.is_private = prefix .. number, parent and true
+  local needed = backup.data_size + (backup.method == "dump" and backup.size or 0)
+  -- A log is stored once, and adds rows of about its size.
+  for _, piece in ipairs(pieces) do needed = needed + 2 * piece.log.size end
+  local free = data.disk(target, found.work)
+  refuse_if(parent and free < needed * MARGIN + kept.RESERVE and ("it needs %s and a reserve of %s in %s, where %s are "
+    .. "free. Free space there, or name another directory with --into"):format(data.text(needed * MARGIN),
+    data.text(kept.RESERVE), parent, data.text(free)))
+  refuse_if(free < needed * MARGIN and ("it needs %s beside %s, where %s are free. Free space there; earlier "
+    .. "recoveries leave their old data in %s.recover-*"):format(data.text(needed * MARGIN), directory, data.text(free),
+    directory))
+  if p.into then return found end
+  if not p.test then
+    inspect_swap(target, installed, found, refuse_if)
+  elseif host:read({ "sh", "-c", "echo the swap is checked", "sh" }).stdout ~= "" then
+    -- An older recording answers neither that read nor the following ones.
+    inspect_swap(target, installed, found, function(reason) found.refusal = found.refusal or reason or nil end)
   end
   return found
 end

@@ -61,6 +61,11 @@ older_calls.READS = {
   { file = "hotdb/internal/site_files.lua", mark = "script_name", '^cd "$1" || exit\nfind %. %-mindepth 1 %-ignore_' },
   { file = "hotdb/internal/start_failure.lua", mark = "script_name", '^cd "$1/logs" 2>/dev/null || exit 0\nshift\n' },
 
+  { file = "mysql_ha/internal/backups/applier.lua", mark = "check", "'Com_stop_all_slaves'%)$" },
+  { file = "mysql_ha/internal/backups/copy.lua", mark = "script_name", "|| echo many$", '^du %-sck "$1"%.backup%-' },
+  { file = "mysql_ha/internal/backups/last_failure.lua", mark = "script_name", "|| echo archive failed$" },
+  { file = "mysql_ha/internal/backups/room.lua", mark = "script_name", "%.part%*' %-mmin %+10$" },
+  { file = "mysql_ha/internal/backups/spare.lua", mark = "script_name", "^echo the swap is checked$" },
   { file = "mysql_ha/internal/column_types.lua", mark = "sql", sender = "file", "^SELECT TABLE_SCHEMA AS db, " },
   { file = "mysql_ha/internal/donors.lua", mark = "sql", sender = "file", "'Slave_skipped_errors'$", "exec_mode%)$'$" },
   { file = "mysql_ha/internal/drift_evidence.lua", mark = "check", sender = "callee", " AS utc_offsets, ",

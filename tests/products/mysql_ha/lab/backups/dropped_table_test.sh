@@ -44,9 +44,11 @@ long run --answers answers.json --as-planned plan.json
 exits 0 "recover"
 same "the recovered rows" a,b,c,d,e "$(items db3)"
 same "the later table, read_only and the source of the spare" 1 "$(sql db3 "SHOW TABLES FROM app LIKE 'later'; SELECT @@read_only + 0; SHOW SLAVE STATUS")"
-follow db3 dump
-cp "$LAB_HA_DIR"/{db3,db2}/root/recovered.sql
-follow db2 "database=app <"
+read -ra advised < <(sed -n 's/.*a new schema on the primary: opshost //p' "$TMPDIR/stdout" "$TMPDIR/stderr")
+long "${advised[@]}"
+exits 0 "the advised copy"
+follow db2 put-in-place
+follow db3 shutdown
 holds "the table is back on the replica" wait_until has_items db1 a,b,c,d,e
 
 recover --before "$first" --test

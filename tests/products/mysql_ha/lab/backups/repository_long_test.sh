@@ -39,7 +39,12 @@ gap_and_damage() {
   refuses "no usable log" --before "$in_gap"
   refuses "has a gap" --before "$after"
   refuses "has a gap" --until latest
+  ha status --prometheus
+  holds "the gauge of the gap" grep -q '^mysql_ha_archive_gap.* 1$' "$TMPDIR/stdout"
+  ha status
+  exits 2 "status with that gap"
   succeeds backup
+  succeeds status
   add db1 g >/dev/null
   succeeds archive_logs
   succeeds backups --json
@@ -62,7 +67,7 @@ retention() {
   add db1 e >/dev/null
   wait_until is_after $(($(date +%s) + 1))
   succeeds backup
-  same "the kept backups" "2 $tested" "$(backup_names | wc -l) $(backup_names | head -n 1)"
+  same "the kept backups" "3 $tested" "$(backup_names | wc -l) $(backup_names | head -n 1)"
   add db1 f >/dev/null
   recovers a,b,c,d,e,f --until latest
   recovers a,b,c,d,e,f --until latest --backup "$tested"

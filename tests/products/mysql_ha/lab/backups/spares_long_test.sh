@@ -81,48 +81,4 @@ other_options() {
   same "the GTID of the old log" "" "$(sql db3 "SELECT @@GLOBAL.$(is_mariadb && echo gtid_binlog_state || echo gtid_executed)" | grep -F "$old")"
 }
 
-has_counts() {
-  [[ $(sql "$1" 'SELECT COUNT(*) FROM app.child; SELECT COUNT(*) FROM app_recovered.child; SELECT COUNT(*) FROM app.audit' 2>&1 |
-    paste -sd ' ') == "$2" ]]
-}
-dump_for_db1() { follow db3 "$1" && cp "$LAB_HA_DIR"/{db3,db1}/root/recovered.sql; }
-copy_back() {
-  sql db1 "CREATE TABLE app.parent (id INT PRIMARY KEY); CREATE TABLE app.audit (id INT PRIMARY KEY);
-    CREATE TABLE app.child (id INT PRIMARY KEY, parent INT, FOREIGN KEY (parent) REFERENCES app.parent (id));
-    CREATE TRIGGER app.added AFTER INSERT ON app.child FOR EACH ROW INSERT INTO app.audit VALUES (NEW.id);
-    INSERT INTO app.parent VALUES (1); INSERT INTO app.child VALUES (1, 1), (2, 1)"
-  recover --before "$(commit db1 'DELETE FROM app.child')"
-  exits 0 "a recovery before a DELETE"
-  dump_for_db1 skip-triggers
-  sql db1 'INSERT INTO app.child VALUES (3, 1)'
-  follow db1 "database=app <" 2>/dev/null && not_ok "the load over the existing table has succeeded"
-  holds "the load beside it" follow db1 app_recovered
-  holds "the replica has the old rows beside the new one, and no trigger has fired" wait_until has_counts db2 "1 2 3"
-  sql db1 'DROP TABLE app.child'
-  dump_for_db1 dump
-  holds "the load of a dropped table" follow db1 "database=app <"
-  sql db1 'INSERT INTO app.child VALUES (4, 1)'
-  holds "its trigger is back" wait_until has_counts db2 "3 2 4"
-}
-
-checksum() { sql "$1" "CHECKSUM TABLE $2" | cut -f 2; }
-# The run says that CHECKSUM TABLE shows whether a copy is exact.
-rounded_copy() {
-  local value
-  for value in 116.5 116.40739; do
-    backed_up
-    sql db1 "CREATE TABLE app.place (id INT PRIMARY KEY, longitude FLOAT, name TEXT); INSERT INTO app.place VALUES (1, $value, 'a')"
-    recover --before "$(commit db1 'DROP TABLE app.place')"
-    exits 0 "a recovery before a DROP"
-    holds "it warns of FLOAT" grep -q 'FLOAT with more than 6 digits.*CHECKSUM TABLE' "$TMPDIR/stdout" "$TMPDIR/stderr"
-    dump_for_db1 dump
-    follow db1 "database=app <"
-    if [[ $value == 116.5 ]]; then
-      same "the checksum of an exact copy" "$(checksum db3 app.place)" "$(checksum db1 app.place)"
-    else
-      holds "a rounded copy has another checksum" test "$(checksum db3 app.place)" != "$(checksum db1 app.place)"
-    fi
-  done
-}
-
-run_cases refusals stopped without_data without_login other_options copy_back rounded_copy
+run_cases refusals stopped without_data without_login other_options

@@ -16,7 +16,7 @@ refuses() {
   before=$(ls "$LAB_HA_DIR/db3/var/lib")
   recover "${@:2}"
   holds "recover ${*:2} fails" test "$status" != 0
-  holds "it says: $1" grep -qF -- "$1" "$TMPDIR/stderr"
+  holds "it says: $1" grep -qF -- "$1" "$TMPDIR/stdout" "$TMPDIR/stderr"
   same "the directories of the spare" "$before" "$(ls "$LAB_HA_DIR/db3/var/lib")"
   rm -rf state
 }
@@ -34,5 +34,21 @@ has_one_log() {
 }
 purge() { sql "$1" 'FLUSH LOCAL BINARY LOGS' && wait_until has_one_log "$1"; }
 answers() { sql "$1" 'DO 1' 2>/dev/null; }
+
+# single_server OPTION...: db1 alone, with none of the options of a failover.
+single_server() {
+  sed -i '/^db2$/d' hosts.ini
+  sed -i 's/lossless = true, //' site.lua
+  sql db2 'STOP SLAVE; RESET SLAVE ALL'
+  on db1 sh -c "sed -i -E '/^(loose.)?((super_)?read_only|log_bin|log_(slave|replica)_up|binlog_format|gtid_|rpl_semi)/d' \
+    /etc/mysql/my.cnf \$(find /etc/mysql/conf.d -type f)"
+  restart_with "$@"
+}
+restart_with() {
+  printf '%s\n' '[mysqld]' "$@" >"$LAB_HA_DIR/db1/etc/mysql/conf.d/test.cnf"
+  on db1 service mysql restart
+}
+# privately HOST STATEMENT: in the private server of the last recovery, with the command that it has printed.
+privately() { follow "$1" 'my.cnf$' <<<"$2" | tail -n +2; }
 
 before_each_case() { new_cluster; }
