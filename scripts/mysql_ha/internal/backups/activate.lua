@@ -24,14 +24,13 @@ for folder; do install -d -m 700 -o "$owner" "$folder"; done
 --- Needs a typed answer if the spare has databases. --yes does not give it.
 ---@param ctx ops.procedure.Context
 ---@param job mysql_ha.Recovery
----@return string?  the refusal
 function activate.ask(ctx, job)
   local names, spare = job.spare.databases, job.target.name
-  if not names[1] then return nil end
+  if not names[1] then return end
   local answer = ctx:choose("the data of the spare", { choices = { "replace it", "keep it" }, assume = "replace it",
     text = ("%s has the databases %s. Its server is restarted with the recovered data, and the old data moves to "
       .. "%s/old. Replace it?"):format(spare, table.concat(names, ", ", 1, math.min(#names, 20)), job.spare.work) })
-  return answer == "keep it" and spare .. " keeps its data; name another spare with --target" or nil
+  if answer == "keep it" then ctx:refuse(spare .. " keeps its data; name another spare with --target") end
 end
 
 --- Whether the service's server accepts connections. The inventory need not have a login for a spare.

@@ -64,7 +64,8 @@ function copy_back.inspect(ctx, group, target, selection)
     ctx:refuse(("root on %s cannot log in to its server: %s. Give it a login in /root/.my.cnf"):format(name,
       text.trim(listed.stderr)))
   end
-  local number, schema, folder = 0, nil, nil
+  local number = 0
+  local schema, folder
   repeat
     number = number + 1
     schema = ("%s_recovered_%d"):format(selection.database:gsub("[^%w_]", "_"):sub(1, 48):lower(), number)

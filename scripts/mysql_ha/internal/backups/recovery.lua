@@ -6,6 +6,7 @@ local repositories = require "mysql_ha.internal.backups.repository"
 local restore, spares = require "mysql_ha.internal.backups.restore", require "mysql_ha.internal.backups.spare"
 local activate, stop = require "mysql_ha.internal.backups.activate", require "mysql_ha.internal.backups.stop"
 local advice, groups = require "mysql_ha.internal.backups.advice", require "mysql_ha.lib.group"
+local states = require "mysql_ha.internal.backups.states"
 local printable = require("mysql_ha.lib.report").printable
 local copy_back, kept = require "mysql_ha.internal.backups.copy_back", require "mysql_ha.internal.backups.kept"
 
@@ -51,10 +52,17 @@ local function archive_first(ctx, group, repository, wanted, name)
     if not catalog.backups[1] and not catalog.unlogged[1] then
       ctx:refuse(("%s has no backup. Check settings.mysql_ha.backup"):format(repository.name))
     end
-    local is_up = group.names[1] and list.filter(group:survey().members, function(one) return one.reachable end)[1]
+    local members = group.names[1] and group:survey().members or {}
+    local reachable = list.filter(members, function(one) return one.reachable end)
+    local is_up = reachable[1]
     local owner = is_up and repository:other_owner(group)
     if owner then ctx:refuse(owner .. ". To recover that other cluster, use its inventory") end
     if not catalog.backups[1] or unlogged_backup(catalog, name) or stop.is_archived(catalog, wanted) then return {} end
+    -- No log can have a mistyped GTID. Without the step, its refusal locks nothing.
+    local having = wanted.gtid and list.filter(reachable, function(one)
+      return not one.executed or not states.is_beyond(wanted.gtid.text, one.executed)
+    end)
+    if is_up and having and not having[1] then return {} end
     local obstacle = not is_up and "no server of the cluster answers" or repository:obstacle(group)
     return { is_due = not obstacle, obstacle = obstacle, is_lost = not is_up }
   end)
@@ -164,7 +172,8 @@ local function prepare(ctx, p, group)
 
   local unarchived, is_lost, has_archived = archive_first(ctx, group, repository, wanted, p.backup)
   -- After a change, ctx:refuse would leave the run unfinished, and the target locked against the corrected command.
-  local must_finish = not ctx.planning and (has_archived or p.test)
+  -- A finished run cannot have the exit code 5, which callers of the swap rely on.
+  local must_finish = not ctx.planning and (has_archived and p.into ~= nil or p.test)
   local job = ctx:fact("recovery", function()
     return refusable(ctx, must_finish, function(refuser)
       local copy = selection and copy_back.inspect(refuser, group, target, selection)
@@ -181,10 +190,8 @@ local function prepare(ctx, p, group)
     or ("The recovery begins with the backup %s, and ends with the GTIDs %s"):format(job.backup.name, job.result))
   for _, line in ipairs(job.lines) do ctx:log(line) end
   if unarchived and wanted.is_latest then ctx:log("Later transactions are not archived: " .. unarchived) end
-  local declined = not p.test and not p.into and activate.ask(ctx, job)
-  if not declined then return job end
-  if must_finish then return ctx:found("the recovery is refused: " .. declined) end
-  return ctx:refuse(declined)
+  if not p.test and not p.into then activate.ask(ctx, job) end
+  return job
 end
 
 ---@param ctx ops.procedure.Context

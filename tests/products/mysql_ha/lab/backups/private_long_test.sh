@@ -58,7 +58,9 @@ cascade() {
   before=$(contents db1)
   delete=$(commit db1 'DELETE FROM shop.parent WHERE id < 2')
   ha recover --target db1 --into /var/lib --before "${delete}99"
-  exits 2 "a mistyped GTID"
+  exits 5 "a mistyped GTID"
+  ha recover --target db1 --into /missing --before "$delete"
+  exits 2 "a refusal after the logs were archived"
   succeeds recover --target db1 --into /var/lib --before "$delete" --copy-back shop.parent
   mentions "cascade to shop.child"
   follow db1 shutdown

@@ -7,7 +7,7 @@ source "$OPSHOST_SOURCE/tests/products/mysql_ha/lab/backups/traps.sh"
 one_server() {
   local method
   allow_dumps
-  single_server
+  single_server "# no further options"
   for method in "" dump; do
     add db1 c >/dev/null
     succeeds backup ${method:+--method $method}
