@@ -259,7 +259,7 @@ local function add_ending(lines, run, facts, failure, has_hosts)
     local asked, base = next_commands.asked(run, lines[1])
     local is_of_engine = base and text.starts(failure.answers[1], "There is no terminal to ask what")
     local answers = is_of_engine and native.internal("history/offers").lines(asked, base) or failure.answers
-    return add_answers(lines, named, facts, answers, commands)
+    return add_answers(lines, named, facts, assert(answers), commands)
   end
   local option = failure and failure.error.code == "answer.needed" and (failure.error.detail or {}).option
   if option then return add(("To answer yes: %s %s"):format(facts.own_command, option)) end

@@ -140,7 +140,8 @@ end
 function source_text.keys_used(fn, name)
   local source, keys = source_text.of { fn }, {}
   if not source then return nil end
-  for after in source:gmatch("%f[%w_]" .. name .. "%f[^%w_]()") do
+  for position in source:gmatch("%f[%w_]" .. name .. "%f[^%w_]()") do
+    local after = position --[[@as integer]]
     local key = source:match("^%.([%a_][%w_]*)", after)
     local variable, field = source:match("^%[([%a_][%w_]*)%.?([%w_]*)%]", after)
     if variable and not has_any(source, DECLARES, variable) and not source_text.assigned_by(fn)[variable] then
