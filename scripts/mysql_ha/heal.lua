@@ -51,7 +51,8 @@ local function decide()
   end
   local silent = list.filter(survey.members, function(member) return not member.reachable end)[1]
   if silent then return refuse(("%s does not answer: %s"):format(silent.name, silent.error.message)) end
-  survey.root = survey.root or single.name(survey)
+  -- Selected by itself, the old primary of a cluster looks like a single server after a failover.
+  if group:selection() == "" then survey.root = survey.root or single.name(survey) end
   if not survey.root then return refuse "the replicas do not show which server was the primary" end
   local doubt = restarted.doubt(restarted.read(group:get(survey.root)))
   if doubt then return refuse(("%s stays read-only: %s"):format(survey.root, doubt)) end
