@@ -8,7 +8,8 @@ local single = {}
 ---@return string?
 function single.name(survey)
   local member = survey.members[1]
-  return #survey.members == 1 and member.reachable and not member.status and member.name or nil
+  if #survey.members ~= 1 or not member.reachable or member.status then return nil end
+  return member.name
 end
 
 --- Why the server can be recovered only to its backups, with the cure; nil: it logs its transactions with GTIDs.

@@ -53,7 +53,10 @@ function offers.of(questions)
     return question.option == listed[1].option and question.choices[1] == listed[1].choices[1]
       and question.choices[2] == listed[1].choices[2] and question
   end)
-  for position = 1, alike[2] and math.min(undecided[1] and 2 or 1, #listed[1].choices) or 0 do
+  -- Changes that are known to have failed get only `retry` together.
+  local most_shared = undecided[1] and 2 or 1
+  local shared_answers = alike[2] and math.min(most_shared, #listed[1].choices) or 0
+  for position = 1, shared_answers do
     list[position] = offer(questions, alike, listed[1].choices[position])
   end
   for _, question in ipairs(text.append({}, listed, MOST_LISTED)) do

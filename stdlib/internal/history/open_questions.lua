@@ -124,7 +124,8 @@ function open_questions.answer_mark(key) return "answer " .. native.sha256(key):
 function open_questions.asked(run)
   local began = run.sessions[#run.sessions].first
   return text.map(run:records_of("mark"), function(mark)
-    return mark.n > began.n and mark.t >= began.t and mark.question and mark.question.key and mark.question
+    local is_of_last_process = mark.n > began.n and mark.t >= began.t
+    return is_of_last_process and mark.question and mark.question.key and mark.question
   end)
 end
 

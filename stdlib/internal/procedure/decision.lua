@@ -30,7 +30,7 @@ local decision = {}
 ---@field choices string[]  without those that leave the step alone, such as `stop`
 ---@field meanings table<string, string>
 ---@field has_failed boolean?  its change is known to have failed, so `retry` does not make it twice
----@field may_vanish boolean?  a look at the server may settle it
+---@field may_vanish boolean?  the resume first checks the server, and may then need no answer
 
 local MEANINGS = {
   retry = "send the unfinished change again, and continue",

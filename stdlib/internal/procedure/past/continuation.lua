@@ -157,7 +157,7 @@ function continuation.decide(step, failure)
   if answer == "skip-rest" then return "skipped" end
   if answer == "skip" then
     native.record("return", { path = step.path, number = log.unfinished, is_skipped = true })
-    -- Whoever has seen the risks in this question has accepted them.
+    -- This question has already named the risks of continuing, so they need no second one.
     local has_seen_risks = question and question.choices[1] == "continue" and step.decided_by ~= "--in-doubt"
     step.has_failed, step.decided = nil, has_seen_risks and "continue" or nil
     return continuation.decide(step)
