@@ -48,6 +48,23 @@ handle.method { "path",
 print(require("ark.library"):path "site.lua")]],
   run = function(library, relative) return native.internal("library/files").path(library, relative) end }
 
+handle.method { "read",
+  params = { { "relative", "string", "as for `path`" } },
+  returns = "string", returns_doc = "its content", raises = { "script.library" },
+  doc = "Read a file of the library, such as a program for the hosts. It needs no `uses`, and no stub in a test",
+  example = [[
+print(#require("ark.library"):read "site.lua")]],
+  run = function(library, relative) return native.internal("library/files").read(library, relative) end }
+
+handle.method { "is_planned",
+  params = { { "word", "string", "an argument of a command, such as the text of a script" } },
+  returns = "boolean", returns_doc = "false also without a saved plan, and outside of a step",
+  doc = "Tell whether the saved plan of this run has a command with this word. A library that has replaced a command"
+    .. " can then still follow the plans of its older version",
+  example = [[
+print(require("ark.library"):is_planned "myadm")]],
+  run = function(_, word) return native.internal("plan/saved_changes").has_word(word) end }
+
 handle.method { "hook",
   params = { { "name", "string", "one of its `hooks`" } },
   returns = "any", returns_doc = "the function of site.lua; nil: it has none", raises = { "script.library" },

@@ -143,6 +143,8 @@ module.record("ParamOptions", "One parameter", {
   { "choices", "string[]", "for param.choice: the allowed values" },
   { "lock", "boolean", "for param.host and param.hosts. false: the procedure only reads these hosts, so a run neither"
     .. " locks them nor waits for their locks" },
+  { "lock_as", "function", "for param.host, called as lock_as(p). If it returns a name, the run locks only that part of"
+    .. " the host, and so blocks only runs with the same name" },
 })
 
 local KINDS = {

@@ -60,6 +60,11 @@ std::optional<std::string> unpack_built_in(const std::string& relative) {
   return path.string();
 }
 
+std::optional<std::string> built_in_text(const std::string& relative) {
+  const auto text = embedded_text("scripts/" + relative);
+  return text.data() == nullptr ? std::nullopt : std::optional(std::string(text));
+}
+
 bool path_exists(const std::string& path) {
   std::error_code missing;
   return std::filesystem::exists(path, missing);
@@ -164,6 +169,7 @@ void declare_script_natives(Module& natives) {
   natives.observe("library_manifests", library_manifests, {{"name"}, {"folders"}},
                   "{name, folder, file, text} of each library.lua of that library; \"\": of all");
   natives.observe("unpack_built_in", unpack_built_in, {{"relative"}}, "A copy of a file of scripts/ on disk, or nil");
+  natives.observe("built_in_text", built_in_text, {{"relative"}}, "The content of a file of scripts/, or nil");
   natives.observe("path_exists", path_exists, {{"path"}}, "True for a file or folder; no mock of a test sees it");
   natives.observe("opshost_version", opshost_version, {}, "The version of this program");
   natives.observe("script_listings", script_listings, {{"folders"}}, "Their modules and the built-in ones, by name");

@@ -36,11 +36,11 @@ end
 
 local warned = {}
 
---- As for modules, a site's file with the same path replaces that of the library. nil: there is neither.
+--- The first file of that path in the script folders.
 ---@param library library.Library
 ---@param relative string
 ---@return string?  absolute
-function files.find(library, relative)
+local function find_on_disk(library, relative)
   local directories, ignored = directories_of(library)
   for _, directory in ipairs(ignored) do
     local path = directory .. "/" .. relative
@@ -53,8 +53,14 @@ function files.find(library, relative)
   for _, directory in ipairs(directories) do
     if native.path_exists(directory .. "/" .. relative) then return directory .. "/" .. relative end
   end
-  return files.original(library, relative)
+  return nil
 end
+
+--- As for modules, a site's file with the same path replaces that of the library. nil: there is neither.
+---@param library library.Library
+---@param relative string
+---@return string?  absolute
+function files.find(library, relative) return find_on_disk(library, relative) or files.original(library, relative) end
 
 ---@param library library.Library
 ---@param relative string
@@ -66,6 +72,16 @@ function files.path(library, relative)
   end
   return files.find(library, relative)
     or registry.fail(library, "the library %s has no file %s", library.name, relative)
+end
+
+--- A built-in file is not unpacked, because a user who only observes may be unable to write the state folder.
+---@param library library.Library
+---@param relative string
+---@return string
+function files.read(library, relative)
+  local is_built_in = library.folder == "" and not find_on_disk(library, relative)
+  return is_built_in and native.built_in_text(library.name .. "/" .. relative)
+    or with_local_reads(native.globals.require("local").read_file, files.path(library, relative))
 end
 
 --- The files in templates/ and files/ of the library and of the site's directories for it.

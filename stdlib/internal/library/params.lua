@@ -24,7 +24,7 @@ local param_metatable = { __metatable = "param" }
 --- Creates a parameter: param.host{doc=, default=, optional=} and the same for other kinds.
 function params.new(kind, options)
   local param = { kind = kind, doc = options.doc, default = options.default, optional = options.optional,
-    choices = options.choices, lock = options.lock }
+    choices = options.choices, lock = options.lock, lock_as = options.lock_as }
   if kind == "choice" and (not param.choices or #param.choices == 0) then
     fail("procedure.definition", "param.choice needs `choices`, a list of strings")
   end

@@ -28,4 +28,20 @@ function saved_changes.allow_step(path)
   return not changes
 end
 
+--- Whether a command of the plan has this word. Of a long one, the plan has only the checksum.
+---@param word string
+---@return boolean
+function saved_changes.has_word(word)
+  local changes = not native.is_plan() and native.step_path() and saved_changes.list()
+  local checksum = native.sha256(word)
+  for _, change in ipairs(changes or {}) do
+    for _, argument in ipairs(change.arguments) do
+      for _, planned in ipairs(type(argument) == "table" and argument or {}) do
+        if planned == word or type(planned) == "table" and planned.sha256 == checksum then return true end
+      end
+    end
+  end
+  return false
+end
+
 return saved_changes

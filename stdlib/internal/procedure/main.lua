@@ -59,7 +59,11 @@ function main.targets(definition, p)
   if only_observes(definition) then return targets end
   for _, name in ipairs(params.names(definition)) do
     local kind = definition.params[name].lock ~= false and definition.params[name].kind
-    if kind == "host" and p[name] then targets[#targets + 1] = p[name] end
+    if kind == "host" and p[name] then
+      local lock_as = definition.params[name].lock_as
+      local word = lock_as and lock_as(p)
+      targets[#targets + 1] = word and ("%s on %s"):format(word, p[name]) or p[name]
+    end
     if kind == "hosts" then
       for _, host in ipairs(p[name] or {}) do targets[#targets + 1] = host end
     end

@@ -29,4 +29,22 @@ run plan --save without.json p.lua
 leaves "no plan" "./tidy ./work" p.lua
 leaves "a plan with the change" "./tidy ./work" --as-planned with.json
 leaves "a plan without it" ./work --as-planned without.json
+
+echo "== a library follows the plan of its older version"
+cat >p.lua <<'END'
+local library, machine = require "mysql_ha.library", require "local"
+local former = ("# a long script\n"):rep(500) .. "touch tidy"
+return require("ops.procedure").define { summary = "Work", api = 2, uses = { ["local"] = "change" },
+  run = function(ctx)
+    ctx:step("work", function()
+      machine.run { "sh", "-c", (os.getenv "OLDER" or library:is_planned(former)) and former or "touch work" }
+    end)
+  end }
+END
+OLDER=yes run plan --save older.json p.lua
+run plan --save newer.json p.lua
+leaves "no plan" ./work p.lua
+leaves "the older plan" ./tidy --as-planned older.json
+leaves "the newer plan" ./work --as-planned newer.json
+same "the scanner that plans of 0.5.0 name" "3980129541 9904" "$(cksum <"$OPSHOST_SOURCE/scripts/mysql_ha/files/scanner_0_5.pl")"
 finish

@@ -132,7 +132,7 @@ return function(socket)
   native.hold = function() return hold() end
   context.on_load("declare", mock_lua_functions)
   context.on_load("procedure/main", report_ending)
-  native.internal("test/recording/older_calls").install(link.setup.unmarked)
+  native.internal("test/recording/older_calls").install(link.setup.unmarked, link.setup.revision)
   if link.setup.texts then native.internal("test/recording/file_texts").replay(link.setup.texts) end
   context.on_load("procedure/questions/doubt", answer_added_questions)
   context.on_load("procedure/records/reads", function(reads) reads.delete = function() end end)

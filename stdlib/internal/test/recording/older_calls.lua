@@ -61,6 +61,7 @@ older_calls.READS = {
   { file = "hotdb/internal/site_files.lua", mark = "script_name", '^cd "$1" || exit\nfind %. %-mindepth 1 %-ignore_' },
   { file = "hotdb/internal/start_failure.lua", mark = "script_name", '^cd "$1/logs" 2>/dev/null || exit 0\nshift\n' },
 
+  { file = "mysql_ha/internal/backups/alone.lua", mark = "none", "^$| = 1; open my $lock, " },
   { file = "mysql_ha/internal/backups/applier.lua", mark = "check", "'Com_stop_all_slaves'%)$" },
   { file = "mysql_ha/internal/backups/copy.lua", mark = "script_name", "|| echo many$", '^du %-sck "$1"%.backup%-' },
   { file = "mysql_ha/internal/backups/last_failure.lua", mark = "script_name", "|| echo archive failed$" },
@@ -182,7 +183,8 @@ end
 
 --- Prepares a mocked run.
 ---@param is_unmarked boolean?  of its recording
-function older_calls.install(is_unmarked)
+---@param revision integer?  of that recording's calls; nil: before 0.6.0
+function older_calls.install(is_unmarked, revision)
   -- The safety checks of the binding continue without an answer.
   context.on_load("mysql/replication", function(replication)
     for _, name in ipairs { "check", "check_channels" } do
@@ -190,10 +192,13 @@ function older_calls.install(is_unmarked)
       replication[name] = function(...) return context.with({ is_mysql_check = true }, check, ...) end
     end
   end)
-  if is_unmarked then return end
   native.on_require = function(name, module)
-    local check = older_calls.CHECKS[name:gsub("%.copy_[^.]*", "")]
+    local original = name:gsub("%.copy_[^.]*", "")
+    local check = not is_unmarked and older_calls.CHECKS[original]
     if check and type(module) == "table" then module[check] = function() return false end end
+    if original == "mysql_ha.internal.released" and not revision then
+      module.is_expected = function() return true end
+    end
   end
 end
 
