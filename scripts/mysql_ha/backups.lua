@@ -63,7 +63,8 @@ local function find()
     or "transactions have", given.table, windows[1] and table.concat(list.map(windows, stop.window_text), ", and ")
     or "no time")
   if found.count > #found.transactions then
-    say "These are the schema changes, the largest and the last. --since, --until and --match narrow the search."
+    say("These are the schema changes, the largest, the rarest and the last. --since, --until and --match narrow the "
+      .. "search.")
   end
   if found.compressed > 0 then say("%d compressed transactions were not searched.", found.compressed) end
   if unarchived then say("Newer logs were not searched: %s.", unarchived) end

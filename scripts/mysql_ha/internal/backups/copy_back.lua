@@ -92,7 +92,7 @@ end
 ---@return string  its output; empty in a plan
 ---@return string?  its refusal
 local function run(ctx, server, arguments, prelude)
-  local program = machine.read_file(library:path "files/copy_back.pl")
+  local program = library:read "files/copy_back.pl"
   local result = server:host():run({ "bash", "-c", (prelude or "") .. 'LC_ALL=C perl - "$@"', "copy-back",
     unpack(arguments) }, { stdin = program, repeatable = true, tracked = false, accept = "any", timeout = times.copy })
   if ctx.planning then return "", nil end

@@ -214,7 +214,7 @@ local function copy_logs(ctx, job)
     if job.count == 0 then return end
     transfer.run(ctx, target, job.repository, { name = TRANSFER,
       on_server = { restore.disk_guard(job) .. 'receive of="$1/logs"', work },
-      in_repository = { 'input | perl -e "$1" cut "$2" | send', scanner.SCRIPT, ("%d"):format(job.count) },
+      in_repository = { 'input | perl -e "$1" cut "$2" | send', scanner.program(), ("%d"):format(job.count) },
       to_server = true, input = scanner.input(assert(pieces)) })
   end)
   target:host():run { "sh", "-c", '{ sync -f "$0" || sync; } && touch "$0/copied"', work }
