@@ -1,5 +1,5 @@
--- Streams bytes between a database host and the repository, over TLS with a key that only this transfer uses. The
--- database host listens on `backup_port`, as in a rebuild. If this machine cannot reach that port, it uses ssh.
+-- Streams bytes between a database host and the repository or the target of a rebuild, over TLS with a key that only
+-- this transfer uses. The database host listens on `backup_port`. If this machine cannot reach that port, it uses ssh.
 local ops, tools = require "ops", require "shared.tools"
 local settings, text = require("mysql_ha.library").settings, require "ops.text"
 
@@ -89,10 +89,36 @@ function transfer.obstacle(server, repository, programs)
   return missing and ("programs on the machine of %s are %s"):format(repository.name, missing)
 end
 
+---@class mysql_ha.Peer  The end that connects. A repository is one.
+---@field name string
+---@field host any  an ssh connection; nil: this machine
+---@field run fun(self: any, script: string, arguments: string[], stdin: any?, accept: "any"?): table
+
+--- A database host as one end.
+---@param server mysql_ha.Server
+---@param name string  a later script of this name ends an earlier one
+---@return mysql_ha.Peer
+function transfer.peer(server, name)
+  local peer = { name = server.name, host = server:host() }
+  function peer.run(_, script, arguments, stdin, accept)
+    local marked = transfer.PROCESSES .. 'end_earlier "$0"; begin "$0"; mark=/run/opshost-$0\n' .. script
+    return peer.host:run({ "bash", "-c", marked, name, unpack(arguments) },
+      { stdin = stdin, repeatable = true, tracked = false, timeout = settings.times.copy, accept = accept })
+  end
+  return peer
+end
+
+--- Ends the script of that name, if it has outlived its run.
+---@param server mysql_ha.Server
+---@param name string
+function transfer.cancel(server, name)
+  server:host():run({ "bash", "-c", transfer.PROCESSES .. 'end_earlier "$0"', name }, { repeatable = true })
+end
+
 --- Runs both ends once.
 ---@param ctx ops.procedure.Context
 ---@param server mysql_ha.Server
----@param repository mysql_ha.Repository
+---@param repository mysql_ha.Repository|mysql_ha.Peer
 ---@param parts mysql_ha.Transfer
 ---@param is_tunnelled boolean
 ---@param patience integer
@@ -118,10 +144,8 @@ local function attempt(ctx, server, repository, parts, is_tunnelled, patience)
     KEEPALIVE, patience)
   ---@return table
   local function on_server()
-    return host:run({ "bash", "-c", transfer.PROCESSES .. 'end_earlier "$0"; begin "$0"; mark=/run/opshost-$0\n'
-      .. END:format(parts.on_server[1]), parts.name, parts.to_server and "receives" or "sends",
-      unpack(parts.on_server, 2) }, { stdin = ops.secret.hide(listen .. key), repeatable = true, tracked = false,
-      timeout = settings.times.copy, accept = "any" })
+    return transfer.peer(server, parts.name):run(END:format(parts.on_server[1]),
+      { parts.to_server and "receives" or "sends", unpack(parts.on_server, 2) }, ops.secret.hide(listen .. key), "any")
   end
   ---@return table
   local function in_repository()
@@ -157,7 +181,7 @@ end
 
 ---@param ctx ops.procedure.Context
 ---@param server mysql_ha.Server
----@param repository mysql_ha.Repository
+---@param repository mysql_ha.Repository|mysql_ha.Peer
 ---@param parts mysql_ha.Transfer
 ---@return { stdout: string, stderr: string }?  the output is that of the database host; nil in a plan
 function transfer.run(ctx, server, repository, parts)

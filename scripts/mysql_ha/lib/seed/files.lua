@@ -6,6 +6,10 @@ local times = require("mysql_ha.library").settings.times
 
 local M = {}
 
+---@class mysql_ha.FileMethod
+---@field copy fun(job: mysql_ha.Rebuild, directory: string, ctx: ops.procedure.Context)
+---@field cancel fun(job: mysql_ha.Rebuild)
+
 --- A directory beside the target's data that no earlier rebuild has left.
 ---@param job mysql_ha.Rebuild
 ---@return string
@@ -18,7 +22,7 @@ end
 --- Copies the donor's files to a directory beside the target's data. The target's own data stays in use meanwhile.
 ---@param ctx ops.procedure.Context
 ---@param job mysql_ha.Rebuild
----@param method {copy: fun(job: mysql_ha.Rebuild, directory: string), cancel: fun(job: mysql_ha.Rebuild)}
+---@param method mysql_ha.FileMethod
 function M.stage(ctx, job, method)
   local host, new, mark = job.target:host(), job.work .. "/new", job.work .. "/complete"
   local owner = ctx:fact("owner", function()
@@ -35,7 +39,7 @@ function M.stage(ctx, job, method)
       host:mkdir(job.work, { mode = "0700", owner = owner[1], group = owner[2] })
       progress(ctx, function()
         return ("copied %s of about %s"):format(data.text(data.size(job.target, { job.work })), data.text(job.size))
-      end, function() method.copy(job, new) end)
+      end, function() method.copy(job, new, ctx) end)
       -- Written last, so that a resume does not start the server on a partial copy.
       host:write_file(mark, "")
     end,

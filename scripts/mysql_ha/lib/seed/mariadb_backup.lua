@@ -1,28 +1,24 @@
 -- Seeds a replica with mariadb-backup. The files go directly from the donor's host to the target's, over TLS with a key
 -- that only this copy uses. The target need not run.
-local data, files, ops = require "mysql_ha.lib.seed.data", require "mysql_ha.lib.seed.files", require "ops"
-local tools, settings = require "shared.tools", require("mysql_ha.library").settings
+local data, files = require "mysql_ha.lib.seed.data", require "mysql_ha.lib.seed.files"
+local seed_0_5, transfer = require "mysql_ha.internal.seed_0_5", require "mysql_ha.internal.backups.transfer"
+local tools = require "shared.tools"
 
 local M = { is_physical = true, new_work = files.new_work }
 
-local WITH_KEY = [[
-set -euo pipefail
-key=$(mktemp)
-trap 'rm -f "$key"' EXIT
-cat >"$key"
-tls="cert=$key,cafile=$key,verify=1,commonname=opshost"
-]]
--- Arguments: ADDRESS PORT DATA SOCKET. The backup logs in as the host's root does.
-local SEND = WITH_KEY .. [[
-mariadb-backup --backup --stream=xbstream --datadir="$3" --socket="$4" |
-  socat -u - "OPENSSL-LISTEN:$2,bind=$1,reuseaddr,accept-timeout=60,$tls"
-]]
--- Arguments: ADDRESS PORT DIRECTORY. A cut stream has no xtrabackup_checkpoints, so the last command fails.
-local RECEIVE = WITH_KEY .. [[
-mkdir "$3"
-socat -u "OPENSSL:$1:$2,retry=100,interval=0.2,keepalive,$tls" - | mbstream -x -C "$3"
-mariadb-backup --prepare --target-dir="$3"
-]]
+-- Arguments: DATA SOCKET. The backup logs in as the host's root does, and keeps every tablespace open.
+local SEND = [[
+ulimit -Sn hard
+mariadb-backup --backup --stream=xbstream --datadir="$1" --socket="$2" | send]]
+-- Argument: DIRECTORY.
+local RECEIVE = [[
+mkdir "$1"
+ulimit -Sn hard
+receive | mbstream -x -C "$1"]]
+local PREPARE = [[
+trap 'rm -f "$mark"' EXIT
+ulimit -Sn hard
+mariadb-backup --prepare --target-dir="$1"]]
 local POSITION = [[read -r file offset gtids <"$(ls "$1"/*backup_binlog_info | head -n 1)" && printf %s "$gtids"]]
 
 ---@param job mysql_ha.Rebuild
@@ -43,42 +39,37 @@ function M.obstacle(job)
 end
 
 ---@param job mysql_ha.Rebuild
----@return string
-local function name_of(job) return "mysql-seed-" .. job.target.name:gsub("%W", "-") end
+---@return string  of the scripts on the donor's host
+---@return string  of those on the target's, which may be the same host
+local function names_of(job)
+  local target = job.target.name:gsub("%W", "-")
+  return "mysql-seed-to-" .. target, "mysql-seed-on-" .. target
+end
 
---- Ends the jobs of an interrupted copy.
+--- Ends the scripts of an interrupted copy.
 ---@param job mysql_ha.Rebuild
 function M.cancel(job)
-  ---@param server mysql_ha.Server
-  local function end_job(server)
-    local running = server:host():job(name_of(job))
-    running:stop()
-    running:delete()
-  end
-  end_job(job.target)
-  -- A lost donor must not prevent the rollback. Its job ends when its connection breaks.
-  if job.donor:host():alive() then end_job(job.donor) end
+  -- An unfinished run of that version may have left its jobs.
+  seed_0_5.cancel(job)
+  if seed_0_5.is_expected() then return end
+  local on_donor, on_target = names_of(job)
+  transfer.cancel(job.target, on_target)
+  -- A lost donor must not prevent the rollback. Its script ends when its connection breaks.
+  if job.donor:host():alive() then transfer.cancel(job.donor, on_donor) end
 end
 
 ---@param job mysql_ha.Rebuild
 ---@param directory string
-function M.copy(job, directory)
-  local donor, port = job.donor, tostring(settings.backup_port)
-  local key = ops.secret.hide(donor:host():read({ "openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",
-    "ec_paramgen_curve:prime256v1", "-nodes", "-subj", "/CN=opshost", "-keyout", "-" }).stdout)
-  local paths = donor.db:one("SELECT @@datadir AS directory, @@socket AS socket")
-  local jobs = {
-    donor:host():start_job(name_of(job), { "bash", "-c", SEND, "send", donor.address, port, paths.directory,
-      paths.socket }, { stdin = key }),
-    job.target:host():start_job(name_of(job), { "bash", "-c", RECEIVE, "receive", donor.address, port, directory },
-      { stdin = key }),
-  }
-  local _, failure = ops.try(function()
-    ops.each(jobs, {}, function(one) one:wait_exited { timeout = settings.times.copy, every = "300ms" } end)
-  end, { "group.failed" })
-  -- A backup that is left waiting may hold its lock on the donor.
-  M.cancel(job)
-  if failure then error(failure, 0) end
+---@param ctx ops.procedure.Context?  a site's copy of an older files.lua passes none
+---@return nil
+function M.copy(job, directory, ctx)
+  if not ctx or seed_0_5.is_expected() then return seed_0_5.copy(job, directory) end
+  local on_donor, on_target = names_of(job)
+  local paths = job.donor.db:one("SELECT @@datadir AS directory, @@socket AS socket")
+  local target = transfer.peer(job.target, on_target)
+  transfer.run(ctx, job.donor, target, { name = on_donor, on_server = { SEND, paths.directory, paths.socket },
+    in_repository = { RECEIVE, directory } })
+  target:run(PREPARE, { directory })
 end
 
 ---@param ctx ops.procedure.Context
