@@ -9,10 +9,10 @@ local applier, room = require "mysql_ha.internal.backups.applier", require "mysq
 local single = require "mysql_ha.internal.single"
 local param, settings = procedure.param, require("mysql_ha.library").settings
 
--- The lock shows that no other backup is receiving its data.
+-- The locks show that no other backup is copying, and that no killed one is still receiving its data.
 local DELETE_UNFINISHED = [[
-exec 9>>backup.lock
-flock -w 60 9
+exec 9>>backup.lock 8>>copy.lock
+flock -w 60 8 && flock -w 60 9 || { echo "another backup is running" >&2; exit 1; }
 for folder in backups/*T*Z-*; do [ -e "$folder/manifest.json" ] || rm -rf "$folder"; done
 find logs -name '*.part' -mmin +1440 -delete]]
 

@@ -9,7 +9,8 @@ return procedure.define {
   forbid_skips = "the spare could end with other data than planned",
   params = {
     servers = param.strings { default = { "@mysql" }, doc = "the primary and all its replicas; they may be down" },
-    target = param.host { doc = "a host with the same version of the server; without --into, one that serves nobody" },
+    target = param.host { lock_as = function(p) return p.into and "the private recovery" end,
+      doc = "a host with the same version of the server; without --into, one that serves nobody" },
     into = param.string { optional = true,
       doc = "end in a private server in a new directory below this one, and leave the host's own server alone" },
     copy_back = param.strings { optional = true,

@@ -9,7 +9,8 @@ return procedure.define {
   forbid_skips = "an untested backup could count as tested",
   params = {
     servers = param.strings { default = { "@mysql" }, doc = "the primary and all its replicas" },
-    target = param.host { doc = "a host with the same version of the server; without --into, one that serves nobody" },
+    target = param.host { lock_as = function(p) return p.into and "the private recovery" end,
+      doc = "a host with the same version of the server; without --into, one that serves nobody" },
     into = param.string { optional = true, doc = "test the recovery into a private server below this directory" },
   },
   uses = { mysql = "change", ssh = "destroy", ["local"] = "destroy" },

@@ -1,5 +1,6 @@
 -- Takes the copy of a backup: chooses its source and its method, and writes its data file to the repository.
 local list, machine, mysql, ops = require "ops.list", require "local", require "mysql", require "ops"
+local alone = require "mysql_ha.internal.backups.alone"
 local applier, room = require "mysql_ha.internal.backups.applier", require "mysql_ha.internal.backups.room"
 local data, donors = require "mysql_ha.lib.seed.data", require "mysql_ha.internal.donors"
 local dump, encryption = require "mysql_ha.lib.seed.dump", require "mysql_ha.internal.backups.encryption"
@@ -7,6 +8,7 @@ local grants, member = require "mysql_ha.lib.checks.grants", require "mysql_ha.l
 local memory_tables = require "mysql_ha.lib.checks.memory_tables"
 local private_server = require "mysql_ha.internal.backups.private_server"
 local privileges, progress = require "mysql_ha.lib.checks.privileges", require "mysql_ha.internal.progress"
+local series = require("mysql_ha.lib.program").series
 local transfer, version = require "mysql_ha.internal.backups.transfer", require "ops.version"
 local xa, times = require "mysql_ha.lib.seed.xa", require("mysql_ha.library").settings.times
 
@@ -88,8 +90,13 @@ local function obstacle_to_files(job, is_encrypted)
     job.has_many_files = server:host():read({ "bash", "-c", MANY_FILES, "bash", job.directory }).stdout ~= "" or nil
     local said = server:host():read { "mariadb-backup", "--version" }
     local found = (said.stdout .. said.stderr):match("(%d+%.%d+%.%d+)%-MariaDB")
-    return found ~= job.backup.version and ("mariadb-backup on %s has the version %s, not %s"):format(server.name,
-      found or "unknown", job.backup.version) or nil
+    local needed = job.backup.version
+    if not found or series(found) ~= series(needed) or version.compare(found, needed) < 0 then
+      return ("mariadb-backup on %s has the version %s, not %s"):format(server.name, found or "unknown", needed)
+    end
+    -- It is newer between an upgrade of the packages and the restart. A recovery then needs that version too.
+    job.backup.version = found
+    return nil
   end
   local confined = private_server.confinement(server, job.directory)
   if confined then return confined end
@@ -184,11 +191,13 @@ local SEND_CLONE = [[
 work=$1 owner=$(stat -c %U "$1") command=("${@:2}")
 ]] .. private_server.FUNCTIONS .. [[
 trap 'abort; rm -rf "$key" "$work"' EXIT
-serve --skip-grant-tables --innodb-buffer-pool-size=128M --loose-innodb-dedicated-server=OFF --performance-schema=OFF
+serve --skip-grant-tables --innodb-buffer-pool-size=128M --loose-innodb-dedicated-server=OFF --performance-schema=OFF \
+  --innodb-doublewrite=OFF
 echo "gtids $(sql -e 'SELECT @@GLOBAL.gtid_executed' | tr -d '\n') end"
 shut_down
 rm -f "$work/new/auto.cnf"
-tar -C "$work/new" -b 2048 -cf - . | send]]
+# The spare redo files are empty, and as large as innodb_redo_log_capacity. A server creates them when it starts.
+tar -C "$work/new" -b 2048 --exclude "./#innodb_redo/*_tmp" -cf - . | send]]
 
 -- Arguments: DATA WORK. Deletes what an interrupted backup has left.
 local PREPARE_CLONE = transfer.PROCESSES .. [[
@@ -280,13 +289,19 @@ function copy.take(ctx, job)
       if counts and not ctx.planning and not applier.has_only_stopped(server, counts) then
         server.db:stop_replica { thread = "applier" }
       end
+      local stopped = counts and not ctx.planning and applier.counts(server)
       local gtids, losses
       progress(ctx, function()
         return ("%s of about %s are in the repository"):format(data.text(tonumber(repository:read({ "sh", "-c",
           'stat -c %s "$0" || true', repository:path(backup.path) }).stdout) or 0), data.text(backup.data_size))
       end, function()
-        gtids, losses = (backup.method == "dump" and copy_by_dump or copy_files)(ctx, job)
+        local method = backup.method == "dump" and copy_by_dump or copy_files
+        alone(ctx, repository, function() gtids, losses = method(ctx, job) end)
       end)
+      if stopped and assert(applier.counts(server)).starts ~= stopped.starts then
+        ctx:fail(("somebody has started the applier of %s during the dump, so %s may not match the dump's GTIDs. Take "
+          .. "a new backup"):format(server.name, job.unsafe_table))
+      end
       if not gtids then return nil end
       local checksum, size = repository:checksum(backup.path)
       return { gtids = mysql.gtid_union(gtids, ""), checksum = checksum, size = size,

@@ -67,7 +67,9 @@ cascade() {
   killed_in "compare the tables" run mysql_ha.recover --target db1 --into /var/lib --before "$delete" --copy-back shop.child
   long run --if-locked replace mysql_ha.restore_test --target db1 --into /var/lib
   holds "the timer leaves an operator's recovery alone" test "$status" != 0
-  long resume last --rollback --yes
+  ha repair
+  exits 0 "a procedure that locks the members, beside that recovery"
+  long resume "$("$OPSHOST" runs | awk '/mysql_ha.recover/ { print $1; exit }')" --rollback --yes
   same "the schemas and directories after the rollback" "shop_recovered_1 " "$(sql db1 "SHOW DATABASES LIKE 'shop_r%'") $(leftovers db1)"
   killed_in "load the tables" run mysql_ha.recover --target db1 --into /var/lib --before "$delete" --copy-back shop.parent,shop.child
   long resume last
@@ -75,6 +77,17 @@ cascade() {
   follow db1 put-in-place
   follow db1 shutdown
   replica_has "$before"
+}
+
+rare_statement() {
+  local wrong
+  succeeds backup
+  orders() { sql db1 "SET binlog_format = STATEMENT; $(seq 40 | sed "s/.*/UPDATE app.item SET text = 'order &' WHERE id = &;/")"; }
+  orders
+  wrong=$(commit db1 "SET binlog_format = STATEMENT; UPDATE app.item SET text = ''")
+  orders
+  succeeds backups --table app.item
+  holds "the UPDATE without WHERE is listed" grep -qE " $wrong .*text = ''$" "$TMPDIR/stdout"
 }
 
 bad_input() {
@@ -111,4 +124,4 @@ filling_disk() {
   on db1 umount -l /srv/small
 }
 
-run_cases dropped_database cascade bad_input filling_disk
+run_cases dropped_database cascade rare_statement bad_input filling_disk
