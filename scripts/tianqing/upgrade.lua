@@ -142,6 +142,8 @@ end
 
 -- What follows the installer. For `before` and `from` see `verification.run`. `machines`: what these ran before.
 local function finish(ctx, p, world, before, from, machines)
+  -- Overload appears when the clients come back, and when the first of them update themselves (guide 6).
+  ctx:allow_beside { "tianqing.limit", "tianqing.edge_limit", "tianqing.cdn_cache" }
   verification.run(ctx, world, before, from)
   health.await(ctx, world, { machines = machines, workloads = before, may_be_gone = true })
   ctx:confirm("console", { text = "Log in to the console. Does everything work there?" })

@@ -529,6 +529,11 @@ method { "point_of_no_return",
   raises = { "procedure.path_used", "procedure.step_in_step", "procedure.refused", "answer.needed" },
   doc = "Refuse a rollback of the run once a later step may have sent a change. The run can still be resumed",
   run = function(name, reason) native.internal("procedure/steps/no_return")(name, reason) end }
+method { "allow_beside",
+  params = { { "procedures", "string[]", "their names" } },
+  doc = "From here on, let these procedures use the run's hosts without --if-locked, also while the run waits at a"
+    .. " terminal. All others stay locked out",
+  run = function(procedures) native.internal("procedure/locks/locks").allow_beside(procedures) end }
 native.internal("procedure/questions/people_methods")(module, method)
 method { "last",
   params = { { "name", "string", "the procedure" }, { "options", "LastOptions?", "which runs count" } },

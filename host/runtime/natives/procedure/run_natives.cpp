@@ -109,6 +109,9 @@ void begin_run(const RawValue& about, const std::vector<std::string>& targets, c
   });
 }
 
+/// The lock files still name the run, so other runs treat it like a stopped one.
+void close_locks(const Context* context) { context->run->locks() = {}; }
+
 void lock_targets(const std::vector<std::string>& names, const std::vector<std::string>& beside,
                   const Context* context) {
   if (names.empty()) return;
@@ -289,6 +292,7 @@ void declare_run_natives(Module& natives) {
   natives.observe("detach_run", detach_run, {{"any"}}, "Changes bypass the journal and the saved plan from now on");
   natives.observe("attach_run", attach_run, {{"detached"}}, "End that; takes the result of detach_run");
   natives.observe("lock_targets", lock_targets, {{"names"}, {"beside"}}, "Lock further targets");
+  natives.observe("close_locks", close_locks, {}, "Let another process take the targets beside this run");
   natives.observe("lock_holders", other_holders, {{"names"}}, "{run, target, is_shared} for the locks of other runs");
   natives.observe("mark_procedure", mark_procedure, {{"table"}}, "Make the table what a procedure's file returns");
   natives.observe("is_procedure", is_marked_procedure, {{"value"}}, "True for such a table");

@@ -30,6 +30,15 @@ function locks.add(names)
   locks.take(names, function(beside) native.lock_targets(names, beside) end)
 end
 
+---@param procedures string[]
+function locks.allow_beside(procedures)
+  if run.mode ~= "run" or native.is_plan() or run.shard then return end
+  for _, name in ipairs(procedures) do
+    if not native.recorded("mark", "allows " .. name) then native.record("mark", { path = "allows " .. name }) end
+  end
+  native.close_locks()
+end
+
 --- The blocks of replaced runs that are still in effect, as inherited.lua has recorded them.
 ---@return { block: string, from: string, steps: string[] }[]
 local function inherited()

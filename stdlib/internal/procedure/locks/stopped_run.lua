@@ -15,6 +15,7 @@ local text = native.internal("front/text")
 ---@field target string
 ---@field is_shared boolean
 ---@field old history.Run
+---@field has_allowed boolean  it has named this procedure in ctx:allow_beside
 ---@field answer "beside"|"replace"|nil
 
 ---@param answer string
@@ -39,6 +40,13 @@ local function quoted(list) return '"' .. table.concat(list, '", "') .. '"' end
 ---@return boolean
 local function is_same_procedure(old)
   return footprint.is_same_procedure(old.start, run.start or read(run.id).start)
+end
+
+---@param name string  as ctx:call takes it; a procedure that was started as a file is known by its path
+---@return boolean
+local function is_this_procedure(name)
+  local ending = "/" .. name:gsub("%.lua$", ""):gsub("%.", "/") .. ".lua"
+  return run.procedure == name or run.procedure:sub(-#ending) == ending
 end
 
 --- Why the answer is impossible; nil: it is valid.
@@ -150,6 +158,7 @@ end
 ---@return "beside"|"replace"|nil answer
 ---@return string? reason  why there is none
 local function decide(holder)
+  if holder.has_allowed then return "beside", nil end
   if holder.is_shared and native.recorded("mark", "replaces " .. holder.run) then return "replace", nil end
   local marks = holder.old:records_of("mark")
   local named, general
@@ -214,7 +223,14 @@ return function(found, take)
   local holders = text.map(ids, function(id) return text.find(found, id, "run") end)
   for _, holder in ipairs(holders) do
     holder.old = read(holder.run)
-    if holder.old.is_running then return take {} end
+    local allowed = text.map(holder.old:records_of("mark"), function(mark) return mark.path:match("^allows (.*)") end)
+    holder.has_allowed = text.map(allowed, is_this_procedure)[1] ~= nil
+    if holder.old.is_running and not holder.has_allowed then
+      -- Its process holds the lock files, unless it has allowed some other procedure.
+      if not allowed[1] then return take {} end
+      error(native.new_error("procedure.target_busy", ("%s is in use by the run %s; wait until it has ended (`opshost"
+        .. " show %s` shows it)"):format(holder.target, holder.run, holder.run), { target = holder.target }), 0)
+    end
   end
   for _, holder in ipairs(holders) do
     local answer, reason = decide(holder)
