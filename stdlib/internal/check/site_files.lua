@@ -24,6 +24,7 @@ local function check(copies)
     native.write(native.printable(("%s: %q %s"):format(match.procedure, match.key,
       match.steps[1] and "matches" or "is checked only by a plan")) .. "\n")
     for _, step in ipairs(match.steps) do native.write("  " .. native.printable(step) .. "\n") end
+    native.internal("check/hook_traps")(match)
   end
   for _, loaded in pairs(settings.loaded) do
     if loaded.unknown[1] then return false end

@@ -296,12 +296,14 @@ end
 function actions.steps(arguments, options)
   local known = {}
   for _, script in ipairs(native.script_listings((folders_of(options)))) do known[script.name] = true end
-  local patterns, unreadable = native.internal("site/step_names")(chosen(arguments, known, "procedure")[1])
+  local procedure = chosen(arguments, known, "procedure")[1]
+  local patterns, unreadable, traits = native.internal("site/step_names")(procedure, true)
   if unreadable[1] then
     native.warn("only a plan shows the names of other steps: " .. table.concat(unreadable, ", "))
   end
   for _, line in ipairs(options.json and { json(native.globals.require("data").list(patterns)) } or patterns) do
-    native.write(native.printable(line) .. "\n")
+    local kind = not options.json and traits[line].kind
+    native.write(native.printable(line) .. (kind == "check" and "  (check)\n" or "\n"))
   end
 end
 

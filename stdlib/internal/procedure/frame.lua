@@ -245,7 +245,15 @@ function frames.has_cleanups() return nearest("cleanups") ~= nil end
 --- The point of no return that the caller has passed, with its reason. That of a parallel item counts once the item has
 --- ended.
 ---@return string?
-function frames.no_return() return nearest("no_return") end
+function frames.no_return()
+  local frame = frames.current()
+  while frame and not frame.no_return do
+    -- A site cannot put its preparation of a step anywhere else than between the point and that step.
+    if frame.hook and frame.hook.precedes_no_return then return nil end
+    frame = frame.parent
+  end
+  return frame and frame.no_return
+end
 
 --- Runs `fn` in read-only mode: changes, steps and clean-ups in it are refused.
 function frames.reading(fn, ...)

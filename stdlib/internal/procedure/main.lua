@@ -183,7 +183,10 @@ end
 -- True if the rollback has left something that it had to restore. The coordinator of a fleet tells for its shards.
 local function is_incomplete()
   if run.shard then return false end
-  if not run.fleet then return native.internal("procedure/rollback/obstacles").all_not_restored()[1] ~= nil end
+  -- A step that the site has replaced has no undo in the journal.
+  if not run.fleet and not run.site.steps then
+    return native.internal("procedure/rollback/obstacles").all_not_restored()[1] ~= nil
+  end
   for _, fact in ipairs(native.internal("history/run").read(native.run_folder()):records_of("fact")) do
     if fact.path:find("^not restored: ") then return true end
   end

@@ -29,6 +29,7 @@ local native = ...
 ---@field on_failure string?  the option, or else that field of the procedure
 ---@field forbid_skips string?
 ---@field targets table<string, true>  the hosts in its parameters
+---@field has_step_after table<string, true?>  the points of no return after which a step has begun
 ---@field changes boolean?  it may make changes, so it locks its hosts
 ---@field is_unlocked boolean?  a new run or plan that may make changes, and locks no host
 ---@field records_inputs boolean?  the run has begun with journal format 7
@@ -78,7 +79,7 @@ local native = ...
 ---@field forget_model fun()?  ends the plan with which a rollback looks ahead
 local run = { mode = "run", resuming = false, options = {}, undos = {}, handlers = {}, claimed = {}, hooks = {},
   skipped_handlers = {}, site = {}, outdated = {}, rewritten = {}, ready_steps = {}, targets = {}, api = 1,
-  blocks = {} }
+  blocks = {}, has_step_after = {} }
 
 --- Ends the whole run with this error, and starts no rollback. It raises a stop: an error would count as the failure of
 --- one host, or be caught by the script.

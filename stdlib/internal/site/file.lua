@@ -24,6 +24,27 @@ function file.fail(format, ...)
   error(native.new_error("script.site", file.path .. ": " .. format:format(...)), 0)
 end
 
+---@type table<string, true?>
+local warned = {}
+
+---@param message string
+function file.warn_once(message)
+  if not warned[message] then native.warn(file.path .. ": " .. message) end
+  warned[message] = true
+end
+
+---@param step string
+function file.warn_of_lost_undo(step)
+  file.warn_once(("`replace` drops the undo of the step %q, so a rollback would leave its change. Use `run`, which "
+    .. "keeps the undo, or give your own step an `undo`"):format(step))
+end
+
+---@param step string
+---@param kind string
+function file.refuse_action(step, kind)
+  file.fail("%q is a %s, which takes no `run` or `undo`; use `replace`, `before` or `after`", step, kind)
+end
+
 ---@param value any
 ---@param kind string
 ---@param place string
@@ -54,16 +75,28 @@ end
 ---@param place string
 local function expect_function(value, place) expect(value, "function", place) end
 
+---@param hooks any
+---@param key string
+local function check_step_hooks(hooks, key)
+  check_entries(hooks, key, { "before", "after", "replace", "run", "undo", "always" }, function(value, place)
+    expect(value, place:find('%["always"%]$') and "boolean" or "function", place)
+  end)
+  if not next(hooks) then file.fail("%s has no function; add before, after, run or replace", key) end
+  if hooks.always ~= nil and not (hooks.before or hooks.after) then
+    file.fail("%s has `always`, which applies only to `before` and `after`", key)
+  end
+  if hooks.replace and (hooks.run or hooks.undo) then
+    file.fail("%s has `run` or `undo` for a step that it also replaces; use `run` in place of `replace`", key)
+  end
+end
+
 ---@param site table
 local function check_shape(site)
   for _, key in ipairs(names.sorted(KEYS)) do
     if site[key] ~= nil then expect(site[key], KEYS[key], key) end
   end
   check_entries(site.steps or {}, "steps", nil, function(keys, procedure)
-    check_entries(keys, procedure, nil, function(hooks, key)
-      check_entries(hooks, key, { "before", "after", "replace" }, expect_function)
-      if not next(hooks) then file.fail("%s has no function; add before, after or replace", key) end
-    end)
+    check_entries(keys, procedure, nil, check_step_hooks)
   end)
   local with_checks = {}
   for _, name in ipairs(site.checks and registry.names() or {}) do

@@ -13,15 +13,22 @@ local registry = native.internal("library/registry")
 ---@field module site.Module
 ---@field is_visited boolean?
 ---@field name_parameter integer? the parameter that becomes the name of a step
+---@field traits site.StepTraits? of that step
+
+---@class site.StepTraits
+---@field kind "check"|"manual task"|nil
+---@field has_undo boolean?
 
 ---@class site.Module
 ---@field script { text: string, file: string }
----@field units table<string, site.Unit?> "" is the rest; "f" a local function; ".f" a function of the module
+---@field units table<string, site.Unit?> "" is the rest; "f" a local function or value; ".f" a function of the module
 ---@field aliases table<string, string?> variable -> the module that it holds
 
 ---@class site.StepSearch
 ---@field modules table<string, site.Module[]?>
----@field patterns table<string, true>
+---@field traits table<string, site.StepTraits> by pattern
+---@field patterns string[] in the order in which they were found
+---@field follows_calls boolean visits only what is certainly called, which gives the order but misses methods
 ---@field unreadable string[] positions of steps with unknown names
 local Search = {}
 Search.__index = Search
@@ -70,9 +77,45 @@ local function patterns_of(expression)
   return patterns
 end
 
+--- The unit that a line begins, if it would otherwise be part of the rest; false: it only requires modules.
+---@param module site.Module
+---@param line string
+---@return string|false
+local function finer_key(module, line)
+  local variables, values = line:match("^local ([%w_, ]+) = (.*require.*)")
+  if not variables then return line:match("^function [%w_]+(%.[%w_]+)%(") or line:match("^local ([%w_]+) = .") or "" end
+  local next_value = values:gmatch("[^,]+")
+  for variable in variables:gmatch("[%w_]+") do module.aliases[variable] = (next_value() or ""):match('"(.*)"$') end
+  return false
+end
+
+--- The source without undos, and without the blocks that leave a function early, whose steps are not on its main path.
+---@param source string
+---@return string
+local function main_path(source)
+  source = source:gsub("\n  local function undo%(%)\n.-\n  end%f[\n]", "")
+  return (source:gsub("\n  if [^\n]* then\n.-\n  end%f[\n]", function(block)
+    return block:find("\n    return[^\n]*\n  end$") and not block:find("\n  else") and "" or nil
+  end))
+end
+
+---@param arguments site.Token[][] of the call that makes a step
+---@param method string
+---@return site.StepTraits
+local function traits_of(arguments, method)
+  local traits = { kind = method == "wait" and "check" or method == "manual" and "manual task" or nil }
+  for _, field in ipairs(split(arguments[2] or {}, 2, ",")) do
+    if code(field[1]) == "undo" then traits.has_undo = true end
+    if code(field[1]) == "run" and code(field[6]) == "end" then traits.kind = "check" end
+  end
+  return traits
+end
+
 ---@param script { text: string, file: string }
+---@param follows_calls boolean
 ---@return site.Module
-local function read_module(script)
+local function read_module(script, follows_calls)
+  if follows_calls then script = { text = main_path(script.text), file = script.file } end
   local module = { script = script, units = {}, aliases = {} }
   local key
   for _, token in ipairs((native.internal("source/tokens").list(script.text))) do
@@ -81,6 +124,7 @@ local function read_module(script)
       local alias, required = line:match('^local ([%w_]+) = require "([^"]+)"$')
       if alias then module.aliases[alias] = required end
       key = not alias and (line:match("^local function ([%w_]+)") or line:match("^function M(%.[%w_]+)%(") or "")
+      if follows_calls and key == "" then key = finer_key(module, line) end
     end
     if key ~= false then
       module.units[key or ""] = module.units[key or ""] or { tokens = {}, module = module }
@@ -100,7 +144,8 @@ function Search:versions(name)
     and registry.original(name)
   local forwarded = script and script.is_built_in and script.text:match('\nreturn require "([^"]+)"')
   local versions = forwarded and self:versions(forwarded)
-    or { script and read_module(script), original and read_module(original) or nil }
+    or { script and read_module(script, self.follows_calls), original and read_module(original, self.follows_calls)
+      or nil }
   if name == "ops.ensure" then table.insert(self.unreadable, "ready steps") end
   self.modules[name] = versions
   return versions
@@ -113,22 +158,34 @@ end
 function Search:visit_module(name, key)
   local found
   for _, module in ipairs(self:versions(name)) do
-    for _, each in ipairs(key and { "", key } or names.sorted(module.units)) do self:visit(module.units[each]) end
+    local keys = self.follows_calls and { key or "" } or key and { "", key } or names.sorted(module.units)
+    for _, each in ipairs(keys) do self:visit(module.units[each]) end
     found = found or module.units[key]
   end
   return found
 end
 
+--- Steps of several kinds may have one name.
+---@param pattern string
+---@param traits site.StepTraits
+function Search:note(pattern, traits)
+  if not self.traits[pattern] then table.insert(self.patterns, pattern) end
+  local known = self.traits[pattern] or traits
+  self.traits[pattern] = { kind = known.kind == traits.kind and traits.kind or nil,
+    has_undo = known.has_undo or traits.has_undo }
+end
+
 ---@param unit site.Unit
 ---@param expression site.Token[]?
-function Search:add(unit, expression)
+---@param traits site.StepTraits
+function Search:add(unit, expression, traits)
   if not expression or not expression[1] then return end
   local script = unit.module.script
   local before = script.text:sub(1, expression[1].at)
   local listed, rest = before:match("^.*%-%- Step names: (.*)\n([^\n]*)$")
   listed = rest and listed:gsub("\r", ""):gsub("\n%s*%-%-", "")
   if listed and not listed:find("\n") then
-    for pattern in listed:gmatch("%s*([^;]+)") do self.patterns[pattern] = true end
+    for pattern in listed:gmatch("%s*([^;]+)") do self:note(pattern, traits) end
     return
   end
   local header = script.text:match("^[%w_. ]*function [%w_.]+(%b())", unit.tokens[1].at) or ""
@@ -136,11 +193,12 @@ function Search:add(unit, expression)
     and header:find("[( ]" .. expression[1].text .. "[,)]")
   if position then
     unit.name_parameter = select(2, header:sub(1, position):gsub(",", "")) + 1
+    unit.traits = traits
     return
   end
   for _, pattern in ipairs(patterns_of(expression)) do
     if pattern ~= "*" then
-      self.patterns[pattern] = true
+      self:note(pattern, traits)
     else
       table.insert(self.unreadable, script.file .. ":" .. select(2, before:gsub("\n", "")) + 1)
     end
@@ -169,12 +227,13 @@ function Search:follow(unit, index)
     if required and required.kind == "string" then self:visit_module(required.text) end
     return
   end
-  local called = module.units[name == "M" and field or name]
+  local is_own = name == "M" or self.follows_calls and module.units[name] and module.units[field]
+  local called = module.units[is_own and field or name]
   self:visit(called)
   if module.aliases[name] then called = self:visit_module(module.aliases[name], field) end
   local bracket = index + (field and 3 or 1)
   if called and called.name_parameter and code(tokens[bracket]) == "(" then
-    self:add(unit, split(tokens, bracket + 1, ",")[called.name_parameter])
+    self:add(unit, split(tokens, bracket + 1, ",")[called.name_parameter], called.traits)
   end
 end
 
@@ -187,7 +246,8 @@ function Search:visit(unit)
     local before = code(tokens[index - 1])
     local is_wait = token.text == "wait" and code(tokens[index - 2]) == "ctx"
     if before == ":" and (MAKES_STEP[token.text] or is_wait) then
-      self:add(unit, split(tokens, index + 2, ",")[1])
+      local arguments = split(tokens, index + 2, ",")
+      self:add(unit, arguments[1], traits_of(arguments, token.text))
     elseif before == ":" and token.text == "call" then
       self:visit_called(split(tokens, index + 2, ",")[1])
     elseif token.kind == "name" and before ~= "." and before ~= ":" then
@@ -197,10 +257,23 @@ function Search:visit(unit)
 end
 
 ---@param procedure string
+---@param follows_calls boolean
+---@return site.StepSearch
+local function search_in(procedure, follows_calls)
+  local search = { modules = {}, patterns = {}, traits = {}, unreadable = {}, follows_calls = follows_calls }
+  setmetatable(search, Search):visit_module(procedure)
+  return search
+end
+
+---@param procedure string
+---@param in_order boolean? as the source calls them, instead of alphabetical
 ---@return string[] patterns
 ---@return string[] unreadable where there are steps that the patterns may lack
-return function(procedure)
-  local search = setmetatable({ modules = {}, patterns = {}, unreadable = {} }, Search)
-  search:visit_module(procedure)
-  return names.sorted(search.patterns), search.unreadable
+---@return table<string, site.StepTraits> traits
+return function(procedure, in_order)
+  local all = search_in(procedure, false)
+  if not in_order then return names.sorted(all.traits), all.unreadable, all.traits end
+  local ordered = search_in(procedure, true)
+  for _, pattern in ipairs(all.patterns) do ordered:note(pattern, all.traits[pattern]) end
+  return ordered.patterns, all.unreadable, ordered.traits
 end

@@ -5,6 +5,13 @@ local file = native.internal("site/file")
 local names = native.internal("names")
 local registry = native.internal("library/registry")
 
+---@class site.StepMatch
+---@field procedure string
+---@field key string
+---@field hooks procedure.HookEntry
+---@field steps string[]  the patterns that the key matches
+---@field traits table<string, site.StepTraits>  by pattern
+
 local validation = {}
 
 --- Raises for a name that is neither a procedure nor a file.
@@ -63,12 +70,12 @@ end
 
 --- Raises for a key that matches no step of its shipped procedure.
 ---@param site table
----@return { procedure: string, key: string, steps: string[] }[]
+---@return site.StepMatch[]
 function validation.step_keys(site)
   local found = {}
   for _, procedure in ipairs(names.sorted(site.steps)) do
     check_procedure(procedure)
-    local patterns, unreadable = native.internal("site/step_names")(procedure)
+    local patterns, unreadable, traits = native.internal("site/step_names")(procedure)
     for _, key in ipairs(names.sorted(site.steps[procedure])) do
       local steps = {}
       for _, pattern in ipairs(patterns) do
@@ -78,7 +85,11 @@ function validation.step_keys(site)
         file.fail("%q matches no step of %s (`opshost scripts steps %s` lists them)%s", key, procedure, procedure,
           native.nearest(key, patterns))
       end
-      found[#found + 1] = { procedure = procedure, key = key, steps = steps }
+      local hooks = site.steps[procedure][key]
+      for _, step in ipairs((hooks.run or hooks.undo) and steps or {}) do
+        if traits[step].kind and names.matches(key, step) then file.refuse_action(step, traits[step].kind) end
+      end
+      found[#found + 1] = { procedure = procedure, key = key, steps = steps, hooks = hooks, traits = traits }
     end
   end
   return found

@@ -12,13 +12,6 @@ local function position(changes, text)
   end
 end
 
-local function kinds(differences)
-  local list = {}
-  for index, line in ipairs(differences) do list[index] = table.concat({ line:match("^(%a+):.*%d%)?: (%a+)") }, " ") end
-  table.sort(list)
-  return list
-end
-
 t.test("another stop order", function(site)
   site:replay "ark/stop.rec"
   local changes = site:run({ "ark.maintenance.stop", target = "ark1", writable_side = "outage" },
@@ -35,14 +28,23 @@ t.test("a pause before a HotDB node starts", function(site)
   t.truthy(changes[#changes].text:find("chown"))
 end)
 
-t.test("a replaced Tianqing step", function(site)
+t.test("a stop that fails cannot be rolled back, but resumed", function(site)
+  site:replay "ark/stop.rec"
+  for _, call in ipairs { "alive", "container", "containers", "find_container", "read", "status", "inspect", "info" } do
+    site:unchanged(t.any, call)
+  end
+  site:at("container task_1207_g0_ark-metadb_ark_2"):once("run", { "myadm", "stop" }, { exit_code = 1 })
+  site:run({ "ark.maintenance.stop", target = "ark1", writable_side = "outage" },
+    options("ark", "edit1", "docker.exit"))
+  t.equal(site:rollback({ fails = "procedure.no_return" }).changes, {})
+  t.truthy(position(site:resume().changes, "hitsdb%-mysql.*: stop"))
+end)
+
+t.test("a silence around Tianqing's installer", function(site)
   site:replay "tianqing/upgrade.rec"
-  local host, upload = site:at "host app1", t.like "/%.opshost%-upload%-%x+$"
-  host:once("run", { "/opt/site/mount" }, function()
-    host:once("exists", upload, { type = "directory" })
-    return {}
-  end)
+  for _, word in ipairs { "silence", "lift" } do site:at("local"):once("run", { "/opt/site/monitor", word }, {}) end
   site:run({ "tianqing.upgrade", target = "tianqing", package = "tianqing-server_10.7.0.2800.tar.gz",
     password = "env:LAB_TIANQING_PASSWORD", first = "10.5.0.1000" }, options("tianqing", "edit3"))
-  t.equal(kinds(site:differences()), { "added run", "dropped mkdir" })
+  local differences = table.concat(site:differences(), "\n")
+  t.truthy(differences:find('^added: [^\n]*"silence"[^\n]*\nadded: [^\n]*"lift"[^\n]*$'), differences)
 end)

@@ -51,6 +51,15 @@ t.test("a check that fails leads to a restart", function(site)
   in_order(site:run("ark.recover", options "check_and_probe").changes, { ": start", ": stop", ": start" })
 end)
 
+t.test("the rollback of a failed recovery stops no container", function(site)
+  site:replay "ark/recover.rec"
+  in_any_order(site)
+  live_container(site, "task_1207_g0_csb-broker_csb_1", "exited"):on("read", READY, { exit_code = 1 })
+  site:at("container task_1207_g0_csb-broker_csb_2"):on("read", READY, {})
+  site:run("ark.recover", options("check", "procedure.failed"))
+  t.equal(site:rollback().changes, {})
+end)
+
 t.test("a check replaces a probe that always fails", function(site)
   site:replay "ark/recover.rec"
   local probes = 0
@@ -84,6 +93,7 @@ t.test("a resume keeps the order with which its run began", function(site)
   replay_stop(site)
   site:at("container task_1207_g0_ark-metadb_ark_2"):once("run", { "myadm", "stop" }, { exit_code = 1 })
   site:run(STOP, options("edited", "docker.exit"))
+  t.equal(site:rollback({ fails = "procedure.no_return" }).changes, {})
   local resumed = site:resume { env = { DEFAULT_ORDER = "yes" } }
   in_order(resumed.changes, { "ark_2: stop", "namesrv_mq_1: stop", "scale%-down", "txc_1: stop", "ovs: stop" })
   t.truthy(resumed.output:find("stop_order has changed, but this run keeps the order", 1, true), resumed.output)
@@ -131,6 +141,7 @@ t.test("a maintenance stops the server of a new type, and not its container if t
   site:equivalent("container " .. GATEWAY, "stop")
   local failed = site:run(STOP, options("type", "group.failed"))
   t.equal(table.concat(texts(failed.changes), "\n"):find("gateway_csb_1: stop"), nil)
+  t.equal(site:rollback({ fails = "procedure.no_return" }).changes, {})
   -- The end of the container's main process kills the command.
   exit_code = 137
   in_order(site:resume().changes, { "bin/stop", "gateway_csb_1: stop", "ovs: stop" })

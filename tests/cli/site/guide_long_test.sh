@@ -3,12 +3,14 @@
 # library has changed. guide_test.sh has the page's first four examples.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
+source "$OPSHOST_SOURCE/tests/support/guide_example.sh"
 
 cp -r "$OPSHOST_SOURCE"/examples/libraries/* "$OPSHOST_SOURCE/tests/cli/site/edits.lua" .
-mkdir edit{1..4}
-awk '/^```$/ { file = "" } file { print >file } /^```lua/ && ++count > 4 { file = "edit" (count - 4) "/site.lua" }' "$OPSHOST_SOURCE/docs/guides/customising.md"
-mkdir -p edit1/ark/lib
-mv edit4/site.lua edit1/ark/lib/container_steps.lua
+mkdir -p edit1/ark/lib edit2 edit3
+guide_example database_stop_order >edit1/site.lua
+guide_example container_steps >edit1/ark/lib/container_steps.lua
+guide_example "DBA agrees" >edit2/site.lua
+guide_example /opt/site/monitor >edit3/site.lua
 while read -r edit library module; do
   holds "$edit is short" test "$(wc -l <"$edit/site.lua")" -le 10
   run scripts export "$edit" "$module"
@@ -17,7 +19,7 @@ while read -r edit library module; do
     mv "$edit/site.lua" edited.lua
     cp -r "$library"/scripts/* "$edit"
     mv "$edit/site.lua" "$edit/recorded.lua"
-    sed '1a hooks = require("recorded").hooks,' edited.lua >"$edit/site.lua"
+    sed '/^return {/a hooks = require("recorded").hooks,' edited.lua >"$edit/site.lua"
   fi
   run check "$edit"
   exits 0 "check $edit"

@@ -140,7 +140,7 @@ while IFS='|' read -r fields message; do
     said "$message"
   done
 done <<'END'
-steps = { p = { a = { befor = print } } }|steps["p"]["a"] has the unknown key "befor"; it takes before, after, replace; did you mean "before"?
+steps = { p = { a = { befor = print } } }|steps["p"]["a"] has the unknown key "befor"; it takes before, after, replace, run, undo, always; did you mean "before"?
 steps = { p = { a = print } }|steps["p"]["a"] must be a table
 steps = { ["hotdb.upgrade.piar"] = {} }|neither a procedure nor a file name with .lua; did you mean "hotdb.upgrade.pair"?
 steps = { ["hotdb.upgrade.pair"] = { ["start the compute nod on *"] = { after = print } } }|lists them); did you mean "start the compute node on *"?

@@ -25,4 +25,21 @@ site 'steps = { ["hotdb.upgrade.pair"] = { ["start the compute node on *"] = { b
 run check site.lua
 exits 0 "check lists what a key matches"
 printed "  start the compute node on * again"
+
+run scripts steps tianqing.upgrade
+same "the order, and the mark of a check" "client updates,unpack the package,run the installer,the console answers  (check),all clients" \
+  "$(grep -E '^(all clients|client|run the|the console|unpack)' "$TMPDIR/stdout" | paste -sd ,)"
+
+# checked HOOKS: of hotdb.upgrade.pair.
+checked() { site "steps = { ['hotdb.upgrade.pair'] = { $1 } }" && run check site.lua; }
+checked '["the pair is well"] = { after = print },
+  ["stop the compute node on *"] = { replace = function(ctx) ctx:step("ours", { run = print }) end }'
+exits 0 "warnings"
+said '"the pair is well" is a check'
+said 'drops the undo of the step "stop the compute node on *"'
+checked '["the pair is well"] = { after = print, always = true }, ["stop keepalived on *"] = { run = print },
+  ["stop the compute node on *"] = { replace = function(ctx, _, original) ctx:step("ours", { run = print }) original() end }'
+same "warnings of correct hooks" "" "$(cat "$TMPDIR/stderr")"
+checked '["the pair is well"] = { run = print }'
+exits 1 "a check has no action"
 finish

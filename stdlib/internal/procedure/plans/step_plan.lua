@@ -11,6 +11,8 @@ local raw_pcall, raw_error = native.pcall, error
 local WORDS = { yes = "already done", no = "not done now", kind = "to do" }
 
 local function value_of(step, value)
+  -- If the procedure needs the value that the site's `run` lacks, the plan must fail as the run would.
+  if step.options.has_site_action and not step.options.done and type(value) == "nil" then return nil end
   if step.options.assume ~= nil then
     native.plan_remark(step.path, "value assumed: " .. native.describe(step.options.assume))
     return step.options.assume
@@ -37,7 +39,7 @@ local function run(step, unless_so)
   local options = step.options
   local behind, look, ended, value = planned.watch({ step = { path = step.path, repeatable = options.repeatable,
     sensitive = options.sensitive, unless_so = unless_so, command_timeout = options.command_timeout,
-    api = not options.is_ready_step and frames.current().api or 1 } }, try, step)
+    api = not options.is_ready_step and (options.api or frames.current().api) or 1 } }, try, step)
   if ended then
     local stale = type(value) ~= "nil" and native.stale_read(look) or nil
     if stale then native.rely_on(stale) end

@@ -91,6 +91,7 @@ local function record(step, entry)
     needs = entry.needs }
   native.record_value("fact", { path = fact_path(step) }, list)
 end
+obstacles.record = record
 
 --- Calls fn(...), which runs or plans the function of an undo.
 ---@param undo procedure.Undo

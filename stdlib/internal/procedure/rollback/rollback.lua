@@ -200,7 +200,7 @@ end
 -- The undos, with the entries that enter and leave the blocks around them.
 local function with_blocks(undos)
   for _, undo in ipairs(undos) do
-    undo.is_undo, undo.api = true, not undo.options.is_ready_step and undo.frame.api or 1
+    undo.is_undo, undo.api = true, not undo.options.is_ready_step and (undo.options.api or undo.frame.api) or 1
   end
   undos = run.blocks[1] and native.internal("procedure/rollback/block_undos").arrange(undos) or undos
   for position, undo in ipairs(undos) do undo.undos, undo.position = undos, position end

@@ -143,8 +143,8 @@ local function all_undos()
   for path, step in pairs(run.undos) do
     local record = step.by_hand or native.step_state(path)  -- a manual task has no step record (manual.lua)
     if record and record.changed and not of_handlers[path] then
-      list[#list + 1] = { path = "undo: " .. path, options = step.options, s = step.s, enclosure = step.enclosure,
-        frame = step.frame, value = record.value, order = undo_order.of(path, record) }
+      list[#list + 1] = { path = "undo: " .. path, options = step.options.for_undo or step.options, s = step.s,
+        enclosure = step.enclosure, frame = step.frame, value = record.value, order = undo_order.of(path, record) }
     end
   end
   table.sort(list, function(one, other) return one.order > other.order end)

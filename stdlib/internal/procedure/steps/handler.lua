@@ -180,6 +180,7 @@ function handlers.run(name, options, body)
   local frame, path = frames.current(), frames.path(name)
   frames.refuse_in_read_only("the handler", path)
   frames.claim("handler", path)
+  if run.site.steps then options = native.internal("procedure/steps/step_hooks").of_handler(name, options) end
   ---@type procedure.Handler
   local handler = { path = path, options = options, steps = {}, rounds = {}, outer = frame.handler,
     depth = frame.handler and frame.handler.depth + 1 or 1, enclosure = frame.enclosure, frame = frame,

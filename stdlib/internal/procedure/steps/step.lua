@@ -372,7 +372,8 @@ end
 --- True if a rollback may go past the step although it has no undo. The built-in steps are designed for that.
 function steps.is_harmless(options)
   if options.undo or options.is_wait or options.prefix then return nil end
-  return options.needs_no_undo or not native.internal("procedure/records/source_text").is_of_site(options.run) or nil
+  local action = (options.for_undo or options).run
+  return options.needs_no_undo or not native.internal("procedure/records/source_text").is_of_site(action) or nil
 end
 
 -- Runs the step or continues it. The failure is recorded before this returns.
@@ -497,7 +498,7 @@ end
 local function new_step(path, options, record)
   local frame = frames.current()
   return { path = path, options = options, enclosure = frame.enclosure, frame = frame,
-    api = options.is_ready_step and 1 or frame.api,
+    api = options.is_ready_step and 1 or options.api or frame.api,
     s = { attempt = record and record.attempts or 0, in_doubt = false, began = record and record.began or nil } }
 end
 
@@ -547,6 +548,7 @@ function steps.without_hooks(name, options)
   if not record and replay.must_continue() then return skipped_in_replay(path) end
   local step = new_step(path, options, record)
   step.no_return = frames.no_return()
+  if step.no_return then run.has_step_after[step.no_return] = true end
   if step.frame.is_left_out then
     if not (record and record.ever_finished) then frames.unwind(path) end
     return keep(step, record)

@@ -1,20 +1,24 @@
 -- Runs the `before`, `replace` and `after` functions of site.lua around a step. The step keeps its path, and each
--- function has a group beside it. They run only if the step has work to do; a fact records that for a resume.
+-- function has a group beside it. Without `always`, they run only if the step has work to do; a fact records that for
+-- a resume.
 local native = ...
 
 local file = native.internal("site/file")
 local frames = native.internal("procedure/frame")
+local hook_actions = native.internal("procedure/steps/hook_actions")
 local names = native.internal("names")
 local planned = native.internal("procedure/plans/planned")
 local run = native.internal("procedure/run")
 local steps = native.internal("procedure/steps/step")
+local text = native.internal("front/text")
 
 ---@class procedure.HookedStep
 ---@field name string the last part of its path
 ---@field path string
 ---@field options table
----@field hooks table<string, function[]>
+---@field hooks table<string, procedure.HookEntry[]>  by the kind of function that they have
 ---@field frame integer
+---@field is_idle boolean?  this process has found its goal reached
 
 local step_hooks = {}
 
@@ -44,12 +48,13 @@ function step_hooks.entries_for(procedure)
   return entries
 end
 
---- The functions for a step, those for the outermost procedure first; nil: there is none.
+--- The entries for a step, those for the outermost procedure first.
 ---@param name string
 ---@param key string
----@return table<string, function[]>?
-local function hooks_for(name, key)
-  local frame, entries, seen, hooks = frames.current(), {}, {}, nil
+---@param is_tentative boolean?  the step may not be reached, so its keys have not matched yet
+---@return procedure.HookEntry[]
+local function hooks_for(name, key, is_tentative)
+  local frame, entries, seen, hooks = frames.current(), {}, {}, {}
   -- A hook's own steps have no hooks, but those of a procedure that it calls have.
   while frame and not frame.hook do
     for _, entry in ipairs(frame.is_procedure and step_hooks.entries_for(frame.procedure) or {}) do
@@ -61,8 +66,8 @@ local function hooks_for(name, key)
   for _, entry in ipairs(entries) do
     for _, pattern in ipairs(names.sorted(run.site.steps[entry])) do
       if names.matches(pattern, name) or names.matches(pattern, key) then
-        matched[entry][pattern], hooks = true, hooks or { before = {}, replace = {}, after = {} }
-        for kind, fn in pairs(run.site.steps[entry][pattern]) do table.insert(hooks[kind], fn) end
+        if not is_tentative then matched[entry][pattern] = true end
+        table.insert(hooks, run.site.steps[entry][pattern])
       end
     end
   end
@@ -82,7 +87,8 @@ end
 local function has_planned_work(step)
   local behind, _, ok, reached = planned.look(ask_goal, step)
   if not ok and not planned.passing(reached, behind) then error(reached, 0) end
-  return not ok or not reached or behind ~= nil
+  step.is_idle = ok and reached and behind == nil
+  return not step.is_idle
 end
 
 --- Makes the step use this result of `done`. A second check could find work, which would then run without its hooks.
@@ -115,6 +121,7 @@ local function has_work(step)
   if run.resume_plan and not is_replay then return has_planned_work(step) end
   local reached, seen, value = ask_goal(step)
   if reached then
+    step.is_idle = true
     keep_reached(step, seen, value)
     return false
   end
@@ -186,6 +193,15 @@ local function host_of(options)
   return frame.item_host or frame.procedure == run.procedure and #targets == 1 and targets[1] or nil
 end
 
+--- The second argument of a hook.
+---@param name string
+---@param options table
+---@return table
+local function about_step(name, options)
+  return { name = name, path = frames.path(name), done = options.done, host = host_of(options),
+    subject = options.subject }
+end
+
 ---@param step procedure.HookedStep
 ---@param kind string
 ---@param index integer
@@ -195,10 +211,10 @@ local function call(step, kind, index, argument)
   local name = group_name(step, kind, index)
   local path = frames.path(name)
   local scope = { uses = file.uses_with(frames.current().uses), hook = { is_past = is_past(step, kind, path) } }
-  local about = { name = step.name, path = step.path, done = step.options.done, host = host_of(step.options),
-    subject = step.options.subject }
+  scope.hook.precedes_no_return = kind == "before" and not run.has_step_after[frames.no_return() or ""]
+  local about = about_step(step.name, step.options)
   return frames.within(name, function()
-    local value = step.hooks[kind][index](native.internal("procedure/main").context, about, argument)
+    local value = step.hooks[kind][index][kind](native.internal("procedure/main").context, about, argument)
     local frame = frames.current()
     if run.mode == "run" and not frame.settled and not frame.incomplete and not native.group_ended(path) then
       native.record("group", { path = path }, true)
@@ -240,8 +256,12 @@ local function replaced(step, index, original)
   end
   -- Collects the paths of the steps inside, as a handler does.
   local inside = { steps = {}, outer = outer.handler, depth = outer.handler and outer.handler.depth or 0 }
+  hook_actions.watch_lost_undo(step, inside.steps, path, ask_goal)
   local value = frames.with_view({ handler = inside }, call, step, "replace", index, call_original)
-  if planned.lists_changes() and not is_called then native.plan_remark(step.path, "replaced by the site") end
+  if planned.lists_changes() and not is_called then
+    native.plan_remark(step.path, "replaced by the site")
+    hook_actions.warn_of_lost_undo(step, inside.steps)
+  end
   local changed = any_changed(inside.steps)
   -- The hook may return the result of its own step. Use type(), because comparing an unknown raises.
   if steps.is_result(value) then result = value end
@@ -252,6 +272,24 @@ local function replaced(step, index, original)
   return steps.new_result(step.path, changed, nil, value)
 end
 
+--- The options of a handler, which a rollback may run without its step.
+---@param name string
+---@param options table
+---@return table
+function step_hooks.of_handler(name, options)
+  return hook_actions.apply(options, hooks_for(name, name, true), about_step(name, options), true)
+end
+
+---@param step procedure.HookedStep
+local function name_skipped_hooks(step)
+  local kinds = text.map({ "before", "after" }, function(kind)
+    return text.map(step.hooks[kind], function(entry) return entry.always == nil end)[1] and kind
+  end)
+  if not kinds[1] then return end
+  file.warn_once(("the step %q has nothing to do, so it skips `%s`. To run such a hook anyway, add always = true; to "
+    .. "skip it quietly, always = false"):format(step.name, table.concat(kinds, "` and `")))
+end
+
 --- Runs a step or a manual step with its hooks.
 ---@param name string
 ---@param options table
@@ -259,17 +297,34 @@ end
 ---@return table? StepResult
 function step_hooks.around(name, options, original)
   local key = options.key or name
-  local hooks = not native.step_path() and not native.is_read_only() and hooks_for(name, key)
+  local entries = not native.step_path() and not native.is_read_only() and hooks_for(name, key) or {}
+  local hooks = {}
+  for _, kind in ipairs { "before", "replace", "after" } do
+    hooks[kind] = text.map(entries, function(entry) return entry[kind] and entry end)
+  end
   local try = native.internal("procedure/steps/try")
-  if not (hooks and hooks.replace[1]) then try.uncaught_in_replay(refuse_if_replaced, key) end
-  if not hooks then return original(options) end
+  if not hooks.replace[1] then try.uncaught_in_replay(refuse_if_replaced, key) end
+  if entries[1] and not options.is_handler then
+    options = hook_actions.apply(options, entries, about_step(key, options))
+  end
+  if not (hooks.before[1] or hooks.replace[1] or hooks.after[1]) then return original(options) end
   local step = { name = key, path = frames.path(key), options = options, hooks = hooks, frame = native.frame() }
-  local decide = run.mode == "plan" and has_planned_work or has_work
-  if not try.uncaught_in_replay(decide, step) then return original(step.options) end
-  if run.mode ~= "plan" then drop_late_hooks(step) end
-  for index in ipairs(hooks.before) do call(step, "before", index) end
+  if run.mode ~= "plan" and text.find(entries, true, "always") then drop_late_hooks(step) end
+  -- These come before the look at the goal, because they may change it.
+  for index, entry in ipairs(hooks.before) do
+    if entry.always then call(step, "before", index) end
+  end
+  local works = try.uncaught_in_replay(run.mode == "plan" and has_planned_work or has_work, step)
+  if step.is_idle then name_skipped_hooks(step) end
+  if works and run.mode ~= "plan" then drop_late_hooks(step) end
+  for index, entry in ipairs(hooks.before) do
+    if works and not entry.always then call(step, "before", index) end
+  end
+  if not works then hooks.replace = {} end
   local result = replaced(step, 1, original)
-  for index in ipairs(hooks.after) do call(step, "after", index, result) end
+  for index, entry in ipairs(hooks.after) do
+    if works or entry.always then call(step, "after", index, result) end
+  end
   return result
 end
 

@@ -1,0 +1,31 @@
+-- Warns of step hooks that do less than their author expects. A plan knows more, and warns when it reaches the step.
+local native = ...
+
+local file = native.internal("site/file")
+
+--- Whether a `replace` certainly has steps without an undo, and never calls the original.
+---@param replace function
+---@return boolean
+local function lacks_undo(replace)
+  local source = native.internal("procedure/records/source_text").of { replace } or ""
+  local tokens = native.internal("source/tokens").list(source)
+  local uses = {}
+  for _, token in ipairs(tokens) do
+    if token.kind == "name" then uses[token.text] = (uses[token.text] or 0) + 1 end
+  end
+  local original = source:match("function[^(]*%([^,)]*,[^,)]*,%s*([%w_]+)")
+  return source:find(":step%f[%W]") ~= nil and not uses.undo and (uses[original] or 0) < 2
+end
+
+---@param match site.StepMatch
+return function(match)
+  local hooks = match.hooks
+  for _, step in ipairs(match.steps) do
+    local traits = match.traits[step]
+    if traits.has_undo and hooks.replace and lacks_undo(hooks.replace) then file.warn_of_lost_undo(step) end
+    if traits.kind == "check" and hooks.always == nil and (hooks.before or hooks.after) then
+      file.warn_once(("%q is a check, so its hooks are skipped if it passes at once. To run them anyway, add "
+        .. "always = true"):format(step))
+    end
+  end
+end
