@@ -94,9 +94,18 @@ void add_history_natives(Runtime& runtime) {
   if (int count = 0; !lua::protect(runtime.vm().state(), add, count)) throw std::bad_alloc();
 }
 
+/// A plain script gets all words after its name. Those of triage are used like commands, so the options of `run` may
+/// follow their names. They have their own --json and --sudo.
+void take_options_of_triage(std::vector<std::string>& arguments, std::vector<Option> ours) {
+  if (arguments.empty() || (arguments.front() != "triage.site" && arguments.front() != "triage.changes")) return;
+  std::erase_if(ours, [](const Option& option) { return option.name == "--json" || option.name == "--sudo"; });
+  take_options(arguments, ours, {});
+}
+
 /// Sets `has_run` if it may have stored a run.
 int run_script(SessionOptions& session, RunOptions& options, const Modules& modules, const std::vector<Option>& ours,
                std::vector<std::string> arguments, bool& has_run) {
+  take_options_of_triage(arguments, ours);
   if (arguments.empty() && !options.as_planned) throw Error("usage.arguments", "run needs SCRIPT [ARGUMENT...]");
   try {
     if (arguments.empty()) arguments = take_planned_command(session, options);

@@ -34,6 +34,7 @@ like 2 "-i hosts.ini triage.site web2 --only site" "web2 --only site -i hosts.in
 holds "the selection applies" grep -q '^web2  mails are waiting' "$TMPDIR/stdout"
 like 2 "-i hosts.ini --limit web1 --observe-only triage.site --only site" \
   "--limit web1 --observe-only --only site -i hosts.ini"
+like 2 "triage.site --only site -i hosts.ini --limit=web1" "--only site -i hosts.ini web1"
 like 1 "-i hosts.ini triage.site nosuch" "-i hosts.ini nosuch"
 like 1 "-i hosts.ini triage.site web1 web2" "-i hosts.ini web1 web2"
 

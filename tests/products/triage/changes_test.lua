@@ -195,6 +195,9 @@ t.test("the command lists a run of opshost, and fails for a host that it cannot 
     t.equal(opshost("run", "triage.changes", wrong).stdout, "")
   end
   stand_in(root, "grep", ":")
+  machine.write_file(root .. "/here.ini", "here ansible_connection=local\n", { mode = "0600" })
+  result = opshost("run", "triage.changes", "-i", "here.ini", "--json")
+  t.equal(data.from_json(result.stdout).unknown[1].host, "here")
   result = opshost("run", "--scripts", ".", "triage.changes")
   t.equal(result.exit_code, 2)
   t.truthy(result.stdout:find("\nunknown on local: the survey has failed.*; the list is incomplete, see above\n$"))

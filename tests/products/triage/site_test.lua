@@ -134,7 +134,7 @@ end)
 
 t.test("a misspelt check or option is refused", function()
   for _, args in ipairs { { "--only", "hots" }, { "--only", "," }, { "--only" }, { "--jsno" }, { "@web" },
-    { "-i", "hosts.ini" }, { "--context" }, { "--context", "--json" } } do
+    { "-i" }, { "--context" }, { "--context", "--json" } } do
     local code, output, errors = triage("return {}", args)
     t.truthy(code ~= 0 and output == "" and not errors:find("%.lua:"), table.concat(args, " ") .. ": " .. errors)
   end
