@@ -18,6 +18,7 @@ local links = {}
 ---@field entries triage.Entry[]
 
 local STAGES = { resource = 1, process = 2, state = 3, symptom = 4 }
+local PERIODS = { present = 1, undated = 2, old = 3, stopped = 4 }
 -- In seconds. Starts are rounded, and a balancer notices a failure only after some checks.
 local SLACK = 10
 
@@ -25,12 +26,24 @@ local SLACK = 10
 ---@return boolean
 local function is_log(finding) return finding.check:find("^logs") ~= nil end
 
+---@param finding triage.Finding
+---@return boolean
+local function is_web(finding) return finding.check:find("^web%.") ~= nil end
+
+---@generic T
+---@param items T[]
+---@param matches fun(item: T): any
+---@return boolean
+local function any(items, matches) return list.filter(items, matches)[1] ~= nil end
+
 --- Causes come first. The state of a unit says more than the silence of its server, and that more than log lines.
 ---@param finding triage.Finding
 ---@return number
 local function rank(finding)
-  return (finding.kind == "unknown" and 8 or 0) + (is_log(finding) and 5 or STAGES[finding.stage])
-    + (finding.check:find("^services") and 0 or finding.check:find("^host") and 0.2 or 0.4)
+  local of_kind = finding.kind == "unknown" and 8 or 0
+  local of_stage = is_log(finding) and STAGES.symptom + 1 or STAGES[finding.stage]
+  local of_area = finding.check:find("^services") and 0 or finding.check:find("^host") and 0.2 or 0.4
+  return of_kind + of_stage + of_area
 end
 
 ---@generic T
@@ -89,8 +102,8 @@ local function needs_differ(a, b)
     return address and subjects.is_loopback(address) and "port:" .. port or subjects.canonical(need)
   end
   local own, other = list.map(a.needs or {}, plain), list.map(b.needs or {}, plain)
-  return own[1] ~= nil and other[1] ~= nil
-    and not list.filter(own, function(need) return list.contains(other, need) end)[1]
+  local share_one = any(own, function(need) return list.contains(other, need) end)
+  return own[1] ~= nil and other[1] ~= nil and not share_one
 end
 
 --- Whether a logged error had stopped before another finding began. Logs are read again after a request has failed, so
@@ -101,7 +114,7 @@ end
 local function stopped_before(logged, other)
   if not logged.has_stopped then return false end
   if other.since then return other.since > logged.last_seen + SLACK end
-  return other.check:find("^web%.") ~= nil
+  return is_web(other)
 end
 
 --- Whether the times and the evidence allow that one finding explains another. The start of a process or a resource
@@ -110,11 +123,12 @@ end
 ---@param effect triage.Finding
 ---@return boolean
 local function may_explain(cause, effect)
-  if stopped_before(cause, effect) or STAGES[cause.stage] > STAGES.process and stopped_before(effect, cause) then
-    return false
-  end
-  local text = cause.explains and table.concat(effect.evidence, "\n"):lower()
-  return not text or list.filter(cause.explains, function(words) return text:find(words, 1, true) ~= nil end)[1] ~= nil
+  if stopped_before(cause, effect) then return false end
+  local is_start_reliable = STAGES[cause.stage] > STAGES.process
+  if is_start_reliable and stopped_before(effect, cause) then return false end
+  if not cause.explains then return true end
+  local text = table.concat(effect.evidence, "\n"):lower()
+  return any(cause.explains, function(phrase) return text:find(phrase, 1, true) end)
 end
 
 --- Whether `finding` only adds details to `leader`. Two bad states of a running server are two problems.
@@ -123,13 +137,16 @@ end
 ---@param leader triage.Finding
 ---@return boolean
 local function belongs_to(self, finding, leader)
-  if finding.kind ~= leader.kind or finding.stage == "resource" or leader.stage == "resource" then return false end
+  local has_resource = finding.stage == "resource" or leader.stage == "resource"
+  if finding.kind ~= leader.kind or has_resource or leader.harmless then return false end
+  local is_down = leader.stage == "process"
   -- An entry has one cause, and two upstreams of a proxy fail for different reasons.
-  if leader.harmless or leader.stage ~= "process" and needs_differ(finding, leader) then return false end
+  if not is_down and needs_differ(finding, leader) then return false end
   if not may_explain(leader, finding) then return false end
-  local is_detail = leader.stage == "process" or is_log(finding) and (leader.stage == "symptom" or is_log(leader))
-    or finding.stage == "symptom" and finding.check == leader.check
-  return is_detail and (is_about(leader, thing_of(self, finding)) or is_about(finding, thing_of(self, leader)))
+  local adds_log_lines = is_log(finding) and (leader.stage == "symptom" or is_log(leader))
+  local is_further_symptom = finding.stage == "symptom" and finding.check == leader.check
+  if not (is_down or adds_log_lines or is_further_symptom) then return false end
+  return is_about(leader, thing_of(self, finding)) or is_about(finding, thing_of(self, leader))
 end
 
 ---@param self triage.Links
@@ -141,6 +158,14 @@ local function add_entry(self, finding)
   return entry
 end
 
+--- Whether `entry` is `origin`, or one of its direct or indirect effects.
+---@param entry triage.Entry?
+---@param origin triage.Entry
+---@return boolean
+local function follows_from(entry, origin)
+  return entry ~= nil and (entry == origin or follows_from(entry.cause, origin))
+end
+
 --- The first finding of a host that matches, and can be the cause of `entry` without closing a circle.
 ---@param self triage.Links
 ---@param entry triage.Entry
@@ -150,11 +175,9 @@ end
 local function find(self, entry, host, matches)
   for _, finding in ipairs(self.on[host] or {}) do
     -- A resource without a `cause` is a warning, such as a certificate that expires next week.
-    local above = (finding.stage ~= "resource" or finding.cause) and matches(finding)
-      and may_explain(finding, entry.findings[1]) and self.entry_of[finding] or nil
-    local candidate = above
-    while above and above ~= entry do above = above.cause end
-    if candidate and not above then return candidate end
+    local is_warning = finding.stage == "resource" and not finding.cause
+    local is_candidate = not is_warning and matches(finding) and may_explain(finding, entry.findings[1])
+    if is_candidate and not follows_from(self.entry_of[finding], entry) then return self.entry_of[finding] end
   end
 end
 
@@ -165,9 +188,8 @@ end
 ---@return triage.Entry?
 local function loopback_only(self, host, port)
   local bound = list.filter(host.listeners, function(one) return one.port == tonumber(port) end)
-  if not bound[1] or list.filter(bound, function(one) return not subjects.is_loopback(one.address) end)[1] then
-    return nil
-  end
+  local is_exposed = any(bound, function(one) return not subjects.is_loopback(one.address) end)
+  if not bound[1] or is_exposed then return nil end
   local text = ("%s listens on port %s only at %s, but a client uses another address"):format(
     bound[1].unit or bound[1].process or "the server", port, bound[1].address)
   local finding = list.filter(self.on[host.name] or {}, function(one) return one.text == text end)[1]
@@ -195,8 +217,9 @@ local function supplier(self, entry, finding, need)
   end
   host, port = host or own, need:match("^port:(%d+)")
   local name, names = host and host.name or finding.host, subjects.with_owners(host, need)
-  local is_outer = host ~= own or address and address:find("^[1-9][%d.]+$") and not subjects.is_loopback(address)
-  local cause = port and host and is_outer and not finding.harmless and loopback_only(self, host, port)
+  local is_outer_address = address and address:find("^[1-9][%d.]+$") and not subjects.is_loopback(address)
+  local needs_exposed_port = (host ~= own or is_outer_address) and not finding.harmless
+  local cause = port and host and needs_exposed_port and loopback_only(self, host, port)
     or find(self, entry, name, function(other)
       -- The log of a server is no cause of its own symptoms.
       local is_own = host == own and is_about(finding, names)
@@ -208,11 +231,13 @@ local function supplier(self, entry, finding, need)
   if not host.reachable then
     return find(self, entry, name, function(other) return other.check == "ssh" end)
   end
-  if port and host.ports[tonumber(port)] or names[2] then return nil end
+  local is_listening, has_owner = port and host.ports[tonumber(port)], names[2] ~= nil
+  if is_listening or has_owner then return nil end
   cause = find(self, entry, name, function(other)
-    return list.filter(other.may_serve or {}, function(place)
-      return place == names[1] or place:find("/$") and names[1]:sub(1, #place) == place
-    end)[1]
+    return any(other.may_serve or {}, function(place)
+      local is_its_directory = place:find("/$") and names[1]:sub(1, #place) == place
+      return place == names[1] or is_its_directory
+    end)
   end)
   local line = port and not is_about(finding, names) and ("nothing listens on port %s of %s"):format(port, name)
   if line and not cause and not list.contains(finding.evidence, line) then table.insert(finding.evidence, line) end
@@ -242,8 +267,8 @@ local function cause_of(self, entry)
   local thing = leader.stage ~= "resource" and thing_of(self, leader) or {}
   local cause = find(self, entry, leader.host, function(other)
     -- A certificate explains a failed connection, but not what a server does with one that it has accepted.
-    return other.stage == "resource" and is_about(other, thing)
-      and (other.cause ~= "certificate" or leader.stage == "process")
+    local is_irrelevant = other.cause == "certificate" and leader.stage ~= "process"
+    return other.stage == "resource" and is_about(other, thing) and not is_irrelevant
   end)
   for _, finding in ipairs(entry.findings) do
     for _, need in ipairs(finding.needs or {}) do cause = cause or supplier(self, entry, finding, need) end
@@ -275,9 +300,17 @@ local function urgency(root, new_since)
     newest = finding.since and math.max(newest or 0, finding.since) or newest
   end
   local is_old = not fails and newest ~= nil and newest < new_since
-  return { is_problem and 0 or 1, has_stopped and 3 or is_old and 2 or (fails or newest) and 0 or 1,
-    is_old and -newest or 0, fails and (root.effects[1] or root.findings[2]) and 0 or 1,
-    STAGES[root.findings[1].stage] }
+  local period = PERIODS.undated
+  if has_stopped then
+    period = PERIODS.stopped
+  elseif is_old then
+    period = PERIODS.old
+  elseif fails or newest then
+    period = PERIODS.present
+  end
+  local explains_failure = fails and (root.effects[1] or root.findings[2])
+  local latest_first = is_old and -newest or 0
+  return { is_problem and 0 or 1, period, latest_first, explains_failure and 0 or 1, STAGES[root.findings[1].stage] }
 end
 
 --- The entries that have no cause, the most urgent first. It may add a finding, or a line of evidence.
