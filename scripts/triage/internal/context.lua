@@ -21,7 +21,7 @@ end
 function context.resolve_names(site, findings)
   local lookups = {}
   for _, finding in ipairs(findings) do
-    for _, need in ipairs(finding.needs or {}) do
+    for _, need in ipairs(not finding.has_stopped and finding.needs or {}) do
       local name, port = subjects.split(need)
       local host = name and name:find("^%a[%w._-]*$") and #lookups < MAX_LOOKUPS and reachable(site, finding.host)
       if host and name and not subjects.host_at(site, host, name) then

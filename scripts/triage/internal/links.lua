@@ -43,7 +43,7 @@ local function rank(finding)
   local of_kind = finding.kind == "unknown" and 8 or 0
   local of_stage = is_log(finding) and STAGES.symptom + 1 or STAGES[finding.stage]
   local of_area = finding.check:find("^services") and 0 or finding.check:find("^host") and 0.2 or 0.4
-  return of_kind + of_stage + of_area
+  return of_kind + of_stage + of_area + (finding.has_stopped and 0.5 or 0)
 end
 
 ---@generic T
@@ -106,15 +106,14 @@ local function needs_differ(a, b)
   return own[1] ~= nil and other[1] ~= nil and not share_one
 end
 
---- Whether a logged error had stopped before another finding began. Logs are read again after a request has failed, so
---- an error that is still overdue then was not caused by that request.
+--- Whether a logged error has stopped, and nothing shows that another finding began while it was logged.
 ---@param logged triage.Finding
 ---@param other triage.Finding
 ---@return boolean
-local function stopped_before(logged, other)
+local function is_other_incident(logged, other)
   if not logged.has_stopped then return false end
-  if other.since then return other.since > logged.last_seen + SLACK end
-  return is_web(other)
+  if not (other.since and logged.last_seen) then return true end
+  return other.since > logged.last_seen + SLACK or other.since < (logged.since or 0) - SLACK
 end
 
 --- Whether the times and the evidence allow that one finding explains another. The start of a process or a resource
@@ -123,9 +122,9 @@ end
 ---@param effect triage.Finding
 ---@return boolean
 local function may_explain(cause, effect)
-  if stopped_before(cause, effect) then return false end
+  if is_other_incident(cause, effect) then return false end
   local is_start_reliable = STAGES[cause.stage] > STAGES.process
-  if is_start_reliable and stopped_before(effect, cause) then return false end
+  if is_start_reliable and is_other_incident(effect, cause) then return false end
   if not cause.explains then return true end
   local text = table.concat(effect.evidence, "\n"):lower()
   return any(cause.explains, function(phrase) return text:find(phrase, 1, true) end)

@@ -33,7 +33,7 @@ local settings = require("triage.library").settings
 ---@field harms? boolean  true: requests fail now, so it is a problem however old it is
 ---@field last_seen? number  of a logged error: the time of its last line, as for `since`
 ---@field has_stopped? boolean  true: further lines are overdue. It is a note, unless it explains a problem that
----  began before `last_seen`
+---  began between `since` and `last_seen`
 ---@field client? triage.Client  a unit whose servers count as `needs`, although their addresses are not known
 ---@field explains? string[]  it is the cause only of findings whose evidence has one of these phrases, in lower case
 ---@field harmless? boolean  true: it is a note, unless it explains a problem

@@ -43,14 +43,17 @@ end
 --- "new", "more", "again", "keeps", "note" or "quiet", and the problem.
 local function verdict(log)
   local report = reports.new("logs.host", "web1")
+  -- A slow machine takes a while from writing a log to reading it.
+  report.waited = 100
   findings.report({ log }, report)
   local problem = report.findings[1]
   if not problem then return report.notes[1] and "note" or "quiet" end
+  if reports.is_quiet(problem) then return "note" end
   local text = problem.text:gsub("^%S+", "")
   return text:match("new") or text:match("more") or text:match("again") or text:match("keeps"), problem
 end
 
-t.test("only what is new or much more frequent, and has not ended, is a problem", function()
+t.test("only what is new or much more frequent, and has not stopped, is a problem", function()
   local function nightly(age) return { REFUSED, age + 40, age, 2 } end
   local history = { "INFO started", 3 * DAY }
   local cases = {
@@ -110,11 +113,22 @@ t.test("an error that continues comes before one that has stopped, which says wh
   t.equal({ found, report.findings[1].needs },
     { { "a.service logs a new error, 20 times in the last 10 s | " .. ODD }, {} })
   t.equal(report.notes[1].text, "a.service logged a burst of errors, 90 times, last 60 s ago: " .. REFUSED)
-  t.equal(judged(0, { { REFUSED, 70, 60, 90 }, { ODD, 69, 1, 20 } })[1]:match("| and .*"),
-    "| and 90 times, last 60 s ago: " .. REFUSED)
+  t.equal(select(2, judged(0, { { REFUSED, 70, 60, 90 }, { ODD, 69, 1, 20 } })).notes, report.notes)
   t.equal(judged(0, { { REFUSED, 40, 30, 90 } }),
-    { "a.service logged a new error, 90 times, last 30 s ago | " .. REFUSED })
+    { "a.service logged a burst of errors, 90 times, last 30 s ago | " .. REFUSED })
   t.equal(select(2, judged(25, { { REFUSED, 40, 30, 90 } })).findings[1].has_stopped, nil)
+end)
+
+t.test("distant bursts do not count as one, but a slow rhythm does", function()
+  local function said(count, ...)
+    local bursts = list.map({ ... }, function(age) return { REFUSED, age + 2, age, count } end)
+    return judged(0, bursts)[1]:match("^a.service (.-) |")
+  end
+  t.equal(said(3, 40, 900), "logged a burst of errors, 3 times, last 40 s ago")
+  t.equal(said(2, 40, 300, 1200), "logged a burst of errors, 2 times, last 40 s ago")
+  t.equal(said(3, 1, 900), "logs a new error, 3 times in the last 4 s")
+  t.equal(said(20, 1, 150), "logs a new error, 20 times in the last 4 s")
+  t.equal(said(2, 200, 500, 800, 1100), "logs a new error, 8 times in the last 18 min")
 end)
 
 t.test("a rate limit is no problem, but explains the 503 of the same time", function()

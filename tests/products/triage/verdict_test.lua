@@ -194,6 +194,8 @@ t.test("an error that had stopped before a failure began is not its cause, but a
     "web2  port 80 answers 502\nnote on web1: nginx logs errors\n1 problem")
   t.equal(printed { stopped(), earlier },
     "web1  nginx logs errors\nweb2  so probably: port 80 answers 502\n1 problem with 1 effect")
+  earlier.since = NOW - 900
+  t.equal(printed { stopped(), earlier }, "web2  port 80 answers 502\nnote on web1: nginx logs errors\n1 problem")
   t.equal(printed { stopped(), logged("web2", "app", { since = NOW - 9 }) },
     "web2  app logs errors\nnote on web1: nginx logs errors\n1 problem")
 end)

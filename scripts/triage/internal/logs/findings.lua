@@ -27,12 +27,14 @@ local findings = {}
 ---@field is_failure boolean
 ---@field counts triage.LogCount[]
 ---@field trend triage.Trend
----@field is_problem boolean
----@field is_behind boolean?  it has stopped, while another pattern of its log has continued
+---@field is_problem boolean  as long as it continues
+---@field has_stopped boolean
 
 local SHOWN = 3
 -- Lines that are at most so many seconds apart belong to the same moment.
 local MOMENT = 10
+-- The same for a log without times, whose ages are estimates.
+local UNDATED_MOMENT = 120
 
 ---@param log triage.Log
 ---@return triage.LogPattern[]
@@ -53,34 +55,32 @@ local function patterns_of(log)
   return patterns
 end
 
+--- Whether a pattern has missed four of its usual lines, or its writer has restarted since the last one.
+---@param found triage.Trend
+---@param log triage.Log
+---@param waited number  seconds since triage has sent its requests, which may be the only ones
+---@return boolean
+local function is_stopped(found, log, waited)
+  if log.started and log.started + MOMENT < found.newest then return true end
+  return found.silence - waited > math.max(log.is_undated and UNDATED_MOMENT or MOMENT, 4 * found.pause)
+end
+
 --- Whether a pattern is worth a line, and whether it is a problem. Without an earlier period, only its words and its
 --- rate can distinguish a fault from the noise of a new service.
 ---@param pattern triage.LogPattern
----@param log triage.Log
 ---@return boolean is_shown
 ---@return boolean is_problem
-local function judge(pattern, log)
+local function judge(pattern)
   local found = pattern.trend
-  if log.started and log.started + 10 < found.newest then found.has_ended = true end
   if found.kind == "again" and not pattern.is_failure then found.kind = "unknown" end
   local is_flood = found.rate >= 1
   if found.kind == "old" then
-    return not found.has_ended and (is_flood or pattern.is_failure and found.rate >= 0.1), false
+    return not pattern.has_stopped and (is_flood or pattern.is_failure and found.rate >= 0.1), false
   end
-  if found.kind ~= "unknown" then return true, not found.has_ended end
+  if found.kind ~= "unknown" then return true, true end
   local is_frequent = found.rate * 300 >= 2 * settings.logs.repeats or found.burst >= settings.logs.repeats
-  return is_frequent and not found.has_ended, not found.has_ended and (is_flood or pattern.is_failure and is_frequent)
-end
-
---- Whether a pattern had missed four of its usual lines at this age. Unlike `has_ended`, it may still be a problem.
----@param found triage.Trend
----@param age number
----@return boolean
-local function had_stopped(found, age)
-  local pause = (found.oldest - found.newest) / found.count
-  -- The gap between two bursts says nothing about the pace within the last one.
-  if found.burst >= settings.logs.repeats then pause = math.min(pause, 60 / found.burst) end
-  return found.newest - age > math.max(MOMENT, 4 * pause)
+  local is_problem = is_flood or pattern.is_failure and is_frequent
+  return is_frequent and (is_problem or not pattern.has_stopped), is_problem
 end
 
 --- "50 times in the last 40 s".
@@ -98,22 +98,6 @@ end
 local VERBS = { new = "logs a new error", more = "logs an error much more often than before",
   again = "logs an error again", unknown = "keeps logging an error", old = "has logged an error for more than a day" }
 
---- A pattern that had stopped before a later one began is another incident, and has ended.
----@param shown triage.LogPattern[]
-local function compare_times(shown)
-  local problems = list.filter(shown, function(pattern) return pattern.is_problem end)
-  for _, pattern in ipairs(problems) do
-    for _, other in ipairs(problems) do
-      if had_stopped(pattern.trend, other.trend.newest) then
-        pattern.is_behind = true
-        if pattern.trend.newest > other.trend.oldest + MOMENT then
-          pattern.is_problem, pattern.trend.has_ended = false, true
-        end
-      end
-    end
-  end
-end
-
 --- A line of an access log says that a request has failed. Any other line may say why.
 ---@param pattern triage.LogPattern
 ---@return boolean
@@ -121,27 +105,28 @@ local function gives_reason(pattern) return lines.pattern(pattern.text) ~= "stat
 
 --- The patterns of a log that are new, or much more frequent than before. The most telling one is the first.
 ---@param log triage.Log
+---@param waited number
 ---@return triage.LogPattern[]
-local function shown_of(log)
+local function shown_of(log, waited)
   local shown = {}
   for _, pattern in ipairs(format.matches(settings.logs.ignore, log.name) and {} or patterns_of(log)) do
     local least = settings.logs.repeats * (pattern.is_failure and 1 or 2)
     local found, is_shown = trend.of(pattern.counts, log.spans, settings.recent, least), false
     if found then
-      pattern.trend = found
-      is_shown, pattern.is_problem = judge(pattern, log)
+      pattern.trend, pattern.has_stopped = found, is_stopped(found, log, waited)
+      is_shown, pattern.is_problem = judge(pattern)
     end
     shown[#shown + 1] = is_shown and pattern or nil
   end
-  compare_times(shown)
   ---@param pattern triage.LogPattern
   ---@return integer
   local function rank(pattern)
-    return (pattern.is_problem and 8 or 0) + (pattern.is_behind and 0 or 4) + (gives_reason(pattern) and 2 or 0)
+    return (pattern.is_problem and 8 or 0) + (pattern.has_stopped and 0 or 4) + (gives_reason(pattern) and 2 or 0)
       + (pattern.is_failure and 1 or 0)
   end
   table.sort(shown, function(a, b)
     if rank(a) ~= rank(b) then return rank(a) > rank(b) end
+    if a.has_stopped and a.newest ~= b.newest then return a.newest < b.newest end
     if a.trend.count ~= b.trend.count then return a.trend.count > b.trend.count end
     return a.text < b.text
   end)
@@ -150,32 +135,27 @@ end
 
 ---@param pattern triage.LogPattern
 ---@param log triage.Log
----@param has_stopped boolean?
 ---@return string
-local function text_of(pattern, log, has_stopped)
+local function text_of(pattern, log)
   local found, place = pattern.trend, log.file and log.file ~= log.name and " in " .. log.file or ""
-  local verb = found.has_ended and "logged a burst of errors"
-    or has_stopped and VERBS[found.kind]:gsub("^logs", "logged"):gsub("^keeps", "kept") or VERBS[found.kind]
-  return ("%s %s%s, %s"):format(log.name, verb, place, amount(found, log, has_stopped or found.has_ended))
+  local verb = pattern.has_stopped and "logged a burst of errors" or VERBS[found.kind]
+  return ("%s %s%s, %s"):format(log.name, verb, place, amount(found, log, pattern.has_stopped))
 end
 
 ---@param shown triage.LogPattern[]  the first one is a problem
 ---@param log triage.Log
----@param waited number  seconds since triage has sent its requests
 ---@return triage.Problem
-local function problem_of(shown, log, waited)
-  local found = shown[1].trend
-  local continuing = list.filter(shown, function(one) return one.is_problem and not had_stopped(one.trend, waited) end)
-  local has_stopped = not log.is_undated and not continuing[1] or nil
-  local problem = { host = log.host, text = text_of(shown[1], log, has_stopped), subjects = log.subjects,
+local function problem_of(shown, log)
+  local found, has_stopped = shown[1].trend, shown[1].has_stopped
+  local problem = { host = log.host, text = text_of(shown[1], log), subjects = log.subjects,
     next = log.next, evidence = {}, needs = {}, stage = gives_reason(shown[1]) and "state" or "symptom",
     since = found.is_start_known and not log.is_undated and os.time() - found.oldest or nil,
-    last_seen = not log.is_undated and os.time() - found.newest or nil, has_stopped = has_stopped,
-    client = lines.client(shown[1].text, (log.subjects[1] or ""):match("^unit:(.*)")) }
+    last_seen = not log.is_undated and os.time() - found.newest or nil, has_stopped = has_stopped or nil,
+    client = not has_stopped and lines.client(shown[1].text, (log.subjects[1] or ""):match("^unit:(.*)")) or nil }
   for index, pattern in ipairs(shown) do
-    if index > SHOWN or not pattern.is_problem then break end
+    if index > SHOWN or not pattern.is_problem or pattern.has_stopped ~= has_stopped then break end
     problem.harms = problem.harms or pattern.is_failure or pattern.trend.rate >= 1 or nil
-    local times = pattern.is_behind and amount(pattern.trend, log, true) or format.count(pattern.trend.count, "time")
+    local times = has_stopped and amount(pattern.trend, log, true) or format.count(pattern.trend.count, "time")
     table.insert(problem.evidence, (index > 1 and ("and %s: "):format(times) or "") .. evidence(pattern.text))
     for _, need in ipairs(lines.needs(pattern.text)) do table.insert(problem.needs, need) end
   end
@@ -209,10 +189,10 @@ end
 function findings.report(logs, report)
   local problems, reasons = {}, {}
   for _, log in ipairs(logs) do
-    local shown = shown_of(log)
-    local problem = shown[1] and shown[1].is_problem and problem_of(shown, log, report.waited or 0) or nil
+    local shown = shown_of(log, report.waited or 0)
+    local problem = shown[1] and shown[1].is_problem and problem_of(shown, log) or nil
     local noted = not problem and shown[1]
-      or list.filter(shown, function(pattern) return pattern.is_behind and not pattern.is_problem end)[1]
+      or list.filter(shown, function(pattern) return pattern.has_stopped ~= shown[1].has_stopped end)[1]
     if noted then report:note(("%s: %s"):format(text_of(noted, log), evidence(noted.text)), log.host) end
     problems[#problems + 1] = problem
     if problem and (problem.stage == "state" or add_limit(problem, shown[1], logs)) then reasons[log.name] = problem end
@@ -234,7 +214,7 @@ function findings.note_rare(logs, report)
   local rare = {}
   for _, log in ipairs(logs) do
     local is_shown = {}
-    for _, pattern in ipairs(shown_of(log)) do is_shown[pattern.text] = true end
+    for _, pattern in ipairs(shown_of(log, 0)) do is_shown[pattern.text] = true end
     for _, pattern in ipairs(format.matches(settings.logs.ignore, log.name) and {} or patterns_of(log)) do
       local found = trend.of(pattern.counts, log.spans, settings.recent, 1)
       local is_new = found and found.oldest <= settings.recent and found.newest <= (log.started or math.huge) + MOMENT

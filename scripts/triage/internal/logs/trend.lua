@@ -16,9 +16,11 @@ local trend = {}
 --- - old: it has been like this for more than a day
 ---@alias triage.TrendKind "new"|"more"|"again"|"unknown"|"old"
 
+--- Its count and its period are those of the last burst.
 ---@class triage.Trend: triage.LogCount
 ---@field kind triage.TrendKind
----@field has_ended boolean
+---@field pause number  the usual time between two of its lines
+---@field silence number  the time since it last occurred at that pace
 ---@field is_sampled boolean  parts of its period were not read, so `count` is too low
 ---@field is_start_known boolean
 ---@field rate number  per second, in its last five minutes
@@ -26,8 +28,12 @@ local trend = {}
 ---@field factor number?  for "more"
 
 local DAY, HISTORY, FACTOR = 86400, 8 * 86400, 10
--- A pattern has ended after this many seconds without it, or after four of its usual pauses.
+-- A pattern is new only if its log was free of it for this many seconds.
 local QUIET = 120
+-- A gap separates two bursts if it has this many seconds, and is that many times longer than the other gaps.
+local BREAK, BREAK_FACTOR = 60, 4
+-- More gaps of one length are a rhythm, as of a job that fails every five minutes.
+local MOST_BREAKS = 2
 
 --- How many seconds of a period were read.
 ---@param spans triage.LogPeriod[]
@@ -141,6 +147,58 @@ local function compare(episodes, spans, least)
   return episodes[2] and #episodes <= 3 and latest.count >= least and "again" or "unknown", shown
 end
 
+--- The length from which a gap separates two bursts.
+---@param gaps number[]
+---@return number
+local function shortest_break(gaps)
+  local longest = table.move(gaps, 1, #gaps, 1, {})
+  table.sort(longest, function(a, b) return a > b end)
+  for index = math.min(MOST_BREAKS, #longest), 1, -1 do
+    if longest[index] >= math.max(BREAK, BREAK_FACTOR * (longest[index + 1] or 0)) then return longest[index] end
+  end
+  return math.huge
+end
+
+--- A fault that has come twice has two bursts. The time between them says nothing about the pace of its lines.
+---@param counts triage.LogCount[]  the newest first
+---@param spans triage.LogPeriod[]
+---@param whole triage.LogCount
+---@return triage.LogCount last_burst
+---@return number pause  the usual one within the bursts
+local function split_bursts(counts, spans, whole)
+  local gaps, reached = {}, whole.newest
+  for index, part in ipairs(counts) do
+    if part.newest > whole.oldest then break end
+    gaps[index] = part.newest > reached and covered(spans, part.newest, reached) or 0
+    reached = math.max(reached, part.oldest)
+  end
+  local last, limit, idle = { oldest = whole.newest, newest = whole.newest, count = 0 }, shortest_break(gaps), 0
+  for index, gap in ipairs(gaps) do
+    if gap >= limit then idle = idle + gap end
+    if idle == 0 then
+      last.oldest = math.max(last.oldest, counts[index].oldest)
+      last.count = last.count + counts[index].count
+    end
+  end
+  return last, (covered(spans, whole.oldest, whole.newest) - idle) / whole.count
+end
+
+--- A rise is over when its rate is, although single lines still come as they did before.
+---@param counts triage.LogCount[]  the newest first
+---@param earlier_rate number
+---@param pause number
+---@return number
+local function silence_of_rise(counts, earlier_rate, pause)
+  local seen, silence = 0, 0
+  for _, part in ipairs(counts) do
+    -- The later lines would take some time even if the rise continued.
+    silence = part.newest - 2 * seen * pause
+    seen = seen + part.count
+    if seen > 2 + 2 * part.newest * earlier_rate then break end
+  end
+  return math.max(silence, counts[1].newest)
+end
+
 --- nil: the pattern is rare, or as frequent as usual.
 ---@param counts triage.LogCount[]
 ---@param spans triage.LogPeriod[]  the periods that were read
@@ -158,18 +216,17 @@ function trend.of(counts, spans, recent, least)
   if lately < least then return nil end
   local kind, part, factor = compare(episodes_of(counts, spans), spans, least)
   if not (kind and part) then return nil end
+  local last_burst, pause = split_bursts(counts, spans, part)
+  if burst >= least then pause = math.min(pause, 60 / burst) end
+  local silence = factor and silence_of_rise(counts, rate_of(spans, part) / factor, pause) or part.newest
+  local is_usual_noise = kind == "old" or kind == "more" and last_burst.count < least
+  if not is_usual_noise then part = last_burst end
   local read = covered(spans, part.oldest, part.newest)
   -- A log that is younger than five minutes was empty before.
   local is_young = covered(spans, HISTORY, last.newest + 300) == 0 and last.count < 300
   local rate = last.count / (is_young and 300 or math.max(covered(spans, last.newest + 300, last.newest), 1))
-  -- A rise has ended when its rate has, although single lines still come as they did before.
-  local pause, newest, seen = math.max(QUIET, 4 * read / part.count), part.newest, 0
-  for _, one in ipairs(kind == "more" and counts or {}) do
-    seen, newest = seen + one.count, one.newest
-    if seen > 2 + one.newest * rate_of(spans, part) / factor * 2 then break end
-  end
   return { kind = kind, oldest = part.oldest, newest = part.newest, count = part.count, factor = factor, rate = rate,
-    burst = burst, has_ended = newest > pause, is_sampled = read < (part.oldest - part.newest) * 0.9,
+    burst = burst, pause = pause, silence = silence, is_sampled = read < (part.oldest - part.newest) * 0.9,
     is_start_known = kind ~= "old" and (covered(spans, part.oldest + 600, part.oldest + 1) > 0 or kind == "unknown"
       and read >= (part.oldest - part.newest) * 0.9) }
 end
