@@ -21,6 +21,8 @@ local STAGES = { resource = 1, process = 2, state = 3, symptom = 4 }
 local PERIODS = { present = 1, undated = 2, old = 3, stopped = 4 }
 -- In seconds. Starts are rounded, and a balancer notices a failure only after some checks.
 local SLACK = 10
+-- Linux gives clients their temporary ports from here on.
+local FIRST_CLIENT_PORT = 32768
 
 ---@param finding triage.Finding
 ---@return boolean
@@ -238,9 +240,12 @@ local function supplier(self, entry, finding, need)
       return place == names[1] or is_its_directory
     end)
   end)
-  local line = port and not is_about(finding, names) and ("nothing listens on port %s of %s"):format(port, name)
-  if line and not cause and not list.contains(finding.evidence, line) then table.insert(finding.evidence, line) end
-  return cause
+  if cause or not port or is_about(finding, names) then return cause end
+  -- A log line may name either end of a connection. The upstream of a request is known to be a server.
+  local may_be_client = tonumber(port) >= FIRST_CLIENT_PORT and not is_web(finding)
+  local line = ("nothing listens on port %s of %s"):format(port, name)
+  if not may_be_client and not list.contains(finding.evidence, line) then table.insert(finding.evidence, line) end
+  return nil
 end
 
 --- `because` has bare words. They count for the checks of a site, and for a finding that names no subject.

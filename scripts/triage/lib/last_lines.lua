@@ -17,11 +17,35 @@ local CAUSES = { { "no space left", "disk" }, { "read-only file system", "disk" 
 -- Words of a line about a connection that has failed.
 local UNREACHED = { "connect", "refused", "timed out", "unreachable", "no route", "dial " }
 
+local OF_CLIENT = { 'request: "[^"]*"', ', host: "[^"]*"', "referr?er: %S*", "%f[%w]client:? %S+",
+  "%f[%w]from /?%d%S+", 'remote[_%a]*"?[=: ]+%S+', "[%d.]+:%d+%->" }
+
 --- Removes USER:PASSWORD before an "@", which would pass for HOST:PORT if the password begins with a digit.
 ---@param line string
 ---@return string
 function last_lines.without_logins(line)
   return (line:gsub("%f[%w_.-][%w_.-]+:%d[^%s\"']*@", "@"))
+end
+
+--- Removes the client and its request. The port of a client is temporary.
+---@param line string
+---@return string
+function last_lines.without_clients(line)
+  for _, form in ipairs(OF_CLIENT) do line = line:gsub(form, "") end
+  return line
+end
+
+--- The file that a line has failed to use. The program that reports the failure may be on another file system.
+---@param line string
+---@return string?
+local function file_in(line)
+  line = line:gsub("Stack trace:.*", ""):gsub("%u%u%u+ /%S* HTTP/", "")
+  local file
+  for path, after in line:gmatch("[ '\"(](/[%w_./@+-]+)()") do
+    local has_line_number = line:find("^[:(]%d", after) or line:find('^[",: on]+line %d', after)
+    if not has_line_number then file = path end
+  end
+  return file
 end
 
 --- The address or socket that a line fails to reach, in the forms of Go, Python, Java, libpq and MySQL's clients.
@@ -46,13 +70,13 @@ local function need_in(line)
   local text = line:lower()
   for _, cause in ipairs(CAUSES) do
     if text:find(cause[1], 1, true) then
-      local path = (cause[2] == "disk" or cause[2] == "mount") and line:match(".*[ '\"(](/[%w_./@+-]+)")
+      local path = (cause[2] == "disk" or cause[2] == "mount") and file_in(line)
       return path and "file:" .. path or "resource:" .. cause[2]
     end
   end
   for _, word in ipairs(UNREACHED) do
     if text:find(word, 1, true) and not text:find("connected") and not text:find("ready for") then
-      return peer_in(last_lines.without_logins(line))
+      return peer_in(last_lines.without_clients(last_lines.without_logins(line)))
     end
   end
 end

@@ -71,6 +71,25 @@ t.test("a line needs the servers that it names, but not its client", function()
   end
 end)
 
+t.test("a program's source file and a client's port are not what a line needs", function()
+  local full = "No space left on device"
+  for text, need in pairs {
+    ["file_put_contents(/data/a): Failed to open stream: " .. full .. " in /srv/a.php on line 3"] = "file:/data/a",
+    ["fwrite(): Write of 5 bytes failed with errno=28 " .. full .. " in /srv/a.php on line 3"] = "resource:disk",
+    ["Uncaught Exception: /data/a: " .. full .. " in /srv/a.php:3 Stack trace: #0 f('/etc/a')"] = "file:/data/a",
+    ["cannot close /data/a: " .. full .. " at /opt/job.pl line 7."] = "file:/data/a",
+    ["job.service: /opt/job: line 7: echo: write error: " .. full] = "resource:disk",
+    [('pwrite() "/data/a" failed (28: %s), request: "POST /upload HTTP/1.1"'):format(full)] = "file:/data/a",
+    ["read tcp 10.0.0.2:40112->10.0.0.5:5432: connection timed out"] = "address:10.0.0.5:5432",
+    ["[remote 10.0.0.2:40112] failed to connect to 10.0.0.5:80"] = "address:10.0.0.5:80",
+    ["Refused the connection from /10.0.0.2:40112"] = false,
+  } do
+    local problem = {}
+    require("triage.lib.last_lines").add(problem, { text })
+    t.equal({ text, problem.needs, lines.needs(text) }, { text, { need or nil }, { need or nil } })
+  end
+end)
+
 t.test("an error of MySQL is recognised without an address", function()
   for _, text in ipairs { "pymysql.err.OperationalError: (1040, 'Too many connections')",
     "django.db.utils.OperationalError: (1205, 'Lock wait timeout exceeded')", "Error 1040 (08004): Too many",

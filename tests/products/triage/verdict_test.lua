@@ -200,6 +200,13 @@ t.test("an error that had stopped before a failure began is not its cause, but a
     "web2  app logs errors\nnote on web1: nginx logs errors\n1 problem")
 end)
 
+t.test("nothing has to listen on a temporary port in a log line", function()
+  local function closed(finding) return printed { finding }:match("nothing listens on port (%d+)") end
+  t.equal(closed(logged("web1", "app", { needs = { "address:db1:40112" } })), nil)
+  t.equal(closed(logged("web1", "app", { needs = { "address:db1:5432" } })), "5432")
+  t.equal(closed(errors("web1", { "address:db1:40112" })), "40112")
+end)
+
 t.test("a client without an address follows the database that it uses", function()
   local mysql, answer = { address = "::", port = 3306, unit = "mariadb.service", pid = 9, process = "mariadbd" }, nil
   local site = { hosts = { host("web1", "10.0.0.1", {}), host("db1", "10.0.0.3", { mysql }),

@@ -143,10 +143,7 @@ function lines.needs(text)
     add(is_own and "port:" .. port or ("address:%s:%s"):format(address, port))
   end
   if status_of(text) and not text:find("[Ee]rr") then return needs end
-  -- These name the client and its request.
-  text = last_lines.without_logins(text):gsub('request: "[^"]*"', ""):gsub(', host: "[^"]*"', "")
-    :gsub("referr?er: %S*", ""):gsub("%f[%w]client:? %S+", ""):gsub("%f[%w]from %d%S+", "")
-    :gsub("remote[_%a]*\"?[=: ]+%S+", ""):gsub("[%d.]+:%d+%->", "")
+  text = last_lines.without_clients(last_lines.without_logins(text))
   for path in text:gmatch("%f[%w/]unix:/*(/[^%s:\"'|,)]+)") do add("socket:" .. path) end
   for path in text:gmatch("[%s\"'(=](/[%w_./-]+%.socke?t?)%f[^%w_/]") do add("socket:" .. path) end
   for address, port in text:gmatch("%f[%w.](%d+%.%d+%.%d+%.%d+):(%d+)") do add_address(address, port) end
