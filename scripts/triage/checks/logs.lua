@@ -10,7 +10,8 @@ return {
   checks = {
     { name = "logs.host", host = host_logs.check, applies = host_logs.has_logs, after_requests = true,
       on_failure = host_logs.note_rare },
-    { name = "logs.containers", host = containers.of_docker, applies = containers.has_engine, after_requests = true },
+    { name = "logs.containers", host = containers.of_docker, applies = containers.has_engine, after_requests = true,
+      on_failure = containers.note_rare },
     { name = "logs.pods", site = containers.of_clusters, applies = function() return false end },
   },
 }

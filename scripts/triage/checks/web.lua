@@ -14,7 +14,7 @@ local function request_urls(report, all, read, host)
       report:not_seen(requests.url(request) .. " (needs curl)", host)
     elseif requests.has_failed(answer) then
       report:problem { host = host, stage = "symptom", harms = true, next = { sh = requests.command(request) },
-        text = "the server " .. requests.describe(request, answer),
+        text = "the server " .. requests.describe(request, answer), hint = requests.hint(answer),
         needs = { addresses.upstream(addresses.join(request.address, request.port)) } }
     end
   end

@@ -38,6 +38,34 @@ function context.resolve_names(site, findings)
   end)
 end
 
+--- The hosts on which a request has failed, the hosts that their findings need, and so on.
+---@param site triage.Site
+---@param findings triage.Finding[]
+---@param has_failed table<string, boolean>  by host
+---@return table<string, boolean>
+function context.involved_hosts(site, findings, has_failed)
+  -- The verdict resolves the names of the findings themselves, after the logs were read again.
+  local copies = list.map(list.filter(findings, function(one) return not reports.is_quiet(one) end), function(one)
+    return { host = one.host, needs = { unpack(one.needs) } }
+  end)
+  context.resolve_names(site, copies)
+  local is_involved = {}
+  ---@param name string
+  local function involve(name)
+    if is_involved[name] then return end
+    is_involved[name] = true
+    for _, finding in ipairs(copies) do
+      for _, need in ipairs(finding.host == name and finding.needs or {}) do
+        local address = subjects.split(need)
+        local upstream = address and subjects.host_at(site, reachable(site, name), address)
+        if upstream then involve(upstream.name) end
+      end
+    end
+  end
+  for name in pairs(has_failed) do involve(name) end
+  return is_involved
+end
+
 -- The servers whose files are not named after their unit.
 local DIRECTORIES = { mariadb = "mysql", mysqld = "mysql", httpd = "apache", sshd = "ssh" }
 

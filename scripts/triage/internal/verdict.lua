@@ -36,13 +36,17 @@ end
 ---@param command_of fun(finding: triage.Finding): string?
 local function append(result, entry, command_of)
   local leader, cause = entry.findings[1], entry.cause and entry.cause.findings[1]
+  local has_reason = cause or list.filter(entry.findings, function(one) return one.stage ~= "symptom" end)[1]
   for _, finding in ipairs(entry.findings) do
+    if finding.hint and not has_reason then
+      table.insert(result.notes, { host = finding.host, check = finding.check, text = finding.hint })
+    end
     table.insert(result.findings, finding)
     local above = finding ~= leader and leader or cause
     finding.id, finding.follows, finding.command = #result.findings, above and above.check, command_of(finding)
     finding[finding == leader and "effect_of" or "part_of"] = above and above.id
     finding.next, finding.because, finding.may_serve, finding.harmless = nil, nil, nil, nil
-    finding.client, finding.explains = nil, nil
+    finding.client, finding.explains, finding.hint = nil, nil, nil
     for _, field in ipairs { "evidence", "subjects", "needs" } do finding[field] = data.list(finding[field] or {}) end
     local counter = finding.kind == "problem" and "problems" or "unknown"
     result[counter] = result[counter] + 1

@@ -9,8 +9,8 @@
 ---@field site? fun(hosts: triage.Host[], report: triage.Report, site: triage.Site)  called once, with all of them
 ---@field without_hosts? fun(site: triage.Site): boolean  instead of that of the area
 ---@field after_requests? boolean  `host` runs again if a request has failed, to see what the requests have caused
----@field on_failure? fun(host: triage.Host, report: triage.Report, is_own: boolean)  runs if a request has failed, and
----  notes what is below the thresholds of `host`. `is_own`: the request was to this host
+---@field on_failure? fun(host: triage.Host, report: triage.Report, is_involved: boolean)  runs if a request has
+---  failed, and notes what is below the thresholds of `host`. `is_involved`: it was to this host, or depends on it
 
 ---@class triage.Area
 ---@field name string

@@ -36,6 +36,7 @@ local settings = require("triage.library").settings
 ---  began between `since` and `last_seen`
 ---@field client? triage.Client  a unit whose servers count as `needs`, although their addresses are not known
 ---@field explains? string[]  it is the cause only of findings whose evidence has one of these phrases, in lower case
+---@field hint? string  a note for the case that no other finding gives a reason
 ---@field harmless? boolean  true: it is a note, unless it explains a problem
 ---@field may_serve? string[]  of a unit that is down: the ports and sockets that it probably serves when it runs
 ---@field cause? string  a name for the `because` of other problems, such as "disk", "memory" or "descriptors"
@@ -148,7 +149,8 @@ local function add(self, kind, problem)
     cause = problem.cause, because = problem.because, subjects = names_of(problem.subjects),
     needs = names_of(problem.needs), since = problem.since and math.floor(problem.since), harms = problem.harms,
     harmless = problem.harmless, may_serve = problem.may_serve, last_seen = problem.last_seen,
-    has_stopped = problem.has_stopped, client = problem.client, explains = problem.explains }
+    has_stopped = problem.has_stopped, client = problem.client, explains = problem.explains,
+    hint = problem.hint and report.line(problem.hint) }
   if #self.findings > MAX_FINDINGS then drop_one(self) end
 end
 

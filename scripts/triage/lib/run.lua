@@ -1,7 +1,7 @@
 -- Runs the checks of all areas, each under its own deadline.
 local list, ops = require "ops.list", require "ops"
 local clusters, library = require "triage.checks.kubernetes.clusters", require "triage.library"
-local coverage = require "triage.internal.coverage"
+local context, coverage = require "triage.internal.context", require "triage.internal.coverage"
 local hosts, verdict = require "triage.lib.hosts", require "triage.internal.verdict"
 local reports, survey = require "triage.lib.report", require "triage.lib.survey"
 
@@ -143,16 +143,18 @@ end
 ---@param has_failed table<string, boolean>  by host
 ---@return table<triage.Job, triage.Report>
 local function below_thresholds(groups, site, has_failed)
-  local chosen, found = {}, {}
+  local chosen, found, findings = {}, {}, {}
   for _, jobs in ipairs(groups) do
     for _, job in ipairs(jobs) do
       local first = job.report.findings[1]
       chosen[#chosen + 1] = job.on_failure and not (first and first.kind == "unknown") and job or nil
+      for _, finding in ipairs(job.report.findings) do findings[#findings + 1] = finding end
     end
   end
+  local is_involved = context.involved_hosts(site, findings, has_failed)
   ops.each(chosen, { parallel = library.settings.parallel }, function(job)
     local report = reports.new(job.report.check, job.report.host)
-    attempt(report, function(host) job.on_failure(host, report, has_failed[host.name] == true) end, job.subject, site)
+    attempt(report, function(host) job.on_failure(host, report, is_involved[host.name] == true) end, job.subject, site)
     for _, failure in ipairs(report.findings) do
       report:note("the details for the failed request are missing: " .. failure.text)
     end

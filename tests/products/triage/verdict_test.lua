@@ -207,6 +207,14 @@ t.test("nothing has to listen on a temporary port in a log line", function()
   t.equal(closed(errors("web1", { "address:db1:40112" })), "40112")
 end)
 
+t.test("a hint is shown only for a failure without a reason", function()
+  local failure = errors("web1", { "address:web2:80" })
+  failure.hint = "list the log"
+  t.equal(printed { failure }, "web1  port 80 answers 502\nnote on web1: list the log\n1 problem")
+  t.equal(printed { failure, logged("web1", "nginx", {}) }:match("list the log"), nil)
+  t.equal(printed { failure, unit("web2", "nginx", {}) }:match("list the log"), nil)
+end)
+
 t.test("a client without an address follows the database that it uses", function()
   local mysql, answer = { address = "::", port = 3306, unit = "mariadb.service", pid = 9, process = "mariadbd" }, nil
   local site = { hosts = { host("web1", "10.0.0.1", {}), host("db1", "10.0.0.3", { mysql }),

@@ -92,15 +92,17 @@ end
 
 ---@param host triage.Host
 ---@param report triage.Report
+---@param repeats integer  the earlier period is read for a log with this many errors
+---@param use fun(log: triage.Log)
 ---@return nil
-function containers.of_docker(host, report)
+local function read_docker(host, report, repeats, use)
   local engine = connect(host)
   local all, failure = ops.try(function()
     return ops.deadline(settings.timeout * 0.4, function() return engine:containers() end)
   end, { "deadline.exceeded", "docker.*" })
   if not all then
     local is_closed = failure.code ~= "deadline.exceeded" and host.reachable and not host.survey.has.docker_access
-    if is_closed then return report:not_seen("Docker (needs root, or the group docker)") end
+    if is_closed and not host.is_root then return report:not_seen("Docker (needs root, or the group docker)") end
     return report:not_seen("the logs of containers, because the engine does not answer", nil, false)
   end
   all = list.filter(all, function(one)
@@ -120,14 +122,30 @@ function containers.of_docker(host, report)
     if not read_end(log, open, now) then
       -- A container that was silent until its first error has a "before" since its creation.
       log.spans[1] = { oldest = math.max(now - summary.created, log.spans[1] and log.spans[1].oldest or 0), newest = 0 }
-    elseif log.entries[settings.logs.repeats] then
+    elseif log.entries[repeats] then
       -- Only the beginning of a log is cheap to read. The engine would search all of it for any other period.
       log.spans[2] = read(log, open { before = math.max(log.spans[1].oldest + 1, 1) }, now)
       -- Closes the stream, which may be unfinished.
       collectgarbage()
     end
-    findings.report({ log }, report)
+    use(log)
   end)
+end
+
+---@param host triage.Host
+---@param report triage.Report
+function containers.of_docker(host, report)
+  read_docker(host, report, settings.logs.repeats, function(log) findings.report({ log }, report) end)
+end
+
+---@param host triage.Host
+---@param report triage.Report
+---@param is_involved boolean  in a failed request
+function containers.note_rare(host, report, is_involved)
+  if not is_involved then return end
+  local logs = {}
+  read_docker(host, report, 1, function(log) logs[#logs + 1] = log end)
+  findings.note_rare(logs, report)
 end
 
 --- Reads one pod of each controller whose pods are not ready or have restarted, with its previous containers.

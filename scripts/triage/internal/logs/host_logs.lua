@@ -141,9 +141,9 @@ end
 
 ---@param host triage.Host
 ---@param report triage.Report
----@param has_failed boolean  a request to this host
-function host_logs.note_rare(host, report, has_failed)
-  if has_failed then findings.note_rare(host_logs.parse(read(host, 1).stdout), report) end
+---@param is_involved boolean  in a failed request
+function host_logs.note_rare(host, report, is_involved)
+  if is_involved then findings.note_rare(host_logs.parse(read(host, 1).stdout), report) end
 end
 
 ---@param host triage.Host

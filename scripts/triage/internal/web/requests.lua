@@ -110,6 +110,15 @@ function requests.has_failed(answer)
   return not status or status >= 500 and status ~= 501 and status ~= 505
 end
 
+--- The `hint` for a failure of the application itself. Frameworks open their log only to write a line, so triage
+--- does not find it among the open files.
+---@param answer triage.WebAnswer
+---@return string?
+function requests.hint(answer)
+  if answer.status ~= 500 and answer.failure ~= "hang" then return nil end
+  return "the application may log the reason to a file of its own; add that file to the setting `logs.files`"
+end
+
 --- What a server has done with a failed request: "answers 502 for http://shop.test/".
 ---@param request triage.WebRequest
 ---@param answer triage.WebAnswer

@@ -227,6 +227,7 @@ local function problem_of(host, failure, sent, began)
     :gsub("%[client %S+%] ", ""):gsub(", client: .*", ""):gsub(", referer: .*", "")
   local logged = message and { message } or unit and just_logged(host, unit, began) or {}
   last_lines.add(problem, logged)
+  problem.hint = not logged[1] and requests.hint(failure.answer) or nil
   problem.client = logged[1] and log_lines.client(logged[1], unit)
     or unit and not logged[1] and failure.answer.failure == "hang" and { unit = unit } or nil
   problem.next = line and { sh = { "tail", "-n", "50", request.error_log } } or unit and { logs = unit }

@@ -110,6 +110,22 @@ t.test("the certificate of a second server name is read, also on a host that is 
   nginx("")
 end)
 
+t.test("a failed request shows the rare errors of its upstream and of the containers there", function()
+  site.sh("dk1", [[docker run -d --name cache --network none lab/busybox:1 sh -c 'echo ERROR pool exhausted; sleep 600'
+    logger -t stock 'ERROR the queue is full'; journalctl --sync]])
+  local function notes(action)
+    nginx(("server { listen 8000; location / { %s; } }"):format(action))
+    return site.triage({ "node2,dk1", "--only", "web,logs" }).notes
+  end
+  local unrelated, passed_on = notes "return 500", notes "proxy_pass http://10.94.0.31:9001"
+  site.sh("dk1", "docker rm -f cache")
+  nginx("")
+  t.equal(table.concat(site.lines(unrelated)):match("dk1 requests fail"), nil)
+  site.assert_has(unrelated, "^node2 .* add that file to the setting `logs.files`")
+  site.assert_has(passed_on, "^dk1 requests fail, and container cache has logged 1 time.*pool exhausted",
+    "^dk1 requests fail, .*the queue is full")
+end)
+
 t.test("HAProxy's TCP ports get no request, and deliberate states are notes", function()
   haproxy([[
 frontend routed
