@@ -88,7 +88,8 @@ end
 
 ---@param group zookeeper.Group
 ---@return table  the JSON of zookeeper.status
-function findings.read(group)
+---@return zookeeper.Facts  what it was made from
+function findings.with_facts(group)
   local read, configs = layout.read(group)
   layout.apply(group, read)
   local facts, rows = survey.read(group), {}
@@ -97,7 +98,7 @@ function findings.read(group)
   local state = { leader = facts.leader, voters = group.voters, in_sync = advice.in_sync, servers = rows,
     healthy = false, findings = { { text = read.problem } }, problem = read.problem, has_conflict = read.has_conflict }
   -- The answers may then be those of other servers.
-  if read.problem then return state end
+  if read.problem then return state, facts end
 
   local found, versions = list.map(advice.findings, function(problem) return finding_of(group, problem) end), {}
   for i, member in ipairs(group.members) do
@@ -113,7 +114,11 @@ function findings.read(group)
   end
   unblock(group, found)
   state.survives, state.healthy, state.findings = advice.survives, found[1] == nil, found
-  return state
+  return state, facts
 end
+
+---@param group zookeeper.Group
+---@return table  the JSON of zookeeper.status
+function findings.read(group) return (findings.with_facts(group)) end
 
 return findings

@@ -7,7 +7,7 @@ local group, library = require "zookeeper.lib.group", require "zookeeper.lib.fin
 local function problems(modes, state)
   local report = reports.new("zookeeper.status", "zookeeper")
   function group.open() return {} end
-  function library.read() return state end
+  function library.with_facts() return state end
   local hosts = {}
   for i, mode in ipairs(modes) do
     hosts[i] = { name = "zk" .. i, reachable = true, is_root = state ~= nil, vars = {}, ports = {},

@@ -1,4 +1,4 @@
--- Why a running member is not part of the quorum: it may not reach the ports of the members that are.
+-- Why a running member is not part of the quorum: it may not reach the ports of the other members.
 local list = require "ops.list"
 local configuration, links = require "zookeeper.lib.configuration", require "shared.internal.zookeeper_links"
 
@@ -29,6 +29,18 @@ function peers.unreachable(host, member, rows)
   local ports = ports_of(configuration.read(member, member.config), rows)
   return list.map(links.failures(ports, function(argv) return (host:evidence(argv)) end),
     function(failure) return failure.text end)
+end
+
+--- The same for an ensemble without a leader, whose running voters all need each other. The library has tried them.
+---@param name string
+---@param members zookeeper.MemberFacts[]
+---@return string[]
+function peers.unreachable_in_election(name, members)
+  local own, lines = list.filter(members, function(one) return one.name == name end)[1], {}
+  for _, other in ipairs(own.cuts and members or {}) do
+    if other.state ~= "down" then lines[#lines + 1] = own.cuts[other.name] end
+  end
+  return lines
 end
 
 return peers

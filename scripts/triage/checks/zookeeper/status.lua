@@ -1,7 +1,7 @@
 -- The check zookeeper.status: servers that do not serve, and the findings of zookeeper.status for the group @zookeeper.
 local list, ops = require "ops.list", require "ops"
 local advice, settings = require "triage.lib.advice", require("triage.library").settings
-local server = require "triage.checks.zookeeper.server"
+local peers, server = require "triage.checks.zookeeper.peers", require "triage.checks.zookeeper.server"
 
 -- A finding of zookeeper.status that begins so has the server as its subject.
 local VERBS = { "is", "runs", "does", "has", "cannot", "closes" }
@@ -52,12 +52,9 @@ local function obstacle(members)
 end
 
 --- Replaces the advice to restart a member, if it is cut off from the others.
----@param host triage.Host
----@param member zookeeper.Member
----@param rows table[]
 ---@param problem triage.Problem
-local function explain_isolation(host, member, rows, problem)
-  local lines = require("triage.checks.zookeeper.peers").unreachable(host, member, rows)
+---@param lines string[]  the ports that it cannot reach
+local function explain_isolation(problem, lines)
   if not lines[1] then return end
   problem.text = "ZooKeeper is not part of the quorum, because it cannot connect to its peers"
   problem.evidence, problem.next = lines, { sh = "iptables -S; nft list ruleset; ip route" }
@@ -69,7 +66,7 @@ end
 ---@return string? obstacle  why there are none
 local function report_library(members, report)
   local group = require("zookeeper.lib.group").open(list.map(members, function(host) return host.name end))
-  local state = require("zookeeper.lib.findings").read(group)
+  local state, facts = require("zookeeper.lib.findings").with_facts(group)
   if state.has_conflict then
     report:problem { text = "the members disagree about the ensemble", evidence = { state.problem },
       subjects = { "zookeeper:ensemble" }, next = { run = { "zookeeper.status" } } }
@@ -91,7 +88,9 @@ local function report_library(members, report)
       -- A host may run other servers too.
       if row and list.contains(VERBS, problem.text:match("^%a+")) then problem.text = "ZooKeeper " .. problem.text end
       if row and (row.mode == "not_serving" or row.mode == "read-only") and finding.text:find("of a quorum") then
-        explain_isolation(hosts[row.name], group:get(row.name) --[[@as zookeeper.Member]], state.servers, problem)
+        local member = group:get(row.name) --[[@as zookeeper.Member]]
+        explain_isolation(problem, not facts.leader and peers.unreachable_in_election(row.name, facts.members)
+          or peers.unreachable(hosts[row.name], member, state.servers))
       end
       report:problem(problem)
     end

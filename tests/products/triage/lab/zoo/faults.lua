@@ -19,6 +19,7 @@ time.sleep(600)' "$LAB_ZOO%d"]]):format(code, id)
 end
 -- The init script returns before the port is open. The next fault must find a member that serves.
 local SERVES = [[; until (exec 3<>"/dev/tcp/$LAB_ZOO1/2181" && echo srvr >&3 && grep -q Mode <&3); do sleep 0.5; done]]
+local CUT = "for end in dports sports; do iptables -A OUTPUT -p tcp -m multiport --$end 2888,3888 -j DROP; done"
 local CONF = "/etc/zookeeper/conf/zoo.cfg"
 
 local faults = {
@@ -33,13 +34,19 @@ local faults = {
   by_shell(on(1, "kill -STOP $(cat /run/zookeeper.pid)"), on(1, "kill -CONT $(cat /run/zookeeper.pid)"), {
     name = "a member is frozen", host = "zoo1", check = "zookeeper.status", says = "does not answer",
       uses = { "zoo1" } }),
-  by_shell(on(1, "for end in dports sports; do iptables -A OUTPUT -p tcp -m multiport --$end 2888,3888 -j DROP; done"),
+  by_shell(on(1, CUT),
     on(1, "iptables -F OUTPUT"), { name = "a firewall cuts a member off", host = "zoo1", check = "zookeeper.status",
     says = "cannot connect to its peers\nzoo2 at .*888: no answer", uses = { "zoo1" } }),
   by_shell(on(1, "echo snapCount=500 >>" .. CONF), on(1, "sed -i /^snapCount/d " .. CONF), {
     name = "a setting differs between members", host = "zookeeper", check = "zookeeper.status",
     says = "snapCount differs", uses = { "zoo1" } }),
 }
+
+-- No other fault can be seen at the same time.
+local outage = by_shell(on(1, CUT) .. ";" .. on(2, CUT),
+  on(1, "iptables -F OUTPUT") .. ";" .. on(2, "iptables -F OUTPUT") .. SERVES,
+  { name = "a firewall separates all members", host = "zoo3", check = "zookeeper.status",
+    says = "cannot connect to its peers\nzoo1 at .*888: no answer.*\nzoo2 at ", also = { "zookeeper.status$" } })
 
 local function site()
   for id = 1, 3 do
@@ -49,4 +56,4 @@ local function site()
     triage = { zookeeper = { watches = 200, connections_percent = 50 } } }]])
 end
 
-return { faults = faults, site = site }
+return { faults = faults, outage = outage, site = site }

@@ -18,3 +18,5 @@ t.test("a host that is given by name gets the checks of ZooKeeper", function()
   local result = data.from_json(output)
   t.truthy(result.healthy and result.passed >= 4, output)
 end)
+
+t.test(lab.outage.name, function() site:prove { lab.outage } end)
