@@ -107,7 +107,7 @@ end
 ---@return triage.TlsClient[]
 local function url_clients(requests)
   local clients = {}
-  for _, request in ipairs(requests) do clients[#clients + 1] = trust.client(request, true) end
+  for _, request in ipairs(requests) do clients[#clients + 1] = trust.client_of_url(request) end
   return clients
 end
 
@@ -117,9 +117,16 @@ end
 ---@param read function
 local function of_names(host, report, read)
   local clients = host.reachable and url_clients(urls.of_host(host)) or {}
+  local of_aliases = {}
   for _, server in ipairs(web.of(host)) do
-    for _, site in ipairs(server.sites) do clients[#clients + 1] = trust.client(site) end
+    for _, site in ipairs(server.sites) do
+      for index, client in ipairs(trust.clients_of(site)) do
+        table.insert(index == 1 and clients or of_aliases, client)
+      end
+    end
   end
+  -- The number of handshakes is limited, and each site should get one.
+  for _, client in ipairs(of_aliases) do clients[#clients + 1] = client end
   trust.verify(report, clients, read)
 end
 

@@ -85,7 +85,8 @@ group_mend() {
 certificate() {
   local file=$WEBSITE_DIR/tls/$1
   openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj "/CN=$1" -keyout "$file.key" |
-    openssl x509 -req -signkey "$file.key" -days "$2" -out "$file.crt"
+    openssl x509 -req -signkey "$file.key" -days "$2" -out "$file.crt" \
+      -extfile <(echo "subjectAltName=DNS:$1,DNS:www.$1")
 }
 
 group_up() {

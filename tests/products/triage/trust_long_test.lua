@@ -42,7 +42,7 @@ t.test("triage agrees with a client", function()
         return port ~= nil
       end, { every = 0.02, timeout = "30s" })
       local site = { address = "127.0.0.1", port = tonumber(port), name = case[3], tls = true }
-      trust.verify(report, { trust.client(site) }, read)
+      trust.verify(report, trust.clients_of(site), read)
       local place = case[3] .. ":" .. port
       local curl = read { "curl", "--noproxy", "*", "--cacert", ca, "--resolve", place .. ":127.0.0.1",
         "https://" .. place }

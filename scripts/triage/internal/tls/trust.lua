@@ -8,6 +8,7 @@ local format, settings = require "triage.lib.format", require("triage.library").
 ---@field name string
 ---@field owner string  "port 443 for shop.test"
 ---@field subjects string[]?
+---@field site triage.WebSite?
 ---@field is_guess boolean?  the name may stand for a wildcard, so that no client may use it
 
 local trust = {}
@@ -34,19 +35,45 @@ while [ $# -gt 0 ]; do
 done
 wait]]
 
---- The client of a site or of a URL. An address or a name without a domain is used by health checks, which do not
---- verify, so it has none.
----@param site triage.WebSite|triage.WebRequest
----@param is_listed boolean?  it is a URL, and may be on another host
+--- An address or a name without a domain is used by health checks, which do not verify.
+---@param name string
+---@return boolean
+local function has_domain(name) return name:find("%.%a[%w-]*$") ~= nil and not name:find("%.localdomain$") end
+
+---@param request triage.WebRequest
 ---@return triage.TlsClient?
-function trust.client(site, is_listed)
-  local name, address = (is_listed and site.address or site.name) or "", addresses.join(site.address, site.port)
-  if not site.tls or not name:find("%.%a[%w-]*$") then return nil end
-  if is_listed then return { address = address, name = name, owner = address } end
-  local url = requests.url { address = name, port = site.port, tls = true, path = "/" }
-  if format.matches(settings.web.ignore, url) then return nil end
-  return { address = address, name = name, owner = ("port %d for %s"):format(site.port, name),
-    subjects = { "port:" .. site.port }, is_guess = name:find("^www%.") ~= nil and not site.has_exact_name }
+function trust.client_of_url(request)
+  if not (request.tls and has_domain(request.address)) then return nil end
+  local address = addresses.join(request.address, request.port)
+  return { address = address, name = request.address, owner = address }
+end
+
+---@param name string
+---@param port integer
+---@return boolean
+local function is_ignored(name, port)
+  return format.matches(settings.web.ignore, requests.url { address = name, port = port, tls = true, path = "/" })
+end
+
+--- A client for each name of a site, the main name first.
+---@param site triage.WebSite
+---@return triage.TlsClient[]
+function trust.clients_of(site)
+  if not (site.tls and site.name) or is_ignored(site.name, site.port) then return {} end
+  local names, is_exact = { site.name }, {}
+  for _, configured in ipairs(site.names or {}) do
+    local name = not configured:find("*", 1, true) and addresses.name { configured }
+    if name then
+      is_exact[name] = true
+      if name ~= site.name then names[#names + 1] = name end
+    end
+  end
+  names = list.filter(names, function(name) return has_domain(name) and not is_ignored(name, site.port) end)
+  return list.map(names, function(name)
+    return { address = addresses.join(site.address, site.port), name = name, site = site,
+      owner = ("port %d for %s"):format(site.port, name), subjects = { "port:" .. site.port },
+      is_guess = name:find("^www%.") ~= nil and not is_exact[name] }
+  end)
 end
 
 --- Why a client rejects a certificate, even if it trusts the private issuers.
@@ -99,15 +126,20 @@ function trust.verify(report, clients, read, host)
   for number, line in (result and result.stdout or ""):gmatch("(%d+) ([^\n]*\n)") do
     texts[tonumber(number)] = texts[tonumber(number)] .. line
   end
+  local problems, of_site = {}, {}
   for index, client in ipairs(chosen) do
     local text = texts[index]
     local reasons, has_unknown_issuer = reasons_in(client, text)
     local issuer = text:match("issuer= ?([^\n]*)") or "unknown"
-    if reasons[1] then
-      report:problem { host = host, stage = "resource", cause = "certificate", harms = true, subjects = client.subjects,
+    local key = tostring(client.site or client) .. table.concat(reasons, "\n")
+    if of_site[key] then
+      of_site[key].text = of_site[key].text .. ", " .. client.name
+    elseif reasons[1] then
+      of_site[key] = { host = host, stage = "resource", cause = "certificate", harms = true, subjects = client.subjects,
         text = "clients reject the certificate of " .. client.owner, evidence = reasons,
         next = { sh = { "openssl", "s_client", "-connect", client.address, "-servername", client.name,
           "-verify_hostname", client.name } } }
+      problems[#problems + 1] = of_site[key]
     elseif text:find("^hang") or text:find("^unknown option") then
       report:not_seen(("whether clients accept the certificate of %s (%s)"):format(client.owner,
         text:find("^hang") and "timeout" or "needs OpenSSL 1.1"), host, false)
@@ -117,6 +149,7 @@ function trust.verify(report, clients, read, host)
         issuer), host)
     end
   end
+  for _, problem in ipairs(problems) do report:problem(problem) end
 end
 
 return trust

@@ -133,7 +133,7 @@ local function add_sites(server, http, block, sockets)
       port = port or 80
       local key = ("%s %d"):format(address, port)
       local site = { address = address, port = port, name = name, routes = routes, may_close = closes[1] ~= nil,
-        has_exact_name = name ~= nil and list.contains(names, name),
+        names = names,
         certificate = inherited(block, "ssl_certificate"), is_catch_all = not name and rejects(block),
         error_log = log and log:find("^/") and log or "/var/log/nginx/error.log" }
       local socket = sockets[key] or { sites = {} }

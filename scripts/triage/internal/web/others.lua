@@ -38,6 +38,7 @@ function others.apache(server, lines)
     elseif keyword == "</location" then location = nil
     elseif keyword == "servername" or keyword == "serveralias" then
       table.insert(current.names, (value:gsub("^%w+://", "")))
+      current.names[#current.names + 1] = words[3]
     elseif keyword == "sslengine" then current.tls = value:lower() == "on"
     elseif keyword == "sslcertificatefile" then current.certificate = value
     elseif keyword == "errorlog" then
@@ -58,7 +59,7 @@ function others.apache(server, lines)
         if route.upstreams[1] == "" then route.upstreams = {} end
       end
       table.insert(server.sites, { address = one.address or address, port = port, name = addresses.name(one.names),
-        has_exact_name = list.contains(one.names, addresses.name(one.names) or ""),
+        names = one.names,
         routes = one.routes, tls = one.tls or words[3] == "https" or port == 443 and not own[1],
         certificate = one.certificate, error_log = one.error_log or main.error_log })
     end

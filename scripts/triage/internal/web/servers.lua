@@ -17,7 +17,7 @@ local others, script = require "triage.internal.web.others", require "triage.int
 ---@field port integer
 ---@field name string?
 ---@field host_header string?  HAProxy compares it as text, so a port in it matters
----@field has_exact_name boolean?  true: `name` does not stand for a wildcard
+---@field names string[]?  all names as they are configured, also wildcards
 ---@field name_hint string?  for a site without a name: one that its upstream accepts
 ---@field routes triage.WebRoute[]
 ---@field tls boolean?

@@ -126,6 +126,17 @@ t.test("a failed request shows the rare errors of its upstream and of the contai
     "^dk1 requests fail, .*the queue is full")
 end)
 
+t.test("each name of a site is verified against its certificate", function()
+  site.sh("node2", "cd /etc/nginx/tls; openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 90"
+    .. " -subj /CN=a.test -addext subjectAltName=DNS:a.test,DNS:b.test -keyout a.key -out a.crt")
+  nginx([[server { listen 443 ssl; server_name a.test www.a.test b.test *.c.test D.test old.test node2 10.94.0.22;
+    ssl_certificate tls/a.crt; ssl_certificate_key tls/a.key; }]])
+  local result = site.triage({ "node2", "--only", "tls" }, { settings = 'web = { ignore = { "*//old.test/" } }' })
+  nginx("")
+  t.equal(site.lines(result.findings), { "node2 clients reject the certificate of port 443 for www.a.test, d.test"
+    .. " | it is for other names: a.test, b.test" })
+end)
+
 t.test("HAProxy's TCP ports get no request, and deliberate states are notes", function()
   haproxy([[
 frontend routed
