@@ -54,7 +54,16 @@ local function pattern_of(text)
   return (text:gsub("pid %d+", "#"))
 end
 
---- One line for each text, with its hosts.
+--- Several things that need root, as one text.
+---@param texts string[]
+---@return string
+local function without_root(texts)
+  return table.concat(list.map(texts, function(text)
+    return (text:gsub(" %(needs root%)$", ""):gsub("%(needs root, or the group (%S+)%)$", "(or join the group %1)"))
+  end), "; ")
+end
+
+--- One line for each text, with its hosts. All that needs root on the same hosts shares a line.
 ---@param lines string[]
 ---@param title string
 ---@param remarks triage.Remark[]
@@ -65,10 +74,21 @@ local function append_remarks(lines, title, remarks)
     if not names[key] then texts[#texts + 1], names[key] = remark.text, {} end
     add_once(names[key], remark.host)
   end
+  local rows, by_key = {}, {}
   for _, text in ipairs(texts) do
     local hosts = names[pattern_of(text)]
-    local where = #hosts > MAX_NAMES_LISTED and count(#hosts, "host") or table.concat(hosts, ", ")
-    append(lines, "", "  ", ("%s on %s: %s"):format(title, where, text))
+    local needs_root = title == "not seen" and (text:find("%(needs root[^)]*%)$") or text:find("socket needs root$"))
+    local key = needs_root and table.concat(hosts, ",") or #rows
+    if not by_key[key] then
+      by_key[key] = { hosts = hosts, texts = {} }
+      rows[#rows + 1] = by_key[key]
+    end
+    table.insert(by_key[key].texts, text)
+  end
+  for _, row in ipairs(rows) do
+    local where = #row.hosts > MAX_NAMES_LISTED and count(#row.hosts, "host") or table.concat(row.hosts, ", ")
+    local rest = row.texts[2] and " without root: " .. without_root(row.texts) or ": " .. row.texts[1]
+    append(lines, "", "  ", ("%s on %s%s"):format(title, where, rest))
   end
 end
 
@@ -157,12 +177,19 @@ end
 ---@param gaps triage.Gap[]
 ---@return string
 local function gaps_line(gaps)
-  local remedies, areas = {}, { [""] = {} }
+  local remedies, areas, remedies_of = {}, { [""] = {} }, {}
+  for _, gap in ipairs(gaps) do
+    local area = gap.check:match("^[^.]*")
+    remedies_of[area] = remedies_of[area] or {}
+    add_once(remedies_of[area], gap.remedy or "")
+  end
   for _, gap in ipairs(gaps) do
     local remedy = gap.remedy or ""
     if remedy ~= "" then add_once(remedies, remedy) end
     areas[remedy] = areas[remedy] or {}
-    add_once(areas[remedy], gap.hosts[1] and gap.check:match("^[^.]*") or gap.check)
+    local area = gap.check:match("^[^.]*")
+    local has_one_remedy = not remedies_of[area][2]
+    add_once(areas[remedy], gap.hosts[1] and has_one_remedy and area or gap.check)
   end
   remedies[#remedies + 1] = areas[""][1] and ""
   return "not fully checked: " .. table.concat(list.map(remedies, function(remedy)

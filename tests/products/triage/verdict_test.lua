@@ -264,3 +264,18 @@ t.test("the last lines of a log name what it needs", function()
     t.equal(problem.needs, { need or nil })
   end
 end)
+
+t.test("all that needs root shares a line, and the last line names no area twice", function()
+  local result = verdict.of(SITE, {}, list.map({ { "host.oom", "the kernel log (needs root)" },
+    { "host.mounts", "a mount" }, { "logs.host", "the journal (needs root, or the group adm)" } }, function(case)
+    local report = reports.new(case[1], "web1")
+    report:not_seen(case[2])
+    return report
+  end), {})
+  result.seconds = 0
+  t.equal(layout.text(result), [[
+not seen on web1 without root: the kernel log; the journal (or join the group adm)
+not seen on web1: a mount
+incomplete, with 0 problems; 0 checks on 3 hosts passed (0.0 s)
+not fully checked: host.oom, logs (add --sudo); host.mounts]])
+end)
