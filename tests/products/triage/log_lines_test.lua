@@ -122,3 +122,32 @@ t.test("secrets are masked", function()
   require("triage.lib.last_lines").add(crashed, { "cannot connect as app:123456@db:3306" })
   t.equal(crashed.needs, { "address:db:3306" })
 end)
+
+t.test("the evidence of a failed DNS lookup is masked", function()
+  local outputs = { "2026-03-01T10:00:00+0000 web1 app[7]: Could not resolve host: db for mysql://app:hunter2@db/a\n",
+    "1 192.0.2.53\n" }
+  local host = { survey = { has = { systemd = true } },
+    read = function() return { exit_code = 0, stdout = table.remove(outputs, 1) } end }
+  local report = require("triage.lib.report").new("services.dns", "web1")
+  require "triage.checks.services.dns"(host, report)
+  t.equal(report.findings[1].evidence, { "app[7]: Could not resolve host: db for mysql://app:***@db/a" })
+end)
+
+t.test("a scanner's line in Apache's log is not the evidence for a failed request", function()
+  local server = { title = "Apache", sites = {}, ports = {}, closed = {} }
+  require("triage.internal.web.others").apache(server, { { "listen", "127.0.0.1:80" } })
+  local function evidence_of(...)
+    local output = "answer 1 28 0 \nfile /var/log/apache2/error.log\n"
+    for _, text in ipairs { ... } do
+      output = output .. "log [Sun Mar 01 10:00:00.1 2026] [core:error] [pid 3] [client 192.0.2.1:4] " .. text .. "\n"
+    end
+    local host = { reachable = true, processes = { apache2 = 1 }, listeners = {}, vars = {},
+      once = function() return { server } end, read = function() return { stdout = output } end }
+    local report = require("triage.lib.report").new("web.requests", "web1")
+    require "triage.internal.web.sites"(host, report, { hosts = {} })
+    return report.findings[1].evidence
+  end
+  local denied, reason = "AH01630: client denied by server configuration: /a", "AH01075: Error dispatching request"
+  t.equal(evidence_of(denied), {})
+  t.equal(evidence_of(reason, denied), { reason })
+end)
