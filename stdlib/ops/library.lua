@@ -65,6 +65,29 @@ handle.method { "is_planned",
 print(require("ark.library"):is_planned "myadm")]],
   run = function(_, word) return native.internal("plan/saved_changes").has_word(word) end }
 
+handle.method { "command",
+  params = { { "setting", "string", 'a setting with an argv or a statement: "commands.start"' },
+    { "values", "any?", "placeholder in capitals -> its text, or a list of arguments" } },
+  returns = "any", returns_doc = "a copy with the placeholders replaced", raises = { "script.library" },
+  doc = "Get a command from the library's settings. Call it in the step or undo that sends the command: `plan"
+    .. " --details` then names the setting",
+  example = [[
+print(unpack(require("tianqing.library"):command("commands.unit_stop", { UNIT = "kubelet" })))]],
+  run = function(library, setting, values)
+    return native.internal("library/commands").filled(library, setting, values or {})
+  end }
+
+handle.method { "shell_command",
+  params = { { "setting", "string", "a setting with an argv" },
+    { "variables", "any?", 'placeholder in capitals -> a variable of the script, such as "$1"' } },
+  returns = "string", returns_doc = "the command, quoted for a shell", raises = { "script.library" },
+  doc = "Like `command`, for a line of a shell script",
+  example = [[
+print(require("tianqing.library"):shell_command("commands.unit_start", { UNIT = "$1" }))]],
+  run = function(library, setting, variables)
+    return native.internal("library/commands").shell_line(library, setting, variables or {})
+  end }
+
 handle.method { "hook",
   params = { { "name", "string", "one of its `hooks`" } },
   returns = "any", returns_doc = "the function of site.lua; nil: it has none", raises = { "script.library" },

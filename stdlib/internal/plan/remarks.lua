@@ -83,6 +83,7 @@ end
 ---@param entry table
 function remarks.add(model, entry)
   local path, said = entry.path or "", entry.text or ""
+  if entry.kind == "note" and text.starts(said, "uses settings.") then return end
   local groups, name = model:locate(path)
   local function add(mark, label, more)
     -- These lines are not below the name of a host.
