@@ -88,6 +88,8 @@ module.record("DumpOptions", "What to dump", {
     default = true },
   { "check_values", "boolean", "false: do not search for values that mysqldump changes. The search reads the tables "
     .. "with FLOAT, JSON or legacy character sets a second time", default = true },
+  { "arguments", "string[]", 'further options of mysqldump, each as "--NAME" or "--NAME=VALUE". They follow the usual '
+    .. "ones, and so override them. `losses` does not list what they leave out" },
   { "ca", "string", "file with trusted certificates, on the `via` host; default is that of the connection" },
   { "client_folder", "string", "the folder with mysql and mysqldump, searched before PATH" },
   { "local_file", "boolean", "true: the file is on this machine. A `via` host has a temporary copy in /var/tmp" },
@@ -108,6 +110,28 @@ module.record("DumpResult", "A complete dump", {
 module.error("mysql.dump", "mysqldump failed, and no file was left behind",
   "fix the cause that mysqldump reports in the message", "ClientFailure")
 
+--- The options of mysqldump that `arguments` must not have, by the advice.
+local RESERVED = {
+  ["set it in mysql.connect"] = " password password1 password2 password3 user host port socket protocol login-path"
+    .. " defaults-file defaults-extra-file no-defaults ",
+  ["the dump is always SQL in `path`"] = " result-file tab dir xml ",
+  ["the check of the dump needs its comments"] = " compact skip-comments ",
+}
+
+---@param db table
+---@param argument string
+local function check_argument(db, argument)
+  local name = argument:match("^%-%-(%a[%w_-]*)$") or argument:match("^%-%-(%a[%w_-]*)=")
+  if not name then fail(db, "usage.argument", 'write each of `arguments` as "--NAME" or "--NAME=VALUE"') end
+  -- mysqldump accepts the beginning of a name.
+  local start = " " .. name:gsub("_", "-"):gsub("^loose%-", "")
+  for advice, names in pairs(RESERVED) do
+    if names:find(start, 1, true) then
+      fail(db, "usage.argument", ("remove --%s from `arguments`: %s"):format(name, advice))
+    end
+  end
+end
+
 ---@param db table
 ---@param options table
 ---@return string[] arguments
@@ -117,6 +141,10 @@ local function dump_arguments(db, options)
     "--single-transaction", "--quick", "--routines", "--events", "--triggers", "--hex-blob", "--no-tablespaces",
     "--default-character-set=utf8mb4", "--max-allowed-packet=1G",
   }
+  for _, argument in ipairs(options.arguments or {}) do
+    check_argument(db, argument)
+    arguments[#arguments + 1] = argument
+  end
   local database, databases = database_of(db), options.databases
   if options.all_databases then
     if #databases + #options.tables > 0 then
