@@ -1,6 +1,7 @@
 -- opshost run hotdb.licence_request --inventory FILE --package FILE --folder FOLDER: collects the machine fingerprints
 -- for which the vendor issues licences of version 2.5.6 and later. The installed nodes are not touched.
 local java = require "hotdb.lib.java"
+local library = require "hotdb.library"
 local node_upgrade = require "hotdb.lib.node_upgrade"
 local package_file = require "hotdb.lib.package_file"
 local preflight = require "hotdb.lib.preflight"
@@ -22,7 +23,7 @@ mkdir "$package.d"
 tar --no-same-owner -xf "$package" -C "$package.d"
 cd "$package.d/$2/utils"
 rm -f fingerprint-*
-"$3" -jar hotdb_license.jar -f >&2
+%s >&2
 set -- fingerprint-*
 [ $# = 1 ] && [ -s "$1" ] || { echo "hotdb_license.jar did not write one fingerprint file" >&2; exit 1; }
 cat "$1"]]
@@ -38,7 +39,8 @@ local function collect(ctx, machine, package, folder)
       package_file.require_same(package)
       machine:make_work_folder()
       machine.ssh:put(package.path, copy)
-      local result = machine:run({ "sh", "-euc", FINGERPRINT, "sh", copy, package.folder, site.java_8.JAVA_BIN },
+      local script = FINGERPRINT:format(library:shell_command("commands.fingerprint", { JAVA = "$3" }))
+      local result = machine:run({ "sh", "-euc", script, "sh", copy, package.folder, site.java_8.JAVA_BIN },
         { timeout = "10m" })
       this_machine.write_file(folder .. "/fingerprint-" .. machine.name, result.stdout, { parents = true })
     end,

@@ -54,6 +54,46 @@ site.programs = {
     ports = { listener = { "conf/config.properties", "port" } }, start = "node_stop", stop = "node_stop",
   },
 }
+
+-- The vendor's commands, for runs and rollbacks. SCRIPT is the file name of the program's `control`. A start or stop
+-- runs in that script's folder, as the program's user, and a start gets the variables and limits of the old process.
+-- A command that begins with systemctl, service or sudo runs as root and gets none of them, so it must set the user:
+-- node_start = { "systemctl", "start", "hotdb-server" }, node_stop = { "systemctl", "stop", "hotdb-server" }.
+-- @type commands.dump_options.# string
+site.commands = {
+  -- Handbook 2.2.1.
+  node_stop = { "sh", "SCRIPT", "stop" },
+  -- Handbook 2.2.5.
+  node_start = { "sh", "SCRIPT", "start" },
+  -- Handbook 1.1.
+  platform_stop = { "sh", "SCRIPT", "stop" },
+  -- Handbook 1.5.
+  platform_start = { "sh", "SCRIPT", "start" },
+  -- Handbook 3.
+  backup_program_stop = { "sh", "SCRIPT", "stop" },
+  -- Handbook 3. "-h HOST -p PORT" of the platform is appended, unless the command runs as root.
+  backup_program_start = { "sh", "SCRIPT", "start" },
+  -- Handbook 4.
+  listener_stop = { "sh", "SCRIPT", "stop" },
+  -- Handbook 4.
+  listener_start = { "sh", "SCRIPT", "start" },
+  -- Handbook 1.1 and 2.2.2: further options of mysqldump, such as "--skip-extended-insert". Options that would spoil
+  -- the restore are refused.
+  dump_options = {},
+  -- Handbook 2.1.2, in the folder utils of the new package. JAVA is `java_8.JAVA_BIN`.
+  fingerprint = { "JAVA", "-jar", "hotdb_license.jar", "-f" },
+  -- Handbook 2.4.2, on the manager port.
+  reload = "reload @@config",
+  -- Not in the handbook: opens the service port if keepalived has not done so in the switch of 2.4.5.
+  online = "online",
+  -- Not in the handbook: the queries on the manager port. A replacement must return the same columns.
+  show = {
+    version = "show @@version", server = "show @@server", cluster = "show @@cluster", usbkey = "show @@usbkey",
+    session = "show @@session", datasource = "show @@datasource", database = "show @@database",
+    config_master_status = "show @@config_master_status",
+  },
+}
+
 -- Entries of a node's old folder that are copied into the new one, with their links.
 site.ndb_sql = "ndbsql*"
 -- Files of the site that an upgrade copies into the new folder, with their owner and mode; links stay links. Paths are

@@ -1,4 +1,5 @@
 -- The variables and limits that a program has from the login that started it. sudo gives a start none of them.
+local commands = require "hotdb.internal.commands"
 local output = require "hotdb.lib.output"
 local secret = require "ops.secret"
 local secrets = require "hotdb.lib.secrets"
@@ -102,8 +103,9 @@ end
 --- Reads the environment of a running program.
 ---@param program any
 ---@param process {pid: integer, user: string}
----@return hotdb.Environment? environment nil: the process has ended
+---@return hotdb.Environment? environment nil: the process has ended, or a service manager sets its environment
 function M.read(program, process)
+  if commands.is_managed(program.kind, "start") then return nil end
   local old = read_process(program, process.pid)
   if not old then return nil end
   local text = program.machine.ssh:read({ "sh", "-c", OF_NEW_SHELL }, { as_user = process.user }).stdout

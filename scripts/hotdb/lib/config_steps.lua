@@ -1,5 +1,7 @@
 -- Steps that upgrade a config database: back it up, run the vendor's SQL, wait for the other server.
+local commands = require "hotdb.internal.commands"
 local config_db = require "hotdb.lib.config_db"
+local library = require "hotdb.library"
 local machine = require "local"
 local mysql = require "mysql"
 local ops = require "ops"
@@ -168,6 +170,13 @@ function M.while_level(ctx, target, body)
   end, body)
 end
 
+-- A resume does not validate the settings, which may have been edited.
+local function dump_options()
+  local problem, arguments = commands.dump_problem(), library:command "commands.dump_options"
+  if problem then error(problem, 0) end
+  return sql_attempts.client_options(arguments[1] and { arguments = arguments })
+end
+
 --- Dumps the database to a file on the program's host. Returns {path, step, tables, fingerprint}: the file, the step
 --- whose value is {result = DumpResult}, and what the database has in it now.
 function M.back_up(ctx, target, program, from)
@@ -185,7 +194,7 @@ function M.back_up(ctx, target, program, from)
     run = function()
       program.machine:make_work_folder()
       -- A plan would end at the bare result, whose type it does not know.
-      return { result = mysql.dump(target.db.servers[target.name], path, sql_attempts.client_options()) }
+      return { result = mysql.dump(target.db.servers[target.name], path, dump_options()) }
     end,
     timeout = "1h",
     undo = function() end,
@@ -216,8 +225,7 @@ function M.restore(target, dump, is_whole)
   -- An undo that is resumed comes by here again, when the database is restored already.
   if not target.db.program.machine:exists(M.copy_of(dump)) then
     -- A half-done upgrade may have left what cannot be dumped, and the old state matters more.
-    local _, failure = ops.try(function() mysql.dump(server, M.copy_of(dump), sql_attempts.client_options()) end,
-      { "mysql.dump" })
+    local _, failure = ops.try(function() mysql.dump(server, M.copy_of(dump), dump_options()) end, { "mysql.dump" })
     if failure and is_whole then error(failure, 0) end
   end
   mysql.restore(server, dump.path,

@@ -1,5 +1,6 @@
 -- The manager port of a compute node: a MySQL server that knows only the vendor's commands. Each function returns plain
 -- records, with numbers as numbers.
+local library = require "hotdb.library"
 local mysql = require "mysql"
 local ops = require "ops"
 local output = require "hotdb.lib.output"
@@ -59,9 +60,10 @@ end
 
 -- The rows with names of columns in lower case, because versions write them differently.
 local function rows_of(self, statement)
+  local query = site.commands.show[statement:match("@@(.*)")]
   -- A node that was restarted has closed the connection of the last question.
-  local rows, failure = ops.try(function() return self.db:query(statement) end, { "mysql.lost" })
-  if failure then rows = self.db:query(statement) end
+  local rows, failure = ops.try(function() return self.db:query(query) end, { "mysql.lost" })
+  if failure then rows = self.db:query(query) end
   local list = {}
   for i, row in ipairs(rows) do
     check_format(self, statement, row)
@@ -167,11 +169,13 @@ end
 
 --- Has the node check its configuration and load it again; refused with the reason if it is wrong. Call it in a step.
 function Manager:reload_config()
-  self.db:execute("reload @@config", nil, { timeout = site.times.reload, repeatable = true })
+  self.db:execute(library:command "commands.reload", nil, { timeout = site.times.reload, repeatable = true })
 end
 
 --- Opens the service port of this node and closes that of its partner. Send it only to the node whose host has the
 --- virtual address: for others the service would be lost. Call it in a step.
-function Manager:online() self.db:execute("online", nil, { timeout = site.times.storage, repeatable = true }) end
+function Manager:online()
+  self.db:execute(library:command "commands.online", nil, { timeout = site.times.storage, repeatable = true })
+end
 
 return M

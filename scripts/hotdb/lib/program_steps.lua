@@ -1,8 +1,11 @@
 -- Steps that start and stop a program. The vendor's scripts are never sent twice: process, ports and version tell
 -- whether they have worked. A rollback starts again what was stopped, and stops what was started.
+local commands = require "hotdb.internal.commands"
 local environment = require "hotdb.internal.environment"
+local library = require "hotdb.library"
 local ops = require "ops"
 local program = require "hotdb.lib.program"
+local service = require "ops.service"
 local site = require "hotdb.site"
 local start_failure = require "hotdb.internal.start_failure"
 
@@ -14,15 +17,32 @@ M.WAITING = { open = { "manager" }, closed = { "service" } }
 --- The ports of a compute node whose service port opens only after further steps.
 M.STARTED = { open = { "manager" } }
 
---- Calls the start script of a program with an action: "start" or "stop". Call it in a step. A start gets the variables
---- and limits of `one.environment`. `options`:
+-- A site's own procedure may have further programs and actions.
+local function command_of(one, action, script)
+  local name = one.kind .. "_" .. action
+  return site.commands[name] and library:command("commands." .. name, { SCRIPT = script }) or { "sh", script, action }
+end
+
+local function control_as_root(one, action, options)
+  local folder, script = one:path(one.about.control):match("^(.*)/([^/]+)$")
+  -- After a crash loop of the new version, systemd would refuse to start the old one.
+  for _, unit in ipairs(action == "start" and commands.units(site.commands[one.kind .. "_start"]) or {}) do
+    service.reset_start_limit(one.machine.ssh, unit, { as_user = one.machine.root })
+  end
+  one.last_control = one.machine:run(commands.without_sudo(command_of(one, action, script)), { cwd = folder,
+    timeout = site.times[one.about[action]], repeatable = options.repeatable == true, accept = options.accept })
+end
+
+--- Sends a program's command of `site.commands` for an action: "start" or "stop". Call it in a step. A start gets the
+--- variables and limits of `one.environment`, unless a service manager makes it. `options`:
 ---   user         who runs it; default is the owner of the program's files
 ---   repeatable   true if the caller sees from the processes whether it is still needed
 ---   plain        true: without `one.environment`
 function M.control(one, action, arguments, options)
   options = options or {}
+  if commands.is_managed(one.kind, action) then return control_as_root(one, action, options) end
   local folder, script = one:path(one.about.control):match("^(.*)/([^/]+)$")
-  local command = { "sh", script, action }
+  local command = command_of(one, action, script)
   for _, argument in ipairs(arguments or {}) do command[#command + 1] = argument end
   local line, variables = environment.apply(action == "start" and not options.plain and one.environment or nil, command)
   one.last_control = one.machine.ssh:run(line, { as_user = options.user or site.owner.user, cwd = folder,
@@ -117,7 +137,12 @@ local function try_environment(ctx, one, goal)
 end
 
 local function stop_now(one, ports)
-  if #one:processes() > 0 then stop(one, { repeatable = true }) end
+  if #one:processes() > 0 then
+    stop(one, { repeatable = true })
+  elseif commands.is_managed(one.kind, "stop") then
+    -- The service manager may be about to restart a crashed program. Some call it an error that nothing runs.
+    control_as_root(one, "stop", { repeatable = true, accept = "any" })
+  end
   ops.wait_until(function() return M.is_stopped(one, ports) end,
     { timeout = site.times[one.about.stop], what = ("the end of the %s on %s"):format(one.title, one.name) })
 end

@@ -1,6 +1,7 @@
 -- opshost run hotdb.upgrade.backup_program --inventory FILE --package FILE: upgrades the backup programs on all storage
 -- hosts, one after the other.
 local backup_tasks = require "hotdb.lib.backup_tasks"
+local commands = require "hotdb.internal.commands"
 local connections = require "hotdb.lib.connections"
 local folder_swap = require "hotdb.lib.folder_swap"
 local health = require "hotdb.internal.health"
@@ -39,7 +40,8 @@ local function choose_platform(ctx, program, platform)
     local process = program:processes()[1]
     return process and platform_in(process.command) or platform
   end)
-  if shown(now) == shown(platform) then return now, now end
+  -- A service manager starts the new version with the same arguments.
+  if shown(now) == shown(platform) or commands.is_managed(program.kind, "start") then return now, now end
   local answer = ctx:choose("platform for " .. program.name, {
     text = ("The backup program on %s is connected to the platform at %s; by the inventory and the platform's own "
       .. "configuration that is %s. Which one is right?"):format(program.name, shown(now), shown(platform)),
