@@ -30,6 +30,45 @@ site.cdn_folder = "/qaxdata/s/services/data/darwin-cdn-data"
 site.stop_scripts = "/qaxdata/s/services/data/install_end/system-svc-tools"
 site.kubelet_config = "/var/lib/kubelet/config.yaml"
 
+-- The vendor's commands, for runs and rollbacks. They run as root. Words in capitals are placeholders.
+site.commands = {
+  -- Guide 3, in tq_saas of the running version. Plans run it too, so it must change nothing.
+  platform_check = { "./darwin-client", "install", "--data.source=local", "--execute.type=k8s",
+    "--template.file=TEMPLATE", "--actions=paas_check" },
+  -- Guide 4.2: a shell script in `plan_client` of the new package, and its arguments. OLD and NEW are the folders of
+  -- the versions. PASSWORD travels on standard input, and is not in the script's command line.
+  install = { "update.sh", "-s", "OLD", "-n", "NEW", "-t", "TEMPLATE", "-u", "USER", "-P", "PASSWORD", "-p", "PORT",
+    "-d", "BACKUP" },
+  -- Guide 6.1. ETCDCTL is the setting `etcdctl`.
+  etcd_get = { "ETCDCTL", "get", "KEY" },
+  -- Guide 6.1.
+  etcd_put = { "ETCDCTL", "put", "KEY", "VALUE" },
+  -- Reverts guide 6.1.
+  etcd_delete = { "ETCDCTL", "del", "KEY" },
+  -- Guide 7.1.
+  remove_container = { "docker", "rm", "-f", "CONTAINER" },
+  -- Guide 7.1.
+  restart_docker = { "systemctl", "restart", "docker" },
+  -- Guide 7.2, in `plan_client` of the new package. It must write template.yaml.
+  decrypt_template = { "./darwin-client", "decrypt", "--file=template.yaml.enc" },
+  -- Guide 7.2, in `plan_client` of the new package. TEMPLATE is the old one.
+  convert_template = { "./plan_client", "update", "template", "--src=TEMPLATE", "--new=template.yaml",
+    "--pass_install_registry" },
+  -- Guide 7.2.
+  load_images = { "docker", "load", "-i", "FILE" },
+  -- Guide 7.2, in tq_saas of the new package.
+  add_port = { "sh", "fixsvc.sh" },
+  -- Guide 7.2, in tq_saas of the new package.
+  install_access_point = { "./darwin-client", "install", "--data.source=local", "--execute.type=k8s",
+    "--template.file=TEMPLATE" },
+  -- Guide 8.5, in `stop_scripts`.
+  stop_all = { "bash", "all_stop.sh" },
+  -- Guide 8.5. The step then waits for the unit.
+  unit_stop = { "systemctl", "stop", "--no-block", "--", "UNIT" },
+  -- Guide 8.5.
+  unit_start = { "systemctl", "start", "--", "UNIT" },
+}
+
 -- What an upgrade adds to the data disk of each application server, and how full the disk may be then. Above that the
 -- kubelet deletes the images that the installer has loaded. On the first one the package comes on top: its file, and
 -- what is unpacked from it. tianqing.check counts with this size of the file, tianqing.upgrade with its own.

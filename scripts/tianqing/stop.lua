@@ -6,6 +6,7 @@
 local acceptance = require "tianqing.lib.acceptance"
 local assumptions = require "tianqing.lib.assumptions"
 local bm_steps = require "tianqing.lib.bm_steps"
+local commands = require "tianqing.internal.commands"
 local health = require "tianqing.internal.health"
 local installed = require "tianqing.lib.installed"
 local levels = require "tianqing.lib.levels"
@@ -15,8 +16,6 @@ local site_access = require "tianqing.lib.site_access"
 local unit_steps = require "tianqing.lib.unit_steps"
 local versions = require "tianqing.lib.versions"
 local param = procedure.param
-
-local SCRIPT = "all_stop.sh"
 
 -- What ran ------------------------------------------------------------------------------------------------------------
 
@@ -86,7 +85,9 @@ end
 
 -- Why the product's scripts cannot stop this site, or nil.
 local function script_problem(world)
-  local path = site.stop_scripts .. "/" .. SCRIPT
+  local script, is_file = commands.stop_script()
+  local path = site.stop_scripts
+  if is_file then path = script:find("^/") and script or path .. "/" .. script end
   for i, has_it in ipairs(site_access.ask_all(world.all, function(machine) return machine:exists(path) end)) do
     if not has_it then return ("%s has no %s"):format(world.all[i].name, path) end
   end
@@ -125,7 +126,7 @@ local function stop_level(ctx, world, level, before, way)
   ctx:group(level.name, function()
     site_access.each(ctx, world[level.of], function(machine)
       local units = before.machines[machine.name][level.of]
-      if way == "scripts" then return unit_steps.stop_by_script(ctx, machine, SCRIPT, units) end
+      if way == "scripts" then return unit_steps.stop_by_script(ctx, machine, commands.stop_script(), units) end
       for _, unit in ipairs(units) do unit_steps.stop(ctx, machine, unit, units) end
     end)
   end)

@@ -4,6 +4,7 @@
 -- of its work.
 local checks = require "tianqing.lib.checks"
 local cluster_checks = require "tianqing.lib.cluster_checks"
+local commands = require "tianqing.internal.commands"
 local data = require "data"
 local health = require "tianqing.internal.health"
 local installer = require "tianqing.lib.installer"
@@ -209,7 +210,7 @@ local function run(ctx, p)
   later_package.check_name(ctx, package.name)
   local found = checks.run(ctx, world, { current = route.current, backup = backup,
     package_size = package.size, before = earlier.workloads, old_folder = p.old_folder })
-  package_steps.read_checksum(ctx, world, versions.target, package, "update.sh")
+  package_steps.read_checksum(ctx, world, versions.target, package, commands.installer())
   local machines = health.read_machines(ctx, world)
   local check_was_left_out = ctx:fact("the check was left out", function()
     return installer.check_is_left_out(world, versions.target)

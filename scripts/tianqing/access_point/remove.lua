@@ -3,6 +3,7 @@
 -- deployed anew.
 local data = require "data"
 local inventory = require "ops.inventory"
+local library = require "tianqing.library"
 local machine = require "tianqing.lib.machine"
 local procedure = require "ops.procedure"
 local site = require "tianqing.site"
@@ -91,7 +92,9 @@ local function delete_container(ctx, one, name)
       local there = one:read({ "docker", "ps", "-aq", "--filter", ("name=^/%s$"):format(name) }).stdout ~= ""
       return not there, there and "it is there" or "it is gone"
     end,
-    run = function() one:run({ "docker", "rm", "-f", name }, { repeatable = true }) end,
+    run = function()
+      one:run(library:command("commands.remove_container", { CONTAINER = name }), { repeatable = true })
+    end,
   })
 end
 
@@ -109,7 +112,7 @@ local function restart_docker(ctx, one)
     end,
     run = function()
       one:reset_start_limit("docker")
-      one:run({ "systemctl", "restart", "docker" }, { repeatable = true })
+      one:run(library:command "commands.restart_docker", { repeatable = true })
     end,
   })
 end

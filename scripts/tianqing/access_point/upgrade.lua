@@ -5,6 +5,7 @@ local assumptions = require "tianqing.lib.assumptions"
 local cluster_checks = require "tianqing.lib.cluster_checks"
 local health = require "tianqing.internal.health"
 local images = require "tianqing.lib.access_point.images"
+local library = require "tianqing.library"
 local package_steps = require "tianqing.lib.package_steps"
 local paths = require "tianqing.lib.paths"
 local procedure = require "ops.procedure"
@@ -76,7 +77,7 @@ local function add_port(ctx, world, new, path, md5)
   end)
   ctx:step("add the port to proxy-pp", {
     done = function() return has_port(world) end,
-    run = function() world.first:run({ "sh", "fixsvc.sh" }, { cwd = paths.of(new).saas }) end,
+    run = function() world.first:run(library:command "commands.add_port", { cwd = paths.of(new).saas }) end,
   })
 end
 
@@ -103,8 +104,8 @@ local function install(ctx, world, new, path, before)
     impact = "the clients of this access point have no service during the installation",
     irreversible = "the installation of the new services",
     run = function()
-      world.first:run({ "./darwin-client", "install", "--data.source=local", "--execute.type=k8s",
-        "--template.file=" .. path }, { cwd = paths.of(new).saas, timeout = site.times.install, max_output = "64KiB" })
+      world.first:run(library:command("commands.install_access_point", { TEMPLATE = path }),
+        { cwd = paths.of(new).saas, timeout = site.times.install, max_output = "64KiB" })
     end,
     timeout = site.times.install,
   })

@@ -1,18 +1,15 @@
 -- Settings of the product in its etcd, read and written by the product's own client on the first application server.
 -- Only keys of the product are touched: the same etcd may hold the cluster.
+local library = require "tianqing.library"
 local site = require "tianqing.site"
 
 local M = {}
 
-local function command(key, ...)
+local function command(setting, key, value)
   if key:sub(1, #site.etcd_prefix) ~= site.etcd_prefix then
     error(("the key %q does not begin with %s, so it may belong to the cluster"):format(key, site.etcd_prefix), 0)
   end
-  local words = {}
-  for _, list in ipairs { site.etcdctl, { ... } } do
-    for _, word in ipairs(list) do words[#words + 1] = word end
-  end
-  return words
+  return library:command("commands." .. setting, { ETCDCTL = site.etcdctl, KEY = key, VALUE = value })
 end
 
 local OPTIONS = { env = { ETCDCTL_API = "3" }, timeout = "30s" }
@@ -36,11 +33,11 @@ function M.value_in(text, key)
 end
 
 --- The value of a key; nil: there is none.
-function M.get(machine, key) return M.value_in(machine:read(command(key, "get", key), options()).stdout, key) end
+function M.get(machine, key) return M.value_in(machine:read(command("etcd_get", key), options()).stdout, key) end
 
 --- Sets a key, or deletes it if the value is nil. Call it in a step.
 function M.set(machine, key, value)
-  local words = value and command(key, "put", key, value) or command(key, "del", key)
+  local words = value and command("etcd_put", key, value) or command("etcd_delete", key)
   machine:run(words, options { repeatable = true })
 end
 

@@ -1,6 +1,7 @@
 -- The vendor's script that upgrades a site. It runs for about an hour, cannot go on where it was cut off, and must not
 -- run twice. So it runs as a command that the server keeps: if the connection or this program ends, a resume takes its
 -- end.
+local library = require "tianqing.library"
 local ops = require "ops"
 local paths = require "tianqing.lib.paths"
 local site = require "tianqing.site"
@@ -11,15 +12,17 @@ local M = {}
 -- The script takes the password as an argument. A shell that reads it from its stdin and then becomes the script keeps
 -- it out of the process list, and $0 is the script all the same. The script is written for a login of root: sudo may
 -- leave folders out of PATH, and -e would end the script at the first command that fails without harm.
--- Arguments: OLD NEW TEMPLATE USER PORT BACKUP BEGUN.
+-- Arguments: OLD NEW TEMPLATE USER PORT BACKUP BEGUN. %s: the arguments in `commands.install`.
 local INSTALL = [[
 IFS= read -r password || [ -n "$password" ] || { echo 'there is no password' >&2; exit 1; }
-cd "${0%/*}"
+cd "${0%%/*}"
 : >"$7"
-set -- -s "$1" -n "$2" -t "$3" -u "$4" -P "$password" -p "$5" -d "$6"
+set -- %s
 PATH=$PATH:/usr/local/sbin:/usr/local/bin
 set +e
 . "$0"]]
+local VARIABLES = { OLD = "$1", NEW = "$2", TEMPLATE = "$3", USER = "$4", PORT = "$5", BACKUP = "$6",
+  PASSWORD = "$password" }
 
 -- The programs with the password among their words, which comes from stdin.
 local SHOWING = [[
@@ -113,7 +116,8 @@ end
 
 local function install(world, about)
   local new = paths.of(about.to)
-  return world.first:run({ "sh", "-ec", INSTALL, new.update, about.old_folder, new.folder, about.template, about.user,
+  local script = INSTALL:format(library:shell_command("commands.install", VARIABLES):match("^%S* ?(.*)"))
+  return world.first:run({ "sh", "-ec", script, new.update, about.old_folder, new.folder, about.template, about.user,
     ("%d"):format(about.port), about.backup or "false", new.begun }, {
     -- Tracked or not at all: it must not depend on the connection.
     stdin = about.password(), max_output = "64KiB", timeout = "7d", tracked = true,

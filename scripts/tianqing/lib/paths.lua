@@ -1,4 +1,5 @@
 -- Where the files of a version are on the first application server.
+local commands = require "tianqing.internal.commands"
 local site = require "tianqing.site"
 
 local M = {}
@@ -16,7 +17,7 @@ function M.of(version) return M.in_folder(site.packages .. "/" .. version) end
 function M.in_folder(folder)
   return {
     folder = folder, plan_client = folder .. "/" .. site.plan_client, update = folder .. "/" .. site.plan_client
-      .. "/update.sh", saas = folder .. "/tq_saas", log = folder .. "/tq_saas/install_saas.log",
+      .. "/" .. commands.installer(), saas = folder .. "/tq_saas", log = folder .. "/tq_saas/install_saas.log",
     begun = folder .. "/.opshost-installer-begun",
   }
 end

@@ -1,5 +1,6 @@
 -- The installer's own check of the platform below the services: what it says, and whether the upgrade may go on.
 local acceptance = require "tianqing.lib.acceptance"
+local library = require "tianqing.library"
 local paths = require "tianqing.lib.paths"
 local site = require "tianqing.site"
 
@@ -33,8 +34,7 @@ end
 
 --- Runs the check of the package in `old_folder`, and returns {exit_code, output}.
 function M.run(machine, old_folder, template)
-  local result = machine:read({ "./darwin-client", "install", "--data.source=local", "--execute.type=k8s",
-    "--template.file=" .. template, "--actions=paas_check" },
+  local result = machine:read(library:command("commands.platform_check", { TEMPLATE = template }),
     { cwd = paths.in_folder(old_folder).saas, accept = "any", timeout = site.times.platform_check })
   return { exit_code = result.exit_code, output = result.stdout .. result.stderr }
 end

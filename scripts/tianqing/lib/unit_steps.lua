@@ -1,5 +1,7 @@
 -- Steps that stop and start the systemd units of a machine. Each asks systemd first, so a resume may take them up
 -- anywhere.
+local commands = require "tianqing.internal.commands"
+local library = require "tianqing.library"
 local site = require "tianqing.site"
 
 local M = {}
@@ -82,7 +84,7 @@ function M.stop(ctx, machine, unit, units)
     done = function() return is_stopped(machine, unit) end,
     run = function()
       be_patient(machine, units)
-      machine:run({ "systemctl", "stop", "--no-block", "--", unit }, { repeatable = true })
+      machine:run(library:command("commands.unit_stop", { UNIT = unit }), { repeatable = true })
     end,
     timeout = site.times.stop,
   })
@@ -97,16 +99,18 @@ function M.stop_by_script(ctx, machine, script, units)
     impact = OUTAGE,
     run = function()
       be_patient(machine, units)
-      machine:run({ "bash", script }, { cwd = site.stop_scripts, repeatable = true, timeout = site.times.stop_script })
+      -- A site's own procedure may name another script.
+      local command = script == commands.stop_script() and library:command "commands.stop_all" or { "bash", script }
+      machine:run(command, { cwd = site.stop_scripts, repeatable = true, timeout = site.times.stop_script })
     end,
     verify = function() return M.are_stopped(machine, units) end,
     timeout = site.times.stop,
   })
 end
 
--- Arguments: a unit, and its file with settings or "".
+-- Arguments: a unit, and its file with settings or "". %s: the command that starts the unit.
 local START = [[
-systemctl start -- "$1"
+%s
 if [ -e "$2" ]; then
   rm "$2"
   systemctl daemon-reload
@@ -124,7 +128,8 @@ function M.start(ctx, machine, unit, before)
     end,
     run = function()
       machine:reset_start_limit(unit)
-      machine:run({ "sh", "-euc", START, "sh", unit, settings_of(unit) or "" },
+      local script = START:format(library:shell_command("commands.unit_start", { UNIT = "$1" }))
+      machine:run({ "sh", "-euc", script, "sh", unit, settings_of(unit) or "" },
         { repeatable = true, timeout = site.times.start })
     end,
     timeout = site.times.start,

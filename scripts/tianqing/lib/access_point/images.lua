@@ -1,5 +1,6 @@
 -- Loads the images of an access point on each of its machines, from the file beside the new services.
 local data = require "data"
+local library = require "tianqing.library"
 local machine = require "local"
 local paths = require "tianqing.lib.paths"
 local site = require "tianqing.site"
@@ -38,7 +39,7 @@ local function load(world, one, path)
     one.ssh:mkdir(path:match("^(.*)/"), { parents = true, as_user = one.root })
     one.ssh:put(copy, path, { as_user = one.root })
   end
-  one:run({ "docker", "load", "-i", path }, { repeatable = true, timeout = site.times.unpack })
+  one:run(library:command("commands.load_images", { FILE = path }), { repeatable = true, timeout = site.times.unpack })
 end
 
 --- Loads them. `new`: the version that they are of.

@@ -1,6 +1,7 @@
 -- The template of an access point's new version: made from the vendor's encrypted one and that of the last
 -- installation, and corrected where the vendor's guide says so.
 local data = require "data"
+local library = require "tianqing.library"
 local ops = require "ops"
 local paths = require "tianqing.lib.paths"
 local site = require "tianqing.site"
@@ -111,8 +112,7 @@ local function result_of(world, folder)
 end
 
 local function convert(world, folder, old, current)
-  local command = { "./plan_client", "update", "template", "--src=" .. old:match("[^/]*$"), "--new=template.yaml",
-    "--pass_install_registry" }
+  local command = library:command("commands.convert_template", { TEMPLATE = old:match("[^/]*$") })
   local function call() world.first:run(command, { cwd = folder, repeatable = true }) end
   local _, failure = ops.try(call, { "ssh.exit" })
   if not failure then return end
@@ -146,7 +146,7 @@ function M.make(ctx, world, new, current)
         return there, there and "it is decrypted" or "it is encrypted"
       end,
       run = function()
-        world.first:run({ "sh", "-euc", "umask 077; ./darwin-client decrypt --file=template.yaml.enc" },
+        world.first:run({ "sh", "-euc", "umask 077; " .. library:shell_command "commands.decrypt_template" },
           { cwd = where.plan_client, repeatable = true })
       end,
     })
