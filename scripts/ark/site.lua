@@ -128,26 +128,43 @@ site.zookeeper_ports = {}
 -- Lua pattern for the names of networks whose containers have addresses of their own.
 site.vlan = "^vlan%d+$"
 
--- Commands that run in a container.
+-- Commands of maintenance, which recovery and deployment use too. They run in a container, unless noted.
+-- @type commands.container_start.# string
+-- @type commands.container_stop.# string
 -- @type commands.after_start.* string[]
 site.commands = {
+  -- On the host, such as { "docker", "stop", "-t", "GRACE", "CONTAINER" }, with GRACE in seconds. Empty: Docker's API.
+  -- The `docker restart` of recovery guide 1.12 is this stop, and then `container_start`. Both must be repeatable.
+  container_stop = {},
+  -- On the host, such as { "docker", "start", "CONTAINER" }. Empty: Docker's API, which an installation always uses.
+  container_start = {},
+  -- Deployment guide 7.2, on the host. MODULE is `network_module`.
+  load_module = { "modprobe", "MODULE" },
+  -- Recovery guide 4.2.
   database_role = { "dbs" },
+  -- Maintenance guide 3.4.
   database_client = { "my", "3306" },
-  -- Running these again must lead to the same state.
+  -- Maintenance guide 3.4. It must be repeatable.
   database_start = { "myadm", "start" },
+  -- Maintenance guide 2.3.2. It must be repeatable.
   database_stop = { "myadm", "stop" },
   -- Exit code 1 without output means that no server runs.
   database_processes = { "pgrep", "-x", "mysqld|mariadbd" },
+  -- Maintenance guide 3.4, recovery guide 4.1.3.
   replicate = "START SLAVE",
+  -- Recovery guide 4.1.3.
+  stop_replication = "STOP SLAVE",
+  -- Maintenance guide 3.4, recovery guide 4.2.
   open_for_writing = "SET GLOBAL read_only = 0",
   -- Command that starts the server, if a container of this component runs but its probe fails. Containers of other
-  -- components are restarted.
+  -- components are restarted. Recovery guide 4.3.2.
   after_start = {
     ["adha-console"] = { "bash", "/u01/TMHA2-SRV/script/check_con_alive.sh" },
   },
-  -- The gateway's address is appended.
+  -- Deployment guide 7.2. The gateway's address is appended.
   ping = { "ping", "-c", "1", "-W", "2" },
   routes = { "cat", "/proc/net/route" },
+  -- Recovery guide 1.2.
   brokers = { "sh", "/home/admin/rmq/bin/mqadmin", "clusterList" },
   -- An address and a port are appended. Exit code 0: the port is open; 125 and more: the check failed.
   connect = { "timeout", "3", "bash", "-c", "exec 3<>/dev/tcp/$0/$1" },

@@ -93,6 +93,25 @@ site.tasks = "tasks"
 -- The vendor's installer, below the same folder.
 site.installer = "bin/setup.sh"
 
+-- Commands on the hosts. Words in capitals are placeholders. See also `base_containers`, `network_command` and
+-- `network_test`, and `commands` of ark.site.
+site.commands = {
+  -- Guide 3.2.
+  set_kernel_parameter = { "sysctl", "-w", "KEY=VALUE" },
+  -- Guide 3.2.
+  stop_firewall = { "systemctl", "stop", "UNIT" },
+  -- Guide 3.2.
+  disable_firewall = { "systemctl", "disable", "UNIT" },
+  -- Guide 3.2.
+  selinux_permissive = { "setenforce", "0" },
+  -- Guide 6: what the operator is asked to run. INSTALLER is the setting `installer`.
+  install = { "sh", "INSTALLER" },
+  -- Guide 6, in opshost's own installation.
+  pull_image = { "docker", "pull", "IMAGE" },
+  -- Guide 6, in opshost's own installation.
+  load_image = { "docker", "load", "-i", "FILE" },
+}
+
 -- Services that set the clock, the first that a host has: their unit and the file that names their servers.
 site.time_services = {
   { unit = "chronyd", file = "/etc/chrony.conf" },

@@ -1,5 +1,6 @@
 -- What the setting `container_types` declares about a container: its probe, and how its server starts and stops.
 local answers = require "ark.lib.answers"
+local library = require "ark.library"
 local ops = require "ops"
 local site = require "ark.site"
 
@@ -46,7 +47,9 @@ end
 ---@return string[]?
 function M.start_command(container)
   local declared = M.of(container).start
-  return declared and answers.probe_words(declared) or site.commands.after_start[container.component]
+  local component = container.component
+  if declared then return answers.probe_words(library:command(("container_types.%s.start"):format(component))) end
+  return site.commands.after_start[component] and library:command("commands.after_start." .. component)
 end
 
 --- Runs the type's stop command, inside a step. Returns the timeout for Docker's stop.
@@ -61,7 +64,8 @@ function M.prepare_stop(ctx, machine, container, grace, is_broken)
   grace = declared.grace or grace
   if not (declared.stop and machine:runs(container.name)) then return grace end
   local _, failure = ops.try(function()
-    machine:container(container.name):run(answers.probe_words(declared.stop), { timeout = grace, repeatable = true })
+    local command = library:command(("container_types.%s.stop"):format(container.component))
+    machine:container(container.name):run(answers.probe_words(command), { timeout = grace, repeatable = true })
   end, { "docker.exit", "docker.timeout", "docker.not_running" })
   -- The server may be the container's main process, whose end kills the command.
   if not failure or failure.code == "docker.not_running"

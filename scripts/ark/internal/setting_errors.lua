@@ -52,6 +52,12 @@ function M.errors(section)
   if section ~= "ark" then return {} end
   local errors = part_order.problems("stop_order")
   for _, problem in ipairs(part_order.problems("start_order")) do errors[#errors + 1] = problem end
+  for _, name in ipairs { "container_start", "container_stop" } do
+    local line = table.concat(site.commands[name], " ")
+    if line ~= "" and not line:find("%f[%w_]CONTAINER%f[^%w_]") then
+      errors[#errors + 1] = ('the setting "commands.%s" lacks CONTAINER; write that in place of the name'):format(name)
+    end
+  end
   for _, component in ipairs(ops.table.keys(site.container_types)) do
     local declared = site.container_types[component]
     for _, field in ipairs(ops.table.keys(declared)) do

@@ -1,5 +1,6 @@
 -- Steps for a container: stop it, start it, prevent it from starting with Docker. `machine` comes from ark.lib.machine,
 -- `container` from a snapshot.
+local container_control = require "ark.internal.container_control"
 local container_types = require "ark.internal.container_types"
 local health = require "ark.lib.health"
 local patience = require "ark.lib.patience"
@@ -19,7 +20,7 @@ function M.stop(ctx, machine, container, grace, verify)
       return not runs and state ~= "restarting" and state ~= "paused", state
     end,
     run = function()
-      machine:container(container.name):stop({ grace = container_types.prepare_stop(ctx, machine, container, grace) })
+      container_control.stop(machine, container.name, container_types.prepare_stop(ctx, machine, container, grace))
     end,
     verify = verify,
   })
@@ -81,19 +82,25 @@ function M.start(ctx, machine, container, title)
       return runs, state
     end,
     run = function()
-      local handle = planned_containers.handle(machine, container.name)
-      if state == "paused" then handle:unpause() else handle:start() end
+      if state ~= "paused" then return container_control.start(machine, container.name) end
+      planned_containers.handle(machine, container.name):unpause()
     end,
   })
 end
 
 local function start_again(ctx, machine, container, grace)
-  -- In a plan the container is not started yet.
-  if not machine:runs(container.name) then return end
+  if not machine:runs(container.name) then
+    -- In a plan the container is not started yet. A run may have been interrupted between the site's stop and start.
+    if container_control.has_commands() and not ctx.planning then container_control.start(machine, container.name) end
+    return
+  end
   local handle = machine:container(container.name)
   local command = container_types.start_command(container)
   if command then
     handle:run(command, { repeatable = true })
+  elseif container_control.has_commands() then
+    container_control.stop(machine, container.name, container_types.prepare_stop(ctx, machine, container, grace, true))
+    container_control.start(machine, container.name)
   else
     handle:restart({ grace = container_types.prepare_stop(ctx, machine, container, grace, true) })
   end

@@ -2,6 +2,7 @@
 local answers = require "ark.lib.answers"
 local container_steps = require "ark.lib.container_steps"
 local guards = require "ark.lib.guards"
+local library = require "ark.library"
 local network_steps = require "ark.lib.network_steps"
 local ops = require "ops"
 local pair_evidence = require "ark.lib.pair_evidence"
@@ -84,7 +85,7 @@ local function stop_both(ctx, world, name, impact)
       return not runs, seen
     end,
     run = function()
-      world.machine:container(name):run(site.commands.database_stop,
+      world.machine:container(name):run(library:command "commands.database_stop",
         { timeout = site.times.database_stop, repeatable = true })
     end,
     timeout = site.times.database_stop,
@@ -131,7 +132,7 @@ function M.start_server(ctx, world, of)
     -- After an interrupted start the server may still be starting: then wait instead of starting it again.
     run = function()
       if M.server_runs(world.machine, name) then return end
-      world.machine:container(name):run(site.commands.database_start,
+      world.machine:container(name):run(library:command "commands.database_start",
         { timeout = site.times.database_start, repeatable = true })
     end,
     timeout = site.times.database_start,
@@ -176,7 +177,7 @@ function M.replicate(ctx, world, of, nobody)
     -- A server may start its replication by itself; then just wait until it has caught up.
     run = function()
       if M.threads(M.look_here(world, of)) then return end
-      M.run_sql(world, name, site.commands.replicate)
+      M.run_sql(world, name, library:command "commands.replicate")
     end,
     timeout = site.times.database_start,
   })
@@ -260,7 +261,7 @@ function M.open_for_writing(ctx, world, of, partner_dead, levelled)
         local side = M.look_here(world, of)
         return side.role == "RW", side.role or side.error
       end,
-      run = function() M.run_sql(world, name, site.commands.open_for_writing) end,
+      run = function() M.run_sql(world, name, library:command "commands.open_for_writing") end,
     })
   end)
 end

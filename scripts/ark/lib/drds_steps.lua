@@ -1,6 +1,7 @@
 -- Steps for DRDS nodes. Only the console of the DRDS-Manager can remove a node from its instance and add it again. The
 -- operator does that, or a function of the site. These steps check the node's container and ports.
 local addresses = require "ark.lib.addresses"
+local container_control = require "ark.internal.container_control"
 local container_steps = require "ark.lib.container_steps"
 local drained_nodes = require "ark.internal.drained_nodes"
 local drds_ports = require "ark.lib.drds_ports"
@@ -175,7 +176,7 @@ local function start_node(ctx, world, node)
       local runs, state = world.machine:runs(node.container)
       return runs or state == "gone", state
     end,
-    run = function() planned_containers.handle(world.machine, node.container):start() end,
+    run = function() container_control.start(world.machine, node.container) end,
   })
 end
 

@@ -2,6 +2,7 @@
 -- container with an address of its own is the test. Containers started before the network exists would get no address.
 local answers = require "ark.lib.answers"
 local container_steps = require "ark.lib.container_steps"
+local library = require "ark.library"
 local site = require "ark.site"
 
 local M = {}
@@ -15,7 +16,8 @@ function M.load_module(ctx, machine, needed)
   return ctx:step("load " .. site.network_module, {
     done = function() return machine:has_module(site.network_module), "/sys/module/" .. site.network_module end,
     run = function()
-      machine.ssh:run({ "modprobe", site.network_module }, { as_user = site.docker.as_user, repeatable = true })
+      machine.ssh:run(library:command("commands.load_module", { MODULE = site.network_module }),
+        { as_user = site.docker.as_user, repeatable = true })
     end,
   }).changed
 end

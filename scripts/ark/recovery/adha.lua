@@ -1,6 +1,7 @@
 -- opshost run ark.recovery.adha --inventory FILE --target HOST: recovers the console of ADHA, which switches business
 -- databases over.
 local component = require "ark.lib.recovery.component"
+local library = require "ark.library"
 local revival = require "ark.lib.recovery.revival"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
@@ -19,7 +20,7 @@ return component.define {
         return result.exit_code == 0, result.exit_code == 0 and "process " .. result.stdout:match("%d+") or "no process"
       end,
       run = function()
-        world.machine:container(container.name):run(site.commands.after_start[container.component],
+        world.machine:container(container.name):run(library:command("commands.after_start." .. container.component),
           { repeatable = true })
       end,
     })

@@ -1,6 +1,7 @@
 -- opshost run ark.recovery.arms --inventory FILE --target HOST: recovers the containers of ARMS. With --fault hardware
 -- it shows which of them overloads the host: the guide has no repair for that.
 local component = require "ark.lib.recovery.component"
+local library = require "ark.library"
 local overload = require "ark.lib.recovery.overload"
 local revival = require "ark.lib.recovery.revival"
 local settings = require "ark.recovery.settings"
@@ -37,7 +38,7 @@ local function end_console(ctx, world, container, console, state)
         return now.is == "well", now.seen
       end,
       run = function()
-        world.machine:container(container.name):run(with(settings.commands.console_stop, console),
+        world.machine:container(container.name):run(with(library:command "recovery.commands.console_stop", console),
           { repeatable = true })
       end,
       timeout = site.times.grace,
@@ -57,7 +58,7 @@ local function restart_console(ctx, world, container, console, state)
     host = world.machine.name, subject = container.name,
     done = function() return runs(world, container, console) end,
     run = function()
-      world.machine:container(container.name):run(with(settings.commands.console_start, console),
+      world.machine:container(container.name):run(with(library:command "recovery.commands.console_start", console),
         { repeatable = true })
     end,
   })

@@ -4,6 +4,7 @@ local assumptions = require "ark.lib.assumptions"
 local closing = require "ark.internal.closing"
 local component = require "ark.lib.recovery.component"
 local instances = require "ark.lib.recovery.instances"
+local library = require "ark.library"
 local maintenance = require "ark.lib.recovery.maintenance"
 local pair_evidence = require "ark.lib.pair_evidence"
 local pair_recovery = require "ark.lib.recovery.pair"
@@ -185,7 +186,7 @@ local function start_server(ctx, world, own, server)
       -- One that is starting does not answer for minutes.
       local process = instances.for_port(settings.commands.instance_process, own.port)
       if world.machine.ssh:read(process, options).exit_code == 0 then return end
-      world.machine.ssh:run(instances.for_port(settings.commands.instance_start, own.port),
+      world.machine.ssh:run(instances.for_port(library:command "recovery.commands.instance_start", own.port),
         { as_user = site.docker.as_user, timeout = site.times.database_start, repeatable = true })
     end,
     timeout = site.times.database_start,

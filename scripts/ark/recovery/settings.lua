@@ -78,24 +78,31 @@ settings.attempts = 3
 -- @type secret_columns.# string
 settings.secret_columns = {}
 
--- Commands. Those for business databases run on their host, the others in a container. PORT is replaced.
+-- Commands. Those for business databases run on their host, the others in a container. PORT is replaced. The start
+-- and stop of containers and control databases are in `commands` of ark.site.
 settings.commands = {
-  -- Prints {"count": N, "doms": [...]}.
+  -- Guide 2.4, on the host: fetches the image of a container that is recreated.
+  pull_image = { "docker", "pull", "IMAGE" },
+  -- Guide 3.8. Prints {"count": N, "doms": [...]}.
   domains = { "curl", "-sS", "--max-time", "5", "http://127.0.0.1/vipserver/api/allDomNames" },
-  -- Prints what a ZooKeeper server answers to "srvr". The last word is replaced by the port of its ensemble.
+  -- Guide 4.3.1. Prints what a ZooKeeper server answers to "srvr". The last word is replaced by the port of its ensemble.
   zookeeper_state = { "timeout", "5", "bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/$0 && printf srvr >&3 && cat <&3",
     tostring(site.zookeeper_port) },
-  -- Exit code 0: the monitor of ADHA runs.
+  -- Guide 4.3.2. Exit code 0: the monitor of ADHA runs.
   adha_monitor = { "pgrep", "-f", "zkmcon -c" },
-  -- The name of a console is appended.
+  -- Guide 1.4. The name of a console is appended.
   console_process = { "sh", "-c", "pgrep -f \"taobao-tomcat-7.*[.]$0\"" },
+  -- Guide 1.4, likewise.
   console_stop = { "sh", "-c", "pkill -TERM -f \"taobao-tomcat-7.*[.]$0\"" },
+  -- Guide 1.4, likewise.
   console_start = { "sh", "-c", "exec bash /home/admin/taobao-tomcat-7.*.$0/bin/startup.sh" },
-  -- The number of days is appended.
+  -- Guide 3.4. The number of days is appended.
   metrics = { "tsar", "-n" },
+  -- Guide 4.1.3.
   instance_start = { "myadm", "-P", "PORT", "-d", "startup" },
   -- Exit code 1 without output means that no server runs. The brackets keep it from finding itself.
   instance_process = { "pgrep", "-f", "[/]u01/myPORT/" },
+  -- Guide 4.1.3.
   instance_log = { "tail", "-n", "20", "/u01/myPORT/log/alert.log" },
 }
 

@@ -3,6 +3,7 @@
 local answers = require "ark.lib.answers"
 local base_scripts = require "ark.lib.deployment.base_scripts"
 local boot_steps = require "ark.lib.deployment.boot_steps"
+local library = require "ark.library"
 local maker = require "ark.lib.deployment.container_maker"
 local network_steps = require "ark.lib.network_steps"
 local settings = require "ark.deployment.site"
@@ -36,21 +37,27 @@ end
 
 -- Network -------------------------------------------------------------------------------------------------------------
 
-local function make_network(ctx, world, machine)
-  local name = world.network.name
+local function network_command(world, machine)
   local command = {}
-  for word in settings.network_command:gmatch("%S+") do
+  for word in library:command("deployment.network_command"):gmatch("%S+") do
     command[#command + 1] = base_scripts.filled(word, {
-      NETWORK = name, SUBNET = world.network.subnet, GATEWAY = world.network.gateway,
+      NETWORK = world.network.name, SUBNET = world.network.subnet, GATEWAY = world.network.gateway,
       VLAN = tostring(world.network.vlan), INTERFACE = world.interfaces[machine.name],
     })
   end
+  return command
+end
+
+local function make_network(ctx, world, machine)
+  local name = world.network.name
   ctx:step("make the network " .. name, {
     done = function()
       if not machine:docker_runs() then return false, "Docker is stopped" end
       return machine.engine:find_network(name) ~= nil, name
     end,
-    run = function() machine.ssh:run(command, { as_user = site.docker.as_user, repeatable = true }) end,
+    run = function()
+      machine.ssh:run(network_command(world, machine), { as_user = site.docker.as_user, repeatable = true })
+    end,
   })
 end
 

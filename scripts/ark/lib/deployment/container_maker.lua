@@ -1,5 +1,6 @@
 -- Steps that make containers from their run scripts, which are those of `ark.lib.deployment.task`.
 local existing = require "ark.lib.deployment.existing"
+local library = require "ark.library"
 local run_scripts = require "ark.lib.run_scripts"
 local settings = require "ark.deployment.site"
 local site = require "ark.site"
@@ -32,8 +33,8 @@ function M.fetch_images(ctx, machine, scripts)
     end,
     run = function()
       for _, image in ipairs(missing) do
-        machine.ssh:run({ "docker", "pull", image }, { as_user = site.docker.as_user, repeatable = true,
-          timeout = settings.times.image })
+        machine.ssh:run(library:command("deployment.commands.pull_image", { IMAGE = image }),
+          { as_user = site.docker.as_user, repeatable = true, timeout = settings.times.image })
       end
     end,
     timeout = settings.times.image,
@@ -46,8 +47,8 @@ function M.load_image(ctx, machine, script, file)
   ctx:step("load the image " .. script.spec.image, {
     done = function() return has_image(machine, script.spec.image), file end,
     run = function()
-      machine.ssh:run({ "docker", "load", "-i", file }, { as_user = site.docker.as_user, repeatable = true,
-        timeout = settings.times.image })
+      machine.ssh:run(library:command("deployment.commands.load_image", { FILE = file }),
+        { as_user = site.docker.as_user, repeatable = true, timeout = settings.times.image })
     end,
     timeout = settings.times.image,
   })

@@ -2,6 +2,7 @@
 -- SELinux is switched off, a person decides.
 local data = require "data"
 local findings = require "ark.lib.deployment.findings"
+local library = require "ark.library"
 local site = require "ark.deployment.site"
 local ssh = require "ssh"
 local sysctl = require "ark.lib.deployment.sysctl"
@@ -20,7 +21,9 @@ local function with(host, options)
   return options
 end
 
-local function run(host, command) host.ssh:run(command, with(host, { repeatable = true })) end
+local function run(host, setting, values)
+  host.ssh:run(library:command("deployment.commands." .. setting, values), with(host, { repeatable = true }))
+end
 
 -- Writes a file if its text changes. The drop-in is always written in the same way, since a plan cannot know whether an
 -- earlier step will have made it.
@@ -35,7 +38,7 @@ end
 local function set_parameter(ctx, host, seen, key)
   if not sysctl.is_set(seen, key) then
     ctx:step("set " .. key, {
-      run = function() run(host, { "sysctl", "-w", ("%s=%d"):format(key, sysctl.wanted[key].value) }) end,
+      run = function() run(host, "set_kernel_parameter", { KEY = key, VALUE = tostring(sysctl.wanted[key].value) }) end,
       repeatable = true,
     })
   end
@@ -59,11 +62,11 @@ end
 
 local function stop_firewalls(ctx, host, seen)
   for _, unit in ipairs(seen.firewalls.running) do
-    ctx:step("stop " .. unit, { run = function() run(host, { "systemctl", "stop", unit }) end, repeatable = true })
+    ctx:step("stop " .. unit, { run = function() run(host, "stop_firewall", { UNIT = unit }) end, repeatable = true })
   end
   for _, unit in ipairs(seen.firewalls.enabled) do
     ctx:step("disable " .. unit, {
-      run = function() run(host, { "systemctl", "disable", unit }) end, repeatable = true,
+      run = function() run(host, "disable_firewall", { UNIT = unit }) end, repeatable = true,
     })
   end
 end
@@ -72,7 +75,7 @@ local SELINUX = "/etc/selinux/config"
 
 local function switch_selinux_off(ctx, host, seen)
   if seen.selinux == "enforcing" then
-    ctx:step("SELinux is permissive", { run = function() run(host, { "setenforce", "0" }) end, repeatable = true })
+    ctx:step("SELinux is permissive", { run = function() run(host, "selinux_permissive") end, repeatable = true })
   end
   if seen.selinux_config == "disabled" then return end
   ctx:step("SELinux is disabled at boot", {

@@ -1,5 +1,6 @@
 -- The control databases of a new site: pairs whose sides replicate from each other, one of them writable.
 local database_steps = require "ark.lib.database_steps"
+local library = require "ark.library"
 local pairs_of_databases = require "ark.lib.pairs"
 local secret = require "ops.secret"
 local settings = require "ark.deployment.site"
@@ -101,7 +102,7 @@ local function join(ctx, world, pair)
       local password = world.client.ssh:read({ "openssl", "rand", "-hex", "16" }).stdout:gsub("%s+$", "")
       for i, side in ipairs(pair.sides) do
         local statements = JOIN:format(account, password, pair.sides[3 - i].address, account, password)
-        world.of[side.host]:container(side.container):run(site.commands.database_client,
+        world.of[side.host]:container(side.container):run(library:command "commands.database_client",
           { stdin = secret.hide(statements), repeatable = true })
       end
     end,

@@ -2,6 +2,7 @@
 local acceptance = require "ark.lib.deployment.acceptance"
 local container_steps = require "ark.lib.container_steps"
 local customer_database = require "ark.lib.deployment.customer_database"
+local library = require "ark.library"
 local maker = require "ark.lib.deployment.container_maker"
 local metadata_steps = require "ark.lib.deployment.metadata_steps"
 local network_check = require "ark.lib.deployment.network_check"
@@ -60,7 +61,9 @@ local function await_probe(ctx, machine, script)
     host = machine.name, subject = script.name,
     done = function() return container_steps.is_well(machine, script) end,
     run = function()
-      if command then machine:container(script.name):run(command, { repeatable = true }) end
+      if not command then return end
+      machine:container(script.name):run(library:command("commands.after_start." .. script.component),
+        { repeatable = true })
     end,
     timeout = site.times.start,
   })

@@ -2,6 +2,7 @@
 -- and switch ports.
 local base_scripts = require "ark.lib.deployment.base_scripts"
 local ipv4 = require "ark.lib.deployment.ipv4"
+local library = require "ark.library"
 local network_steps = require "ark.lib.network_steps"
 local ops = require "ops"
 local settings = require "ark.deployment.site"
@@ -45,12 +46,15 @@ end
 local NO_ANSWER = 1
 
 local function ping(ctx, world, machine, address)
-  local network, command = world.network, {}
+  local network = world.network
   local words = { NETWORK = network.name, GATEWAY = network.gateway, ADDRESS = address,
     IMAGE = first_image(world.base) }
-  for word in settings.network_test:gmatch("%S+") do command[#command + 1] = base_scripts.filled(word, words) end
   ctx:step("ping " .. network.gateway, {
     run = function()
+      local command = {}
+      for word in library:command("deployment.network_test"):gmatch("%S+") do
+        command[#command + 1] = base_scripts.filled(word, words)
+      end
       local _, failure = ops.try(function()
         machine.ssh:run(command, { as_user = site.docker.as_user, repeatable = true })
       end, { "ssh.exit" })

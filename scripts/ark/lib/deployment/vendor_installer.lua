@@ -3,6 +3,7 @@
 local acceptance = require "ark.lib.deployment.acceptance"
 local assumptions = require "ark.lib.assumptions"
 local inventory = require "ops.inventory"
+local library = require "ark.library"
 local properties_check = require "ark.lib.deployment.properties_check"
 local readiness = require "ark.lib.deployment.readiness"
 local settings = require "ark.deployment.site"
@@ -102,10 +103,11 @@ end
 ---@param number integer
 local function guide(ctx, world, number)
   local step = STEPS[number]
+  local command = table.concat(library:command("deployment.commands.install", { INSTALLER = settings.installer }), " ")
   -- No `done`: our check sees only a part of what the step does, so it must not skip the step.
   ctx:manual(("menu step %d"):format(number), {
-    text = ("On %s, as %s: in %s run `sh %s` and choose %d. %s"):format(world.client.name,
-      world.about.user or "the account of ark.properties", world.folder, settings.installer, number, step.text),
+    text = ("On %s, as %s: in %s run `%s` and choose %d. %s"):format(world.client.name,
+      world.about.user or "the account of ark.properties", world.folder, command, number, step.text),
     hook = "ark.installer." .. step.name,
     args = { host = world.client.name, folder = world.folder, number = number, task = world.task },
   })

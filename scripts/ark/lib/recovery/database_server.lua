@@ -12,6 +12,7 @@
 -- What changes something may run twice.
 local answers = require "ark.lib.answers"
 local database_steps = require "ark.lib.database_steps"
+local library = require "ark.library"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
 local survey = require "ark.lib.survey"
@@ -35,8 +36,8 @@ function M.in_container(world, side)
     query = function(sql, timeout)
       return M.rows(world.swarm:container(side.id):read(M.command(sql), { timeout = timeout }).stdout)
     end,
-    start = function() run(site.commands.replicate) end,
-    stop = function() run("STOP SLAVE") end,
+    start = function() run(library:command "commands.replicate") end,
+    stop = function() run(library:command "commands.stop_replication") end,
     set = function(name, value)
       run(("SET GLOBAL %s = %s"):format(name, tonumber(value) or "'" .. value .. "'"))
     end,

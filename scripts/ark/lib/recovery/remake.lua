@@ -3,6 +3,7 @@
 -- until the new one is well.
 local addresses = require "ark.lib.addresses"
 local container_steps = require "ark.lib.container_steps"
+local library = require "ark.library"
 local planned_containers = require "ark.lib.planned_containers"
 local run_scripts = require "ark.lib.run_scripts"
 local settings = require "ark.recovery.settings"
@@ -63,8 +64,8 @@ local function fetch_image(ctx, world, image)
     title = "pull the image " .. image .. ", if it is missing",
     done = function() return world.machine.engine:find_image(image) ~= nil, image end,
     run = function()
-      world.machine.ssh:run({ "docker", "pull", image }, { as_user = site.docker.as_user, repeatable = true,
-        timeout = settings.times.image })
+      world.machine.ssh:run(library:command("recovery.commands.pull_image", { IMAGE = image }),
+        { as_user = site.docker.as_user, repeatable = true, timeout = settings.times.image })
     end,
     timeout = settings.times.image,
   })

@@ -1,4 +1,5 @@
 -- Steps that bring a container back: it is started, or restarted if its probe fails.
+local container_control = require "ark.internal.container_control"
 local container_steps = require "ark.lib.container_steps"
 local container_types = require "ark.internal.container_types"
 local planned_containers = require "ark.lib.planned_containers"
@@ -22,11 +23,13 @@ end
 
 -- Starts the server of a container whose start does not include it.
 local function serve(ctx, world, container)
-  local command = container_types.start_command(container)
-  if not command then return end
+  if not container_types.start_command(container) then return end
   ctx:step("start the server in " .. container.name, {
     host = world.machine.name, subject = container.name,
-    run = function() planned_containers.handle(world.machine, container.name):run(command, { repeatable = true }) end,
+    run = function()
+      local command = container_types.start_command(container)
+      planned_containers.handle(world.machine, container.name):run(command, { repeatable = true })
+    end,
   })
 end
 
@@ -50,7 +53,7 @@ function M.restart(ctx, world, container, grace, needed)
       end,
       run = function()
         local timeout = container_types.prepare_stop(ctx, world.machine, container, grace, true)
-        planned_containers.handle(world.machine, container.name):stop({ grace = timeout })
+        container_control.stop(world.machine, container.name, timeout)
       end,
     })
     start(ctx, world, container)
