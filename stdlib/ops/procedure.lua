@@ -310,6 +310,8 @@ module.record("StepOptions", "A step", {
   { "may_continue", "function", "for a `run` that can leave out what it has done. Called as may_continue(failure, s)"
     .. " if an unrepeatable change has failed or is in doubt; `failure` is that change's error, or nil. If it returns"
     .. " true, `run` is called again without a question" },
+  { "handles_skip", "boolean", "with `may_continue`. true: the answer `skip` does not end an unfinished `run`, but"
+    .. " calls it with `s.skipped` set, so that it can ask how much was done by hand" },
   { "assume", "any", "its value in a plan" },
   { "title", "string", "its line on the plan page, in place of its name and its calls" },
   { "host", "string", "the name of the host that it changes, for step hooks" },

@@ -11,6 +11,7 @@ local M = {}
 
 --- Names of facts, by the file's name and the number of the attempt.
 M.SENT, M.STOP, M.WHOLE = "statements of %s, attempt %d", "stop of %s, attempt %d", "all of %s has run"
+local SKIPPED = "skip of %s before attempt %d"
 
 ---@class hotdb.SqlFile
 ---@field name string
@@ -49,7 +50,7 @@ end
 ---@param question string
 ---@param name string of the file
 ---@param statements hotdb.Statement[]
----@param count {least: integer, most: integer, why: string?}
+---@param count {least: integer, most: integer, why: string?, is_now: boolean?}
 ---@return string[]
 function M.decide(ctx, question, name, statements, count)
   if not count.why then return sql_progress.digests(statements, count.least) end
@@ -61,9 +62,9 @@ function M.decide(ctx, question, name, statements, count)
     if i > count.least then choices[#choices + 1], counts[label] = label, i - 1 end
   end
   return sql_progress.digests(statements, counts[ctx:choose(question, { choices = choices, assume = choices[1],
-    text = ("It is unknown how much of %s has run, because %s. Check the database. Which line of the file, as it was "
-      .. "then, has the first statement that has NOT taken effect? (7.2: the second statement in line 7; end: all have "
-      .. "run)"):format(name, count.why) })])
+    text = ("It is unknown how much of %s has run, because %s. Check the database. Which line of the file, as it %s, "
+      .. "has the first statement that has NOT taken effect? (7.2: the second statement in line 7; end: all have "
+      .. "run)"):format(name, count.why, count.is_now and "is now" or "was then") })])
 end
 
 ---@param text any the error output of the mysql client
@@ -140,12 +141,36 @@ function Attempts:note_stop(failure, attempt)
   return true
 end
 
+--- After `skip`, which may mean the failed statement or the whole file. The operator may have run a corrected file.
+---@param attempt integer the last one that has sent something, or 0
+---@param certain string[] the digests of what has surely run
+---@return string[]
+function Attempts:ran_by_hand(attempt, certain)
+  local file, least = self.file, 0
+  local statements = sql_progress.statements(file.whole or file.sql)
+  while least + 1 < #statements and statements[least + 1].digest == certain[least + 1] do least = least + 1 end
+  local question = ("rest of %s after attempt %d%s"):format(file.name, attempt,
+    file.revision and (" (%s)"):format(file.revision) or "")
+  self.known[question] = self.known[question] or M.decide(self.ctx, question, file.name, statements,
+    { least = least, most = #statements, is_now = true,
+      why = statements[1] and "`skip` does not say whether you have also run the statements after the failed one" })
+  return self.known[question]
+end
+
 --- The digests of the statements that have run before this attempt.
 ---@param attempt integer
 ---@return string[]
+---@return boolean? is_by_hand
 function Attempts:ran_before(attempt)
+  local is_skipped = false
   for earlier = attempt - 1, 1, -1 do
+    is_skipped = is_skipped or self:fact(SKIPPED, earlier + 1)
     local stop = self:fact(M.STOP, earlier)
+    if stop and is_skipped then
+      local sent = self:fact(M.SENT, earlier)
+      local certain = sql_progress.digests(sent.statements, M.count(self.target, sent, stop).least)
+      return self:ran_by_hand(earlier, certain), true
+    end
     if stop then
       local sent, question = self:fact(M.SENT, earlier), ("where attempt %d of %s stopped"):format(earlier,
         self.file.name)
@@ -154,6 +179,7 @@ function Attempts:ran_before(attempt)
       return self.known[question]
     end
   end
+  if is_skipped then return self:ran_by_hand(0, self.file.ran or {}), true end
   return self.file.ran or {}
 end
 
@@ -182,11 +208,13 @@ end
 
 --- The step's `run`.
 ---@param attempt integer
-function Attempts:run(attempt)
+---@param is_skipped boolean? the operator has answered `skip`
+function Attempts:run(attempt, is_skipped)
+  if is_skipped then self:fact(SKIPPED, attempt, function() return true end) end
   -- At a terminal, the operator corrects the file while the run waits.
   if self.has_tried then self.file = self.read_again(self.file) end
   self.has_tried = true
-  local file, ran = self.file, self:ran_before(attempt)
+  local file, ran, is_by_hand = self.file, self:ran_before(attempt)
   local whole = file.whole or file.sql
   local rest, problem = sql_progress.rest(file.name, whole, ran)
   if not rest then self.ctx:refuse(problem) end
@@ -196,7 +224,10 @@ function Attempts:run(attempt)
   if #ran > 0 then
     local head = { name = file.name, sql = sql_progress.head(whole, #ran) }
     local is_there, seen = sql_effects.are_there(head, self.target.db, self.target.name)
-    if not is_there then
+    if not is_there and is_by_hand then
+      self.ctx:refuse(("the database lacks changes that you have skipped. Make them by hand, and resume. After any edit"
+        .. " of %s, a resume asks for the line again"):format(file.path), seen)
+    elseif not is_there then
       self.ctx:refuse("the database lacks changes of the failed attempt, so it was restored or changed since. Roll "
         .. "this run back or abandon it, then run the upgrade again", seen)
     end

@@ -279,7 +279,8 @@ function M.apply(ctx, target, files, dump, options)
     ctx:step("run " .. file.name, {
       title = ("run the upgrade SQL %s"):format(file.name),
       irreversible = options.keep and ("the changes of %s stay in the config database"):format(file.name) or nil,
-      run = function(s) attempts:run(s.attempt) end,
+      run = function(s) attempts:run(s.attempt, s.skipped) end,
+      handles_skip = true,
       may_continue = function(failure, s) return attempts:note_stop(failure, s.attempt) end,
       verify = function(s) return attempts:verify(s.attempt) end,
       undo_title = ("restore %s from its backup, and drop the added tables"):format(target.database),

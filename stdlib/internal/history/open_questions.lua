@@ -102,6 +102,8 @@ end
 function open_questions.of(run)
   local notes, by_action = notes_of(run), {}
   local facts = { unverified = unverified_blocks(run, notes), steps = text.map(run.steps, function(step)
+    -- Only its function knows whether it has a question.
+    if step.may_continue and not step.was_done and not step.given_up then return nil end
     return step.is_in_doubt and not text.starts(step.path, "clean-up: ") and facts_of(run, step, notes)
   end) }
   for _, action in ipairs { "resume", "rollback", "cleanup" } do

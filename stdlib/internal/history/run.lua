@@ -66,6 +66,7 @@ local function describe_steps(run, described)
     step.parts[1] = prefix .. step.parts[1]
     step.has_goal, step.is_harmless = record.goal, record.harmless
     step.is_undo = prefix == "undo: "
+    step.may_continue = prefix == "" and record.may_continue
     step.undone = run.is_bound_to_rollback and undo ~= nil and (undo.state == "done" or undo.state == "already")
     step.is_open = (step.reopened or not step.finished) and not step.undone
   end

@@ -23,6 +23,7 @@ END
 
 long run load.lua
 exits 2 "the first attempt"
+same "answers in the printed commands" 0 "$(grep -c -e --answer -e --in-doubt "$TMPDIR/stderr")"
 long resume last
 exits 3 "the function returns false"
 touch allowed
@@ -35,4 +36,15 @@ long run load.lua
 long resume last --in-doubt skip
 exits 0 "the operator has finished the step"
 same "the work" first "$(cat log)"
+
+sed -i 's/run = function() machine/handles_skip = true, run = function(s)\
+  if s.skipped then command = "echo rest >>log" end\
+  machine/' load.lua
+for answer in --in-doubt=skip --in-doubt=skip-rest --answer=load@1=skip --answer=load=skip; do
+  rm log
+  long run load.lua
+  long resume last "$answer"
+  exits 0 "$answer for a step that handles it"
+  same "the work" "first rest" "$(paste -sd ' ' log)"
+done
 finish

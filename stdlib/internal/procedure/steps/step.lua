@@ -272,11 +272,18 @@ local function run_from_start(step)
   return attempt_until_done(step, 1)
 end
 
+local SKIPS = { skip = true, ["skip-rest"] = true }
+
+local function handles_skip(step, record)
+  return step.options.handles_skip and step.options.may_continue and not record.acted and not record.was_done
+end
+
 -- True if the step's `may_continue` takes over an attempt that has sent an unrepeatable change.
 local function continues_itself(step, record)
   if not step.options.may_continue or record.was_done then return false end
   -- The operator may have finished the step by hand.
-  if ({ skip = true, ["skip-rest"] = true, stop = true })[doubt.word_for(step) or ""] then return false end
+  local word = doubt.word_for(step) or ""
+  if word == "stop" or SKIPS[word] and not step.s.skipped then return false end
   if tracked.unended[step.path] then raw_error(tracked.unended[step.path].failure, 0) end
   local failure
   for _, change in ipairs(native.attempt_changes(step.path)) do
@@ -329,6 +336,11 @@ local function take_on(step, record)
   local before, cut_off = record, record.state == "begun"
   step.is_taken_on, step.has_failed = true, record.state == "failed"
   step.sent_before = step.sent_before or record.sent
+  local word = handles_skip(step, record) and not step.decided_by and doubt.word_for(step)
+  if SKIPS[word or ""] then
+    step.s.skipped = true
+    doubt.takes(step, word)
+  end
   local after_cleanup = record.was_done and native.internal("procedure/present/reopened").verdict(step, record)
   if after_cleanup == "keep" or after_cleanup == "ask" and has_goal(step) then
     return finish(step, record.finished and record.state or record.changed and "done" or "already", record.seen)
@@ -384,6 +396,7 @@ local function try_to_run(step, record)
     undo = step.options.undo and true, handlers = not step.is_of_block and frames.handler_paths() or nil,
     subjects = step.options.subjects, no_return = step.no_return, guarded = is_guarded(step) or nil,
     goal = not step.options.is_ready_step and step.options.done and true or nil,
+    may_continue = step.options.may_continue and true,
     harmless = steps.is_harmless(step.options) or native.internal("procedure/steps/cleanup").before(step.path)
       and true })
   local function work(tracker)
@@ -406,7 +419,10 @@ end
 local function repaired(step, failure)
   while repair.is_wanted(failure) do
     local answer, value = repair.ask(step, failure)
-    if answer == "skip" then return true, finish(step, "skipped", nil, value, native.person()) end
+    step.s.skipped = answer == "skip" and handles_skip(step, native.step_state(step.path)) or nil
+    if answer == "skip" and not step.s.skipped then
+      return true, finish(step, "skipped", nil, value, native.person())
+    end
     if answer == "abort" then return false, run.aborted end
     doubt.answer_next(step, "retry")
     local ok, result = try_to_run(step, native.step_state(step.path))

@@ -45,4 +45,25 @@ write '--（1）' "$good"
 resume
 exits 0 "the corrected file"
 has_rows "it is not skipped" "1 2 9"
+reset
+
+# --- skip, for the failed statement and for the whole file ------------------------------------------------------------
+
+write "$bad" "$good"
+alone
+same "offers to skip" 0 "$(grep -c -e =skip -e 'doubt skip' "$TMPDIR/stderr")"
+long resume --yes last --in-doubt skip
+exits 3 "skip asks what is left"
+resume
+exits 3 "the question stays"
+long resume --yes last --answer "run $file/rest of $file after attempt 1=5"
+exits 0 "the line after the failed statement"
+has_rows "the rest has run" "1 2 9"
+reset
+
+alone
+config_sql hotdb1 "$good INSERT INTO steps VALUES (9); INSERT INTO hotdb_schema_version VALUES (\"2.5.4\")"
+long resume --yes last --answer "run $file=skip" --answer "run $file/rest of $file after attempt 1=end"
+exits 0 "the rest was run by hand"
+has_rows "each statement once" "1 2 9"
 finish
