@@ -219,12 +219,25 @@ local function refuse_early_uses(about, texts, list)
   end
 end
 
+-- A script without its comments and empty lines. In doubt, as after a backslash or an open quote, a # is code.
+local function code_of(script)
+  local lines = { script:match("^#![^\n]*") }
+  for line in script:gmatch("[^\n]+") do
+    local code = (" " .. line):match("^(.-)%s+#")
+    local is_comment = code and not code:gsub('"[^"\'\\]*"', ""):gsub("'[^\"']*'", ""):find("[\"'\\`{]")
+    code = is_comment and code or " " .. line
+    -- Such a line ends a continued command.
+    if code:find("%S") or (lines[#lines] or ""):find("\\$") then lines[#lines + 1] = code end
+  end
+  return table.concat(lines, "\n")
+end
+
 -- A start script is a program, too: the site may have changed more than its variables. Compares it with the settings of
 -- the other script in it.
 local function other_lines(about, texts, base)
   local script, other = settings_file.read(about, texts.live), settings_file.read(about, base)
   for _, key in ipairs(script.keys) do script:write(script.entries[key], other:get(key)) end
-  if script:text() == base then return nil end
+  if code_of(script:text()) == code_of(base) then return nil end
   return {
     file = about.file, key = M.OTHER_LINES, decision = "by hand",
     live = secrets.hide(

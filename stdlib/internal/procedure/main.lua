@@ -116,9 +116,20 @@ local function may_roll_back()
   return is_allowed
 end
 
+-- True if the run only lacks an answer, and has either nothing to undo, or an operator who has just given another one.
+local function can_await_answer(failure)
+  for _, code in ipairs(native.internal("history/next_commands").codes_of(native.to_error(failure))) do
+    if code ~= "answer.needed" then return false end
+  end
+  if run.fleet then return false end
+  if run.resuming and not run.options.on_failure and (run.options.answer_words or {})[1] then return true end
+  return not next(run.undos) and native.internal("history/run").read(native.run_folder()).change_count == 0
+end
+
 local function wants_rollback(failure)
   if run.mode ~= "run" or native.is_stop(failure) or run.aborted and run.aborted.is_refusal then return false end
   local asks = run.on_failure == "ask" and native.has_terminal()
+  if run.on_failure == "rollback" and can_await_answer(failure) then return false end
   if run.awaits_reopened or run.on_failure ~= "rollback" and not asks or not may_roll_back() then return false end
   if asks then return native.internal("procedure/questions/menu").after_failure(failure) end
   local caution = not run.shard and native.internal("history/rollback_caution")(native.run_folder()) or ""

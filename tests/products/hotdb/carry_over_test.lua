@@ -283,6 +283,16 @@ test("other lines that the site changed in a start script are told", function()
     .. "+ulimit -n 65535\n")
 end)
 
+test("comments of a start script are no other lines", function()
+  local old = '#!/bin/sh\nJAVA_OPTS="-cms" # small\n#JAVA_OPTS="-g1" # large\necho "a #b" \\\n  c\n'
+  local function found(live) return (decisions("node", "bin/hotdb_server", { old = old, live = live, new = old })) end
+  t.equal(found('#!/bin/sh\n#JAVA_OPTS="-cms" # small\n\nJAVA_OPTS="-g1" # large\necho "a #b" \\\n  c\n'),
+    { JAVA_OPTS = { "live", "-g1", "changed by the site" } })
+  for from, to in pairs { ["/sh"] = "/bash", ["#b"] = "#c", echo = "#echo", ["  c"] = "# why\n  c" } do
+    t.truthy(found((old:gsub(from, to)))["other lines"], to)
+  end
+end)
+
 local LOG = "<Configuration status='%s'>\n  <Loggers>\n    <Root level='info'>\n%s    </Root>\n  </Loggers>\n"
   .. "</Configuration>\n"
 
