@@ -206,7 +206,7 @@ class Plan::Text {
              indented(change.diff, indent + "   ");
   }
   void add(const Remark& remark) {
-    if (remark.text.starts_with(kFailsNow)) {
+    if (remark.text.starts_with(kFailsNow) || remark.text.starts_with("uses settings.")) {
       const auto indent = begin(remark.path);
       text_ += indented(remark.text, indent);
       return;
