@@ -152,7 +152,7 @@ site.commands = {
   database_processes = { "pgrep", "-x", "mysqld|mariadbd" },
   -- Maintenance guide 3.4, recovery guide 4.1.3.
   replicate = "START SLAVE",
-  -- Recovery guide 4.1.3.
+  -- Recovery guide 4.1.3. These three statements are for control databases.
   stop_replication = "STOP SLAVE",
   -- Maintenance guide 3.4, recovery guide 4.2.
   open_for_writing = "SET GLOBAL read_only = 0",

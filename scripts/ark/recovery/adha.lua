@@ -4,7 +4,6 @@ local component = require "ark.lib.recovery.component"
 local library = require "ark.library"
 local revival = require "ark.lib.recovery.revival"
 local settings = require "ark.recovery.settings"
-local site = require "ark.site"
 
 return component.define {
   name = "adha",

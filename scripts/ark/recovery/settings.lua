@@ -85,7 +85,7 @@ settings.commands = {
   pull_image = { "docker", "pull", "IMAGE" },
   -- Guide 3.8. Prints {"count": N, "doms": [...]}.
   domains = { "curl", "-sS", "--max-time", "5", "http://127.0.0.1/vipserver/api/allDomNames" },
-  -- Guide 4.3.1. Prints what a ZooKeeper server answers to "srvr". The last word is replaced by the port of its ensemble.
+  -- Guide 4.3.1. Prints ZooKeeper's answer to "srvr". The last word is replaced by the port of its ensemble.
   zookeeper_state = { "timeout", "5", "bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/$0 && printf srvr >&3 && cat <&3",
     tostring(site.zookeeper_port) },
   -- Guide 4.3.2. Exit code 0: the monitor of ADHA runs.

@@ -5,7 +5,6 @@ local ipv4 = require "ark.lib.deployment.ipv4"
 local library = require "ark.library"
 local network_steps = require "ark.lib.network_steps"
 local ops = require "ops"
-local settings = require "ark.deployment.site"
 local site = require "ark.site"
 local survey = require "ark.lib.survey"
 

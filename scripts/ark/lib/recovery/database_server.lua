@@ -14,7 +14,6 @@ local answers = require "ark.lib.answers"
 local database_steps = require "ark.lib.database_steps"
 local library = require "ark.library"
 local settings = require "ark.recovery.settings"
-local site = require "ark.site"
 local survey = require "ark.lib.survey"
 
 local M = {}

@@ -51,6 +51,19 @@ test("what is dumped comes back as it was, all of it", function()
   t.equal(to:one("SELECT MAX(id) AS id FROM values_of").id, 2)
 end)
 
+test("further options of mysqldump override the usual ones", function()
+  local db, path = fresh_database("dump_from"), machine.temp() .. "/dump.sql"
+  fill(db)
+  mysql.dump(db, path, { arguments = { "--skip-triggers", "--where=id = 2", "--skip-extended-insert" } })
+  local to = fresh_database("dump_to")
+  mysql.restore(to, path)
+  t.equal({ #contents(to), #to:query("SHOW TRIGGERS") }, { 1, 0 })
+  for _, argument in ipairs { "-d", "--", "other", "--pass=x", "--result_file=x", "--compact" } do
+    local _, failure = pcall(mysql.dump, db, path, { arguments = { argument } })
+    t.equal(failure.code, "usage.argument")
+  end
+end)
+
 test("what is restored reaches the replicas, also on the server it came from", function()
   local replica = support.administrator("REPLICA")
   local db = fresh_database("dump_from")

@@ -12,6 +12,8 @@ local site = dofile("$SITE_SCRIPTS/site.lua")
 site.settings = dofile("$PWD/example3.lua").settings
 site.settings.ark.stop_order = dofile("$PWD/example2.lua").settings.ark.stop_order
 site.settings.ark.start_order = { "Docker", "base", "databases", "middleware", "DRDS", "brokers" }
+site.settings.ark.commands = { container_start = { "docker", "start", "CONTAINER" },
+  container_stop = { "docker", "stop", "-t", "GRACE", "CONTAINER" } }
 return site
 END
 export OPSHOST_SCRIPTS=$PWD/own:$OPSHOST_SCRIPTS
@@ -28,6 +30,8 @@ gateway 'mkdir -p /opt/orders/bin && cd /opt/orders/bin &&
 recover run --target order-gateway-1
 exits 0 "the recovery of a new type, whose stop command fails"
 holds "its server runs" gateway "test -e /serving"
+long show last --json
+holds "it has used the site's command" grep -qE 'docker[\", ]+start[\", ]+order-gateway-1' "$TMPDIR/stdout"
 
 usual_answers
 watch ark3 events.txt
