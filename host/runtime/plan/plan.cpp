@@ -200,13 +200,19 @@ class Plan::Text {
  public:
   void add(const Change& change) {
     const auto indent = begin(change.step);
+    if (const auto setting = settings_.extract(change.step)) text_ += indented(setting.mapped(), indent);
     text_ += indent + std::to_string(change.number) + ". " + (change.effect == Effect::destroy ? "destroy " : "") +
              whole_call_text(change.function, printed_arguments(change), change.subject) +
              (change.unless_so ? ", unless already done by then" : "") + at_end(change.at) + "\n" +
              indented(change.diff, indent + "   ");
   }
   void add(const Remark& remark) {
-    if (remark.text.starts_with(kFailsNow) || remark.text.starts_with("uses settings.")) {
+    // The remarks of guards would come between a setting and its call.
+    if (remark.text.starts_with("uses settings.")) {
+      settings_[remark.path] = remark.text;
+      return;
+    }
+    if (remark.text.starts_with(kFailsNow)) {
       const auto indent = begin(remark.path);
       text_ += indented(remark.text, indent);
       return;
@@ -232,6 +238,8 @@ class Plan::Text {
     return path.empty() ? "" : "  ";
   }
 
+  /// By step: the remark that names the setting of its next change.
+  std::map<std::string, std::string> settings_;
   std::string text_;
   std::string path_;
 };
