@@ -20,7 +20,7 @@ local function read(before, sudo)
     return machine.read({ "sh", "-c", lines .. '; exec "$@"', "sh", unpack(command) })
   end
   return environment.read({
-    about = { control = "start" }, path = function(_, file) return folder .. "/" .. file end,
+    kind = "node", about = { control = "start" }, path = function(_, file) return folder .. "/" .. file end,
     machine = {
       -- The pid "self" is the `cat` that reads it.
       read = function(_, command) return after(before, command) end,

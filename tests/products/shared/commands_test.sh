@@ -53,4 +53,11 @@ commands hotdb 'dump_options = { "--master-data=2", "--skip-extended-insert", "-
   node_start = { "sudo", "/bin/systemctl", "start", "a.service" }, node_stop = { "systemctl", "-q", "stop", "a" }'
 long plan send.lua
 exits 10 "commands that work"
+
+for page in "$OPSHOST_SOURCE"/docs/libraries/*.zh.md; do
+  sed -n '/^return { settings/,/^} } }/p' "$page" >scripts/site.lua
+  holds "${page##*/} has a site.lua" test -s scripts/site.lua
+  long plan send.lua
+  exits 10 "its settings are valid"
+done
 finish

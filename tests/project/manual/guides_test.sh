@@ -118,5 +118,5 @@ done
 # lab/machines/etcd_library_long_test.sh runs the site.lua of writing-a-library.md.
 # tutorial_test.sh and incident_test.sh run their pages, and cli/site/guide_long_test.sh customising.md. The libraries' hooks need a whole site.
 same "blocks that no test runs" "" "$(grep -LE 'raise_limit|webctl|north\.rec' blocks/* |
-  grep -vE '/(templates|deployment-steps|ready-steps|from-ansible|writing-procedures|writing-a-library|tutorial|incident|customising|ark|hotdb|mysql|tianqing|triage|zookeeper)[_-]')"
+  grep -vE '/(templates|deployment-steps|ready-steps|from-ansible|writing-procedures|writing-a-library|tutorial|incident|customising|ark|hotdb|mysql|tianqing|triage|zookeeper)[._-]')"
 finish
