@@ -53,7 +53,7 @@ function M.errors(section)
   local errors = part_order.problems("stop_order")
   for _, problem in ipairs(part_order.problems("start_order")) do errors[#errors + 1] = problem end
   for _, name in ipairs { "container_start", "container_stop" } do
-    local line = table.concat(site.commands[name], " ")
+    local line = table.concat(site.commands[name] --[[@as table]], " ")
     if line ~= "" and not line:find("%f[%w_]CONTAINER%f[^%w_]") then
       errors[#errors + 1] = ('the setting "commands.%s" lacks CONTAINER; write that in place of the name'):format(name)
     end

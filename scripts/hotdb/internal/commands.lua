@@ -24,6 +24,7 @@ end
 ---@return boolean
 function M.is_managed(kind, action)
   local command = site.commands[kind .. "_" .. action] or {}
+  ---@cast command string[]
   return AS_ROOT[program_of(command)] == true and not ops.list.contains(command, "--user")
 end
 
@@ -68,8 +69,8 @@ function M.dump_problem()
     local problem = not option:find("^%-%-%a") and "; write each option as --NAME or --NAME=VALUE"
       or spoils_restore(option) and ", with which a rollback could not restore the database exactly; remove it"
     if problem then
-      return ('the setting "commands.dump_options" has %s%s'):format(option:match("^%-%-.*") or "a short option or a"
-        .. " separate value", problem)
+      local shown = option:match("^%-%-.*") or "a short option or a separate value"
+      return ('the setting "commands.dump_options" has %s%s'):format(shown, problem)
     end
   end
   return nil
@@ -84,7 +85,7 @@ function M.errors()
     local stop = kind and site.commands[kind .. "_stop"]
     if command == "" or name ~= "dump_options" and type(command) == "table" and not next(command) then
       errors[#errors + 1] = ('the setting "commands.%s" is empty; give a command, or remove it'):format(name)
-    elseif stop and table.concat(M.units(command), " ") ~= table.concat(M.units(stop), " ") then
+    elseif stop and table.concat(M.units(command --[[@as table]]), " ") ~= table.concat(M.units(stop), " ") then
       -- A wrong start would show only when the program is down, and the rollback needs that start too.
       errors[#errors + 1] = ('the settings "commands.%s" and "commands.%s_stop" do not name the same systemd unit; use'
         .. " systemctl with that unit in both"):format(name, kind)

@@ -50,9 +50,10 @@ end
 ---@param question string
 ---@param name string of the file
 ---@param statements hotdb.Statement[]
----@param count {least: integer, most: integer, why: string?, is_now: boolean?}
+---@param count {least: integer, most: integer, why: string?}
+---@param is_now boolean? the statements are those of the file now, not those that were sent
 ---@return string[]
-function M.decide(ctx, question, name, statements, count)
+function M.decide(ctx, question, name, statements, count, is_now)
   if not count.why then return sql_progress.digests(statements, count.least) end
   local choices, counts, in_line = {}, {}, 0
   for i = 1, count.most + 1 do
@@ -64,7 +65,7 @@ function M.decide(ctx, question, name, statements, count)
   return sql_progress.digests(statements, counts[ctx:choose(question, { choices = choices, assume = choices[1],
     text = ("It is unknown how much of %s has run, because %s. Check the database. Which line of the file, as it %s, "
       .. "has the first statement that has NOT taken effect? (7.2: the second statement in line 7; end: all have "
-      .. "run)"):format(name, count.why, count.is_now and "is now" or "was then") })])
+      .. "run)"):format(name, count.why, is_now and "is now" or "was then") })])
 end
 
 ---@param text any the error output of the mysql client
@@ -152,8 +153,9 @@ function Attempts:ran_by_hand(attempt, certain)
   local question = ("rest of %s after attempt %d%s"):format(file.name, attempt,
     file.revision and (" (%s)"):format(file.revision) or "")
   self.known[question] = self.known[question] or M.decide(self.ctx, question, file.name, statements,
-    { least = least, most = #statements, is_now = true,
-      why = statements[1] and "`skip` does not say whether you have also run the statements after the failed one" })
+    { least = least, most = #statements,
+      why = statements[1] and "`skip` does not say whether you have also run the statements after the failed one" },
+    true)
   return self.known[question]
 end
 
