@@ -72,7 +72,7 @@ end
 ---@return string
 local function callable(fn)
   local result = types.result(fn)
-  return blocks("### " .. code(fn.qualified), fenced(types.signature(fn)), types.sentence(fn.doc),
+  return blocks("### " .. code(types.call_name(fn)), fenced(types.signature(fn)), types.sentence(fn.doc),
     fn.replaced_by and "An old name: new scripts use " .. code(fn.replaced_by) .. ".",
     grid({ "parameter", "type", "what it is" }, fn.params, function(param)
       return { code(param.name), code(param.type.name),

@@ -104,6 +104,7 @@ function Catalog:module(name) return text.find(self.modules, name, "name") end
 ---@return table?
 function Catalog:callable(name)
   local method = name:gsub("%.([%w_]+)$", ":%1")
+  name = name:gsub("^param%.", "Params:")
   return text.map(self.callables, function(fn)
     return (fn.qualified == name or fn.qualified == method or fn.module .. "." .. fn.qualified == method) and fn
   end)[1]

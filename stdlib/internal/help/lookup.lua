@@ -87,6 +87,7 @@ end
 ---@param name string
 ---@return nil
 local function add_named(page, catalog, name)
+  if name:lower():find("^dry[ _-]?run$") then name = "plan" end
   if catalog:module(name) then return pages.module(page, catalog:module(name)) end
   if catalog:callable(name) then return pages.callable(page, catalog:callable(name), catalog) end
   for _, type in ipairs(catalog:types(name)) do pages.type(page, type, catalog) end

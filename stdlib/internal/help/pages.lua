@@ -38,7 +38,7 @@ end
 ---@param functions table[]
 ---@return help.Row[]
 function pages.function_rows(functions)
-  return text.map(functions, function(fn) return { fn.qualified, fn.doc, type = fn.effect } end)
+  return text.map(functions, function(fn) return { types.call_name(fn), fn.doc, type = fn.effect } end)
 end
 
 ---@param errors table[]

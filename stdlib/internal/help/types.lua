@@ -103,13 +103,18 @@ end
 ---@return string?
 function types.doc(doc, type) return doc or (types.record_inside(type) or {}).doc end
 
+--- The name as a script writes it. The kinds of parameters are declared as methods, but are called with a dot.
+---@param fn table
+---@return string
+function types.call_name(fn) return (fn.qualified:gsub("^Params:", "param.")) end
+
 ---@param fn table
 ---@return string
 function types.signature(fn)
   local params = text.map(fn.params, function(one)
     return one.name .. (types.may_be_omitted(one.type) and "?" or "")
   end)
-  return ("%s(%s%s)%s"):format(fn.qualified, table.concat(params, ", "), fn.variadic and "..." or "",
+  return ("%s(%s%s)%s"):format(types.call_name(fn), table.concat(params, ", "), fn.variadic and "..." or "",
     types.result(fn) and " -> " .. fn.result.name or "")
 end
 
