@@ -2,6 +2,7 @@
 # Settings alone let a compute node run under systemd, also in a rollback after a crash loop of the new version.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
+source "$OPSHOST_SOURCE/tests/support/guide_example.sh"
 source "$OPSHOST_SOURCE/tests/products/hotdb/lab/site.sh"
 
 home=/usr/local/hotdb/hotdb-server unit=/run/systemd/system/hotdb-server.service
@@ -14,13 +15,7 @@ on hotdb1 "/opt/lab/hotdb/component hotdb-server stop
   systemctl daemon-reload && systemctl start hotdb-server"
 wait_until is_online hotdb1
 use_java_of_lab
-cat >scripts/site.lua <<'END'
-return { settings = { hotdb = { commands = {
-  node_start = { "systemctl", "start", "hotdb-server" },
-  node_stop = { "systemctl", "stop", "hotdb-server" },
-  dump_options = { "--complete-insert" },
-} } } }
-END
+guide_example node_start >scripts/site.lua
 serves() {
   same "$1" "MASTER ON $2" "$(node hotdb1)"
   same "its unit and user" "hotdb-server.service hotdb" \
