@@ -96,6 +96,14 @@ std::string Session::lasting_subject() const { return lease_ ? lease_->settings(
 
 void Session::close() { lease_.reset(); }
 
+Awaitable<void> Session::cancel(Call& call) {
+  if (lease_) co_await cancel_statement(call, lease_.link());
+}
+
+void Session::cut() {
+  if (lease_) lease_->cut();
+}
+
 Lease Session::use() {
   if (!lease_) throw Error("closed", "this session has ended");
   detail::refuse_if_in_call(*lease_);

@@ -66,6 +66,10 @@ class Session {
                                    ExecuteOptions options);
   /// From the status of the server's last answer. An error has no status, so query again after one.
   bool in_transaction() { return use()->in_transaction(); }
+  /// Ends the statement of another fiber, and keeps the session.
+  Awaitable<void> cancel(Call& call);
+  /// Closes the socket, so that the statement of another fiber fails at once.
+  void cut();
 
  private:
   Lease use();

@@ -92,6 +92,8 @@ void declare_session(Module& module) {
   declare_execute(session);
   session.observe("in_transaction", &Session::in_transaction, {}, "True if a transaction is open", Hidden{},
                   Reach::nothing);
+  session.observe("cancel", &Session::cancel, {}, "End the running statement", Hidden{}, Reach::nothing);
+  session.observe("cut", &Session::cut, {}, "Close the socket", Hidden{}, Reach::nothing);
   session.closes(&Session::close);
 }
 

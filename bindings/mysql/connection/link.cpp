@@ -283,9 +283,23 @@ bool Link::fetch(std::size_t max_bytes, RowBatch& batch) {
     end_result();
     return false;
   } catch (const sql::SQLException& failure) {
-    spoilt_ = true;
-    fail(failure, result_of_, false);
+    fail_in_rows(failure);
   }
+}
+
+// An error of the server ends the rows, so the connection is ready for the next statement. A deadlock has also ended
+// the transaction, whose remaining statements must not run without it.
+void Link::fail_in_rows(const sql::SQLException& failure) {
+  constexpr int kFirstOfClient = 2000;
+  constexpr int kDeadlock = 1213;
+  const int number = failure.getErrorCode();
+  const bool ends_only_statement = number < kFirstOfClient && number != kDeadlock && !is_lost(failure);
+  if (ends_only_statement && !has_prepared_ && !watches_transaction_) {
+    end_result();
+  } else {
+    spoilt_ = true;
+  }
+  fail(failure, result_of_, false);
 }
 
 void Link::end_result() {

@@ -155,6 +155,7 @@ class Link {
   void begin_result(const std::function<void()>& send);
   /// Ends a result that gives no further row. Throws if an error has ended the rows.
   void finish_rows();
+  [[noreturn]] void fail_in_rows(const sql::SQLException& failure);
   void look_at_transaction(const std::string& statement, const std::optional<Error>& cause);
   /// Throws mysql.too_large. Without this check the server would close the connection, sometimes without an error.
   void check_size(const std::string& statement, const ValueList& values);

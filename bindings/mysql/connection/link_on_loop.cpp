@@ -98,8 +98,7 @@ void Link::finish_rows() {
   try {
     if (mysql_errno(native_) != 0) throw_last_error(*native_);
   } catch (const sql::SQLException& failure) {
-    spoilt_ = true;
-    fail(failure, result_of_, false);
+    fail_in_rows(failure);
   }
   end_result();
 }

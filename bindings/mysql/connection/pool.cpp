@@ -89,6 +89,13 @@ void Pool::close() {
   free_.clear();
 }
 
+Awaitable<void> cancel_statement(Call& call, std::shared_ptr<Link> link) {
+  auto job = [settings = link->settings(), address = link->address(), id = link->id()] {
+    kill_query(settings, address, id);
+  };
+  co_await call.blocking().run(call, std::move(job));
+}
+
 namespace detail {
 
 /// Outlives the call: KILL QUERY may still be in flight when the statement has ended.
@@ -120,10 +127,7 @@ struct Interruption::State : std::enable_shared_from_this<State> {
   static Awaitable<void> kill(std::shared_ptr<State> self) {
     std::optional<std::string> failed;
     try {
-      auto job = [settings = self->link->settings(), address = self->link->address(), id = self->link->id()] {
-        kill_query(settings, address, id);
-      };
-      co_await self->call.blocking().run(self->call, std::move(job));
+      co_await cancel_statement(self->call, self->link);
     } catch (const std::exception& failure) {
       failed = failure.what();
     }

@@ -72,6 +72,9 @@ class Pool : public std::enable_shared_from_this<Pool> {
   std::vector<std::shared_ptr<Link>> free_;
 };
 
+/// Sends KILL QUERY for the statement that another call runs on `link`. The connection stays usable.
+Awaitable<void> cancel_statement(Call& call, std::shared_ptr<Link> link);
+
 namespace detail {
 /// A call that continues after the outer call was stopped, until the server has ended the statement.
 class DetachedCall final : public Call {
