@@ -50,7 +50,8 @@ void Operation::begin(std::optional<Duration> timeout, Duration grace) {
   scope_ = fiber->scope;
   if (changes() && scope_) last_of_step_ = scope_->step_closed_by(intent_.repeatable);
   if (context_.gate->mode == gate::Mode::plan) note_read();
-  asking_ = gate::question_before(info_, *context_.gate) != nullptr;
+  asking_ = gate::question_before(info_, *context_.gate) != nullptr ||
+            (changes() && gate::question_about(intent_.subject, scope_.get()) != nullptr);
   // With guards, the timeout starts at the call's turn.
   if (!asking_) start_clock(waits_for_turn() ? std::nullopt : timeout_);
   park_driven();
@@ -173,8 +174,11 @@ Awaitable<void> Operation::pass_guards() {
 // The time for the answer does not count against the timeout. If a deadline passes meanwhile, the change is not sent.
 Awaitable<void> Operation::ask_person() {
   refuse_if_stopped();
-  // The prompt that asks may have closed since the call began. Then nobody has to agree any more.
-  if (const auto* question = gate::question_before(info_, *context_.gate)) {
+  for (int turn = 0; turn < 2; ++turn) {
+    // The prompt that asks may have closed since the call began. Then nobody has to agree any more.
+    const auto* question =
+        turn == 0 ? gate::question_about(intent_.subject, scope_.get()) : gate::question_before(info_, *context_.gate);
+    if (question == nullptr) continue;
     auto answer = (*question)(*this, what());
     const bool agreed = co_await std::move(answer);
     if (!agreed) throw Error("gate.not_confirmed", what() + " was not confirmed; nothing was sent");
