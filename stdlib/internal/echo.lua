@@ -3,14 +3,19 @@
 local native = ...
 
 local fan_out = native.internal("fan_out")
+local list_views = native.internal("list_views")
 local screen = native.internal("screen")
 local waiting = native.internal("waiting")
 
 local echo = {}
 
+--- The prompt replaces it by one that waits after each window.
+echo.pager = { page = function(text) native.write(text) end, paged_screen = function() end }
+
 local FEWEST_LINES = 100
 local WINDOWS = 2
 local NOTES = 5
+local MOST_PAGED = 10000
 
 -- Seconds that a handle's state may take.
 local PATIENCE = 2
@@ -69,16 +74,28 @@ local function cut(text, view)
   return text:sub(1, last) .. screen.note_of_rest(lines - view.most, "line", view)
 end
 
+--- All items of a stream that ends by itself, as a table.
+local function finite_text(next_item, view)
+  local items = {}
+  for item in next_item do
+    items[#items + 1] = item
+    if #items == MOST_PAGED then break end
+  end
+  view.most = MOST_PAGED
+  return screen.text(items, view) .. (#items == MOST_PAGED and screen.note("there may be more", view) or "")
+end
+
 function echo.show(value, terminal)
   local view = {
     width = terminal.width, color = terminal.color, at_prompt = true,
-    most = math.max(FEWEST_LINES, WINDOWS * terminal.height),
+    most = echo.pager.paged_screen() and MOST_PAGED or math.max(FEWEST_LINES, WINDOWS * terminal.height),
   }
+  if list_views.is_finite[value] then return echo.pager.page(finite_text(value, view)) end
   if native.is_stream(value) then return show_items(value, view) end
-  if type(value) == "userdata" and value ~= native.null then return native.write(handle_text(value, view)) end
+  if type(value) == "userdata" and value ~= native.null then return echo.pager.page(handle_text(value, view)) end
   local text = module_text(value, view) or screen.text(value, view)
   -- The failures of a fan-out are at its end.
-  native.write(fan_out.is_results(value) and text or cut(text, view))
+  echo.pager.page(fan_out.is_results(value) and text or cut(text, view))
 end
 
 return echo

@@ -144,7 +144,15 @@ local function rest_of_table(records, left_out, view)
   return #notes == 0 and "" or note(table.concat(notes, "; "), view)
 end
 
+local UNLIMITED_WIDTH = 10000
+
 local function records_text(records, view)
+  local own = not (view.columns or object.columns(records)) and native.internal("list_views").of(records)
+  if own then
+    local shown = native.record_table(own.rows, { width = own.is_whole and UNLIMITED_WIDTH or view.width,
+      most = view.most or 0, color = view.color or false, columns = own.columns })
+    return shown.text .. rest_of_table(records, shown.left_out, view)
+  end
   local of_query = not view.columns and object.columns(records) or nil
   local columns = view.columns or of_query
   local shown = native.record_table(records, { width = view.width, most = view.most or 0, color = view.color or false,

@@ -9,5 +9,7 @@ return {
   ["ssh.connect"] = 'the name of a host: ssh.connect "db2", or "USER@HOST:PORT"',
   ["ssh.host_keys"] = 'the name of a host: ssh.host_keys "db2", or "HOST:PORT"',
   ["ssh.hosts"] = 'names or a selection in one string: ssh.hosts "@web,!web3"',
+  ["keepalived.cluster"] = 'the names of the hosts: keepalived.cluster "@web", or "web1,web2"',
+  ["mysql.topology"] = 'the names of the servers: mysql.topology "@mysql", or "db1,db2"',
   ["zk.connect"] = 'the names of the servers: zk.connect "@zk", or "zk1,zk2,zk3"',
 }

@@ -23,6 +23,7 @@ module.exports.connect = native.internal("docker/endpoints").noting(module.expor
 module.exports.connect = native.internal("docker/ssh_endpoint").accepting(module.exports.connect)
 module.exports.connect = native.internal("docker/inventory")(module.exports.connect)
 module.exports.cluster = native.internal("docker/named_cluster")(module.exports.cluster, module.exports.connect)
+table.insert(native.internal("list_views").all, function(list) return native.internal("docker/list_view")(list) end)
 
 -- Without `grace`, a stop uses the container's own setting, like `docker stop`: --stop-timeout, or the engine's 10 s.
 -- We read the setting, so that the call waits long enough. A plan shows the call as the script wrote it.

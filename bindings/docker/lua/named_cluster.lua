@@ -34,11 +34,13 @@ return function(cluster, connect)
     if type(first) == "string" and first:find("^@") then engines = table.concat(engines, ",") end
     local by_endpoint = first and type(engines) == "table" and with_ssh_endpoints(engines, connect, options)
     if by_endpoint then return cluster(by_endpoint) end
-    if type(engines) ~= "string" or engines:find("://") then return cluster(engines, options, ...) end
-    local by_name = {}
-    for _, name in ipairs(native.internal("inventory/selection").names(engines)) do
-      by_name[name] = connect(name, options)
-    end
-    return cluster(by_name)
+    local by_name = native.internal("inventory/host_group").connect(engines, function(member)
+      if member.host and not member.ssh then return connect(member.host, options) end
+      local with_route = { via = member.ssh }
+      for name, value in pairs(options or {}) do with_route[name] = value end
+      return connect(member.host or "unix:///var/run/docker.sock", with_route)
+    end, options == nil and "docker")
+    if by_name then return cluster(by_name) end
+    return cluster(engines, options, ...)
   end
 end

@@ -6,6 +6,7 @@ local events = native.internal("k8s/events")
 local handles = native.internal("k8s/handles")
 local identity = native.internal("k8s/connection/identity")
 local kinds = native.internal("k8s/kinds")
+local list_views = native.internal("list_views")
 local module = native.internal("k8s/records")
 local node_status = native.internal("k8s/node_status")
 local objects = native.internal("k8s/objects")
@@ -16,6 +17,8 @@ local waiting = native.internal("waiting")
 local workload_status = native.internal("k8s/workloads/workload_status")
 
 local raises = module.raises
+
+table.insert(list_views.all, function(records) return native.internal("k8s/list_view")(records) end)
 
 --- Declares a method; `run` gets the state of the connection.
 local function method(spec)
@@ -156,12 +159,14 @@ method { "walk",
   run = function(cluster, name, options)
     local kind = kinds.named(cluster, name)
     local iterator, is_begun = objects.walk(cluster, kind, options), false
-    return function()
+    local function next_document()
       local document = iterator()
       if not document and not is_begun then objects.check_namespace(cluster, kind, options) end
       is_begun = true
       return document
     end
+    list_views.is_finite[next_document] = true
+    return next_document
   end,
 }
 
@@ -267,7 +272,8 @@ method { "budgets",
 method { "events",
   params = { { "options", "EventOptions?", "filters by object and age" } },
   returns = "function",
-  returns_doc = "an iterator of events, oldest first: time, type, reason, about, text, count",
+  returns_doc = "an iterator of events, oldest first: time, type, reason, about, text, count; with all_namespaces "
+    .. "also namespace",
   raises = raises("k8s.no_kind"),
   doc = "Read recent events; the cluster keeps them for an hour",
   run = events.of,

@@ -72,6 +72,7 @@ function events.of(cluster, options)
   objects.collect(cluster, kind, place, function() list = {} end,
     function(document)
       local event = event_of(document)
+      event.namespace = options.all_namespaces and document.metadata.namespace or nil
       if event.time >= first then list[#list + 1] = event end
     end)
   if #list == 0 then objects.check_namespace(cluster, kind, place) end
@@ -81,10 +82,12 @@ function events.of(cluster, options)
     return one.reason < other.reason
   end)
   local i = 0
-  return function()
+  local function next_event()
     i = i + 1
     return list[i]
   end
+  native.internal("list_views").is_finite[next_event] = true
+  return next_event
 end
 
 return events

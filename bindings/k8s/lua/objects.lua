@@ -165,6 +165,24 @@ local function names_in(cluster, kind, namespace)
   return names
 end
 
+--- All names of a kind, for completion.
+---@param handle any  a Cluster
+---@param kind_name string
+---@param namespace string?  "*": all, if the user may list them
+---@return string[]
+function objects.names(handle, kind_name, namespace)
+  local cluster, names = handles.state_of(handle), {}
+  local kind = kinds.named(cluster, kind_name)
+  local function list(options)
+    options.accept = ONLY_NAMES
+    objects.collect(cluster, kind, options, function() names = {} end,
+      function(document) names[#names + 1] = document.metadata.name end)
+    return names
+  end
+  if namespace ~= "*" then return list { namespace = namespace } end
+  return waiting.try(function() return list { all_namespaces = true } end, { "k8s.forbidden" }) or list {}
+end
+
 local function elsewhere(cluster, kind, namespace, name)
   local items = part(cluster, kind, { all_namespaces = true, fields = requests.by_name(name), accept = ONLY_NAMES },
     { limit = 5 })

@@ -4,6 +4,7 @@ local native = ...
 local addresses = native.internal("keepalived/addresses")
 local compare = native.internal("keepalived/compare")
 local fan_out = native.internal("fan_out")
+local host_group = native.internal("inventory/host_group")
 local look = native.internal("keepalived/look")
 local module = native.internal("keepalived/records")
 local nodes = native.internal("keepalived/node")
@@ -11,6 +12,7 @@ local status = native.internal("keepalived/status")
 local waiting = native.internal("waiting")
 
 local cluster = module.handle("Cluster", "Hosts that share virtual addresses, from keepalived.cluster")
+nodes.confirm_changes(cluster)
 
 -- For the other files of this binding.
 local clusters = { handle = cluster }
@@ -338,7 +340,8 @@ end
 
 module.fn { "cluster",
   params = {
-    { "hosts", "table<string, any>", "name -> a connection from ssh.connect, the module `local`, or a Node" },
+    { "hosts", "table<string, any>",
+      "\"@GROUP\", a list of hosts, or name -> a connection from ssh.connect, the module `local`, or a Node" },
     { "options", "NodeOptions?", "user, configuration file, service; for all hosts that are not given as a Node" },
   },
   returns = "Cluster",
@@ -356,5 +359,18 @@ module.fn { "cluster",
     return cluster.new(state, "keepalived of " .. table.concat(state.names, ", "), fields)
   end,
 }
+
+---@param member inventory.GroupMember
+---@return any
+local function place_of(member)
+  local host = member.host
+  local is_local = type(host) == "table" and native.internal("inventory/connect_options").is_this_machine(host)
+  return member.ssh or is_local and native.globals.require("local") or native.globals.require("ssh").connect(host)
+end
+
+local of_places = module.exports.cluster
+function module.exports.cluster(hosts, options, ...)
+  return of_places(host_group.connect(hosts, place_of, options == nil and "keepalived") or hosts, options, ...)
+end
 
 return clusters

@@ -12,6 +12,24 @@ local node = module.handle("Node", "keepalived on one host, from keepalived.node
 -- For the other files of this binding.
 local nodes = { handle = node }
 
+--- Lets the changes of a handle type call `confirm` of their nodes first. The prompt sets it on a node that it has
+--- opened with sudo only for reading.
+---@param handle table
+function nodes.confirm_changes(handle)
+  local declare = handle.method
+  function handle.method(spec)
+    local run = spec.run
+    spec.run = spec.effect ~= "change" and run or function(state, ...)
+      local confirm = state.confirm
+      for _, member in pairs(state.members or {}) do confirm = confirm or member.confirm end
+      if confirm then confirm(("%s of keepalived on %s"):format(spec[1], state.target)) end
+      return run(state, ...)
+    end
+    declare(spec)
+  end
+end
+nodes.confirm_changes(node)
+
 -- What every look may raise, besides the errors of the place.
 local LOOK = { "keepalived.not_installed", "keepalived.no_answer" }
 

@@ -210,11 +210,17 @@ module.method("Database", { "transaction",
   doc = "Run statements in a transaction: committed when fn returns, rolled back when it raises. Changes by "
     .. "stored functions that `query` calls belong to it, too",
   run = function(self, fn)
+    -- A table without transactions changes before the gate sees the commit.
+    if route.borrowed[self] then route.borrowed[self]("a transaction on " .. tostring(self)) end
     return use(begin(self, native.is_plan()), fn, function(transaction, ok, failure)
       if ok then
         local statements = statements_of(transaction)
-        if #statements > 0 then commit(transaction, statements) else transaction:close() end
-        return
+        if #statements == 0 then return transaction:close() end
+        local is_committed, refusal = native.pcall(commit, transaction, statements)
+        if is_committed then return end
+        -- A commit that the gate refuses was not sent, so the transaction still has its locks.
+        transaction:close()
+        error(refusal, 0)
       end
       -- A stopped fiber cannot wait. The server rolls back when the connection closes.
       local rolled_back, kept

@@ -6,6 +6,9 @@ local client_arguments = native.hidden("mysql")["Database:client_arguments"]
 local route = {}
 
 local via_of, user_of = setmetatable({}, { __mode = "k" }), setmetatable({}, { __mode = "k" })
+--- The connections that the prompt has opened as root only for reading, each with its question before a change.
+---@type table<any, fun(change: string)?>
+route.borrowed = setmetatable({}, { __mode = "k" })
 -- Without the inventory: a replica's name for its primary is no host of it.
 local connect_directly
 
@@ -28,7 +31,13 @@ function route.via(db) return via_of[db] end
 --- The user of the `via` host who runs the programs and owns their files; nil: the default of that connection.
 ---@param db table
 ---@return string?
-function route.user(db) return user_of[db] end
+function route.user(db)
+  if route.borrowed[db] and user_of[db] then
+    error(native.new_error("mysql.access", ("MySQL's programs would run as %s, because the login has no access; "
+      .. "start opshost with --sudo to allow that"):format(user_of[db])), 0)
+  end
+  return user_of[db]
+end
 
 ---@param host string
 ---@return boolean

@@ -1,6 +1,7 @@
 -- Topology of several servers: which are writable, which replicate from which, and problems.
 local native = ...
 
+local host_group = native.internal("inventory/host_group")
 local declare = native.internal("declare")
 local gtid = native.internal("mysql/gtid")
 local new_reader = native.internal("mysql/topology_member")
@@ -250,7 +251,7 @@ end
 
 module.fn { "topology",
   params = {
-    { "servers", "table<string, Database>", "name -> server" },
+    { "servers", "table<string, Database>", "\"@GROUP\", a list of hosts, or name -> server" },
     { "options", "TopologyOptions?", "limits and timeout" },
   },
   returns = "Topology",
@@ -287,4 +288,9 @@ module.fn { "topology",
   end,
 }
 
-return module.exports.topology
+---@param member inventory.GroupMember
+---@return any
+local function connect(member) return native.globals.require("mysql").connect(host_group.listed(member)) end
+
+local of_servers = module.exports.topology
+return function(servers, ...) return of_servers(host_group.connect(servers, connect, "mysql") or servers, ...) end

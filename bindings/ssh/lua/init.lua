@@ -118,7 +118,7 @@ module.fn { "folded",
 
 module.fn { "hosts",
   params = {
-    { "list", "any[]", "names, a selection such as \"@web\", hosts of an inventory, or options of ssh.connect" },
+    { "list", "any[]", "names, a selection such as \"@web\", inventory hosts, connections, or their options" },
     { "options", "HostsOptions?", "parallel hosts, reaction to errors" },
   },
   returns = "any",
@@ -131,13 +131,15 @@ module.fn { "hosts",
     local hosts = { names = {}, by_name = {}, refused = {}, options = options }
     inventory_host.ask_once(function()
       for i, entry in ipairs(native.internal("inventory/selection").expand(list)) do
-        local settings = type(entry) == "table" and entry or { host = entry }
+        local options_of_handle = native.internal("connections")[entry]
+        local settings = options_of_handle or type(entry) == "table" and entry or { host = entry }
         local name = settings.name or settings.host
         while hosts.by_name[name] or hosts.refused[name] do name = name .. "#" .. i end
         hosts.names[i] = name
-        connect_one(hosts, name, settings)
+        if options_of_handle then hosts.by_name[name] = entry else connect_one(hosts, name, settings) end
       end
     end)
+    native.internal("inventory/host_group").is_group[hosts] = true
     return setmetatable(hosts, hosts_metatable)
   end,
 }

@@ -119,6 +119,7 @@ return {
   connect = function(connect) return inventory_host.accepts(connect, "host", ssh_options) end,
   hosts = function(hosts)
     return function(list, ...)
+      list = native.internal("inventory/host_group").as_list(list)
       return hosts(type(list) == "string" and native.internal("inventory/selection").names(list) or list, ...)
     end
   end,

@@ -1,6 +1,7 @@
 -- Converts inventory hosts to options of zk.connect, zk.ask and zk.ensemble, and checks servers for preflight.
 local native = ...
 
+local host_group = native.internal("inventory/host_group")
 local inventory_host = native.internal("inventory/connect_options")
 
 local raw_error = error
@@ -111,7 +112,7 @@ end
 ---@param options table
 ---@return table
 local function resolved(options)
-  local hosts = rawget(options, "hosts")
+  local hosts = host_group.without_handles(rawget(options, "hosts"))
   local first_name = type(hosts) == "table" and rawget(hosts, 1) or hosts
   if type(first_name) == "string" and first_name:find("^@") then
     hosts = named_hosts(hosts == first_name and hosts or table.concat(hosts, ","))
@@ -153,6 +154,9 @@ local exports = {}
 ---@return function
 function exports.connect(connect)
   return function(options, ...)
+    if type(options) == "table" and (rawget(options, 1) or host_group.is_group[options]) then
+      options = { hosts = host_group.hosts(options) or options }
+    end
     options = with_chroot(options)
     if type(options) == "string" then options = { hosts = named_hosts(options) } end
     if inventory_host.is_host(options) then options = { hosts = options } end

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <exception>
+#include <map>
 #include <utility>
 
 #include "host/cli/ask.hpp"
@@ -12,9 +13,50 @@
 #include "host/runtime/base/secrets/secret.hpp"
 #include "host/runtime/gate/consent.hpp"
 #include "host/runtime/terminal/output.hpp"
+#include "host/runtime/terminal/prompt.hpp"
 #include "host/runtime/terminal/transcript.hpp"
 
 namespace opshost::cli {
+
+namespace {
+
+struct UserConsents {
+  std::map<std::string, LineConsent> by_user;
+  bool are_waived = false;
+};
+
+UserConsents& user_consents() {
+  static UserConsents consents;
+  return consents;
+}
+
+Awaitable<bool> ask_for_user(Call& call, std::string user, std::string change) {
+  if (user_consents().are_waived) co_return true;
+  if (!is_terminal(STDIN_FILENO) || !Prompter::open()) {
+    throw Error("gate.not_confirmed",
+                change + " would run as " + user +
+                    ", because the login has no access; nothing was sent. Add --sudo to allow that");
+  }
+  const std::string reason = "The login has no access, so changes would run as " + user;
+  auto& consent = user_consents().by_user.try_emplace(user, reason, "as " + user).first->second;
+  const bool agreed = co_await consent.ask(call, std::move(change));
+  co_return agreed;
+}
+
+}  // namespace
+
+void confirm_changes_as(std::string subject, const std::string& user) {
+  gate::ask_before_changes_of(std::move(subject), [user](Call& call, std::string change) {
+    return ask_for_user(call, user, std::move(change));
+  });
+}
+
+void waive_confirmation_of_user(bool waives) { user_consents().are_waived = waives; }
+
+void forget_confirmed_users() {
+  user_consents().are_waived = false;
+  for (auto& [user, consent] : user_consents().by_user) consent.begin_line();
+}
 
 Awaitable<bool> LineConsent::ask(Call& call, std::string change) {
   if (!answer_) changes_.push_back(with_server_name(std::move(change)));
@@ -39,7 +81,7 @@ Awaitable<void> LineConsent::ask_person(Call& call) {
     standard_output().flush();
     auto answer = confirm_in_loop(call, question());
     answer_ = co_await std::move(answer);
-    transcribe(*answer_ ? "(confirmed for production)\n" : "(not confirmed for production)\n");
+    transcribe((*answer_ ? "(confirmed " : "(not confirmed ") + purpose_ + ")\n");
     changes_.clear();
   } catch (const std::exception&) {
     failure = std::current_exception();
@@ -53,7 +95,7 @@ Awaitable<void> LineConsent::ask_person(Call& call) {
 
 std::string LineConsent::question() const {
   constexpr std::size_t kMostListed = 10;
-  std::string text = site_ + " is in production. This line starts with these changes:\n";
+  std::string text = reason_ + ". This line starts with these changes:\n";
   for (std::size_t i = 0; i < std::min(changes_.size(), kMostListed); ++i) text += "  " + redact(changes_[i]) + "\n";
   if (changes_.size() > kMostListed) text += "  and " + std::to_string(changes_.size() - kMostListed) + " more\n";
   return text + "Run the whole line?";

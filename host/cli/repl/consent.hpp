@@ -1,5 +1,5 @@
 #pragma once
-// On a site in production: one question for all changes of a line of the prompt, or of a one-liner.
+// One question for all changes of a line of the prompt, or of a one-liner: in production, and before they use sudo.
 #include <memory>
 #include <optional>
 #include <string>
@@ -13,10 +13,15 @@ namespace opshost::cli {
 
 class LineConsent {
  public:
-  explicit LineConsent(std::string site) : site_(std::move(site)) {}
+  explicit LineConsent(const std::string& site) : LineConsent(site + " is in production", "for production") {}
+  /// `reason` begins the question, and `purpose` follows "confirmed" in the record of an incident.
+  LineConsent(std::string reason, std::string purpose) : reason_(std::move(reason)), purpose_(std::move(purpose)) {}
 
   /// The next change is asked about again.
-  void begin_line() { answer_.reset(); }
+  void begin_line() {
+    answer_.reset();
+    changes_.clear();
+  }
   /// True: the person agrees to what the line changes. Changes that begin at the same time, such as those of a fan-out,
   /// are listed in one question.
   Awaitable<bool> ask(Call& call, std::string change);
@@ -25,11 +30,19 @@ class LineConsent {
   Awaitable<void> ask_person(Call& call);
   [[nodiscard]] std::string question() const;
 
-  std::string site_;
+  std::string reason_;
+  std::string purpose_;
   std::optional<bool> answer_;
   std::vector<std::string> changes_;  ///< that wait for the answer
   std::unique_ptr<Event> answered_;   ///< set while a person is asked
 };
+
+/// From now on, a line that changes `subject` needs a confirmation that names `user`.
+void confirm_changes_as(std::string subject, const std::string& user);
+/// While it is true, those changes need no confirmation.
+void waive_confirmation_of_user(bool waives);
+/// The next of those changes is asked about again.
+void forget_confirmed_users();
 
 /// The same question for `eval`, `hosts run` and `sql`, while it lives. They ask only at a terminal.
 class OneLinerConsent {

@@ -1,11 +1,15 @@
 #include "host/cli/repl/natives.hpp"
 
+#include <poll.h>
+#include <unistd.h>
+
 #include <filesystem>
 #include <utility>
 
 #include "host/cli/ask.hpp"
 #include "host/cli/check/script_kind.hpp"
 #include "host/cli/natives/front_end.hpp"
+#include "host/cli/repl/consent.hpp"
 #include "host/cli/repl/recorded_line.hpp"
 #include "host/cli/repl/shell.hpp"
 #include "host/cli/repl/site.hpp"
@@ -71,6 +75,11 @@ std::string masked_for_record(const std::string& text) { return text_for_record(
 std::string masked_note(const std::string& text) { return note_for_record(text); }
 void flush_output() { standard_output().flush(); }
 
+bool has_typed_ahead() {
+  pollfd input{.fd = STDIN_FILENO, .events = POLLIN, .revents = 0};
+  return ::poll(&input, 1, 0) > 0;
+}
+
 /// Pushes the function that the file returns, and its arguments.
 void push_front_end(Runtime& runtime, const char* file, const ValueList& arguments) {
   lua_State* state = runtime.vm().state();
@@ -94,9 +103,12 @@ void declare_prompt_natives(lua::Module& natives) {
                   "Run opshost at this terminal, with this session's options; returns its exit code",
                   lua::Timeout{kUnlimited});
   natives.observe("refuse_all_changes", refuse_all_changes, {{"refuses"}}, "Set --observe-only; returns the old value");
+  natives.observe("confirm_changes_as", confirm_changes_as, {{"subject"}, {"user"}}, "Ask before changes of a subject");
+  natives.observe("waive_confirmation_of_user", waive_confirmation_of_user, {{"waives"}}, "Suspend confirm_changes_as");
   natives.observe("kind_of_script", kind_of_script, {{"text"}}, "procedure, script or module");
   natives.observe("name_server", name_server, {{"address"}, {"name"}}, "Set the inventory's name for HOST:PORT");
   natives.observe("flush_output", flush_output, {}, "Wait until stdout has taken all text");
+  natives.observe("has_typed_ahead", has_typed_ahead, {}, "True if a line waits on stdin");
   natives.observe("text_for_record", masked_for_record, {{"text"}}, "Mask all that may be a secret");
   natives.observe("note_for_record", masked_note, {{"text"}}, "The note as add_incident_note stores it");
   natives.observe("incidents_folder", journal::incidents_folder, {}, "The folder of all incidents");

@@ -29,6 +29,7 @@ namespace {
 
 /// "!df", ":save", "help docker": no Lua. A label of Lua begins with two colons.
 bool is_no_lua(std::string_view text) {
+  if (text == "?" || text == "\\?") return true;
   return text.starts_with('!') || (text.starts_with(':') && !text.starts_with("::")) || text.starts_with("help ");
 }
 
@@ -180,6 +181,9 @@ std::optional<std::string> ReplPrompt::edit_entry() {
   const bool is_red = site_.is_production && wants_color(STDERR_FILENO);
   const std::string mark = site_.is_production && !is_red ? " [production]" : "";
   auto entry = editor_->read_line(shown_name() + mark + "> ", is_red ? Style::bad : Style::plain);
+  // Ctrl-C has stopped the requests already.
+  if (while_completing_ && !is_interrupted()) call_helper("prompt/live/end_requests", {});
+  while_completing_.reset();
   // Like in shells, what begins with a space is not kept in the history.
   if (!entry || entry->empty() || entry->starts_with(' ')) return entry;
   editor_->remember(*entry);
@@ -217,7 +221,7 @@ bool ReplPrompt::wait_at_terminal() {
 }
 
 Completion ReplPrompt::complete(std::string_view text) {
-  const NoQuestions no_questions;
+  while_completing_.emplace();
   // A request for Tab must end soon, even if its server does not react.
   auto& unwind_within = runtime_.vm().context().unwind_within;
   const auto usual = std::exchange(unwind_within, std::chrono::milliseconds(20));
@@ -297,6 +301,8 @@ bool ReplPrompt::run_recorded_part(const std::string& part, bool is_private) {
 
 bool ReplPrompt::run_part(const std::string& part) {
   const std::string text(trimmed(part));
+  forget_confirmed_users();
+  if (text == "?" || text == "\\?") return show_help("");
   if (text.starts_with('!')) return run_shell_line(text.substr(1));
   if (text.starts_with(':') && !text.starts_with("::")) return run_word(text);
   if (text == "help" || text.starts_with("help ")) return show_help(text.substr(4));

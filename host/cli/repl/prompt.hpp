@@ -10,6 +10,7 @@
 #include "host/cli/repl/editor/line_editor.hpp"
 #include "host/cli/repl/history.hpp"
 #include "host/cli/repl/site.hpp"
+#include "host/runtime/terminal/prompt.hpp"
 
 namespace opshost::cli {
 
@@ -88,6 +89,8 @@ class ReplPrompt {
   std::string sql_mode_;  ///< the hosts that get the lines as SQL; empty: lines are Lua
   LineConsent consent_;
   std::unique_ptr<LineEditor> editor_;  ///< nullptr: stderr leads elsewhere
+  /// From the first Tab to the end of the entry, because its requests continue while the person types.
+  std::optional<NoQuestions> while_completing_;
   ReplHistory history_;
   ValueList lines_;         ///< prompt.Line of stdlib/internal/prompt/script.lua
   ValueList saved_;         ///< files that this session wrote

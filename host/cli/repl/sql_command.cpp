@@ -62,8 +62,8 @@ Command sql_command(const Modules& modules) {
        [options](const std::string& time) { options->timeout = time; }},
       {"--yes", "", "do not ask before a change in production", [options](const std::string&) { options->yes = true; }},
   };
-  constexpr std::array<std::string_view, 6> kShared{"--inventory", "--limit",        "--project",
-                                                    "--log",       "--observe-only", "--vault-password-file"};
+  constexpr std::array<std::string_view, 7> kShared{
+      "--inventory", "--sudo", "--limit", "--project", "--log", "--observe-only", "--vault-password-file"};
   for (auto& option : session_options(session)) {
     if (std::ranges::find(kShared, option.name) != kShared.end()) command.options.push_back(std::move(option));
   }

@@ -34,6 +34,9 @@ std::string fitting(const std::string& advice, std::string_view message) {
   const auto claim = advice.find("; the message suggests a similar one");
   const bool shows =
       message.find("did you mean") != std::string_view::npos || message.find("the nearest") != std::string_view::npos;
+  constexpr std::string_view kUseSuggestion = "use the name the message suggests, or ";
+  if (!shows && advice.starts_with(kUseSuggestion) && message.find(" has no method ") != std::string_view::npos)
+    return advice.substr(kUseSuggestion.size());
   return shows ? advice : advice.substr(0, claim);
 }
 

@@ -100,7 +100,7 @@ local function become(inventory)
   return text.map(BECOME_VARIABLES, function(defined)
     return first(inventory, defined, function(host)
       local name = become_variable(function(name) return value_of(inventory, host, name) end)
-      return name and shown(inventory, host, name) .. " is followed only by triage; other commands need ssh_as_user"
+      return name and shown(inventory, host, name) .. " is followed only by triage and denied reads; set ssh_as_user"
     end)
   end)[1]
 end

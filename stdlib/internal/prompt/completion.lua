@@ -3,6 +3,7 @@ local native = ...
 
 local Declarations = native.internal("source/declarations")
 local read_cursor = native.internal("prompt/cursor")
+local requests = native.internal("prompt/live/requests")
 local text = native.internal("front/text")
 local tokens = native.internal("source/tokens")
 local values = native.internal("prompt/values")
@@ -132,44 +133,80 @@ local function complete_member(cursor, declarations)
   return found
 end
 
+---@param names string[]  from a server, so they may have control characters
+---@param typed string
+---@return prompt.Completion
+local function offer_live(names, typed)
+  return offer(typed, text.map(requests.is_late and {} or names, function(name)
+    return text.starts(name, typed) and (not name:find("[^ -~]") or native.printable(name) == name) and name
+  end))
+end
+
+---@param name string
+---@return string? kind as names.kind; nil also if the user has a variable of this name
+local function kind_of(name) return values.at(name) == nil and variables.kind(name) or nil end
+
+--- What an expression connects to, if that is known without running the user's code.
+---@param source string
+---@param module string?  it is this module
+---@return live.Server?
+local function server_of(source, module)
+  local value = module and native.globals.require(module) or is_path(source) and values.at(source)
+  if value then return { key = source .. " " .. tostring(value), connect = function() return value end } end
+  local commands = native.internal("prompt/live/commands")
+  local context = source:match("^k8s%.connect[ (]*[\"']([^\"']+)[\"']%)?$")
+  if context then return commands.cluster(context) end
+  local kind = kind_of(source:match("^[%w_]*"))
+  local name, field = source:match(kind == "hosts" and "^host%[[\"'](.-)[\"']%]%.?(%a*)$" or "^([%w_]+)%.?(%a*)$")
+  if not name or kind ~= "host" and kind ~= "hosts" then return nil end
+  if field ~= "" then return commands.service(name, field) end
+  return { key = source, connect = function() return native.internal("prompt/names/host").all[name] end }
+end
+
 --- Names that only a server knows; nil: the callee's owner has no function that lists them.
 ---@param cursor prompt.Cursor
 ---@param declarations source.Declarations
 ---@param fn table
 ---@param argument string the name of the argument or option
+---@param line string
 ---@return prompt.Completion?
-local function complete_from_server(cursor, declarations, fn, argument)
-  local source = cursor.callee:match("^(.*)[.:]") or cursor.callee
-  local owner = values.meaning(declarations, source)
-  local path = owner.module or source
-  -- engine:containers() has the names for engine:container("...") and engine:find_container("...").
-  local listers = ({ name = { kind = "list", fn.name:gsub("^find_", "") .. "s" }, sql = { kind = "tables", "query" },
-    path = { kind = "folder", "list", "children" } })[argument]
-  for _, name in ipairs(is_path(path) and listers or {}) do
-    if owner.module and declarations:fn(owner.module, name) or owner.type and declarations:method(owner.type, name) then
-      local names, typed = native.internal("prompt/live_names")(listers.kind, owner.module or values.at(path), name,
-        cursor.text)
-      return offer(typed, names)
-    end
+local function complete_from_server(cursor, declarations, fn, argument, line)
+  local owner = values.meaning(declarations, cursor.callee:match("^(.*)[.:]"))
+  local server = server_of(read_cursor(line).callee:match("^(.*)[.:]") or "?", owner.module)
+  if not server then return nil end
+  ---@param name string
+  ---@return string?
+  local function method(name)
+    local found = owner.module and declarations:fn(owner.module, name)
+      or owner.type and declarations:method(owner.type, name)
+    return found and name
   end
+  local names, noun = native.internal("prompt/live/names"), fn.name:gsub("^find_", "")
+  local typed = cursor.text --[[@as string]]
+  if method("kinds") then return offer_live(names.in_cluster(server, noun, argument, typed, line)) end
+  if argument == "sql" and method("session") then
+    return offer_live(native.internal("prompt/live/sql")(server, typed))
+  end
+  -- engine:containers() has the names for engine:container("...") and engine:find_container("...").
+  if argument == "name" and method(noun .. "s") then return offer_live(names.list(server, noun .. "s"), typed) end
+  local lister = argument == "path" and (method("list") or method("children"))
+  return lister and offer_live(names.folder(server, lister, typed)) or nil
 end
 
 ---@param cursor prompt.Cursor
 ---@param declarations source.Declarations
 ---@param fn table?
 ---@param hosts string[]
+---@param line string
 ---@return prompt.Completion
-local function complete_string(cursor, declarations, fn, hosts)
+local function complete_string(cursor, declarations, fn, hosts, line)
   local param, record = fn and Declarations.parameter(fn, cursor.argument), cursor.field and record_at(cursor, fn)
   local type = Declarations.required(record and Declarations.field_type(record, cursor.field) or param and param.type)
   if type and type.kind == "enumeration" then return offer(cursor.text, type.choices) end
-  return fn and param and complete_from_server(cursor, declarations, fn, cursor.field or param.name)
+  return fn and param and complete_from_server(cursor, declarations, fn, cursor.field or param.name, line)
+    or cursor.field == "namespace" and offer("", {})
     or offer(ending(cursor.text, "[^,!&]"), hosts)  -- a selection can name several: "db*,!db3,@web"
 end
-
----@param name string
----@return string? kind as names.kind; nil also if the user has a variable of this name
-local function kind_of(name) return values.at(name) == nil and variables.kind(name) or nil end
 
 --- The fields of a library, and the services of a host.
 ---@param cursor prompt.Cursor
@@ -201,7 +238,7 @@ local function complete_lua(line, hosts)
     tokens.required(callee .. "\n" .. owner)))
   if cursor.joint then return complete_member(cursor, declarations) end
   local fn = values.meaning(declarations, callee).fn
-  if cursor.text then return complete_string(cursor, declarations, fn, hosts) end
+  if cursor.text then return complete_string(cursor, declarations, fn, hosts, line) end
   local record, notes = cursor.expects_field and record_at(cursor, fn), {}
   for _, field in ipairs(record and record.fields or {}) do
     if not field.replaced_by and text.starts(field.name, cursor.name) then notes[field.name] = option_note(field) end
@@ -209,6 +246,22 @@ local function complete_lua(line, hosts)
   if next(notes) then return offer(cursor.name, text.keys(notes), notes) end
   if fn and cursor.name == "" then return { typed = "", names = {}, about = about(fn) } end
   return complete_name(line)
+end
+
+--- Splits off the hosts of a short command, with the options before and after them.
+---@param command prompt.Command
+---@param rest string
+---@return string? selection  nil: it is still being typed
+---@return string rest
+local function after_hosts(command, rest)
+  local selection
+  while true do
+    local word, after = rest:match("^%s*(%S+)(%s.*)$")
+    local option = (command.options or {})[word]
+    if not word or selection and not option then return selection, rest end
+    if not option then selection = word:gsub("[\"']", "") end
+    rest = type(option) == "string" and after:gsub("^%s*%S*", "") or after
+  end
 end
 
 local complete
@@ -229,12 +282,19 @@ local function complete_command(line, hosts)
   local flag, notes = (name == ":logs" or not rest:find(" [^-]")) and rest:match(" (%-[%a-]*)$"), {}
   for option, value in pairs(command.options or {}) do
     notes[option] = value ~= true and value or ""
-    if value ~= true then rest = rest:gsub(" " .. option:gsub("%-", "%%-") .. " +%S+ ", " ") end
   end
   if flag then return offer(flag, text.keys(notes), notes) end
   if not command.takes_hosts then return complete_file(line) end
-  local arguments = rest:gsub(" %-[utn] +%S+", ""):gsub(" %-%-?%a+", "")
-  if arguments:find("^ +%S*$") then return offer(ending(arguments, "[^ ,!&]"), hosts) end
+  local selection, arguments = after_hosts(command, rest)
+  local live = native.internal("prompt/live/commands")
+  if not selection and arguments ~= "" then
+    local clusters = name == ":logs" and live.contexts() or {}
+    return offer(ending(arguments, "[^ ,!&]"), text.append(text.append({}, hosts), clusters))
+  end
+  if selection and name ~= ":triage" and name ~= ":ssh" then
+    local found = offer_live(live.complete(name, selection, arguments, line))
+    if found.names[1] or requests.is_late or arguments:find("%S") then return found end
+  end
   return { typed = "", names = {}, about = name .. " " .. command.usage .. "\n" .. command.doc }
 end
 
@@ -249,7 +309,17 @@ function complete(line, hosts)
   end
   if line:find("^:") then return complete_command(line, hosts) end
   if line:find("^!") then return complete_file(line) end
-  return native.internal("prompt/sql/mode").hosts() and offer("", {}) or complete_lua(line, hosts)
+  local mode = native.internal("prompt/sql/mode")
+  if not mode.hosts() then return complete_lua(line, hosts) end
+  local db, database = mode.server()
+  local server = { key = tostring(db), database = database, connect = function() return db end }
+  return offer_live(native.internal("prompt/live/sql")(server, line))
 end
 
-return complete
+---@param line string
+---@param hosts string[]
+---@return prompt.Completion
+return function(line, hosts)
+  requests.start_clock()
+  return complete(line, hosts)
+end

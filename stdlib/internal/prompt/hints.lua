@@ -18,6 +18,27 @@ local function suggest_field(line, field)
   if meant then native.say(("%s has no %s, but %s.\n"):format(owner, field, meant)) end
 end
 
+--- What people know from docker, kubectl, zkCli and the shell, and the methods that do it.
+local METHODS_FOR = { exec = "read run", sh = "read run", shell = "read run", ls = "list children containers objects",
+  ps = "containers", cat = "read_file get", rm = "delete remove", rmr = "delete", cp = "get put", log = "logs",
+  describe = "inspect status", get = "objects object", sql = "query execute", select = "query", top = "stats" }
+
+---@param message string
+local function suggest_method(message)
+  local type, name = message:match('(%w+) has no method "([%w_]+)"$')
+  if not type then return end
+  local text, declarations = native.internal("front/text"), native.internal("source/declarations").load({})
+  local found = {}
+  for _, module in ipairs(declarations.names) do
+    for _, handle in ipairs(declarations:module(module).handles) do
+      for word in (handle.type.name == type and METHODS_FOR[name] or ""):gmatch("%S+") do
+        found[#found + 1] = text.find(handle.methods, word, "name") and ":" .. word or nil
+      end
+    end
+  end
+  if found[1] then native.say(("Use %s; Tab after the colon lists all.\n"):format(table.concat(found, " or "))) end
+end
+
 --- True for what people type in a shell: "docker ps", "ls -l /tmp".
 ---@param line string
 ---@return boolean
@@ -47,5 +68,6 @@ return function(line, failure, hosts)
     native.say(("The inventory has no host %s; did you mean %s?\n"):format(native.short_value(failure.host),
       native.short_value(host)))
   end
+  suggest_method(message)
   suggest_field(line, message:match(" field '(.-)' %(a nil value%)"))
 end

@@ -69,24 +69,9 @@ function hosts.place(host)
   return user and native.internal("prompt/local_user")(user) or require("local")
 end
 
---- What a host offers besides its ssh calls.
----@type table<string, fun(host: prompt.Host, user: string?): any>
-hosts.SERVICES = {
-  mysql = function(host)
-    return native.internal("prompt/sql/own_login")(host.entry, require("mysql").connect(host.entry))
-  end,
-  zk = function(host) return require("zk").connect(host.entry) end,
-  keepalived = function(host) return require("keepalived").node(hosts.place(host)) end,
-  -- `user` opens the socket if the login may not.
-  docker = function(host, user)
-    local entry = not (host.is_local and type(host.entry) == "string") and host.entry or nil
-    local has_endpoint = type(entry) == "table" and inventory_host.value_of(entry, "docker_endpoint") ~= nil
-    if not user or host.is_local or has_endpoint then return require("docker").connect(entry --[[@as any]]) end
-    local options = type(entry) == "table" and { host = entry } or inventory_host.options_of_name(entry, "host")
-    options.as_user, options.socket_user = user, user
-    return require("docker").connect("unix:///var/run/docker.sock", { via = require("ssh").connect(options) })
-  end,
-}
+--- The fields of a host's variable; services.lua connects to them.
+---@type table<string, true?>
+hosts.SERVICES = { mysql = true, zk = true, keepalived = true, docker = true }
 
 ---@class prompt.Result
 ---@field item string the name of the host
@@ -113,6 +98,7 @@ function hosts.each(list, connect, use)
   require("ops").each(results, { parallel = PARALLEL }, function(result)
     if not result.error then attempt(result, use, result.value, result.host) end
   end)
+  native.internal("prompt/access").tell()
   for _, result in ipairs(results) do
     local code = result.error and result.error.code or ""
     if code:find("^gate%.") or code == "usage.argument" then error(result.error, 0) end

@@ -17,6 +17,7 @@ function names.is_module(name) return text.find(native.own_modules(), name) ~= n
 
 ---@return table[] hosts with at least `name` and `groups`
 local function outline() return native.chosen_inventory() and native.internal("inventory/chosen").outline() or {} end
+names.outline = outline
 
 --- Connects to nothing, and loads no library.
 ---@param name any
@@ -29,7 +30,7 @@ function names.kind(name)
   for _, host in ipairs(all) do
     if text.find(host.groups, name) then return "group" end
   end
-  return name == "host" and all[1] and "hosts" or nil
+  return name == "host" and "hosts" or nil
 end
 
 ---@param name any

@@ -6,6 +6,7 @@ local native = ...
 ---@param ... string
 ---@return any ...
 return function(source, chunk_name, ...)
+  native.internal("prompt/session").share_access()
   local variables = native.new_environment(chunk_name)
   local metatable = getmetatable(variables)
   local globals = metatable.__index --[[@as table]]

@@ -46,12 +46,23 @@ function output.grouped(results, describe)
   return table.concat(parts)
 end
 
+--- The terminal, if long output waits there. The pager would take a line that is typed already as its answer.
+---@return table?
+function output.paged_screen()
+  if not session.is_typed or session.is_watching or native.has_typed_ahead() then return nil end
+  return native.has_terminal() and native.screen() or nil
+end
+
 --- Writes the text. At the prompt of a terminal it waits after each full window.
 ---@param value string
-function output.page(value)
-  local screen = session.is_open and not session.is_watching and native.has_terminal() and native.screen()
+---@param write fun(text: string)?  default: native.write, which masks secrets
+function output.page(value, write)
+  local screen = output.paged_screen()
+  -- A secret of several lines is recognized only in the whole text.
+  if screen and not write then value = native.redact(value) end
+  write = write or native.write
   if not screen then
-    native.write(value)
+    write(value)
     return
   end
   local lines, room = text.lines(value), screen.height - 1
@@ -68,7 +79,7 @@ function output.page(value)
       end
       room = answer == "a" and math.huge or screen.height - 1
     end
-    native.write(line .. "\n")
+    write(line .. "\n")
     room = room - rows
   end
 end

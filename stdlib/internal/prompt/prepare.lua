@@ -4,7 +4,10 @@ local native = ...
 ---@param is_terminal boolean false: the lines come from a pipe
 return function(is_terminal)
   local variables, session = native.chunk_environment(true), native.internal("prompt/session")
-  session.is_open = true
+  session.is_open, session.is_typed = true, is_terminal
+  session.share_access()
+  native.internal("echo").pager = native.internal("prompt/output")
+  native.has_terminal() -- it keeps its first answer, which would be false during a completion
   if is_terminal then session.prepare(variables) end
   local metatable = getmetatable(variables)
   local others = metatable.__index

@@ -15,8 +15,17 @@ end
 session.variables = {}
 --- True at a prompt, false in a one-liner.
 session.is_open = false
+--- True if a person types the lines.
+session.is_typed = false
 --- True while `:watch` collects the output of its line.
 session.is_watching = false
+
+--- Lets a group of hosts follow the rule of access.lua.
+function session.share_access()
+  native.internal("inventory/host_group").borrow = function(...)
+    return native.internal("prompt/services").borrow_for(...)
+  end
+end
 
 --- Prepares the environment that all lines share. A variable that was set to nil is nil; only a name that no line has
 --- set is an error.

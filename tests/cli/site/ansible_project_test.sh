@@ -169,7 +169,7 @@ HH:MM:SS warning: opshost reads inventory/hosts differently from Ansible:
     user of web1 (inventory/hosts:2) overrides ansible_user
     ansible.cfg is not read, and sets remote_port
     group_vars/ is not read
-    ansible_become of web1 (inventory/hosts:2) is followed only by triage; other commands need ssh_as_user
+    ansible_become of web1 (inventory/hosts:2) is followed only by triage and denied reads; set ssh_as_user
   To read it as Ansible does, use -i ansible.cfg (opshost help ansible-projects).
   $HIDE
 END
@@ -188,7 +188,7 @@ run eval -i hosts 'require("ssh").connect "web1"; require("ssh").connect "web1"'
 exits 0 "otherwise the first login gives one"
 says <<END
 HH:MM:SS warning: opshost reads hosts differently from Ansible:
-    ansible_become of web1 (hosts:1) is followed only by triage; other commands need ssh_as_user
+    ansible_become of web1 (hosts:1) is followed only by triage and denied reads; set ssh_as_user
   To read it as Ansible does, create an empty ansible.cfg and use -i ansible.cfg -i hosts (opshost help ansible-projects).
   $HIDE
 END

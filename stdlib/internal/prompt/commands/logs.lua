@@ -18,7 +18,8 @@ local text = native.internal("front/text")
 ---@param query prompt.LogQuery
 ---@return prompt.Log
 local function container_log(host, name, query)
-  local container = hosts.SERVICES.docker(host, query.options["-u"] --[[@as string?]]):container(name)
+  local services, user = native.internal("prompt/services"), query.options["-u"] --[[@as string?]]
+  local container = (user and services.docker_as(host, user) or services.connect(host, "docker")):container(name)
   return readers.stream(function(options)
     options.timestamps = true
     return container:logs(options)

@@ -96,7 +96,11 @@ return function(request)
   end
   local selected = hosts.select(selection)
   if request.options["--diff"] and not selected[2] then request.usage("--diff needs two or more hosts") end
-  local results = hosts.each(selected, hosts.place, function(at)
+  local user = request.options["-u"]
+  local function connect(host)
+    return user and native.internal("prompt/access").place(host, user) or hosts.place(host)
+  end
+  local results = hosts.each(selected, connect, function(at)
     return place.call(at, verb, { "sh", "-c", request.rest },
       { accept = "any", as_user = request.options["-u"], timeout = request.options["-t"], max_output = MOST_OUTPUT })
   end)

@@ -5,6 +5,21 @@ local text = native.internal("front/text")
 
 local LISTS = { { "--only", "only" }, { "--context", "contexts" } }
 
+--- Lets the next reads use the access of --sudo.
+---@param selection string?  may also name clusters
+local function share_access(selection)
+  local require = native.globals.require
+  local words = text.map(text.words(selection or "", "[^,]+"), function(word)
+    local is_cluster = word:find("^%w[^*?[]*$") and require("triage.checks.kubernetes.clusters").is_name(word)
+    return not is_cluster and word
+  end)
+  if selection and not words[1] then return end
+  for _, host in ipairs(require("triage.lib.hosts").select(selection and table.concat(words, ","))) do
+    native.internal("prompt/access").checked_as_root[host.name] = true
+  end
+  native.internal("prompt/services").choose_again()
+end
+
 ---@param request prompt.Request
 ---@return prompt.Done
 return function(request)
@@ -25,10 +40,13 @@ return function(request)
       fields[#fields + 1] = ("%s = { %s }"):format(option[2], table.concat(quoted, ", "))
     end
   end
-  local ok, failure = pcall(native.globals.require("triage.lib.run").print, options)
+  local ok, result = pcall(native.globals.require("triage.lib.run").check, options)
+  local failure = not ok and result --[[@as any]]
   -- A wrong selection or check is a mistake in the line, which needs no traceback.
   if type(failure) == "string" then text.fail("usage.command", "%s", failure) end
   if not ok and failure.code:find("^inventory%.") then text.fail("usage.command", "%s", failure.message) end
   if not ok then error(failure, 0) end
+  if options.sudo then share_access(hosts) end
+  native.internal("prompt/output").page(native.globals.require("triage.lib.layout").text(result) .. "\n")
   return { script = ('require("triage.lib.run").print { %s }'):format(table.concat(fields, ", ")) }
 end

@@ -9,17 +9,18 @@ local variables = {}
 
 --- The names of the hosts, by their values.
 ---@type table<any, string?>
-variables.name_of = {}
+variables.name_of = native.internal("inventory/host_group").name_of
 
 --- A table that connects to a service of the host on first use, and gets other fields from `other`.
 ---@param host prompt.Host
 ---@param other fun(name: any): any
 ---@return table
 local function fields_of(host, other)
-  return setmetatable({}, { __index = function(fields, name)
+  return setmetatable({}, { __index = function(_, name)
     if not hosts.SERVICES[name] then return other(name) end
-    fields[name] = hosts.SERVICES[name](host)
-    return fields[name]
+    local handle = native.internal("prompt/services").connect(host, name)
+    native.internal("prompt/access").tell()
+    return handle
   end })
 end
 
@@ -53,13 +54,17 @@ end
 ---@param name string
 ---@return any
 local function value_of(name)
-  if name:find("^@") then return native.globals.require("ssh").hosts(name) end
+  if name:find("^@") then
+    local group = native.globals.require("ssh").hosts(name)
+    for member, handle in pairs(group.by_name) do variables.name_of[handle] = member end
+    return group
+  end
   local entry = selection.find(name)
-  if not entry then
+  if not entry and name ~= "local" and native.chosen_inventory() then
     local known = text.map(native.internal("inventory/chosen").outline(), function(host) return host.name end)
     text.fail("usage.argument", 'the inventory has no host "%s"%s', name, native.nearest(name, known))
   end
-  local host = hosts.of(entry --[[@as table]])
+  local host = entry and hosts.of(entry) or hosts.select(name)[1]
   local connects, place = native.pcall(hosts.place, host)
   if not connects and native.is_stop(place) then error(place, 0) end
   local value = connects and not host.is_local and with_services(host, place) or without_ssh(host)

@@ -16,9 +16,12 @@ local real_calls = {}
 function real_calls.connect(name, service)
   local literal = name:match('^"([^"\\]*)"$') or name:match("^'([^'\\]*)'$")
   if literal and literal:find("^@") then return ('require("ssh").hosts(%s)'):format(name) end
-  if service and service ~= "keepalived" then return ('require("%s").connect(%s)'):format(service, name) end
+  local borrowed = literal and service and native.internal("prompt/services").borrowed(literal, service)
+  if borrowed then return borrowed.source --[[@as string]] end
   local entry = literal and native.internal("inventory/selection").find(literal)
-  local host = entry and hosts.of(entry)
+  local host = entry and hosts.of(entry) or literal == "local" and hosts.select(literal)[1]
+  if host and not entry then name = service == "docker" and "" or '"localhost"' end
+  if service and service ~= "keepalived" then return ('require("%s").connect(%s)'):format(service, name) end
   local is_local = host and host.is_local
   local place = is_local and 'require("local")' or ('require("ssh").connect(%s)'):format(name)
   return service and ('require("keepalived").node(%s)'):format(place) or place,

@@ -1,9 +1,11 @@
 -- The SQL mode: each line is SQL for the same sessions, so USE, SET and BEGIN last.
 local native = ...
 
+local text = native.internal("front/text")
+
 local mode = {}
 
----@type { hosts: string, sessions: sql.Sessions }?
+---@type { hosts: string, sessions: sql.Sessions, database: string? }?
 local current
 
 ---@return string? hosts nil: lines are Lua
@@ -35,15 +37,21 @@ function mode.enter(hosts, sessions)
   return {}
 end
 
----@param statement sql.Statement
----@return boolean
-local function outlasts_session(statement)
-  local sql = statement.text:lower()
-  local is_setting = sql:find("^set%s+names%s") or sql:find("^set%s+[@%w_]+%s*=[^,(]*$") and not sql:find("password")
-    or sql:find("^set%s+session%s[^,(]*$")
-  local is_control = sql:find("^use%s") or sql:find("^start%s+transaction") or sql == "begin" or sql == "commit"
-    or sql == "rollback"
-  return not (statement.only_reads or is_setting or is_control)
+--- Completion has its own connection, and needs to know the result of USE.
+---@param sessions sql.Sessions
+---@return string?
+local function database_of(sessions)
+  return sessions:each({ sessions.hosts[1] }, function(session)
+    return session:one("SELECT DATABASE() AS name").name
+  end)[1].value
+end
+
+--- The server whose names Tab offers.
+---@return any db
+---@return string? database
+function mode.server()
+  local sessions = assert(current).sessions
+  return sessions.servers[sessions.hosts[1]].handle, assert(current).database
 end
 
 ---@param line string
@@ -53,17 +61,22 @@ function mode.run(line)
     leave()
     return {}
   end
-  local statements = native.internal("prompt/sql/sessions").statements(line)
-  local failures = current.sessions:run(statements)
-  for _, failure in ipairs(failures) do
-    -- With a new session, the rest of a transaction would be committed statement by statement.
-    if current and (failure.code == "mysql.session_ended" or failure.code == "mysql.lost") then
-      native.say("The session is lost, with its variables and its open transaction. The SQL mode has ended.\n")
-      leave()
-    end
+  local sessions = current.sessions
+  local statements = sessions.statements(line)
+  local ok, failures = native.pcall(sessions.run, sessions, statements)
+  local has_ended = ok
+    and (text.find(failures, "mysql.session_ended", "code") or text.find(failures, "mysql.lost", "code"))
+  -- With a new session, the rest of a transaction would be committed statement by statement.
+  if has_ended or sessions.is_lost then
+    native.say((ok and "" or "\n")
+      .. "The session is lost, with its variables and its open transaction. The SQL mode has ended.\n")
+    leave()
   end
+  if not ok then error(failures, 0) end
+  local has_use = text.map(statements, function(statement) return statement.text:lower():find("^use[%s`]") end)[1]
+  if current and has_use then current.database = database_of(sessions) end
   local script = "-- in the SQL mode: " .. line:gsub("\n", "\n-- ")
-  if not failures[1] and native.internal("front/text").map(statements, outlasts_session)[1] then
+  if not failures[1] and text.map(statements, sessions.outlasts_session)[1] then
     script = script .. "\n" .. native.internal("prompt/stop_line")
   end
   return { failed = failures[1] ~= nil, script = script }

@@ -2,12 +2,15 @@
 -- no function with an effect. All others are changes, and pass the gate as such.
 local native = ...
 
+local access = native.internal("prompt/access")
 local calls_changing_function = native.internal("prompt/sql/calls_changing_function")
 local hosts = native.internal("prompt/hosts")
 local inventory_host = native.internal("inventory/connect_options")
 local output = native.internal("prompt/output")
 local own_login = native.internal("prompt/sql/own_login")
+local root_login = native.internal("prompt/sql/root_login")
 local rows_text = native.internal("prompt/sql/rows_text")
+local services = native.internal("prompt/services")
 local text = native.internal("front/text")
 
 local USUAL_ROWS = 1000
@@ -23,6 +26,7 @@ local MOST_BYTES = 16 * 2 ^ 20
 ---@field max_rows integer?
 ---@field timeout any
 ---@field flag string the option that sets `max_rows`, for the notice
+---@field as_root boolean? use root's socket login, also for changes
 ---@field diff boolean? show only the rows that differ between the servers
 ---@field stream (fun(host: string, row: table))? gets each row, one host after the other, instead of a table
 
@@ -35,6 +39,8 @@ local MOST_BYTES = 16 * 2 ^ 20
 ---@field hosts prompt.Host[]
 ---@field options sql.Options
 ---@field open table<prompt.Host, any>
+---@field servers table<prompt.Host, prompt.Service?>
+---@field is_lost boolean? a session has not survived Ctrl-C
 ---@field redirects table<prompt.Host, mysql.Redirect?>
 ---@field in_transaction table<prompt.Host, boolean?> after its last change that succeeded
 local Sessions = {}
@@ -44,8 +50,8 @@ Sessions.__index = Sessions
 ---@param options sql.Options
 ---@return sql.Sessions
 function Sessions.new(selected, options)
-  return setmetatable({ hosts = selected, options = options, open = {}, redirects = {}, in_transaction = {} },
-    Sessions)
+  return setmetatable({ hosts = selected, options = options, open = {}, redirects = {}, in_transaction = {},
+    servers = {} }, Sessions)
 end
 
 ---@param word string?
@@ -65,18 +71,50 @@ function Sessions.statements(typed)
   end)
 end
 
+--- False for a read, and for what only sets up the session or ends its transaction.
+---@param statement sql.Statement
+---@return boolean
+function Sessions.outlasts_session(statement)
+  local sql = statement.text:lower()
+  local is_setting = sql:find("^set%s+names%s[^,(]*$") or sql:find("^set%s+session%s[^,(]*$")
+    or sql:find("^set%s+[@%w_]+%s*=[^,(]*$") and not sql:find("password")
+  local is_control = sql:find("^use%s") or sql:find("^start%s+transaction") or sql == "begin" or sql == "commit"
+    or sql == "rollback"
+  return not (statement.only_reads or (is_setting or is_control) and not sql:find(";") and not sql:find("next%s+value"))
+end
+
+--- Logs in before any statement is sent, so a statement is never tried as two users.
+---@param host prompt.Host
+---@param db any  with the login of the inventory; true: root's login is chosen already
+---@return any session
+function Sessions:log_in(host, db)
+  local open_session = native.hidden("mysql")["Database:open_session"]
+  local server = services.borrowed(host.name, "mysql") or self.options.as_root and root_login.open(host)
+  if not server then
+    local session, denial = native.globals.require("ops").try(function()
+      self.servers[host] = { handle = own_login(host.entry, db) }
+      return open_session(self.servers[host].handle)
+    end, root_login.DENIALS)
+    if session then return session end
+    server = services.mysql_after(host, denial) or error(denial, 0)
+  end
+  self.servers[host] = server
+  return open_session(server.handle)
+end
+
 ---@param selected prompt.Host[]
 ---@param use fun(session: any, host: prompt.Host): any
 ---@return prompt.Result[]
 function Sessions:each(selected, use)
+  local mysql = native.globals.require("mysql")
   local function connect(host)
-    if self.open[host] then return self.open[host] end
-    local db = native.globals.require("mysql").connect(host.entry)
+    if self.open[host] or self.options.as_root or services.borrowed(host.name, "mysql") then return true end
+    local db = mysql.connect(host.entry)
     self.redirects[host] = type(host.entry) == "table" and inventory_host.bindings.mysql.redirect_of(host.entry) or nil
     return db
   end
   local results = hosts.each(selected, connect, function(db, host)
-    self.open[host] = self.open[host] or native.hidden("mysql")["Database:open_session"](own_login(host.entry, db))
+    self.open[host] = self.open[host] or self:log_in(host, db)
     return use(self.open[host], host)
   end)
   for _, result in ipairs(results) do
@@ -217,12 +255,17 @@ function Sessions:run(statements, is_last)
       if not statement.only_reads then return self:execute(session, statement.text, host) end
       return self:query(session, statement.text, host, is_last == true and i == #statements)
     end
+    local function send_in_mode(session, host)
+      return native.internal("prompt/sql/cancellable")(self, host, statement, function() return send(session, host) end)
+    end
+    local use = is_last and send or send_in_mode
+    local is_agreed = self.options.as_root or not Sessions.outlasts_session(statement)
     self:show_killed(selected, statement.text)
     local results = {}
     -- Streamed rows stay in the order of the hosts.
     local is_in_turn = self.options.stream and statement.only_reads
     for _, batch in ipairs(is_in_turn and text.map(selected, function(host) return { host } end) or { selected }) do
-      text.append(results, self:each(batch, send))
+      text.append(results, is_agreed and access.unguarded(self.each, self, batch, use) or self:each(batch, use))
     end
     self:show(results, statement)
     selected = text.map(results, function(result) return not result.error and result.host end)

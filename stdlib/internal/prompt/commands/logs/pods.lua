@@ -9,6 +9,7 @@ local pods = {}
 local MOST_PODS = 50
 local KINDS = { pod = "pod", pods = "pod", po = "pod", deployment = "deployment", deploy = "deployment",
   statefulset = "statefulset", sts = "statefulset", daemonset = "daemonset", ds = "daemonset", job = "job" }
+pods.KINDS = KINDS
 
 ---@param name string
 ---@return string? kind  nil: it is no name of Kubernetes; "selector"

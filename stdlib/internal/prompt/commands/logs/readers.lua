@@ -1,6 +1,7 @@
 -- Reads the log of a unit, a file, a container or a pod for :logs. The filter is applied before the limit of lines.
 local native = ...
 
+local access = native.internal("prompt/access")
 local hosts = native.internal("prompt/hosts")
 local place = native.internal("place")
 
@@ -62,14 +63,25 @@ local function bounded(line)
   return line
 end
 
+--- Where a log is read.
 ---@param host prompt.Host
----@param argv string[]
 ---@param query prompt.LogQuery
+---@param log string  for the notice
+---@param test string[]  a command that fails if the user may not read the log
+---@return any place
+local function place_of(host, query, log, test)
+  if query.options["-u"] then return access.place(host, query.options["-u"] --[[@as string]]) end
+  local at, user = access.borrow(host, test)
+  if at then access.note(host, ("the login may not read %s, so it is read as %s"):format(log, user)) end
+  return at or hosts.place(host)
+end
+
+---@param at any
+---@param argv string[]
 ---@param options { timeout: string? }
 ---@param add fun(line: string)
-local function read_lines(host, argv, query, options, add)
-  place.call(hosts.place(host), "read", argv, { as_user = query.options["-u"], timeout = options.timeout,
-    max_output = "64KiB",
+local function read_lines(at, argv, options, add)
+  place.call(at, "read", argv, { timeout = options.timeout, max_output = "64KiB",
     on_line = function(line, stream)
       if stream == "stdout" then add(line) end
     end })
@@ -92,12 +104,13 @@ end
 ---@param query prompt.LogQuery
 ---@return prompt.Log
 function readers.journal(host, unit, query)
+  local at = place_of(host, query, "the journal", { "sh", "-c", "journalctl --system --quiet --lines=1 | grep -q ." })
   ---@param count integer
   ---@param follows boolean
   ---@param add fun(line: prompt.LogLine)
   local function read(count, follows, add)
-    read_lines(host, { "journalctl", "--quiet", "--no-pager", "--output=short-unix", "--lines=" .. count,
-      "--unit=" .. unit, follows and "--follow" or nil }, query, { timeout = follows and FOLLOW_TIMEOUT or nil },
+    read_lines(at, { "journalctl", "--quiet", "--no-pager", "--output=short-unix", "--lines=" .. count,
+      "--unit=" .. unit, follows and "--follow" or nil }, { timeout = follows and FOLLOW_TIMEOUT or nil },
       journal_parser(add))
   end
   local log = { lines = {}, follow = function(add) read(OVERLAP, true, add) end }
@@ -111,8 +124,8 @@ function readers.journal(host, unit, query)
     if is_first or not entries[1] then entries[#entries + 1] = {} end
     table.insert(entries[#entries], line)
   end)
-  read_lines(host, { "sh", "-c", JOURNAL, "sh", query.expression, tostring(query.count), tostring(SEARCHED_LINES),
-    "--unit=" .. unit, query.since and ("--since=-%d s"):format(query.since) }, query, {}, function(line)
+  read_lines(at, { "sh", "-c", JOURNAL, "sh", query.expression, tostring(query.count), tostring(SEARCHED_LINES),
+    "--unit=" .. unit, query.since and ("--since=-%d s"):format(query.since) }, {}, function(line)
     if line == "cut" then log.searched = SEARCHED_LINES .. " entries" else parse(line) end
   end)
   log.lines = {}
@@ -127,21 +140,22 @@ end
 ---@param query prompt.LogQuery
 ---@return prompt.Log
 function readers.file(host, path, query)
+  local at = place_of(host, query, path, { "test", "-r", path })
   local log, state = { lines = {} }, nil
   function log.follow(add)
-    read_lines(host, { "tail", "-n", "0", "-F", path }, query, { timeout = FOLLOW_TIMEOUT }, function(line)
+    read_lines(at, { "tail", "-n", "0", "-F", path }, { timeout = FOLLOW_TIMEOUT }, function(line)
       add(bounded { text = line })
     end)
   end
   ---@param line string
   local function add(line) table.insert(log.lines, bounded { text = line }) end
   if not (query.filter or query.since) then
-    read_lines(host, { "tail", "-n", tostring(query.count), path }, query, {}, add)
+    read_lines(at, { "tail", "-n", tostring(query.count), path }, {}, add)
     return log
   end
   local program = native.globals.require("triage.internal.logs.times") .. FILE_PROGRAM
-  read_lines(host, { "sh", "-c", FILE, "sh", path, query.expression, tostring(query.count),
-    ("%d"):format(SEARCHED_MIB * 2 ^ 20), ("%d"):format(query.since or 0), program }, query, {}, function(line)
+  read_lines(at, { "sh", "-c", FILE, "sh", path, query.expression, tostring(query.count),
+    ("%d"):format(SEARCHED_MIB * 2 ^ 20), ("%d"):format(query.since or 0), program }, {}, function(line)
     if state then add(line) else state = line end
   end)
   if state == "undated" then
