@@ -202,7 +202,8 @@ local function containers(host, report)
   if not all then
     local is_late = failure.code == "deadline.exceeded"
     if not is_late and is_own_socket and not host.survey.has.docker_access then
-      return report:not_seen("Docker (needs root, or the group docker)")
+      return report:not_seen("Docker (needs root, or the group docker)", nil,
+        host.has_local_sudo and "run opshost as root" or nil)
     end
     return report:problem { stage = "process", subjects = ENGINE,
       text = "the Docker engine does not answer", next = { logs = "docker.service" },

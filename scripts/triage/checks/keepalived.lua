@@ -1,5 +1,5 @@
 -- The area "keepalived": virtual addresses that no host or several hosts have, and hosts that could not take over.
-local keepalived, list, machine, ops = require "keepalived", require "ops.list", require "local", require "ops"
+local keepalived, list, ops = require "keepalived", require "ops.list", require "ops"
 local settings = require("triage.library").settings
 
 -- The share of the check's time that one command may take, so that a host that hangs does not hide the other hosts.
@@ -126,7 +126,7 @@ local function addresses(hosts, report, site)
   local places, context = {}, { is_root = {}, has_failed = {} }
   local is_partial = site.selection ~= nil or not site.has_inventory
   for _, host in ipairs(hosts) do
-    places[host.name], context.is_root[host.name] = host.reachable and (host.ssh or machine) or nil, host.is_root
+    places[host.name], context.is_root[host.name] = host.reachable and host:place() or nil, host.is_root
     if not host.reachable then report:not_seen("keepalived, because its host does not answer", host.name, false) end
   end
   -- Any unreachable host may run keepalived and have the address, even if it is not in the group @keepalived.

@@ -9,13 +9,16 @@ local commands = {}
 ---@field as_root boolean?  with sudo
 ---@field as_user string?  the user that it switches to
 ---@field mysql triage.MysqlSocket?  MySQL was reached through root's socket login
+---@field login string?  the user of ssh, if the inventory or the name has one
+---@field zk string?  ZooKeeper was reached at this address through ssh
 ---@field address string?  only for a host that is in no inventory, and so is no variable
 
 ---@param host triage.Host
 ---@return triage.Way
 function commands.way_to(host)
   return { is_local = host.is_local, as_root = host.as_user == "root", as_user = host.as_user,
-    address = not host.entry and host.address or nil, mysql = host.mysql_socket }
+    address = not host.entry and host.address or nil, mysql = host.mysql_socket, zk = host.zk_tunnel,
+    login = host.entry and host.entry.user or host.name:match("^(.*)@") }
 end
 
 --- One word for a POSIX shell.
@@ -51,23 +54,29 @@ end
 ---@return string?
 local function user_of(way) return way.as_user or way.as_root and "root" or nil end
 
+--- Whether the prompt finds root's socket login by itself. It does not read ssh's configuration for the login, and
+--- takes the port in a name for that of MySQL.
+---@param host string
+---@param way triage.Way
+---@return boolean
+local function has_root_login(host, way)
+  return not (way.address and host:find(":")) and (way.is_local or (user_of(way) or way.login) == "root")
+end
+
 --- The Lua expression for a field of a host's variable, such as `zk`.
 ---@param host string
 ---@param way triage.Way
 ---@param field string
 ---@return string
 local function field_of(host, way, field)
-  local user = user_of(way)
-  local place = way.is_local and 'require("local")'
-    or user and ("ssh.connect{host = %q, as_user = %q}"):format(host, user) or ("ssh.connect(%q)"):format(host)
-  if field == "mysql" and way.mysql then
-    return ('mysql.connect{%ssocket = %q, user = "root"}'):format(
-      way.is_local and "" or ('via = %s, socket_user = "root", '):format(place), way.mysql.path)
+  local place = ("ssh.connect(%q)"):format(host)
+  if field == "zk" and way.zk then return ("zk.connect{hosts = %q, via = %s}"):format(way.zk, place) end
+  if field == "mysql" and way.mysql and not has_root_login(host, way) then
+    return ('mysql.connect{via = %s, socket_user = "root", socket = %q, user = "root"}'):format(place, way.mysql.path)
   end
-  if field == "keepalived" and (way.address or user) then return ("keepalived.node(%s)"):format(place) end
   if not way.address then return variable(host) .. "." .. field end
-  if field == "zk" or field == "mysql" then return ("%s.connect(%q)"):format(field, way.address) end
-  return place .. "." .. field
+  if field == "zk" or field == "mysql" and not way.mysql then return ("%s.connect(%q)"):format(field, way.address) end
+  return ("host[%q].%s"):format(host, field)
 end
 
 ---@param next triage.Next
@@ -80,7 +89,7 @@ local function for_prompt(next, host, way)
     return (":sh%s %s %s"):format(next.change and "!" or "", target,
       type(command) == "table" and line_of(command) or command)
   end
-  if next.sql then return (":sql %s %s"):format(host, next.sql) end
+  if next.sql then return (":sql %s%s %s"):format(host, way.mysql and " -u root" or "", next.sql) end
   -- :logs takes the name as it is, without a shell. Without -c it would prefer a unit with the container's name.
   if next.logs then return (":logs %s %s"):format(target, next.logs) end
   if next.container_logs then return (":logs %s -c %s"):format(target, next.container_logs) end
@@ -96,14 +105,22 @@ end
 local function for_shell(next, host, way)
   local command = next.sh or next.change or next.logs and { "journalctl", "-u", next.logs, "-n", "50" }
     or next.container_logs and { "docker", "logs", "--tail", "50", next.container_logs }
+  local user = user_of(way)
+  if command and way.is_local and user then
+    local sudo = user == "root" and "sudo " or ("sudo -u %s "):format(commands.quote(user))
+    return sudo .. line_of(type(command) == "table" and command or { "sh", "-c", command })
+  end
   if command and way.is_local then return type(command) == "table" and line_of(command) or tostring(command) end
   if command then
     return ("%s%s%s -- %s"):format(opshost(next.change and "hosts run" or "hosts read"), commands.quote(host),
-      user_of(way) and " --as-user " .. commands.quote(user_of(way) --[[@as string]]) or "",
+      user and " --as-user " .. commands.quote(user) or "",
       line_of(type(command) == "table" and command or { command }))
   end
-  if next.sql then return opshost("sql") .. line_of { host, next.sql } end
-  return next.lua and opshost("eval") .. commands.quote(for_prompt(next, host, way) --[[@as string]])
+  if next.sql then return opshost(way.mysql and "sql --sudo" or "sql") .. line_of { host, next.sql } end
+  if not next.lua then return nil end
+  local needs_root = way.mysql and next.lua:find("^HOST%.mysql") or next.lua:find("^HOST%.keepalived")
+  return opshost(needs_root and user == "root" and "eval --sudo" or "eval")
+    .. commands.quote(for_prompt(next, host, way) --[[@as string]])
 end
 
 --- A procedure as the prompt calls it: its flags become fields.
@@ -131,8 +148,7 @@ function commands.text(next, host, at_prompt, ways)
   if next.run then return at_prompt and call_of(next.run) or opshost("run") .. line_of(next.run) end
   local name = next.host or host
   local way = ways and ways[name] or { is_local = name == "local" }
-  -- `opshost sql` needs a login in the inventory.
-  if next.sql and way.mysql then
+  if next.sql and way.mysql and not has_root_login(name, way) then
     local argv = { way.mysql.client, "-S", way.mysql.path, "-e", next.sql }
     next = next.sql:find("^KILL") and { change = argv } or { sh = argv }
   end

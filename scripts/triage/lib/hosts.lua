@@ -14,6 +14,7 @@ local settings = require("triage.library").settings
 ---@field is_named boolean  the user has selected hosts, so this one was not chosen by default
 ---@field wants_root boolean?  --sudo was given
 ---@field as_user string?  the user that its commands switch to; nil: they run as the login
+---@field has_local_sudo boolean?  this machine with sudo, which does not help with sockets: opshost opens those itself
 ---@field sudo_remedy string?  what to do, if sudo was tried and has failed
 ---@field is_local boolean  this machine, without ssh
 ---@field ssh ssh.Host?  nil for this machine
@@ -24,6 +25,7 @@ local settings = require("triage.library").settings
 ---@field listeners triage.Listener[]  its listening TCP ports and Unix sockets
 ---@field clock_offset integer  seconds that its clock is ahead of ours: a time of the host, minus this, is our time
 ---@field mysql_socket triage.MysqlSocket?  set once its MySQL server was queried through root's socket login
+---@field zk_tunnel string?  the address of its ZooKeeper server, if that was queried through ssh
 ---@field is_root boolean  the survey ran as root
 ---@field survey triage.Survey  only if it is reachable
 ---@field private shared table<any, table>
@@ -43,6 +45,13 @@ function Host:read(command, options)
   local all = { accept = "any", max_output = MAX_OUTPUT, grace = 0.2 }
   for name, value in pairs(options or {}) do all[name] = value end
   if self.ssh then return self.ssh:read(command, all) end
+  if self.as_user then
+    local argv = { "sudo", "-n", "-u", self.as_user, "--" }
+    if all.env then argv[#argv + 1] = "env" end
+    for name, value in pairs(all.env or {}) do argv[#argv + 1] = name .. "=" .. value end
+    for _, word in ipairs(command) do argv[#argv + 1] = word end
+    command = argv
+  end
   return machine.read(command, all) --[[@as ssh.CommandResult]]
 end
 
@@ -57,6 +66,12 @@ function Host:evidence(command)
   end, { "deadline.exceeded", "ssh.*", "local.*" })
   if result then return result.stdout end
   return "", "no further details: " .. (failure.code == "deadline.exceeded" and "timeout" or failure.message)
+end
+
+--- The host for a binding that runs commands.
+---@return any
+function Host:place()
+  return self.ssh or self.as_user and { read = function(...) return self:read(...) end } or machine
 end
 
 ---@param group string
@@ -102,9 +117,20 @@ end
 function hosts.connect(host, as_login)
   if host.is_local then return end
   local options = { host = host.entry or host.name, follow_become = not as_login }
+  local login, address = host.name:match("^([%w._-]+)@([^:]+)$")
+  if login and not host.entry then options.user, options.host = login, address end
   if as_login or host.wants_root or settings.sudo then options.as_user = not as_login and "root" end
   host.ssh = ssh.connect(options)
   host.as_user = ssh.default_user(host.ssh)
+end
+
+--- The user that commands on this machine should switch to.
+---@param host triage.Host
+---@return string?
+function hosts.local_user(host)
+  if host.wants_root or settings.sudo then return "root" end
+  local entry = host.entry or { name = host.name, address = host.address, groups = {}, vars = {} }
+  return ssh.default_user(entry, { follow_become = true })
 end
 
 --- The hosts of a selection. Without an inventory these are names as ssh takes them, and the default is this machine.

@@ -52,6 +52,17 @@ function survey.parse(output, before, after)
     clock_offset = time > after and time - after or time < before and time - before or 0 }
 end
 
+---@param host triage.Host
+---@param report triage.Report
+---@param reason string
+local function report_failed_sudo(host, report, reason)
+  if host.wants_root or settings.sudo then
+    report:unknown { text = "sudo has failed, so the checks ran as the login", evidence = { reason } }
+  else
+    report:not_seen("what needs root: " .. reason, nil, host.sudo_remedy)
+  end
+end
+
 --- Connects, and sends the survey. If the switch to another user fails, the login still sees most of the host.
 ---@param host triage.Host
 ---@param report triage.Report
@@ -68,12 +79,37 @@ local function send(host, report)
   hosts.connect(host, true)
   result = host:read(command)
   host.sudo_remedy = "allow sudo, or set ssh_as_user_password=input"
-  if host.wants_root or settings.sudo then
-    report:unknown { text = "sudo has failed, so the checks ran as the login", evidence = { failure.message } }
-  else
-    report:not_seen("what needs root: " .. failure.message, nil, host.sudo_remedy)
-  end
+  report_failed_sudo(host, report, failure.message)
   return result
+end
+
+---@param state triage.Survey
+---@return boolean
+local function is_of_root(state) return (state.files["/proc/self/status"] or ""):find("Uid: 0$") ~= nil end
+
+--- Repeats the survey of this machine with sudo, if that is wanted and works.
+---@param host triage.Host
+---@param report triage.Report
+---@param own triage.Survey  that of the user of opshost
+---@return triage.Survey
+local function with_local_sudo(host, report, own)
+  host.as_user = hosts.local_user(host)
+  if not host.as_user then return own end
+  local reason
+  for _ = 1, 2 do
+    local before = os.time()
+    local result, failure = ops.try(function() return send(host, report) end, { "local.*" })
+    local state = result and result.stdout_dropped == 0 and survey.parse(result.stdout, before, os.time())
+    if state then
+      host.has_local_sudo, state.has.docker_access = true, own.has.docker_access
+      return state
+    end
+    reason = result and (result.stderr:match("[^\n]+") or "no error message") or failure.message
+    if not result or result.stdout == "" then break end -- sudo has refused
+  end
+  host.as_user, host.sudo_remedy = nil, "run opshost as root, or allow sudo without a password"
+  report_failed_sudo(host, report, reason)
+  return own
 end
 
 --- Fills in what the checks of a host know about it.
@@ -93,8 +129,9 @@ function survey.read(host, report)
     return report:unknown { text = "the survey has failed; it needs Linux with /proc, sh, grep, awk, date and stat",
       evidence = { result.stderr:match("[^\n]+") or "no error message" } }
   end
+  if host.is_local and not is_of_root(state) then state = with_local_sudo(host, report, state) end
   host.survey, host.reachable = state, true
-  host.is_root = (state.files["/proc/self/status"] or ""):find("Uid: 0$") ~= nil
+  host.is_root = is_of_root(state)
   for _, line in ipairs(state.lines.process) do
     local count, name = line:match("^(%d+) (.*)")
     host.processes[name] = tonumber(count)

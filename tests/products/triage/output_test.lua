@@ -40,14 +40,16 @@ end)
 
 t.test("a next command reaches its host as triage did", function()
   local ways = { here = { is_local = true }, db1 = { as_root = true }, lb = { address = "lb" },
+    me = { is_local = true, as_user = "root" },
     db2 = { as_user = "root", mysql = { path = "/run/s", client = "mariadb" } } }
   for _, case in ipairs {
     { { sh = { "df" } }, "here", ":sh here df", "df" },
     { { sh = { "df" } }, "db1", ":sh db1 -u root df", "opshost hosts read db1 --as-user root -- df" },
     { { container_logs = "a" }, "db1", ":logs db1 -u root -c a",
       "opshost hosts read db1 --as-user root -- docker logs --tail 50 a" },
-    { { sql = "KILL 7" }, "db2", ":sh! db2 -u root mariadb -S /run/s -e 'KILL 7'",
-      "opshost hosts run db2 --as-user root -- mariadb -S /run/s -e 'KILL 7'" },
+    { { sql = "KILL 7" }, "db2", ":sql db2 -u root KILL 7", "opshost sql --sudo db2 'KILL 7'" },
+    { { lua = "HOST.mysql:blockers()" }, "db2", "db2.mysql:blockers()", "opshost eval --sudo 'db2.mysql:blockers()'" },
+    { { sh = "df | head" }, "me", ":sh me -u root df | head", "sudo sh -c 'df | head'" },
     { { logs = [[a\x2db]] }, "here", [[:logs here a\x2db]], [[journalctl -u 'a\x2db' -n 50]] },
     { { lua = "HOST.zk:clients()" }, "lb", 'zk.connect("lb"):clients()',
       [[opshost eval 'zk.connect("lb"):clients()']] },

@@ -47,6 +47,7 @@ end
 ---@param host triage.Host
 ---@return triage.MysqlSocket?
 local function root_socket(host)
+  if host.has_local_sudo then return nil end
   local found = host.is_root and list.filter(listeners_of(host), function(one) return one.socket end)[1]
   return found and { path = found.socket, client = found.process == "mariadbd" and "mariadb" or "mysql" } or nil
 end
@@ -69,6 +70,8 @@ function server.has_login(host) return has_own_login(host) or root_socket(host) 
 function server.report_no_login(host, report)
   if not host.reachable or server.is_absent(host) then
     report:not_seen("MySQL, because it cannot be queried", host.name, false)
+  elseif host.has_local_sudo then
+    report:not_seen(server.NO_LOGIN, host.name, "run opshost as root")
   elseif host.is_root then
     report:not_seen("MySQL, because the inventory has no login, and no socket was found", host.name, SET_LOGIN)
   else

@@ -75,6 +75,7 @@ function server.of(host)
       tunnel.srvr = server.ask(tunnel, "srvr")
       if tunnel.srvr then seen = tunnel end
     end
+    host.zk_tunnel = host.ssh and seen.via == host.ssh and seen.target --[[@as string]] or nil
     seen.mode = seen.srvr and seen.srvr:match("Mode: ([%w-]+)")
     return seen
   end)

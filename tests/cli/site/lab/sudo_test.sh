@@ -34,6 +34,21 @@ same "without an inventory" "root" "$(users --sudo 127.9.0.1)"
 TERM=dumb on_terminal repl -i hosts.ini <<<$':sh other id -un\n:sh here id -un\n:sh other -u root id -un\n\4'
 same "the prompt" "other: mon here: nobody other: root" "$(grep -E '^(other|here): ' "$TMPDIR/stdout" | xargs)"
 
+# as_login USER ARGUMENT...: opshost on this machine, for a user other than root.
+as_login() {
+  (cd "$files" && setpriv --reuid "$1" --regid "$(id -g "$1")" --init-groups env -i "PATH=$PATH" ./opshost "${@:2}") \
+    >"$TMPDIR/stdout" 2>&1 || true
+}
+install "$OPSHOST" "$files/opshost"
+install -m 600 <(seq -f "$(date '+%F %T') FATAL row %g is lost" 12) "$files/app.log"
+echo "return { settings = { triage = { timeout = '40s', logs = { files = { '$files/app.log' } } } } }" >"$files/site.lua"
+as_login keyonly triage --scripts . --only logs
+same "a user does not see root's log" 0 "$(grep -c 'is lost' "$TMPDIR/stdout")"
+as_login keyonly triage --scripts . --only logs --sudo
+printed "is lost"
+as_login nobody triage --scripts . --only logs --sudo
+printed "sudo has failed, so the checks ran as the login"
+
 cat >off.lua <<LUA
 local ssh = require "ssh"
 local host = ssh.connect "admin"
