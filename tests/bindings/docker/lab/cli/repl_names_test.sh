@@ -26,9 +26,9 @@ shows "an empty screen" <<<'>'
 "$LAB_COMMAND" freeze dockerd
 types 'engine:container("sh'
 tabs
-types 'ut'
-shows "Tab gives up on a frozen engine" <<<'> engine:container("shut'
-keys Tab C-c
+types '"'
+shows "Tab gives up on a frozen engine, and uses its last names" <<<'> engine:container("shop-web"'
+keys BSpace Tab C-c
 enters '"the prompt is " .. "back"'
 sees "the prompt is back"
 "$LAB_COMMAND" thaw dockerd
