@@ -244,6 +244,34 @@ function Sessions:show(results, statement)
   output.page(rows_of(results, statement.is_vertical) .. about)
 end
 
+---@param selected prompt.Host[]
+---@param statement sql.Statement
+---@param survives boolean the sessions continue after Ctrl-C
+---@param is_last boolean see `query`
+---@return prompt.Result[]
+function Sessions:send(selected, statement, survives, is_last)
+  local succeeded = {}
+  local function use(session, host)
+    local function send()
+      if statement.only_reads then return self:query(session, statement.text, host, is_last) end
+      return self:execute(session, statement.text, host)
+    end
+    local answer = survives and native.internal("prompt/sql/cancellable")(self, host, statement, send) or send()
+    succeeded[#succeeded + 1] = host.name
+    return answer
+  end
+  local ok, results = native.pcall(function()
+    local is_agreed = self.options.as_root or not Sessions.outlasts_session(statement)
+    return is_agreed and access.unguarded(self.each, self, selected, use) or self:each(selected, use)
+  end)
+  if ok then return results end
+  -- Otherwise the user would send the change to these servers again.
+  if succeeded[1] and not statement.only_reads then
+    native.say(("\n%s: the statement has succeeded.\n"):format(native.printable(table.concat(succeeded, ", "))))
+  end
+  error(results, 0)
+end
+
 --- A host gets no further statement after one has failed on it.
 ---@param statements sql.Statement[]
 ---@param is_last boolean? the sessions are not needed after them
@@ -251,21 +279,12 @@ end
 function Sessions:run(statements, is_last)
   local selected, failures = self.hosts, {}
   for i, statement in ipairs(statements) do
-    local function send(session, host)
-      if not statement.only_reads then return self:execute(session, statement.text, host) end
-      return self:query(session, statement.text, host, is_last == true and i == #statements)
-    end
-    local function send_in_mode(session, host)
-      return native.internal("prompt/sql/cancellable")(self, host, statement, function() return send(session, host) end)
-    end
-    local use = is_last and send or send_in_mode
-    local is_agreed = self.options.as_root or not Sessions.outlasts_session(statement)
     self:show_killed(selected, statement.text)
     local results = {}
     -- Streamed rows stay in the order of the hosts.
     local is_in_turn = self.options.stream and statement.only_reads
     for _, batch in ipairs(is_in_turn and text.map(selected, function(host) return { host } end) or { selected }) do
-      text.append(results, is_agreed and access.unguarded(self.each, self, batch, use) or self:each(batch, use))
+      text.append(results, self:send(batch, statement, not is_last, is_last == true and i == #statements))
     end
     self:show(results, statement)
     selected = text.map(results, function(result) return not result.error and result.host end)

@@ -42,11 +42,15 @@ def run(*words):
     return f"{done.stderr}{done.stdout}exit {done.returncode}"
 
 
+def wait_for(query, text):
+    deadline = time.monotonic() + PATIENCE
+    while text not in sql(query):
+        assert time.monotonic() < deadline, text
+
+
 def begin(statement):
     prompt.send(statement + ";\r")
-    deadline = time.monotonic() + PATIENCE
-    while statement not in sql("SHOW FULL PROCESSLIST"):
-        assert time.monotonic() < deadline, statement
+    wait_for("SHOW FULL PROCESSLIST", statement)
 
 
 def reads():
@@ -141,6 +145,12 @@ def sql_mode():
     shows("SELECT (SELECT id FROM orders WHERE id <= o.id) FROM orders o;", "more than 1 row")
     shows("COMMIT; SELECT @kept;", "77")
     check("the transaction", sql("SELECT COUNT(*), SUM(amount) FROM typed.orders"), "^5\t0$")
+    # Both names are one server, so one session waits for the lock of the other.
+    shows(":sql node2,plain -u root", "plain> ")
+    shows("BEGIN;", "OK")
+    prompt.send("UPDATE typed.orders SET amount = 2;\r")
+    wait_for("SHOW STATUS LIKE 'Innodb_row_lock_current_waits'", "\t1")
+    check("Ctrl-C after one server has finished", prompt.press("\x03"), "^(?=.*cancelled).*has succeeded")
     begin("SELECT SLEEP(9)")
     on("node2", "systemctl kill -s STOP mariadb")
     check("Ctrl-C with a frozen server", prompt.press("\x03"), "may still run.*SQL mode has ended")
