@@ -32,7 +32,8 @@ shows "logs-$$-shop.service keeps logging an error, 12 times"
 shows "logs-$$-writer.service keeps logging an error in /srv/logs/out, 12 times"
 shows 'container mailer keeps logging an error, 12 times'
 shows '"address:10.9.9.9:3306"'
-lacks 'hunter2|noisy|talker'
+# The starts of the harmless units may be among the nearest changes.
+lacks 'hunter2|(noisy|talker)[^ ]* (keeps logging|logs |logged|has logged)'
 
 on_terminal repl <<END
 :logs dk1 logs-$$-talker mailer --grep 'served 7|FIRST' --since 1h -n 2
