@@ -76,6 +76,19 @@ test("credentials never go to a server without TLS", function()
   end, { plain = true })
 end)
 
+test("the previous log of a container that has just crashed again is that of this crash", function()
+  local pod = "/api/v1/namespaces/default/pods/a"
+  fake.with_server({
+    ["GET " .. pod] = { json = { kind = "Pod", metadata = { name = "a", uid = "1" }, spec = {},
+      status = { containerStatuses = { { name = "a", state = { terminated = { exitCode = 1 } } } } } } },
+    ["GET " .. pod .. "/log"] = { { text = "unable to retrieve container logs for docker://17" },
+      { text = "2026-03-01T05:02:11Z crashed\n" } },
+  }, function(server)
+    local lines = k8s.connect({ server = server, verify = false }):pod("a"):logs { previous = true }
+    t.equal({ lines().text, lines() }, { "crashed" })
+  end)
+end)
+
 test("what a node says of a log that is gone is no line of it", function()
   local pod = "/api/v1/namespaces/default/pods/a"
   for _, said in ipairs { "unable to retrieve container logs for docker://17",

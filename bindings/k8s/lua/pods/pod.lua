@@ -93,7 +93,8 @@ module.method("Pod", { "evict",
 
 module.record("LogOptions", "Options for reading logs", {
   { "container", "string", "default: the only one, or the one that the pod names as its default" },
-  { "previous", "boolean", "true: read the log of the container before its last restart", default = false },
+  { "previous", "boolean", "true: read the log of the container before its last restart; if the node has deleted"
+    .. " that log because the container has ended again, read the newer one", default = false },
   { "follow", "boolean", "true: follow new lines until the container ends", default = false },
   { "since", "duration", "only lines of the last \"10m\"" },
   { "tail", "integer", "at most this number of lines, from the end" },
@@ -191,6 +192,17 @@ local function reopen(self, open, timeout, container)
   end
 end
 
+--- A node keeps one ended container. Until the back-off begins, `previous` still means the deleted one before it.
+local function awaits_restart(self, container)
+  local document = preview.current(self, "read")
+  for _, list in ipairs { "containerStatuses", "initContainerStatuses" } do
+    for _, status in ipairs(document and (document.status or {})[list] or {}) do
+      if not container or status.name == container then return not (status.state or {}).running end
+    end
+  end
+  return false
+end
+
 --- An iterator of lines {text, time}. A followed log goes on where the connection ended, or the node changed the file.
 function pods.logs(self, options)
   local object, container = handles.state_of(self), pods.container_of(preview.current(self, "read"), options)
@@ -215,7 +227,11 @@ function pods.logs(self, options)
       local ok, text = raw_pcall(stream)
       if not ok then check_lost(text, options) end
       local line = ok and text and line_of(text)
-      if line and tells_of_no_log(line) then
+      local is_gone = line and tells_of_no_log(line)
+      if is_gone and options.previous and not last and awaits_restart(self, container) then
+        options = setmetatable({ previous = false, follow = false }, { __index = options })
+        stream = open()
+      elseif is_gone then
         if not options.follow then requests.fail(object.cluster, "not_found", line.text) end
         no_log = line.text
       elseif line and not is_repeated(line) then
