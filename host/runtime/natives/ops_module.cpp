@@ -59,7 +59,7 @@ void declare_ops(Module& module) {
                "resume it from the fiber that runs it");
   module.error("gate.observe_only", "a change was refused under --observe-only", "run it without the option");
   module.error("gate.undeclared", "a procedure called a module in a way that its `uses` does not allow",
-               "add it to `uses`, if the procedure may do this");
+               "add it to `uses`, if the procedure may do this; for a hook, to the `uses` of site.lua");
   module.error("gate.outside_step", "a procedure changed something outside of a step",
                "put the change into a step's run");
   module.error("gate.after_unrepeatable", "a change follows an unrepeatable one in the same step",

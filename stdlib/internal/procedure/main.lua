@@ -53,14 +53,14 @@ local function only_observes(definition)
   return true
 end
 
---- The hosts that a run locks.
-function main.targets(definition, p)
+--- The hosts that a run locks. With `as_locks`, the names of their locks.
+function main.targets(definition, p, as_locks)
   local targets = {}
   if only_observes(definition) then return targets end
   for _, name in ipairs(params.names(definition)) do
     local kind = definition.params[name].lock ~= false and definition.params[name].kind
     if kind == "host" and p[name] then
-      local lock_as = definition.params[name].lock_as
+      local lock_as = as_locks and definition.params[name].lock_as
       local word = lock_as and lock_as(p)
       targets[#targets + 1] = word and ("%s on %s"):format(word, p[name]) or p[name]
     end
@@ -368,8 +368,8 @@ local function begin(definition, p, request, fleet_options)
     fields.libraries = fields.libraries or {}
     fields.libraries[i] = native.internal("library/files").identity(library)
   end
-  locks.take(main.targets(definition, p), function(beside)
-    native.begin_run(fields, main.targets(definition, p), request.mode == "run" and p or nil, hosts,
+  locks.take(main.targets(definition, p, true), function(beside)
+    native.begin_run(fields, main.targets(definition, p, true), request.mode == "run" and p or nil, hosts,
       run.options.journal_copy, beside)
     run.id = native.run_folder().id
   end)

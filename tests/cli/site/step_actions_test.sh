@@ -52,6 +52,11 @@ run run p.lua
 run resume last --rollback
 traced "+a ours -a ours"
 
+steps 'mark(ctx, "b on h2")' 'params = { hosts = require("ops.procedure").param.hosts {} },'
+hooks '["b *"] = { run = function(_, step) add("+b on " .. step.host) end }'
+run run p.lua --hosts h1,h2
+traced "+b on h2"
+
 echo "== replace without an undo"
 steps 'mark(ctx, "a") mark(ctx, "b") mark(ctx, "c")'
 for is_in_effect in yes ""; do

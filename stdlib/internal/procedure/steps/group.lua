@@ -273,7 +273,7 @@ function group.call(name, params)
   native.check_callee_uses(definition.uses)
   local p = native.internal("library/params").from_table(definition, params)
   if run.changes and not run.resuming then native.internal("procedure/start/host_names")(definition, p) end
-  lock(main.targets(definition, p))
+  lock(main.targets(definition, p, true))
   local scope = { uses = definition.uses, procedure = name, forbid_skips = definition.forbid_skips,
     api = definition.api }
   return frames.within(name, definition.run, scope, main.context,

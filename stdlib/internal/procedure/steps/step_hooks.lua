@@ -184,13 +184,18 @@ local function is_past(step, kind, path)
   return native.answer(step.path) ~= nil or native.group_ended(instead) or native.has_steps_within(instead)
 end
 
---- The host that the step names; else that of the item around it, or the only target of the run's own procedure.
+--- The host in the step's options; else that of the item around it, or the only target of the run's own procedure, or
+--- the only target in the step's name.
+---@param name string
 ---@param options table
 ---@return string?
-local function host_of(options)
+local function host_of(name, options)
   local frame, targets = frames.current(), names.sorted(run.targets)
   if options.host or options.is_ready_step then return options.host end
-  return frame.item_host or frame.procedure == run.procedure and #targets == 1 and targets[1] or nil
+  if frame.item_host then return frame.item_host end
+  if frame.procedure == run.procedure and #targets == 1 then return targets[1] end
+  local named = text.unique(text.map(text.words(name), function(word) return run.targets[word] and word end))
+  return not named[2] and named[1] or nil
 end
 
 --- The second argument of a hook.
@@ -198,7 +203,7 @@ end
 ---@param options table
 ---@return table
 local function about_step(name, options)
-  return { name = name, path = frames.path(name), done = options.done, host = host_of(options),
+  return { name = name, path = frames.path(name), done = options.done, host = host_of(name, options),
     subject = options.subject }
 end
 
@@ -244,7 +249,8 @@ local function replaced(step, index, original)
   local function call_original()
     local inner = frames.current()
     if is_called or inner.path ~= path or native.step_path() then
-      file.fail("call the original of %q at most once, and not inside a step, group or ctx:try", step.name)
+      file.fail("call the original of %q at most once, and not inside a step, group or ctx:try. In place of "
+        .. "ctx:during, use a step and ctx:cleanup", step.name)
     end
     is_called = true
     -- For a saved plan the step is outside of this group, and follows its end.
