@@ -292,6 +292,14 @@ function links.flat(entry, result)
   return result
 end
 
+--- Whether a finding says why requests fail. An access log does not, and a line about another server only says where.
+---@param finding triage.Finding
+---@return boolean
+local function gives_reason(finding)
+  local points_elsewhere = is_log(finding) and any(finding.needs or {}, subjects.split)
+  return finding.stage ~= "symptom" and not points_elsewhere
+end
+
 ---@param root triage.Entry
 ---@param new_since number
 ---@return number[]
@@ -312,7 +320,7 @@ local function urgency(root, new_since)
   elseif fails or newest then
     period = PERIODS.present
   end
-  local explains_failure = fails and (root.effects[1] or root.findings[2])
+  local explains_failure = fails and (root.effects[1] or any(root.findings, gives_reason))
   local latest_first = is_old and -newest or 0
   return { is_problem and 0 or 1, period, latest_first, explains_failure and 0 or 1, STAGES[root.findings[1].stage] }
 end

@@ -279,3 +279,13 @@ not seen on web1: a mount
 incomplete, with 0 problems; 0 checks on 3 hosts passed (0.0 s)
 not fully checked: host.oom, logs (add --sudo); host.mounts]])
 end)
+
+t.test("a failed request leads only if its own log gives the reason", function()
+  local function first(log)
+    local _, result = printed { errors("web1", {}), logged("web1", "nginx", log), unit("db1", "app", { since = NOW }) }
+    return result.findings[1].text
+  end
+  t.equal(first { stage = "symptom" }, "app failed")
+  t.equal(first { needs = { "address:db1:8000" } }, "app failed")
+  t.equal(first { needs = { "file:/srv/index.php" } }, "port 80 answers 502")
+end)
