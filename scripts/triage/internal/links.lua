@@ -21,6 +21,8 @@ local STAGES = { resource = 1, process = 2, state = 3, symptom = 4 }
 local PERIODS = { present = 1, undated = 2, old = 3, stopped = 4 }
 -- In seconds. Starts are rounded, and a balancer notices a failure only after some checks.
 local SLACK = 10
+-- In seconds. Errors that stopped longer before a process failed belong to another incident.
+local LAST_ERRORS = 120
 -- Linux gives clients their temporary ports from here on.
 local FIRST_CLIENT_PORT = 32768
 
@@ -144,6 +146,8 @@ local function belongs_to(self, finding, leader)
   -- An entry has one cause, and two upstreams of a proxy fail for different reasons.
   if not is_down and needs_differ(finding, leader) then return false end
   if not may_explain(leader, finding) then return false end
+  local ended = finding.has_stopped and finding.last_seen
+  if ended and ended < (leader.since or os.time()) - LAST_ERRORS then return false end
   local adds_log_lines = is_log(finding) and (leader.stage == "symptom" or is_log(leader))
   local is_further_symptom = finding.stage == "symptom" and finding.check == leader.check
   if not (is_down or adds_log_lines or is_further_symptom) then return false end

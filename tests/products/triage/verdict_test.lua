@@ -289,3 +289,13 @@ t.test("a failed request leads only if its own log gives the reason", function()
   t.equal(first { needs = { "address:db1:8000" } }, "app failed")
   t.equal(first { needs = { "file:/srv/index.php" } }, "port 80 answers 502")
 end)
+
+t.test("the errors of an earlier incident are no details of a process that is down", function()
+  local function with(since, last_seen)
+    return (printed { unit("web1", "app", { since = since }),
+      logged("web1", "app", { since = last_seen - 20, last_seen = last_seen, has_stopped = true }) })
+  end
+  local apart = "web1  app failed\nnote on web1: app logs errors\n1 problem"
+  t.equal({ with(NOW - 5, NOW - 400), with(nil, NOW - 400) }, { apart, apart })
+  t.equal(with(NOW - 370, NOW - 400), "web1  app failed\n        also: app logs errors\n1 problem")
+end)
