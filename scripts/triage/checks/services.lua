@@ -100,10 +100,11 @@ end
 --- systemd forgets the exit status at a restart, so only the journal tells a crash from a worker's planned exit.
 ---@param unit triage.Unit
 ---@param found table  of `trouble`
----@param logged string?  how its last process has ended
+---@param log triage.UnitLog
 ---@return string text
 ---@return boolean? harmless
-local function judge_restarts(unit, found, logged)
+local function judge_restarts(unit, found, log)
+  local logged, is_steady = log.ending, unit.ActiveState == "active" and found.age >= STEADY
   local last = ("%s, last %s ago"):format(format.count(found.restarts, "time"), format.age(found.age))
   if found.is_waiting and unit.Result == "success" or not found.is_waiting and logged == "clean" then
     return "exits with 0, and has restarted " .. last, true
@@ -114,8 +115,11 @@ local function judge_restarts(unit, found, logged)
   -- Without cgroup v2, systemd sees an OOM kill only as SIGKILL.
   local how = found.is_waiting and ending(unit) or logged == "oom" and " (killed for lack of memory)"
     or logged and (logged:find("^SIG") and " (killed by %s)" or " (%s)"):format(logged) or ""
-  return ("has restarted %s%s%s"):format(last, how,
-    unit.ActiveState == "active" and found.age >= STEADY and ", and has been running since" or ""),
+  if is_steady and log.is_started_by_hand then
+    return ("had restarted %s%s, and has been running since a manual start %s ago"):format(
+      format.count(found.restarts, "time"), how, format.age(found.age)), true
+  end
+  return ("has restarted %s%s%s"):format(last, how, is_steady and ", and has been running since" or ""),
     found.restarts < settings.restarts and logged ~= "oom" and logged ~= "SIGKILL"
 end
 
@@ -126,7 +130,7 @@ end
 ---@return triage.Problem
 local function problem_of(host, unit, found, log)
   local text, harmless = found.text, nil
-  if not text then text, harmless = judge_restarts(unit, found, log.ending) end
+  if not text then text, harmless = judge_restarts(unit, found, log) end
   local problem = { stage = "process", cause = unit.Id == "docker.service" and "engine" or "service",
     text = unit.Id .. " " .. text, next = { logs = unit.Id }, subjects = { "unit:" .. unit.Id },
     since = host.survey.time - host.survey.clock_offset - found.age, harmless = harmless,

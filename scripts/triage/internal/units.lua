@@ -4,6 +4,7 @@ local units = {}
 ---@class triage.UnitLog
 ---@field lines string[]  what the unit itself has logged last; without such lines, those of systemd
 ---@field ending string?  how its last process has ended: "clean", "oom", "SIGKILL", "exit code 1", ...
+---@field is_started_by_hand boolean?  its last start was no automatic restart
 ---@field missing string?  why the journal was not read
 
 -- The lines of a busy service would push those of PID 1 out of one query.
@@ -34,6 +35,20 @@ local function last_ending(messages)
   return ending
 end
 
+--- systemd keeps its count of restarts if somebody restarts a unit that is waiting for the next one.
+---@param messages string[]
+---@return boolean
+local function is_started_by_hand(messages)
+  local is_started = false
+  for index = #messages, 1, -1 do
+    local text = messages[index]
+    if text:find("Scheduled restart job") then return false end
+    if last_ending { text } then return is_started end
+    is_started = is_started or text:find("^Started ") ~= nil
+  end
+  return false
+end
+
 ---@param host triage.Host
 ---@param name string
 ---@return triage.UnitLog
@@ -45,7 +60,8 @@ function units.log(host, name)
     all[#all + 1], messages[#messages + 1] = text, line:match("^manager (.*)")
     own[#own + 1] = sender ~= "systemd[1]" and text or nil
   end
-  return { lines = own[1] and own or all, ending = last_ending(messages), missing = missing }
+  return { lines = own[1] and own or all, ending = last_ending(messages), missing = missing,
+    is_started_by_hand = is_started_by_hand(messages) }
 end
 
 --- The ports and sockets that a unit may serve when it runs: by its name, its command line and its log.

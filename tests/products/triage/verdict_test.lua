@@ -299,3 +299,20 @@ t.test("the errors of an earlier incident are no details of a process that is do
   t.equal({ with(NOW - 5, NOW - 400), with(nil, NOW - 400) }, { apart, apart })
   t.equal(with(NOW - 370, NOW - 400), "web1  app failed\n        also: app logs errors\n1 problem")
 end)
+
+t.test("a manual start ends a loop of restarts, once the unit keeps running", function()
+  local function is_quiet(seconds, ...)
+    local journal = "manager " .. table.concat({ ... }, "\nmanager ")
+    local shown = "Id=app.service\nActiveState=active\nNRestarts=5\nExecMainStartTimestampMonotonic=0\n"
+    local report = reports.new("services.units", "web1")
+    require("triage.checks.services").checks[1].host({ survey = { now = seconds, time = NOW, clock_offset = 0 },
+      read = function() return { exit_code = 0, stdout = shown, stdout_dropped = 0 } end,
+      evidence = function() return journal end }, report)
+    return reports.is_quiet(report.findings[1])
+  end
+  local killed, started = "app.service: Main process exited, code=killed, status=9/KILL", "Started app.service."
+  local scheduled = "app.service: Scheduled restart job, restart counter is at 5."
+  t.equal(is_quiet(15, scheduled, started, killed, started), true)
+  t.equal({ is_quiet(2, killed, started), is_quiet(15, killed, scheduled, started), is_quiet(15, started) },
+    { false, false, false })
+end)
