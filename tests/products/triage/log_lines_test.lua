@@ -151,3 +151,9 @@ t.test("a scanner's line in Apache's log is not the evidence for a failed reques
   t.equal(evidence_of(denied), {})
   t.equal(evidence_of(reason, denied), { reason })
 end)
+
+t.test("the zone of a time is removed with it", function()
+  t.equal(evidence "[2026-03-01 10:00:00 +0000] [7] [ERROR] no", "[7] [ERROR] no")
+  t.equal(evidence "2026-03-01 10:00:00.123 UTC [7] FATAL: no", "[7] FATAL: no")
+  t.equal(evidence "2026-03-01 10:00:00 ERR no", "ERR no")
+end)

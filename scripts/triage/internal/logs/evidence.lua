@@ -21,6 +21,7 @@ end
 return function(text)
   -- A line that was cut may end in the middle of a secret, which no rule would recognise then.
   if #text > MAX_LENGTH then text = text:sub(1, MAX_LENGTH):gsub("[^%s,]*$", "...", 1) end
+  text = text:gsub("^(%[?[%d/-]+ [%d:.,]+) [+-]%d%d%d%d%f[%D]", "%1"):gsub("^(%[?[%d/-]+ [%d:.,]+) UTC%f[%W]", "%1")
   text = text:gsub("^%[?%d%d%d%d[-/]%d%d[-/]%d%d[T ]+[%d:.,]+[Z+%d:-]*%]? +", "")
     :gsub("^%[%u%l%l %u%l%l [%d :.]+%] ", ""):gsub(" %d+#%d+: %*%d+ ", " "):gsub(", client: [^,]*, server: [^,]*", "")
     :gsub(', host: ".*', "")
