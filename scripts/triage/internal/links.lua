@@ -23,6 +23,8 @@ local PERIODS = { present = 1, undated = 2, old = 3, stopped = 4 }
 local SLACK = 10
 -- In seconds. Errors that stopped longer before a process failed belong to another incident.
 local LAST_ERRORS = 120
+-- In seconds. A process in a loop of crashes fails again sooner.
+local SETTLED = 60
 -- Linux gives clients their temporary ports from here on.
 local FIRST_CLIENT_PORT = 32768
 
@@ -304,6 +306,15 @@ local function gives_reason(finding)
   return finding.stage ~= "symptom" and not points_elsewhere
 end
 
+--- Whether a process failed a while ago and harms nothing now, such as a job, or a service that runs again.
+---@param root triage.Entry
+---@return boolean
+local function is_past_crash(root)
+  local leader = root.findings[1]
+  if leader.stage ~= "process" or not leader.since or leader.since > os.time() - SETTLED then return false end
+  return not any(links.flat(root), function(one) return one.harms and not one.has_stopped end)
+end
+
 ---@param root triage.Entry
 ---@param new_since number
 ---@return number[]
@@ -326,7 +337,8 @@ local function urgency(root, new_since)
   end
   local explains_failure = fails and (root.effects[1] or any(root.findings, gives_reason))
   local latest_first = is_old and -newest or 0
-  return { is_problem and 0 or 1, period, latest_first, explains_failure and 0 or 1, STAGES[root.findings[1].stage] }
+  local weight = explains_failure and 0 or is_past_crash(root) and 2 or 1
+  return { is_problem and 0 or 1, period, latest_first, weight, STAGES[root.findings[1].stage] }
 end
 
 --- The entries that have no cause, the most urgent first. It may add a finding, or a line of evidence.

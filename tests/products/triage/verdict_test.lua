@@ -316,3 +316,9 @@ t.test("a manual start ends a loop of restarts, once the unit keeps running", fu
   t.equal({ is_quiet(2, killed, started), is_quiet(15, killed, scheduled, started), is_quiet(15, started) },
     { false, false, false })
 end)
+
+t.test("a crash that harms nothing any more comes after a failed request", function()
+  local function first(fields) return printed { unit("db1", "app", fields), errors("web1", {}) }:match("%S+") end
+  t.equal({ first { since = NOW - 200 }, first { since = NOW - 200, harms = true }, first { since = NOW } },
+    { "web1", "db1", "db1" })
+end)
