@@ -49,11 +49,9 @@ local function is_made(item, begun, path)
     return is_ours
   end
   if not may_vanish(item.kind) then return false end
-  local doubt, step = native.internal("procedure/questions/doubt"), { path = native.step_path() }
-  local answer = doubt.decide(step, native.new_error("k8s.not_found", handles.name_of(object)
-    .. " is not there, but may have been created, have ended, and been removed", { target = item.cluster.name }))
-  if answer == "stop" then doubt.refuse(step) end
-  return answer == "skip"
+  local failure = native.new_error("k8s.not_found", handles.name_of(object)
+    .. " is not there, but may have been created, have ended, and been removed", { target = item.cluster.name })
+  return not native.internal("procedure/questions/doubt").repeats_finished(native.step_path(), "cut off", failure)
 end
 
 --- Sends an object, whose address is that of its kind. `object` is the state of its handle.

@@ -204,7 +204,7 @@ function doubt.halt(question)
     or native.new_error("procedure.refused", ('the answer about "%s" was to stop'):format(question.path)))
 end
 
---- Asks about a finished step, and raises for "stop". `kind`: see decision.about_whole.
+--- Asks whether to repeat the work of a step, and raises for "stop". `kind`: see decision.about_whole.
 function doubt.repeats_finished(path, kind, failure)
   local question = decision.about_whole(kind, { path = path, sent = native.step_state(path).sent })
   question.failure = failure
