@@ -46,6 +46,8 @@ decision.MEANINGS = MEANINGS
 local WHOLE = {
   ["cut off"] = { option = "in_doubt", skip = "treat it as done",
     state = "did not finish, and what it sent may have been applied" },
+  vanished = { option = "in_doubt", skip = "treat that object as created",
+    state = "did not finish, and what it sent may have been applied" },
   reopened = { option = "reopened", skip = "it is still done",
     state = "was done, but a clean-up ran since and may have undone it. It sent" },
   reverted = { option = "reopened", skip = "leave the target as it is",
