@@ -15,6 +15,12 @@ ha start --target db1
 exits 0 "the primary starts"
 same "its read_only" 1 "$(q db1 'SELECT @@read_only + 0')"
 ha heal
+if [[ $LAB_HA_VERSION == 5.7 ]]; then
+  exits 5 "heal cannot see there whether an operator has set read_only"
+  mentions "its version does not record"
+  finish
+  exit
+fi
 exits 0 "heal reopens it"
 mentions "db1 has restarted read-only, and has all transactions of its replicas"
 serves db1 1 db2 db3
