@@ -150,6 +150,8 @@ procedure 'ops.deadline('"$DEADLINE"', function()
 end)'
 runs --on-failure repl p.lua
 enters 'help one-liners'
+sees 'lines left'
+keys a Enter
 sees 'Undo a run by a rollback:'
 enters '!echo from the $((1 + 1))nd shell'
 sees 'from the 2nd shell'
