@@ -28,9 +28,9 @@ complete 'x = require "doc' 'ker"'
 exits 0 "the name of a module, with its quote"
 complete 'x = doc' 'ker'
 exits 0 "a module that was not required"
-complete 'help mysql.conn' 'ect'
+complete 'help ops.sl' 'eep'
 exits 0 "a page of the help"
-holds "it is shown" grep -q '^mysql.connect(' "$TMPDIR/stdout"
+holds "it is shown" grep -q '^ops.sleep(' "$TMPDIR/stdout"
 on_terminal repl <<<$'engine = require("docker").connect("tcp://127.0.0.1:1")\nhelp engine\nhelp engine:containers\n'
 exits 0 "help of a variable"
 holds "is that of its type" grep -q '^Engine' "$TMPDIR/stdout"
