@@ -11,6 +11,16 @@ echo 'here ansible_connection=local' >shop.ini
 (umask 077 && echo '{ "users": [{ "name": "u", "user": {} }],
   "clusters": [{ "name": "c", "cluster": { "server": "https://127.0.0.1:0" } }],
   "contexts": [{ "name": "prod", "context": { "cluster": "c", "user": "u" } }] }' >config)
+# root needs no sudo. Other users must not depend on this machine's sudoers, so theirs only runs the command.
+mkdir bin
+cat >bin/sudo <<'END'
+#!/bin/sh
+until [ "$1" = -- ]; do shift; done
+shift
+exec "$@"
+END
+chmod +x bin/sudo
+PATH=$PWD/bin:$PATH
 
 open_screen 100 50 repl
 enters ':triage here --sudo --only host.clock'
