@@ -217,9 +217,10 @@ int unshield(lua_State* state) {
   return 0;
 }
 
-// fiber() -> the fiber's unique number
+// fiber() -> the fiber's unique number; 0 before the first fiber starts, as while a command's own files load
 int fiber_id(lua_State* state) {
-  lua_pushnumber(state, static_cast<lua_Number>(scheduler_of(state).current()->id));
+  const auto* fiber = scheduler_of(state).current();
+  lua_pushnumber(state, fiber == nullptr ? 0 : static_cast<lua_Number>(fiber->id));
   return 1;
 }
 
