@@ -76,11 +76,12 @@ function probe.server(address, options, password)
   end, { "mysql.*", "ssh.*", "inventory.*", "secret.*" })
 end
 
--- Prints the server's pid, the number of servers, and the names that its service may have.
+-- Prints the server's pid, the number of servers, and the names that its service may have. A server that was
+-- started through a loader has the loader's process name.
 local SERVICES = boot.FIND_SERVER .. [[
 pid=$(servers "$@" | head -n 1)
 [ -n "$pid" ] || exit 0
-echo "$pid $(cat /proc/[0-9]*/comm 2>/dev/null | grep -cxE 'mysqld|mariadbd')"
+echo "$pid $(cat /proc/[0-9]*/comm 2>/dev/null | grep -cxF -e mysqld -e mariadbd -e "$(cat "/proc/$pid/comm")")"
 if [ -d /run/systemd/system ]; then sed -n 's,.*/\([^/]*\)\.service$,\1,p' "/proc/$pid/cgroup" | head -n 1
 else ls /etc/init.d; fi | grep -iE 'mysql|maria|percona' || :]]
 
