@@ -22,6 +22,7 @@ without "the fence" '/fence\.raise\(/d' partition "two servers acknowledged writ
 # back, so the copy overrides all three.
 without "the wait for the relay log" \
   's/new\.db:apply_relay_log \{[^}]*\}/new.db:reset_replica { discard_relay_log = true }/
+   s/return roles\.sources and .*/return {}/
    s/if not \(roles\.sources .*/do return roles end/
    s/mysql\.gtid_subtract\(roles\.received, new:executed\(\)\)/""/' \
   backlog "an acknowledged write was lost"
