@@ -315,6 +315,9 @@ local function is_past_crash(root)
   return not any(links.flat(root), function(one) return one.harms and not one.has_stopped end)
 end
 
+--- The order of the entries within one period.
+local RELEVANCE = { explains_failure = 0, other = 1, past_crash = 2 }
+
 ---@param root triage.Entry
 ---@param new_since number
 ---@return number[]
@@ -337,8 +340,13 @@ local function urgency(root, new_since)
   end
   local explains_failure = fails and (root.effects[1] or any(root.findings, gives_reason))
   local latest_first = is_old and -newest or 0
-  local weight = explains_failure and 0 or is_past_crash(root) and 2 or 1
-  return { is_problem and 0 or 1, period, latest_first, weight, STAGES[root.findings[1].stage] }
+  local relevance = RELEVANCE.other
+  if explains_failure then
+    relevance = RELEVANCE.explains_failure
+  elseif is_past_crash(root) then
+    relevance = RELEVANCE.past_crash
+  end
+  return { is_problem and 0 or 1, period, latest_first, relevance, STAGES[root.findings[1].stage] }
 end
 
 --- The entries that have no cause, the most urgent first. It may add a finding, or a line of evidence.

@@ -115,6 +115,7 @@ local function rise_of(latest, total, spans, least)
     local before = covered(spans, HISTORY, oldest + 1)
     if count >= least and count < total and oldest <= DAY and before > 0 then
       local rate, earlier = rate_of(spans, after), (total - count) / before
+      -- The log-likelihood of a Poisson process whose rate changes at this moment, without its constant terms.
       local score = count * math.log(rate) + (total - count) * math.log(earlier)
       if rate >= FACTOR * earlier and score > best_score then
         best, best_factor, best_score = after, rate / earlier, score

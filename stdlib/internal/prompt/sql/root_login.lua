@@ -62,9 +62,11 @@ local function find_socket(host, at, connect)
   local paths = text.lines(place.call(at, "read", { "sh", "-c", SOCKETS }, { timeout = access.PATIENCE }).stdout)
   local port = tonumber(setting(host, "mysql_port") or "")
   local named = not port and setting(host, "mysql_via") and setting(host, "mysql_socket")
-  for _, path in ipairs(named and { named } or paths) do
+  local candidates = named and { named } or paths
+  local accepts_any_port = not port and #candidates == 1
+  for _, path in ipairs(candidates) do
     local row = native.internal("waiting").with(connect(path), function(db) return db:one("SELECT @@port AS port") end)
-    if named or row.port == (port or MYSQL_PORT) or not port and not paths[2] then return path end
+    if accepts_any_port or row.port == (port or MYSQL_PORT) then return path end
   end
   error(native.new_error("mysql.unreachable", ("%s has no socket of a running server with the port %d"):format(
     host.name, port or MYSQL_PORT)), 0)
