@@ -16,10 +16,10 @@ TEST_CASE("a native refuses an object of another kind") {
 }
 
 TEST_CASE("a command's own file can require a module before the first fiber starts") {
-  opshost::test::TestRuntime test;
+  test::TestRuntime test;
   lua_State* state = test.runtime.vm().state();
   REQUIRE(luaL_loadstring(state, "return (...).globals.require('ops.list').contains({ 7 }, 7)") == 0);
-  opshost::lua::push_natives(state);
+  lua::push_natives(state);
   REQUIRE(lua_pcall(state, 1, 1, 0) == 0);
   CHECK(lua_toboolean(state, -1) == 1);
 }
