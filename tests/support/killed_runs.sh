@@ -12,19 +12,32 @@ begun_and_killed() {
 is_rolled_back() {
   grep -q '"k":"rollback".*"state":"done"' "$(find "$OPSHOST_STATE/runs" -name journal.jsonl | sort | tail -n 1)"
 }
+# skip_equal_points: adds the points to `points` that would only repeat the last kill.
+skip_equal_points() {
+  local last point number equal=()
+  last=$(tail -n 1 points)
+  # After a write the disk has what it has before the next one.
+  [[ $last != journal.before_write* ]] || equal+=("${last/before_write/written}")
+  # Each resume begins an attempt. Facts that are named after it would be new points for ever; two attempts are enough.
+  for point in "$last" "${equal[@]}"; do
+    if [[ $point =~ ^(.*\ fact\ .*attempt\ )([0-9]+)$ ]] && ((BASH_REMATCH[2] >= 2)); then
+      for number in {2..99}; do equal+=("${BASH_REMATCH[1]}$number"); done
+    fi
+  done
+  ((${#equal[@]} == 0)) || printf '%s\n' "${equal[@]}" >>points
+}
 # resumed_all_along: resumes the last run and kills it at its next point, until it is through. `points` has all points.
 resumed_all_along() {
-  local options=(--yes) written
+  local options=(--yes) kills=0
   [[ ! -e answers.json ]] || options+=(--answers answers.json)
   while ((status == 137)) && ! is_rolled_back; do
-    # After a write the disk has what it has before the next one, so these points would only take time.
-    written=$(sed -n '$s/^journal.before_write/journal.written/p' points)
-    [[ -z $written ]] || echo "$written" >>points
+    kills=$((kills + 1))
+    skip_equal_points
     { OPSHOST_KILL_NEW=$PWD/points long resume "${options[@]}" last; } 2>/dev/null
     # Killed behind its last record it was done already.
     ((status != 5)) || ! grep -q 'is done, there is nothing to resume' "$TMPDIR/stderr" || status=0
   done
-  echo "killed at $(grep -vc '^journal.written' points) points"
+  echo "killed at $kills points"
 }
 # killed_all_along NAME WORDS...: a procedure that is killed at each of its points.
 killed_all_along() {
