@@ -5,6 +5,7 @@
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/products/ark/lab/site.sh"
+source "$OPSHOST_SOURCE/tests/support/killed_runs.sh"
 
 faults=(probe-failing mysqld-dead duplicate-key)
 lab() { "$LAB_COMMAND" "$@" >/dev/null; }
@@ -31,14 +32,8 @@ status=137
 while ((status == 137)) && ! grep -q '"k":"start".*"crc"' state/runs/*/journal.jsonl 2>/dev/null; do
   { OPSHOST_KILL_NEW=$PWD/points recover run; } 2>/dev/null
 done
-while ((status == 137)); do
-  { OPSHOST_KILL_NEW=$PWD/points long resume --yes --answers answers.json last; } 2>/dev/null
-  # Killed behind its last record it was done already.
-  ((status != 5)) || ! grep -q 'is done, there is nothing to resume' "$TMPDIR/stderr" || status=0
-done
+resumed_all_along
 exits 0 "a recovery, killed all along"
-echo "killed at $(wc -l <points) points"
-cut -d ' ' -f 1 points | sort | uniq -c
 holds "at points of every kind" test "$(cut -d ' ' -f 1 points | sort -u | wc -l)" = 4
 same "what ended and was started" "die $txc
 start $txc" "$(seen events.txt | grep -E '^(die|start) ' | sed 's/ [0-9]*$//')"
