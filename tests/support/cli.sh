@@ -71,6 +71,12 @@ not_ok() {
   printf 'not ok  %s: %s\n' "$what" "$1"
 }
 
+# accept_finished_run: after a resume. A run that was killed behind its last record is done. The number of kill points
+# varies between runs, so any late point may be that one.
+accept_finished_run() {
+  ((status != 5)) || ! grep -q 'is done, there is nothing to resume' "$TMPDIR/stderr" || status=0
+}
+
 exits() {
   what=$2
   checks=$((checks + 1))

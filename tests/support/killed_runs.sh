@@ -34,8 +34,7 @@ resumed_all_along() {
     kills=$((kills + 1))
     skip_equal_points
     { OPSHOST_KILL_NEW=$PWD/points long resume "${options[@]}" last; } 2>/dev/null
-    # Killed behind its last record it was done already.
-    ((status != 5)) || ! grep -q 'is done, there is nothing to resume' "$TMPDIR/stderr" || status=0
+    accept_finished_run
   done
   echo "killed at $kills points"
 }

@@ -48,6 +48,7 @@ resumes() {
     OPSHOST_KILL_AT=$point released "${words[@]}"
     [[ $status != 0 ]] || continue
     long resume last --yes "${EDITED[@]}"
+    accept_finished_run
     exits 0 "$1, killed at point $point of $points"
     serves "$2" 1 "${@:3}"
   done

@@ -53,6 +53,7 @@ killed_everywhere() {
     OPSHOST_KILL_AT=$point ha "${@:3}" --yes 2>/dev/null
     [[ $status != 0 ]] || { "$2" && continue; }
     long resume last --yes
+    accept_finished_run
     exits 0 "$3, killed at point $point of $points"
     "$2"
   done
