@@ -66,7 +66,15 @@ local function find_socket(host, at, connect)
   local accepts_any_port = not port and #candidates == 1
   for _, path in ipairs(candidates) do
     local row = native.internal("waiting").with(connect(path), function(db) return db:one("SELECT @@port AS port") end)
-    if accepts_any_port or row.port == (port or MYSQL_PORT) then return path end
+    if row.port == (port or MYSQL_PORT) then return path end
+    if accepts_any_port then
+      -- The server that the operator means may be down. With skip_networking the port is 0.
+      if not named and row.port ~= 0 then
+        access.note(host, ("its only running MySQL server has the port %d, not %d; set mysql_port to choose a server")
+          :format(row.port, MYSQL_PORT))
+      end
+      return path
+    end
   end
   error(native.new_error("mysql.unreachable", ("%s has no socket of a running server with the port %d"):format(
     host.name, port or MYSQL_PORT)), 0)

@@ -76,6 +76,15 @@ def reads():
     shows(":sql plain SELECT CURRENT_USER()", "root@localhost")
 
 
+def server_on_another_port():
+    options = "/etc/mysql/mariadb.conf.d/99-typed.cnf"
+    on("node1", f"printf '[mysqld]\\nport=3310\\n' >{options}; systemctl restart mariadb")
+    try:
+        check("a server on another port is named", run("sql", "node1", "SELECT 1"), "has the port 3310, not 3306")
+    finally:
+        on("node1", f"rm {options}; systemctl restart mariadb")
+
+
 def groups():
     for group in ["web", '"@web"', "{node1, node2}", '{"node1", "node2"}']:
         shows(f"keepalived.cluster({group}):status()", r"STATES.*node1 +true +\S+ (primary|backup)")
@@ -181,7 +190,7 @@ on("dk1", "docker run -d --name typed-box -p 8099:80 lab/busybox:1 sh -c 'echo b
 sql("CREATE DATABASE typed; CREATE TABLE typed.orders (id INT PRIMARY KEY, amount INT) SELECT 1 AS id, 0 AS amount")
 prompt = Prompt([OPSHOST, "repl", "--scripts", "."])
 try:
-    for part in [reads, groups, changes, names_and_help, sql_mode]:
+    for part in [server_on_another_port, reads, groups, changes, names_and_help, sql_mode]:
         part()
 finally:
     on("node2", "systemctl kill -s CONT mariadb; rm /root/typed.log")
