@@ -57,7 +57,9 @@ start_node() {
   cp -a "$(artefact mysql-datadir)/data" "$MACHINE_DIR/$name/mysql"
   # The ids of mysql in the image, not on this machine.
   chown -R "$(mysql_ids_of_machine)" "$MACHINE_DIR/$name/mysql"
-  start_machine "$name" "$NODES_NET" "${NODE_ADDRESS[$name]}" -v "$MACHINE_DIR/$name/mysql:/var/lib/mysql"
+  # No name server knows the tests' address. MariaDB would log its failed lookup, and triage would report that.
+  start_machine "$name" "$NODES_NET" "${NODE_ADDRESS[$name]}" -v "$MACHINE_DIR/$name/mysql:/var/lib/mysql" \
+    --add-host operator:10.94.0.1
   await_machine "$name"
 }
 

@@ -182,9 +182,6 @@ known_hosts=$LAB_NODES_KNOWN_HOSTS
 with open("site.lua", "w") as file:
     file.write('return { settings = { triage = { timeout = "40s" } } }')
 ENV.update(OPSHOST_INVENTORY=os.path.abspath("hosts.ini"), OPSHOST_STATE=os.path.abspath("state"))
-for node in ["node1", "node2"]:
-    # The lab has no name server for MariaDB's reverse lookup.
-    on(node, 'grep -q operator /etc/hosts || echo "${SSH_CONNECTION%% *} operator" >>/etc/hosts')
 on("node2", "echo only for root >/root/typed.log")
 on("dk1", "docker run -d --name typed-box -p 8099:80 lab/busybox:1 sh -c 'echo box is up; exec sleep 900'")
 sql("CREATE DATABASE typed; CREATE TABLE typed.orders (id INT PRIMARY KEY, amount INT) SELECT 1 AS id, 0 AS amount")
