@@ -11,9 +11,9 @@
 # In memory where there is room: a killed process loses nothing it has written, and hundreds of runs sync less slowly.
 worlds=$(mktemp -d -p "$([[ -w /dev/shm ]] && echo /dev/shm || echo "$PWD")" opshost-kill.XXXXXX)
 points=0
-# A short test tries only every nth point. KILL_OFFSET chooses other points; the long test tries all.
-kill_step=${KILL_STEP:-1}
-kill_offset=$((${KILL_OFFSET:-0} % kill_step))
+# A short test tries only every nth point. KILL_OFFSET chooses other points; the long test, or its parts, try all.
+kill_step=${KILL_STEP:-${TEST_PARTS:-1}}
+kill_offset=$((${KILL_OFFSET:-${TEST_PART:-0}} % kill_step))
 ((kill_step == 1)) || echo "every ${kill_step}th point, with KILL_OFFSET=$kill_offset"
 
 # empty_world NAME: an empty folder to work on, and a state folder.

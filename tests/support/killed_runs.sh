@@ -28,12 +28,12 @@ skip_equal_points() {
 }
 # resumed_all_along: resumes the last run and kills it at its next point, until it is through. `points` has all points.
 resumed_all_along() {
-  local options=(--yes) kills=0
+  local options=(--yes) kills=0 part=${TEST_PART:-1}/${TEST_PARTS:-1}
   [[ ! -e answers.json ]] || options+=(--answers answers.json)
   while ((status == 137)) && ! is_rolled_back; do
     kills=$((kills + 1))
     skip_equal_points
-    { OPSHOST_KILL_NEW=$PWD/points long resume "${options[@]}" last; } 2>/dev/null
+    { OPSHOST_KILL_NEW=$PWD/points OPSHOST_KILL_PART=$part long resume "${options[@]}" last; } 2>/dev/null
     accept_finished_run
   done
   echo "killed at $kills points"

@@ -4,6 +4,7 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <atomic>
 #include <cstdlib>
 #include <fstream>
@@ -21,6 +22,8 @@ struct Plan {
   long kill_at = 0;
   std::string log;
   std::string known;
+  unsigned long part = 1;
+  unsigned long parts = 1;
   std::atomic<long> passed{0};
 };
 
@@ -33,6 +36,11 @@ Plan* plan_from_environment() {
   if (at != nullptr) plan.kill_at = std::strtol(at, nullptr, 10);
   if (log != nullptr) plan.log = log;
   if (known != nullptr) plan.known = known;
+  if (const char* part = std::getenv("OPSHOST_KILL_PART")) {
+    char* slash = nullptr;
+    plan.part = std::strtoul(part, &slash, 10);
+    if (*slash == '/') plan.parts = std::max(1UL, std::strtoul(slash + 1, nullptr, 10));
+  }
   return &plan;
 }
 
@@ -49,12 +57,13 @@ bool has_line(const std::string& path, std::string_view wanted) {
   return false;
 }
 
-bool is_new(const std::string& known, const char* name, const std::function<std::string()>& subject_now) {
+bool is_new(const Plan& plan, const char* name, const std::function<std::string()>& subject_now) {
   thread_local std::string subject;
   if (subject_now) subject = subject_now();
+  if ((std::hash<std::string>{}(subject) % plan.parts) + 1 != plan.part) return false;
   const auto point = std::string(name) + " " + subject;
-  if (has_line(known, point)) return false;
-  append_line(known, point);
+  if (has_line(plan.known, point)) return false;
+  append_line(plan.known, point);
   return true;
 }
 
@@ -65,7 +74,7 @@ void fault_point(const char* name, const std::function<std::string()>& subject) 
   if (plan == nullptr) return;
   const long number = ++plan->passed;
   if (!plan->log.empty()) append_line(plan->log, name);
-  const bool ends_here = !plan->known.empty() && is_new(plan->known, name, subject);
+  const bool ends_here = !plan->known.empty() && is_new(*plan, name, subject);
   if (ends_here || number == plan->kill_at) ::kill(::getpid(), SIGKILL);
 }
 

@@ -3,6 +3,7 @@
 //   OPSHOST_KILL_AT=N       SIGKILL at the N-th point that the process passes
 //   OPSHOST_KILL_NEW=FILE   SIGKILL at the first point that is not in FILE yet, and adds it there:
 //                           a run that is resumed again and again dies once at each point
+//   OPSHOST_KILL_PART=I/N   divides those points into N parts by their subjects, and kills only in part I
 //   OPSHOST_KILL_LOG=FILE   appends the name of each point passed, so that a test can count and print them
 #include <functional>
 #include <string>

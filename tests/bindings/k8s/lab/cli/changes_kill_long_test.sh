@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # SIGKILL at every point of a run that changes a cluster. In the end all is as after a run nobody disturbed, and no pod
 # was replaced, no job begun and no text written more often.
+# opshost: 2 parts
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 

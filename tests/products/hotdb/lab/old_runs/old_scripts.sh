@@ -32,7 +32,7 @@ resume_new() { long resume --scripts "$OPSHOST_SOURCE/scripts" --edited --yes --
 # resumes STATE [FIRST STRIDE]: a run that was cut in each step ends in this state. The site stays upgraded.
 resumes() {
   local number needs_reset=
-  for number in ${CUT_STEPS:-$(seq "${2:-1}" "${3:-1}" 99)}; do
+  for number in ${CUT_STEPS:-$(seq "${2:-${TEST_PART:-1}}" "${3:-${TEST_PARTS:-1}}" 99)}; do
     [[ -z $needs_reset ]] || reset
     needs_reset=1
     begin_old "$number" || break
@@ -49,7 +49,7 @@ after_rollback() { :; }
 rolls_back() {
   local number before
   before=$(state)
-  for number in ${CUT_STEPS:-$(seq "${LAST_STEP:-99}")}; do
+  for number in ${CUT_STEPS:-$(seq "${TEST_PART:-1}" "${TEST_PARTS:-1}" "${LAST_STEP:-99}")}; do
     begin_old "$number" || break
     before_rollback
     resume_new --rollback

@@ -2,6 +2,7 @@
 # SIGKILL at every point of the upgrade of a pair with downtime, in turn, each resumed to the next point
 # (host/runtime/base/os/fault_point.hpp). Nobody has to decide what was sent, each version is started once, and the pair ends as after
 # an undisturbed run.
+# opshost: 2 parts
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/products/hotdb/lab/site.sh"
