@@ -222,7 +222,11 @@ local function follow(workload, options)
       end
     end
   end }
-  local function iterator() return next_line(self, workload) end
+  local function iterator()
+    -- No tail call: this frame may be the only reference to the iterator while it waits.
+    local line = next_line(self, workload)
+    return line
+  end
   held.iterator = iterator
   return iterator
 end

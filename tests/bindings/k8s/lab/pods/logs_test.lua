@@ -124,3 +124,18 @@ test("the logs of a workload with a sidecar are those of the first container; a 
     end
   end)
 end)
+
+test("a followed log goes on while its iterator waits, although no variable holds it", function()
+  support.in_namespace(function(cluster)
+    local manifest = support.workload("Deployment", "web", { replicas = 1 })
+    local spec = manifest.spec.template.spec
+    spec.terminationGracePeriodSeconds = 1
+    spec.containers[1] = { name = "web", image = IMAGE, command = { "sh", "-c", "echo up; sleep 100" } }
+    cluster:create(manifest)
+    local kept = { cluster:workload("deployment/web"):logs { follow = true } }
+    ops.group(function(group)
+      group:spawn(function() t.equal(table.remove(kept)().text, "up") end)
+      group:spawn(function() collectgarbage() end)
+    end)
+  end)
+end)
