@@ -27,6 +27,7 @@ skip_equal_points() {
   ((${#equal[@]} == 0)) || printf '%s\n' "${equal[@]}" >>points
 }
 # resumed_all_along: resumes the last run and kills it at its next point, until it is through. `points` has all points.
+# shellcheck disable=SC2154  # status is that of cli.sh
 resumed_all_along() {
   local options=(--yes) kills=0 part=${TEST_PART:-1}/${TEST_PARTS:-1}
   [[ ! -e answers.json ]] || options+=(--answers answers.json)
