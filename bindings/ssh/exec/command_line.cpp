@@ -258,8 +258,10 @@ std::string kill_script(const CommandToken& token, Duration grace, bool guesses)
          " guesses=" + (guesses ? "yes" : "") +
          R"sh(
 [ -r /proc/self/environ ] || { echo 'its processes: this system has no /proc to find them in'; exit 0; }
-# Pid, parent and session of all processes.
-table() { sed -n 's/^\([0-9]*\) (.*) [^ZX] \([0-9]*\) [0-9]* \([0-9]*\) .*/\1 \2 \3/p' /proc/[0-9]*/stat 2>/dev/null; }
+# Pid, parent and session of all processes. Without cat, sed would stop at a process that ends while it is read.
+table() {
+  cat /proc/[0-9]*/stat 2>/dev/null | sed -n 's/^\([0-9]*\) (.*) [^ZX] \([0-9]*\) [0-9]* \([0-9]*\) .*/\1 \2 \3/p'
+}
 marked() { echo $(grep -ls -e "$1" /proc/[0-9]*/environ /proc/[0-9]*/cmdline 2>/dev/null | sed 's|^/proc/||; s|/.*||'); }
 has() { case " $1 " in *" $2 "*) ;; *) return 1 ;; esac; }
 all=$(table)

@@ -163,7 +163,8 @@ since() {
   piece "$d/err" "$2" "$(least "$(size "$d/err")" "$(($2 + $3))")" >&2
 }
 # Running processes of its session. The pid of the leader is not reused while one of them runs.
-members() { sed -n "s/^\([0-9]*\) (.*) [^ZX] [0-9]* [0-9]* $p .*/\1/p" /proc/[0-9]*/stat 2>/dev/null; }
+# Without cat, sed would stop at a process that ends while it is read.
+members() { cat /proc/[0-9]*/stat 2>/dev/null | sed -n "s/^\([0-9]*\) (.*) [^ZX] [0-9]* [0-9]* $p .*/\1/p"; }
 hit() { for m in $(members); do kill -s "$1" "$m" 2>/dev/null; done; }
 # gone TENTHS: true if all end within this time, in tenths of a second
 gone() {

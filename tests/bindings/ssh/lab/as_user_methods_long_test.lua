@@ -29,6 +29,20 @@ test("a timeout kills the command, and a job outlives its channel", function()
   end)
 end)
 
+test("a process that cannot be read hides no other one from a kill", function()
+  methods.with_server(function(connect)
+    local host = connect("root", {})
+    -- In the mount namespace of this sshd. The file opens and its read fails, as with a process that has just ended.
+    host:run(ops.shell "mount --bind /proc/$PPID/mem /proc/1/stat")
+    t.raises("ssh.timeout", nil, function() host:read({ "sleep", "7352" }, { timeout = "3s" }) end)
+    local job = host:start_job("hidden", { "sleep", "7353" })
+    job:stop()
+    t.equal(machine.read({ "pgrep", "-afx", "sleep 735[23]" }, { accept = "any" }).stdout, "")
+    job:delete()
+    host:close()
+  end)
+end)
+
 test("a socket that only root may open", function()
   local socket = machine.temp { parent = "/var/tmp" } .. "/engine.sock"
   machine.run { "chmod", "755", (socket:gsub("/[^/]*$", "")) }
