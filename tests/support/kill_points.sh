@@ -79,6 +79,7 @@ every_point() {
   # shellcheck disable=SC2034  # for not_ok
   what="$phase"
   checks=$((checks + 1))
+  if ((code != 0)); then not_ok "without a kill, the command exited with $code: $(cat "$TMPDIR/err")"; fi
   if ((number < 10 || points == before)); then not_ok "only $((points - before)) points"; fi
   echo "ok      $phase: $((points - before)) points"
   sort "$TMPDIR/points" | uniq -c

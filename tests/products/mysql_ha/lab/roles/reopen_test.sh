@@ -18,6 +18,9 @@ ha heal
 if [[ $LAB_HA_VERSION == 5.7 ]]; then
   exits 5 "heal cannot see there whether an operator has set read_only"
   mentions "its version does not record"
+  ha repair --yes
+  exits 0 "repair reopens it"
+  serves db1 1 db2 db3
   finish
   exit
 fi
