@@ -93,6 +93,9 @@ class Browser(unittest.TestCase):
     def test_search_for_a_word(self):
         self.search("rollback", "reference/help/rollback.html")
 
+    def test_search_for_the_term_of_other_tools(self):
+        self.search("dry run", "start/tutorial.html")
+
     def test_search_for_a_procedure(self):
         self.search("mysql_ha.switchover", "reference/procedures/mysql_ha.html")
 
