@@ -163,10 +163,10 @@ function(opshost_add_single_test name groups)
   endif()
 endfunction()
 
-# A long test whose cases do not fit in its time limit has the line "# opshost: N parts". It becomes NAME.part1 and so on,
+# A long test whose cases do not fit in its time limit has the comment "opshost: N parts". It becomes NAME.part1 and so on,
 # which get TEST_PART and TEST_PARTS, and together try all cases. `out` receives the names.
 function(opshost_add_parts out name file groups)
-  file(STRINGS "${file}" line LIMIT_COUNT 1 REGEX "^# opshost: [2-9] parts$")
+  file(STRINGS "${file}" line LIMIT_COUNT 1 REGEX "^(#|--) opshost: [2-9] parts$")
   string(REGEX MATCH "[2-9]" parts "${line}")
   set(names "")
   if(parts)
