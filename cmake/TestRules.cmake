@@ -151,6 +151,11 @@ function(opshost_add_lab_test name groups kind)
   opshost_lab_fixture(${lab} "${groups}" "${kind}")
   add_test(NAME ${name} COMMAND "${OPSHOST_IN_LAB}" --within ${groups} -- "${OPSHOST_IN_TEMP_DIR}" ${ARGN})
   set_tests_properties(${name} PROPERTIES FIXTURES_REQUIRED ${lab} RESOURCE_LOCK ${lab} LABELS "servers${kind}")
+  # tools/run-tests has two slots for each core. A long test of a site keeps a whole core busy, so sharing that core would
+  # only bring the test closer to its time limit.
+  if("site" IN_LIST kind AND name MATCHES "_long")
+    set_tests_properties(${name} PROPERTIES PROCESSORS 2)
+  endif()
 endfunction()
 
 # Adds one test, in a lab if there are `groups`. The rest is its command.

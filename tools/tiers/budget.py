@@ -27,8 +27,8 @@ class Schedule:
         for row in together:
             queues[self.tests[row.name].queue or row.name] += row.wall
         alone = sum(row.wall for row in rows if self.tests[row.name].runs_alone)
-        return alone + max(sum(row.cpu for row in together) / CORES,
-                           sum(row.wall for row in together) / PARALLEL_TESTS, *queues.values())
+        slot_seconds = sum(row.wall * self.tests[row.name].slots for row in together)
+        return alone + max(sum(row.cpu for row in together) / CORES, slot_seconds / PARALLEL_TESTS, *queues.values())
 
     def minutes(self, rows: list[Row]) -> float:
         """On the slow machine. Steps run one after the other, and whole sites after the other tests."""

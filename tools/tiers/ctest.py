@@ -13,6 +13,7 @@ class Test:
     lab_groups: list[str]
     queue: str | None  # tests of one queue run one at a time
     runs_alone: bool
+    slots: int  # how many of ctest's parallel jobs it takes
 
 
 def _test_of(entry: dict) -> Test:
@@ -23,7 +24,8 @@ def _test_of(entry: dict) -> Test:
     if lab and "k8s" in lab:
         queue = "k8s"
     groups = [word for word in entry["command"][2:] if not word.isdigit()] if "FIXTURES_SETUP" in properties else []
-    return Test(properties.get("LABELS", []), lab and lab + ".up", groups, queue, properties.get("RUN_SERIAL", False))
+    return Test(properties.get("LABELS", []), lab and lab + ".up", groups, queue, properties.get("RUN_SERIAL", False),
+                properties.get("PROCESSORS", 1))
 
 
 def tests_of(build: pathlib.Path) -> dict[str, Test]:
