@@ -112,7 +112,8 @@ the network of the containers does not work on 3 of 3 hosts:
   ark1: a container at 10.96.14.200 $advice
   ark2: a container at 10.96.14.199 $advice
   ark3: a container at 10.96.14.198 $advice [procedure.failed]
-The run RUN on ark1 is not finished. To continue: opshost resume RUN
+Hosts:
+The run RUN is not finished. To continue: opshost resume RUN
 END
 long resume last
 exits 0 "they do"
