@@ -6,8 +6,8 @@ local data, groups = require "mysql_ha.lib.seed.data", require "mysql_ha.lib.gro
 local history = require "mysql_ha.internal.backups.history"
 local repositories = require "mysql_ha.internal.backups.repository"
 local applier, room = require "mysql_ha.internal.backups.applier", require "mysql_ha.internal.backups.room"
-local single = require "mysql_ha.internal.single"
-local param, settings = procedure.param, require("mysql_ha.library").settings
+local library, single = require "mysql_ha.library", require "mysql_ha.internal.single"
+local param, settings = procedure.param, library.settings
 
 -- The locks show that no other backup is copying, and that no killed one is still receiving its data.
 local DELETE_UNFINISHED = [[
@@ -118,6 +118,11 @@ return procedure.define {
       title = ("create %s if needed, and delete what interrupted backups have left there"):format(repository.name),
       repeatable = true,
       run = function()
+        -- Every plan of a backup has commands with this directory.
+        if library:is_planned(repository.directory) then
+          ctx:refuse(("a backup cannot follow a saved plan, because its name and the logs that it archives are unknown "
+            .. "until it runs. Run `%s`, without --as-planned"):format(group:command "backup"))
+        end
         repository:claim(group)
         repository:run(DELETE_UNFINISHED, {})
       end,

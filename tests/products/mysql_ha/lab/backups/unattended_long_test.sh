@@ -80,4 +80,14 @@ full_repository() {
   on db2 umount /srv/backups
 }
 
-run_cases one_server stopped_applier killed_test full_repository
+saved_plan() {
+  long plan --save plan.json mysql_ha.backup
+  long run --as-planned plan.json
+  exits 5 "a backup with a saved plan"
+  mentions "without --as-planned"
+  mentions "has changed nothing"
+  holds "the repository is not touched" test ! -e "$REPOSITORY"
+  succeeds backup
+}
+
+run_cases saved_plan one_server stopped_applier killed_test full_repository
