@@ -143,7 +143,7 @@ local QUESTIONS = [[
 SET group_concat_max_len = 100000;
 SELECT CONCAT('SELECT "', table_name, '", ', GROUP_CONCAT('"', column_name, '", ', REPLACE(CASE
     WHEN data_type IN ('float', 'double', 'enum', 'set', 'bit') THEN 'CONCAT(@ + 0e0, " ", HEX(CONCAT(@)))'
-    ELSE 'IF(LENGTH(@) > 40, MD5(CAST(@ AS BINARY)), HEX(CAST(@ AS BINARY)))' END,
+    ELSE 'IF(LENGTH(@) > 40, SHA2(CAST(@ AS BINARY), 256), HEX(CAST(@ AS BINARY)))' END,
     '@', CONCAT('`', REPLACE(column_name, '`', '``'), '`')) ORDER BY ordinal_position),
     IF(table_name = 'prices', ', row_start, row_end', ''),
     ' FROM `', REPLACE(table_name, '`', '``'), '`', IF(table_name IN ('prices', 'rates'), ' FOR SYSTEM_TIME ALL', ''),

@@ -136,7 +136,9 @@ test("BLOBs that fit the server are restored, although their hexadecimal form do
     SET @noise = CONCAT(UNHEX(SHA2('a', 512)), 0x005C27);
     INSERT INTO t VALUES ('small', 'a', '', 1), (REPEAT(@noise, 9000), 'b', NULL, 2), ('', 'c', 'small', 4),
       (REPEAT(@noise, 5001), CONCAT('it''s \\'',0x', REPEAT('AB', 3000), ',\\'), REPEAT(@noise, 7000), 3)]])
-  local function content() return sql("PRIMARY", "SELECT MD5(first), MD5(note), MD5(last) FROM shop.t ORDER BY id") end
+  local function content()
+    return sql("PRIMARY", "SELECT SHA2(first, 256), SHA2(note, 256), SHA2(last, 256) FROM shop.t ORDER BY id")
+  end
   local before = content()
   mysql.dump(db, path .. ".gz")
   sql("PRIMARY", ("UPDATE shop.t SET last = REPEAT('x', %d) WHERE id = 4"):format(LIMIT + 1))
