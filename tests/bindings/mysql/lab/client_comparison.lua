@@ -11,9 +11,10 @@ local PASSWORD = "lab-compared"
 
 local function pick(list) return list[math.random(#list)] end
 
+-- Without TLS, whose setup takes most of the time of a call.
 local function client(sql, arguments)
   local argv = { "mysql", "--no-defaults", "--socket=" .. SOCKET, "--batch", "--skip-column-names", "--binary-mode",
-    "--user=root", "--default-character-set=utf8mb4", unpack(arguments or {}) }
+    "--loose-skip-ssl", "--user=root", "--default-character-set=utf8mb4", unpack(arguments or {}) }
   return machine.run(argv, { stdin = sql, accept = arguments and { 0, 1 } or nil })
 end
 

@@ -86,5 +86,5 @@ test("a server with an old TLS: `tls` says why it fails, and dumps work without 
   local result = support.eval(("mysql.dump(mysql.connect{ port = %d, user = 'visitor', password = 'lab-visitor', "
     .. "database = 'app', tls = { ca = %q } }, %q)"):format(PORT, login.tls.ca, path),
     { clients = support.MARIADB_CLIENTS, may_fail = true })
-  t.truthy(result.stderr:find("Got error: 2026", 1, true), result.stderr)
+  t.truthy(result.stderr:find("no verified TLS connection", 1, true), result.stderr)
 end)
