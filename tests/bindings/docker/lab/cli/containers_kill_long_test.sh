@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # SIGKILL at every point of a run that changes containers.
+# opshost: 2 parts
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/bindings/docker/lab/cli/containers_world.sh"

@@ -3,7 +3,7 @@
 # after each change's answer (host/runtime/base/os/fault_point.hpp). The run is resumed each time, to the next point. One node of the
 # recovery room is switched off. Nobody has to decide what was sent, each node that runs is started once, the one that is
 # switched off never, and the config database has each change once.
-# opshost: 2 parts
+# opshost: 4 parts
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/products/hotdb/lab/site.sh"
