@@ -74,6 +74,10 @@ local function has_stale_values(path)
   return false
 end
 
+--- Notes a file that opshost itself writes in the run, without a planned change.
+---@param file string
+function certain.expect_file(file) written[file] = 0 end
+
 --- True if the run may have this file of this machine, although it is missing now.
 ---@param file string
 ---@param before integer?  only the changes before this one count

@@ -124,6 +124,10 @@ end
 --- For a plan that cannot read the archive yet: a file that does not exist, so that a saved plan lists its upload and
 --- accepts any content.
 ---@return ensure.Source
-function zip_to_tar.placeholder() return { path = Spool.new(NAME, "convert", 0).path, size = 0, sha256 = "" } end
+function zip_to_tar.placeholder()
+  local path = Spool.new(NAME, "convert", 0).path
+  native.internal("plan/certain").expect_file(path)
+  return { path = path, size = 0, sha256 = "" }
+end
 
 return zip_to_tar

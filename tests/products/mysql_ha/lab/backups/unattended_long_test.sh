@@ -88,6 +88,10 @@ saved_plan() {
   mentions "has changed nothing"
   holds "the repository is not touched" test ! -e "$REPOSITORY"
   succeeds backup
+  allow_dumps
+  use_repository "host = 'db2'"
+  long plan mysql_ha.backup --method dump
+  exits 10 "the plan of a dump, which uploads a file that only the run writes"
 }
 
 run_cases saved_plan one_server stopped_applier killed_test full_repository

@@ -27,6 +27,7 @@ keeps_promises is_unpacked
 steps "ctx:step('make', { run = function() place:run { 'cp', '$scratch/shop.zip', dir } end })
   on:archive(dir .. '/shop.zip', dir .. '/a', { remote = true })"
 run plan --save plan.json p.lua
+exits 10 "its plan"
 long run --as-planned plan.json p.lua
 exits 0 "an archive that only the run can read"
 
