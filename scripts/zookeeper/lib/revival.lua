@@ -47,7 +47,7 @@ local function hand_over(ctx, job)
       for _, directory in ipairs(files.directories(leader)) do leader.host:mkdir(directory .. incoming) end
       for _, name in ipairs { own.snapshot or false, unpack(own.logs) } do
         local kind = name and name:find("^log") and "log_dir" or "data_dir"
-        if name and not ctx.planning then
+        if name then
           source.host:get(source.layout[kind] .. "/version-2/" .. name, folder .. "/" .. name, { mode = "0600" })
           leader.host:put(folder .. "/" .. name, leader.layout[kind] .. incoming .. name, { mode = "0600" })
         end

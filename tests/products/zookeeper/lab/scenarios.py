@@ -244,8 +244,10 @@ def observer_survives(trial):
         pass
     ensemble.same_tree(trial)
     on_all(f"service zookeeper stop; [ $(hostname) = zoo3 ] || rm -r {DATA}")
-    given = lost_quorum.follow_status(trial, None)
-    trial.check(given == ["run zookeeper.recover --accept-loss"], f"the advice was {given}")
+    advice = [finding["command"] for finding in findings(trial) if finding.get("command")]
+    trial.check(advice == ["opshost run zookeeper.recover --accept-loss"], f"the advice was {advice}")
+    as_planned(trial, "recover", "--accept-loss")
+    trial.check(not lost_quorum.follow_status(trial, None), "the recovery has left work")
     ensemble.check_writes(trial, ledger, "/w")
 
 
