@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Journals of commit 8b391838: a pair with downtime is rolled back.
+# opshost: 2 parts
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/products/hotdb/lab/site.sh"
