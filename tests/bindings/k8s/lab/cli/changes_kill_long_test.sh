@@ -55,6 +55,13 @@ END
   kubectl -n "$namespace" rollout status statefulset/db >/dev/null
 }
 
+# Counts in the API server's audit log, because a busy controller sends its events late or drops them.
+# Two evictions with the same UID concern one pod.
+evicted_pods() {
+  grep -F "/namespaces/$1/pods/db-0/eviction" "$LAB_K8S_AUDIT_LOG" | jq -s '
+    map(select(.responseStatus.code == 201) | .requestObject.deleteOptions.preconditions.uid // .auditID) | unique | length'
+}
+
 picture() {
   local namespace
   namespace=$(cat "$worlds/$1/dir/namespace")
@@ -63,15 +70,14 @@ picture() {
   echo "revisions $(kubectl -n "$namespace" get rs -o name | wc -l)"
   kubectl -n "$namespace" get job -o name | sed 's/-[^-]*$//'
   kubectl -n "$namespace" get cm -o jsonpath='{range .items[*]}{.metadata.name} {.data.text}{.data.a}{"\n"}{end}' | grep -v root
-  # The StatefulSet tells of each pod that it makes.
-  echo "pods of db $(kubectl -n "$namespace" get events --field-selector involvedObject.name=db,reason=SuccessfulCreate \
-    -o jsonpath='{.items[*].count}')"
+  echo "evicted pods $(evicted_pods "$namespace")"
 }
 
 world whole
 in_world whole "$OPSHOST" run "$procedure" --dir "$worlds/whole/dir"
 picture whole >done.txt
 cat done.txt
+same "the undisturbed run evicts one pod" "evicted pods 1" "$(tail -n 1 done.txt)"
 every_point run done.txt world -- "$OPSHOST" run "$procedure" --dir "$worlds/killed/dir"
 
 echo "$points kill points"
