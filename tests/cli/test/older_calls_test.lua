@@ -1,19 +1,23 @@
--- The table of reads that older recordings and stubs lack.
+-- The reads that older recordings and stubs lack.
 local machine, procedures, t = require "local", require "procedures", require "ops.test"
 
 local SOURCE = os.getenv "OPSHOST_SOURCE"
-local source = machine.read_file(SOURCE .. "/stdlib/internal/test/recording/older_calls.lua")
-local older_calls = assert(loadstring(source)) { internal = function() end }
+local added_reads, added_checks = {}, {}
+for _, library in ipairs { "ark", "everyday", "hotdb", "mysql_ha", "shared", "tianqing", "triage", "zookeeper" } do
+  local declared = require(library .. ".internal.earlier_versions")
+  for _, read in ipairs(declared.added_reads or {}) do table.insert(added_reads, read) end
+  for module, name in pairs(declared.added_checks or {}) do added_checks[module] = name end
+end
 
-t.test("the table names scripts and functions that exist", function()
-  for _, read in ipairs(older_calls.READS) do
+t.test("the libraries name scripts and functions that exist", function()
+  for _, read in ipairs(added_reads) do
     local text = machine.read_file(SOURCE .. "/scripts/" .. read.file)
     local is_script = read.mark == "first_line" or read.mark == "script_name" or read.mark == "none"
     for _, pattern in ipairs(is_script and read or {}) do
       t.truthy(text:find((pattern:gsub("^^", ""):gsub("%$$", ""))), read.file .. " having " .. pattern)
     end
   end
-  for module, name in pairs(older_calls.CHECKS) do t.equal(type(require(module)[name]), "function") end
+  for module, name in pairs(added_checks) do t.equal(type(require(module)[name]), "function") end
 end)
 
 -- A command of zookeeper/lib/backups.lua.

@@ -14,7 +14,7 @@ local values = native.internal("test/values")
 ---@field header table
 ---@field changes table[] recorded, in the order in which they ended
 ---@field by_key table<string, table[]>
----@field survey any[]? the command of triage's first survey
+---@field survey any[]? its first command whose programs grow with each version
 ---@field masked table[] keys with the placeholder of a secret, as patterns
 ---@field applied table<table, true>
 ---@field sent { call: test.Call, entry: table?, is_edited: boolean }[] the changes of the last run or plan
@@ -35,12 +35,14 @@ local SLACK = 1
 
 local loaded = {}
 
---- Each triage begins with the survey of scripts/triage/lib/survey_script.lua, whose two programs grow with its checks.
+--- True for a command whose two programs grow with each version of its library.
 ---@param argv any
 ---@return boolean
 local function is_survey(argv)
-  return type(argv) == "table" and argv[4] == "opshost-triage" and #argv == 6
-    and tostring(argv[3]):find("program=$1 percent=$2", 1, true) ~= nil
+  for _, library in ipairs(native.internal("library/earlier_versions").all()) do
+    if library.is_growing_command and library.is_growing_command(argv) then return true end
+  end
+  return false
 end
 
 ---@param path string
@@ -103,7 +105,7 @@ function Replay:match_shared_download(call)
   if self.by_key[key] then call.replay_key, call.times = key, times end
 end
 
---- An older survey has fewer kinds of lines, which triage accepts.
+--- Gives the call the programs that the recording has.
 ---@param call test.Call
 function Replay:match_older_survey(call)
   local arguments = keys.arguments(call)

@@ -7,6 +7,7 @@ local codec = native.internal("test/seam/codec")
 local defaults = native.internal("test/site/defaults")
 local describe = native.internal("test/seam/describe")
 local disk = native.internal("test/disk")
+local earlier_versions = native.internal("library/earlier_versions")
 local functions = native.internal("test/seam/functions")
 local model = native.internal("test/model/host")
 local stubs = native.internal("test/site/stubs")
@@ -24,19 +25,26 @@ function replies.place_of(call)
   return call.at .. (call.in_group and "" or (', step "%s"'):format(call.part))
 end
 
---- True if that file or folder of a library has made the call. A site's copy of it is in another directory.
+--- The answer that a built-in library declares for a read that its earlier versions have not made.
 ---@param call test.Call
----@param place string  a pattern for a path below scripts/
----@return boolean
-local function is_from(call, place) return ("/" .. call.at:gsub("/copy_[^/]*/", "/")):find("/" .. place) ~= nil end
+---@return library.DefaultAnswer?
+local function declared_answer(call)
+  -- A site's copy of a file is in another directory.
+  local file = "/" .. call.at:gsub("/copy_[^/]*/", "/")
+  local function is_from(place) return file:find("/" .. place) ~= nil end
+  for _, library in ipairs(earlier_versions.all()) do
+    local answer = library.default_answer and library.default_answer(call, is_from)
+    if answer then return answer end
+  end
+  return nil
+end
 
 --- True for a health check of a built-in library that older recordings and stubs lack. An empty answer passes it.
 ---@param call test.Call
 ---@return boolean
 local function is_added_check(call)
   if call.may_be_empty then return true end
-  if call.call == "Database:query" and is_from(call, "mysql_ha/lib/evidence/") then return true end
-  -- A site's copy of a library of 0.4.0 sends the mark itself, and so does zookeeper/lib/process.lua.
+  -- A library may send the mark itself, as a site's copy of version 0.4.0 does.
   local first = not call.change and call.args[1]
   for _, argument in ipairs(type(first) == "table" and first or { first }) do
     if type(argument) == "string" and argument:find("opshost: health check", 1, true) then return true end
@@ -53,23 +61,6 @@ local function is_added_k8s_read(call)
   return (path:find("/horizontalpodautoscalers$") or path:find("/events%?fieldSelector=involvedObject%.uid")) ~= nil
     or path:find("^/api/v1/nodes/") ~= nil and (call.outer or call).call == "Node:uncordon"
     or call.outer ~= nil and call.outer.call == "Cluster:find_object" and call.outer.args[1] == "jobs.batch"
-end
-
---- True for a read of Tianqing's old sabre, which older recordings have only for an old first version.
----@param call test.Call
----@return boolean
-local function is_added_sabre_read(call)
-  return call.call == "Object:read" and tostring(call.args[1]):find("/namespaces/default-sabre-server/", 1, true) ~= nil
-end
-
---- True for triage's commands for logs, web servers, trust and changes, which older recordings and stubs lack.
----@param call test.Call
----@return boolean
-local function is_added_triage_command(call)
-  local name = type(call.args[1]) == "table" and call.args[1][4]
-  return name == "opshost-changes" or name == "opshost-triage"
-    and (is_from(call, "triage/internal/logs/") or is_from(call, "triage/internal/web/servers")
-      or tostring(call.args[1][3]):find(" -verify_hostname ", 1, true) ~= nil)
 end
 
 --- The call in one line, with its place.
@@ -240,28 +231,11 @@ find = function(site, call, before)
   if is_added_check(call) then
     return evaluate(site, call, call.call == "Database:query" and {} or { stdout = "" }, "the default answer")
   end
+  local declared = declared_answer(call) or {}
+  if declared.empty then return evaluate(site, call, declared.empty, "the default answer") end
   if call.is_comparison or call.is_notification then return NOT_CHECKED end
-  -- Older recordings and stubs lack Tianqing's health check, which reports such a read as not checked.
-  if is_from(call, "tianqing/") and call.part:find("health check$") then return NOT_CHECKED end
-  if is_added_k8s_read(call) or is_added_sabre_read(call) then
-    return { error = { code = "k8s.not_found", message = "the test has no answer" } }
-  end
-  -- Nor do they know that the procedures of scripts/zookeeper read the count of digest mismatches.
-  if call.call == "zk.ask" and call.args[2] == "mntr" then
-    return { error = { code = "zk.word_refused", message = "the test has no answer for this check" } }
-  end
-  -- Or that everyday.helm reads the workloads of a release.
-  if call.at:find("everyday/internal/helm_workloads.lua", 1, true) then
-    return { error = { code = "k8s.forbidden", message = "the test has no answer for this check" } }
-  end
-  if is_added_triage_command(call) then return evaluate(site, call, { stdout = "end\n" }, "the default answer") end
-  if is_from(call, "triage/checks/kubernetes/routes%.lua") then
-    return { error = { code = "k8s.no_kind", message = "the test has no answer" } }
-  end
-  -- Triage skips a container or a pod that is gone.
-  if is_from(call, "triage/internal/%l+/containers%.lua") then
-    return { error = { code = call.module .. ".not_found", message = "the test has no answer" } }
-  end
+  local error_code = declared.error_code or is_added_k8s_read(call) and "k8s.not_found"
+  if error_code then return { error = { code = error_code, message = "the test has no answer" } } end
   if call.for_grace then return { result = {} } end
   error(missing_stub(site, call)
     .. (before and "\nWith `applied = true`, an earlier stub must give the lost reply." or ""), 0)

@@ -1,0 +1,19 @@
+-- What recordings, stubs and unfinished runs of earlier versions lack. See docs/internals/recordings.md.
+
+---@type library.EarlierVersions
+local earlier = {}
+
+earlier.added_reads = {
+  { file = "hotdb/internal/environment.lua", mark = "script_name", '^cat "/proc/$1/environ" && printf ' },
+  { file = "hotdb/internal/replicas.lua", mark = "position_check", sender = "file", "^SHOW MASTER STATUS$",
+    "^SHOW BINARY LOG STATUS$" },
+  { file = "hotdb/internal/site_files.lua", mark = "script_name", '^cd "$1" || exit\nfind %. %-mindepth 1 %-ignore_' },
+  { file = "hotdb/internal/start_failure.lua", mark = "script_name", '^cd "$1/logs" 2>/dev/null || exit 0\nshift\n' },
+}
+
+earlier.added_checks = {
+  ["hotdb.internal.health"] = "await_report",
+  ["hotdb.internal.start_failure"] = "has_ended",
+}
+
+return earlier
