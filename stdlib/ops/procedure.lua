@@ -186,6 +186,8 @@ module.record("Procedure", "A procedure", {
   { "source", "string", "the manual and chapter that describe it" },
   { "api", "integer", "version of this interface: 2. With 1, an unrepeatable change must be the last one of its"
     .. " function, and commands have a default timeout of 60s", required = true },
+  { "command_timeout", "duration", "with api = 2: the default timeout of a command that a step runs, in place of one"
+    .. " hour; at least 60s. It does not apply to the site's hooks" },
   { "params", "any", "name -> parameter: the flags on the command line" },
   { "uses", "any", 'module -> "observe", "change" or "destroy": the strongest effect that is allowed; enforced',
     required = true },
@@ -202,11 +204,17 @@ module.record("Procedure", "A procedure", {
 })
 
 local API = native.procedure_api
+--- The bindings' own default, which a procedure can only raise.
+local SHORTEST_DEFAULT_TIMEOUT = 60
 
 local function check_definition(definition)
   if definition.api < 1 or definition.api > API then
     frames.fail("procedure.definition", "the procedure is written for api " .. definition.api .. ", and this opshost"
       .. " has api 1 to " .. API .. "; use another version of opshost, or update the procedure")
+  end
+  if definition.command_timeout and definition.command_timeout < SHORTEST_DEFAULT_TIMEOUT then
+    frames.fail("procedure.definition", "`command_timeout` is " .. native.duration_text(definition.command_timeout)
+      .. ", and must be at least 60s. For a shorter limit, give the command itself a `timeout`")
   end
   definition.params = definition.params or {}
   for name, param in pairs(definition.params) do
@@ -298,6 +306,8 @@ module.record("StepOptions", "A step", {
   { "done", "function", "called as done(s): is the goal reached? Returns a boolean, the observed state and optionally"
     .. " a value" },
   { "run", "function", "called as run(s): makes the change; its result is the step's value", required = true },
+  { "trust_done", "boolean", "true: `done` holds only when no change of `run` is missing, so it also finishes a step"
+    .. " that was interrupted or has failed. With api = 1 that is always so" },
   { "verify", "function", "called as verify(s): further checks after `done`. Returns a boolean and the observed"
     .. " state" },
   { "undo", "function", "called as undo(value, s) in a rollback, under the ZooKeeper locks and deadlines around the"
@@ -310,6 +320,8 @@ module.record("StepOptions", "A step", {
   { "retry", "RetryPolicy", "retry `run` after a failure, unless an unrepeatable change was or may have been sent" },
   { "repeatable", "boolean", "true: each of its changes can be sent twice and ends in the same"
     .. " state", default = false },
+  { "api", "integer", "1: this step follows the rules of api = 1. A resume then takes the result of its only"
+    .. " unrepeatable change for the end of `run`, and `retry` runs the whole function" },
   { "may_continue", "function", "for a `run` that can leave out what it has done. Called as may_continue(failure, s)"
     .. " if an unrepeatable change has failed or is in doubt; `failure` is that change's error, or nil. If it returns"
     .. " true, `run` is called again without a question" },
@@ -337,6 +349,12 @@ module.record("ContextWaitOptions", "A step that only waits", {
   { "every", "duration", "pause between two checks", default = "1s" },
   { "key", "string", "its name in the journal, if the name itself may differ in a resume" },
   { "title", "string", "its line on the plan page, in place of its name" },
+  { "recheck", "boolean", "false: a resume does not check it again, because the next change makes it false, or a later"
+    .. " step checks the same", default = true },
+})
+module.record("RequireOptions", "A precondition", {
+  { "recheck", "boolean", "false: a resume does not check it again, because the next change makes it false, or a later"
+    .. " step checks the same", default = true },
 })
 module.record("HandlerOptions", "The step of a handler", {
   { "run", "function", "called as run(s): restarts or reloads", required = true },
@@ -434,7 +452,8 @@ method { "try",
   doc = "Catch the listed errors and record the outcome; a resume takes the same branch",
   run = try.run }
 method { "require",
-  params = { { "name", "string", "the condition" }, { "fn", "function", "returns a boolean and the observed state" } },
+  params = { { "name", "string", "the condition" }, { "fn", "function", "returns a boolean and the observed state" },
+    { "options", "RequireOptions?", "whether a resume checks it again" } },
   waits = true, raises = { "procedure.require", "procedure.not_boolean" },
   doc = "Check a precondition. With api = 2, a resume checks it again until a later change has taken effect",
   run = recorded.require }
@@ -455,6 +474,10 @@ method { "step",
   doc = "Make changes as one recorded step; skipped if its goal is already reached",
   run = function(name, options)
     if type(options) == "function" then options = { run = options, every = 1 } end
+    if options.api and options.api ~= 1 then
+      frames.fail("usage.argument", ('the step "%s" has api = %d, but a step can only have api = 1. Set any other'
+        .. " version in procedure.define"):format(name, options.api))
+    end
     return steps.step(name, with_timeout(options))
   end }
 method { "wait",

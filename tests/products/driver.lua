@@ -8,7 +8,8 @@ local wire = require "products.driver.wire"
 
 local driver = {}
 
-local PROCEDURE = { "products.driver.procedure" }
+-- Users' procedures of both versions call these modules; api_1_test.sh sets the variable.
+local PROCEDURE = { "products.driver.api_" .. (os.getenv "DRIVER_API" or "2") }
 local SCRIPTS = machine.read({ "realpath", testing.path "" }).stdout:gsub("\n$", "")
 
 -- Seconds. Each call also moves the virtual clock, but by less.

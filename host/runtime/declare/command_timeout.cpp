@@ -30,8 +30,10 @@ bool has_explicit_timeout(lua_State* state, int options) {
 
 Duration default_command_timeout(const gate::Scope* scope, Duration usual, bool is_plain_change) {
   if (scope == nullptr || !scope->step) return usual;
-  const Duration of_api = is_plain_change && is_in_step_of_api_2(scope) ? kTimeoutOfChange : Duration::zero();
-  return std::max({usual, of_api, scope->step->command_timeout});
+  const Duration of_step = std::max(usual, scope->step->command_timeout);
+  if (!is_plain_change || !is_in_step_of_api_2(scope)) return of_step;
+  const Duration of_procedure = scope->step->default_timeout;
+  return std::max(of_step, of_procedure > Duration::zero() ? of_procedure : kTimeoutOfChange);
 }
 
 Duration timeout_of_command(lua_State* state, int options, Effect effect, Duration usual, bool has_connection_default) {

@@ -23,6 +23,7 @@ struct Step {
   std::string unrepeatable_change;  ///< the sent change after which no other may follow; empty: none yet
   int api = 1;                      ///< of its procedure. From 2 on, a change may follow an unrepeatable one
   Duration command_timeout{};       ///< the step's own `timeout`, which raises the default of its commands; 0: none
+  Duration default_timeout{};       ///< its procedure's default for commands that make a change; 0: that of the api
 };
 
 /// A function written in Lua that a plan has called. Its words stand for its change, if it makes exactly one.

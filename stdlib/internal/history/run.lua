@@ -65,6 +65,7 @@ local function describe_steps(run, described)
     step.parts = text.append({}, step.own_parts)
     step.parts[1] = prefix .. step.parts[1]
     step.has_goal, step.is_harmless, step.is_own = record.goal, record.harmless, record.own
+    step.trusts_goal = prefix == "" and record.trusts_goal
     step.is_undo = prefix == step_kind.UNDO
     step.may_continue = prefix == "" and record.may_continue
     step.undone = run.is_bound_to_rollback and undo ~= nil and (undo.state == "done" or undo.state == "already")

@@ -10,6 +10,7 @@ local decision = {}
 ---@field script_api integer  of the procedure now
 ---@field acted boolean?  its function has returned
 ---@field has_goal boolean?  it has `done` or `verify`
+---@field trusts_goal boolean?  it has `trust_done`
 ---@field given_up boolean?  a ctx:try has continued without it
 ---@field reopened boolean?  a clean-up may have undone it
 ---@field was_done boolean?  it was finished then
@@ -198,6 +199,7 @@ function decision.about(step)
   question.may_vanish = step.last_result == "on its host" or step.acted and not step.reopened
     or step.api == 1 and step.ends_with_command and step.last_result == "succeeded" and not step.reopened
     or question.is_whole and step.has_goal and (step.was_done or step.last_result == "succeeded")
+    or step.trusts_goal and step.last_result == "succeeded"
   return question
 end
 

@@ -66,6 +66,12 @@ function frames.collects_checks(frame)
   return may_run_again and run.rules >= 2 and frames.records_inputs(frame) and not frame.is_left_out
 end
 
+--- The `command_timeout` of the procedure, for a step in this frame. An action of the site has its own `api`.
+---@param frame table
+---@param options table  of the step
+---@return number?  nil: the default of the api applies
+function frames.default_timeout(frame, options) return not options.api and frame.default_timeout or nil end
+
 --- The functions of a step that the site has written; nil: it has none.
 ---@param options table  with `roots`, if the engine has wrapped them
 ---@return table<string, function>?
@@ -339,6 +345,8 @@ function frames.within(segment, body, scope, ...)
     is_past = scope.hook and scope.hook.is_past or parent.is_past, forbid_skips = scope.forbid_skips
     or parent.forbid_skips, item = parent.item or scope.item, item_host = scope.item_host or parent.item_host,
     is_left_out = parent.is_left_out, api = scope.api or parent.api, block = scope.block or parent.block }
+  -- A called procedure and a hook have their own `api`, and with it their own default.
+  frame.default_timeout = (scope.api and scope or parent).default_timeout
   by_id[frame.id] = frame
   if run.dropped then run.dropped.note_frame(frame) end
   scope.frame = frame.id
@@ -353,7 +361,7 @@ end
 function frames.root(uses, body, ...)
   last_id = last_id + 1
   local frame = { id = last_id, path = "", procedure = run.procedure, is_procedure = true, uses = uses,
-    forbid_skips = run.forbid_skips, api = run.api }
+    forbid_skips = run.forbid_skips, api = run.api, default_timeout = run.default_timeout }
   by_id[frame.id] = frame
   if not has_begun and not run.fleet and (run.mode == "settle" or run.mode == "run" and run.resuming) then
     native.internal("procedure/present/dropped_steps").begin()

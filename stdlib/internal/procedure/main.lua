@@ -44,6 +44,17 @@ function main.definition_of(procedure, name)
   return definition
 end
 
+--- The version whose rules apply to a procedure in this run. A run keeps those with which it has begun, although a new
+--- opshost has moved the built-in procedure to api = 2.
+---@param definition table
+---@return integer
+function main.api_of(definition)
+  if not run.predates_api_2_libraries then return definition.api end
+  local is_built_in = not native.internal("procedure/records/source_text").is_of_site(definition.run)
+  if is_built_in and native.internal("library/earlier_versions").had_api_1(definition.name) then return 1 end
+  return definition.api
+end
+
 -- Hosts ---------------------------------------------------------------------------------------------------------------
 
 local function only_observes(definition)
@@ -332,7 +343,10 @@ local function begin(definition, p, request, fleet_options)
       (native.saved_plan_inputs() or {}).questions)
   end
   run.on_failure, run.forbid_skips = run.options.on_failure or definition.on_failure, definition.forbid_skips
-  run.api, run.is_edited = definition.api, request.edited ~= nil or run.options.edited
+  run.predates_api_2_libraries = request.mode ~= "run" and request.mode ~= "plan"
+    and not native.start_has("has_api_2_libraries")
+  run.api, run.default_timeout = main.api_of(definition), definition.command_timeout
+  run.is_edited = request.edited ~= nil or run.options.edited
   run.records_inputs = request.mode == "run" or request.mode ~= "plan" and native.records_inputs()
   if request.mode ~= "run" and request.mode ~= "plan" and not native.start_has("guards_way_back") then run.rules = 1 end
   if request.mode == "cleanup" and not run.shard then
@@ -360,14 +374,14 @@ local function begin(definition, p, request, fleet_options)
   if request.mode == "run" then
     fields = { procedure = definition.name, summary = definition.summary, uses = definition.uses,
       source = definition.source, fleet = fleet_options, knows_inputs = true, records_inputs = true,
-      guards_way_back = true,
+      guards_way_back = true, has_api_2_libraries = true,
       script = request.script, on_failure = definition.on_failure, unsafe_lua = native.unsafe_lua or nil }
     run.start, fields.replaceable = fields, definition.replaceable or nil
   end
   if request.mode == "run" and native.chosen_inventory() or request.corrects_hosts then
     fields.inventory, hosts = native.internal("inventory/chosen").record()
   end
-  fields.api = definition.api > 1 and definition.api or nil
+  fields.api = run.api > 1 and run.api or nil
   fields.note, fields.plan_checksum = run.options.note, run.options.plan_checksum
   -- For a resume: host/cli/run/recorded_setup.hpp.
   local setup, project = native.surroundings(true), native.project or {}
@@ -504,7 +518,7 @@ function main.describe(procedure, name)
       required = declared.default == nil and not declared.optional }
   end
   return { name = definition.name, summary = definition.summary, source = definition.source, uses = definition.uses,
-    on_failure = definition.on_failure, params = list }
+    api = definition.api, on_failure = definition.on_failure, params = list }
 end
 
 return main

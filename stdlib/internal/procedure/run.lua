@@ -26,6 +26,8 @@ local native = ...
 ---@field start table<string, any>?  its first record, if this process has begun the run
 ---@field procedure string?  its absolute path, or its name for `require`
 ---@field api integer
+---@field default_timeout number?  the procedure's `command_timeout`
+---@field predates_api_2_libraries boolean?  it has begun when the built-in procedures had api = 1
 ---@field on_failure string?  the option, or else that field of the procedure
 ---@field forbid_skips string?
 ---@field targets table<string, true>  the hosts in its parameters

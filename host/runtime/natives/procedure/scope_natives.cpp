@@ -49,9 +49,11 @@ std::shared_ptr<gate::Step> read_step(lua_State* state, int index) {
   step->unless_so = field_flag(state, index, "unless_so");
   lua_getfield(state, index, "api");
   lua_getfield(state, index, "command_timeout");
-  step->api = std::max(static_cast<int>(lua_tointeger(state, -2)), 1);
-  step->command_timeout = seconds_to_duration(lua_tonumber(state, -1)).value_or(Duration{});
-  lua_pop(state, 2);
+  lua_getfield(state, index, "default_timeout");
+  step->api = std::max(static_cast<int>(lua_tointeger(state, -3)), 1);
+  step->command_timeout = seconds_to_duration(lua_tonumber(state, -2)).value_or(Duration{});
+  step->default_timeout = seconds_to_duration(lua_tonumber(state, -1)).value_or(Duration{});
+  lua_pop(state, 3);
   return step;
 }
 

@@ -348,7 +348,7 @@ function continuation.attempt(step, position, scope, fn, ...)
   native.append("attempt", { path = step.path, number = not step.is_undo and step.s.attempt or nil,
     api = step.api == 2 and 2 or nil, continues = position and true })
   scope.step = { path = step.path, repeatable = options.repeatable, sensitive = options.sensitive, api = step.api,
-    command_timeout = options.command_timeout }
+    command_timeout = options.command_timeout, default_timeout = frames.default_timeout(step.frame, options) }
   if step.api ~= 2 then return frames.scoped(scope, fn, ...) end
   return frames.scoped(scope, continuation.watch, step, position, fn, ...)
 end

@@ -190,7 +190,10 @@ end
 function tracked.settle(step, cut_off, timeout)
   local acted, failed, api = false, nil, (native.step_state(step.path) or {}).api
   if native.is_plan() or run.options.hand_over then timeout = SHORT_WAIT end
-  timeout = timeout or api == 2 and not step.options.command_timeout and LONG_COMMAND or step.options.timeout
+  if not timeout and api == 2 and not step.options.command_timeout then
+    timeout = frames.default_timeout(step.frame or run, step.options) or LONG_COMMAND
+  end
+  timeout = timeout or step.options.timeout
   tracked.note_step(step)
   tracked.unended[step.path] = nil
   for _, change in ipairs(native.attempt_changes(step.path)) do

@@ -116,7 +116,7 @@ function checks.note_step(step, has_run)
   local record = native.step_state(step.path) or {}
   local awaits_handler = frames.handler_paths() and not step.options.is_handler
   if step.options.is_wait and has_run and record.state ~= "skipped" then
-    checks.add_wait(step, record, true)
+    if step.options.recheck ~= false then checks.add_wait(step, record, true) end
   elseif record.changed and not awaits_handler then
     native.internal("procedure/present/protecting_checks").separate()
   end

@@ -62,7 +62,7 @@ local function is_sure_to_ask(recorded)
     if not is_local and (change.open or change.may_be_running) then return false end
   end
   if tracked.may_run_in(recorded.path) then return false end
-  if record.api == 2 then return true end
+  if record.api == 2 then return not options.trusts_goal end
   local is_ready_step = (recorded.subjects or {})[1] ~= nil
   local ends_with_command = record.state == "begun" and record.has_effect
   local may_be_finished = options.has_goal or is_ready_step or ends_with_command

@@ -38,7 +38,8 @@ end
 
 local function scope_of(undo)
   return { unguarded = true, step = { path = undo.path, repeatable = undo.options.repeatable, api = undo.api,
-    sensitive = undo.options.sensitive, command_timeout = undo.options.command_timeout } }
+    sensitive = undo.options.sensitive, command_timeout = undo.options.command_timeout,
+    default_timeout = frames.default_timeout(undo.frame, undo.options) } }
 end
 
 -- A replay does not show the step at which the run ended, so the progress gets it once it is undone.

@@ -44,6 +44,7 @@ local function for_site(options)
   own.api = 2
   own.repeatable = false
   own.may_continue = nil
+  own.trust_done = nil
   return own
 end
 

@@ -91,14 +91,14 @@ end
 
 recorded.fail_precondition, recorded.boolean_answer = fail_precondition, boolean_answer
 
-function recorded.require(name, fn)
+function recorded.require(name, fn, options)
   local path, frame = frames.path(name), frames.current()
   local is_in_step = native.step_path() and frame.api == 2
   if is_in_step and run.mode ~= "plan" then return native.internal("procedure/present/in_step").require(name, fn) end
   if not is_in_step then frames.claim("require", path) end
   local function ask() return boolean_answer("the precondition", name, frames.reading(fn)) end
   local record = run.mode ~= "plan" and native.recorded("require", path)
-  if record and (frames.rechecks(frame) or frames.collects_checks(frame)) then
+  if record and options.recheck and (frames.rechecks(frame) or frames.collects_checks(frame)) then
     return native.internal("procedure/present/checks").add_precondition(path, record, fn, ask)
   end
   if record then return frames.restore_variables(path .. " (precondition)", { done = fn }) end
@@ -114,7 +114,7 @@ function recorded.require(name, fn)
   local holds, seen = frames.tracked(frame, path .. " (precondition)", { done = fn }, ask)
   if not holds then fail_precondition(path, seen) end
   native.record("require", { path = path, seen = seen })
-  if not frames.collects_checks(frame) then return end
+  if not (options.recheck and frames.collects_checks(frame)) then return end
   native.internal("procedure/present/checks").add_precondition(path, native.recorded("require", path), fn, ask, true)
 end
 

@@ -223,6 +223,8 @@ local function after_failure(step, failure, attempts)
   if step.options.may_continue and record.verdict == "ask" then fail_step(step, failure) end
   if step.api == 2 and not record.acted and not record.may_repeat then
     if tracked.unended[step.path] then fail_step(step, failure) end
+    local result = step.options.trust_done and (is_lost or retries) and finish_if_done(step)
+    if result then return result end
     local is_finished
     is_finished, is_clear, has_unfinished = continuation.assess(step)
     is_lost = is_lost and (is_finished or has_unfinished)
@@ -256,6 +258,7 @@ end
 
 -- With api = 2, a goal that the first change has reached must not hide that a later change has failed.
 local function is_cut_short(step, record)
+  if step.options.trust_done then return false end
   return record and record.changed and not record.acted and not record.was_done and not step.options.is_ready_step
     and continuation.applies(step, record)
 end
@@ -402,7 +405,7 @@ local function try_to_run(step, record)
     undo = step.options.undo and true, handlers = not step.is_of_block and frames.handler_paths() or nil,
     subjects = step.options.subjects, no_return = step.no_return, guarded = is_guarded(step) or nil,
     goal = not step.options.is_ready_step and step.options.done and true or nil,
-    may_continue = step.options.may_continue and true,
+    may_continue = step.options.may_continue and true, trusts_goal = step.options.trust_done or nil,
     own = step.frame.block and not step.is_of_block and steps.is_own(step.options) or nil,
     harmless = steps.is_harmless(step.options) or native.internal("procedure/steps/cleanup").before(step.path)
       and true })
@@ -568,7 +571,8 @@ end
 -- For a step that an earlier process has finished.
 local function keep(step, record)
   local collects_checks = frames.collects_checks(step.frame)
-  if step.options.is_wait and record.state ~= "skipped" and (collects_checks or frames.rechecks(step.frame)) then
+  local may_be_rechecked = step.options.is_wait and step.options.recheck ~= false and record.state ~= "skipped"
+  if may_be_rechecked and (collects_checks or frames.rechecks(step.frame)) then
     present().add_wait(step, record)
   else
     frames.restore_variables(step.path, step.options)

@@ -1,4 +1,4 @@
--- The procedure that products.driver runs. Each call of a fixture is a command that the test's stub answers.
+-- Defines the procedure that products.driver runs. Each call of a fixture is a command that the test's stub answers.
 local machine = require "local"
 local procedure = require "ops.procedure"
 local wire = require "products.driver.wire"
@@ -35,8 +35,10 @@ local function run(ctx)
   return (require(module)[name](ctx, unpack(setup.call, 2, table.maxn(setup.call))))
 end
 
-return procedure.define {
-  summary = "Call a function of a library for a test", api = 1,
-  uses = { ["local"] = "change", http = "observe", ssh = "change" },
-  run = run,
-}
+return function(api)
+  return procedure.define {
+    summary = "Call a function of a library for a test", api = api, command_timeout = "60s",
+    uses = { ["local"] = "change", http = "observe", ssh = "change" },
+    run = run,
+  }
+end

@@ -1,0 +1,1 @@
+return require("products.driver.definition")(1)
