@@ -37,7 +37,8 @@ local function upgrade_member(ctx, name, p)
 end
 
 return procedure.define {
-  summary = "Upgrade etcd one member at a time, the leader last", api = 1,
+  summary = "Upgrade etcd one member at a time, the leader last",
+  api = 2, command_timeout = "60s",
   forbid_skips = "the cluster could lose its quorum",
   params = {
     hosts = param.hosts { default = { "@etcd" }, doc = "all members" },

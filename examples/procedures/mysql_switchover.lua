@@ -42,7 +42,8 @@ UNION SELECT CONCAT(COUNT(*), ' replicas') FROM information_schema.PROCESSLIST W
   HAVING COUNT(*) > 1]]
 
 return procedure.define {
-  summary = "Switch a MySQL pair and its virtual address to the replica", api = 1,
+  summary = "Switch a MySQL pair and its virtual address to the replica",
+  api = 2, command_timeout = "60s",
   forbid_skips = "both servers could accept writes",
   params = {
     old = param.host { doc = "the primary" },
@@ -101,6 +102,7 @@ return procedure.define {
         return true
       end)
       ctx:step("stop writes", {
+        trust_done = true,
         done = function() return is_read_only(old) end,
         run = function() old:set_read_only(true) end,
         undo = function() old:set_read_only(false) end,
@@ -112,12 +114,14 @@ return procedure.define {
           undo = function() end,  -- clients reconnect by themselves
         })
         ctx:step("detach the replica", {
+          trust_done = true,
           done = function() return new:replica_status() == nil end,
           run = function() new:reset_replica() end,
           undo = function() follow(new, p.old) end,
           verify_undo = function() return replicates(new) end,
         })
         ctx:step("reverse replication", {
+          trust_done = true,
           done = function() return replicates(old) end,
           run = function() follow(old, p.new) end,
           undo = function() old:reset_replica() end,
@@ -135,6 +139,7 @@ return procedure.define {
           return extra == "", "it lacks " .. (extra == "" and "none" or extra)
         end, function()
           ctx:step("allow writes", {
+            trust_done = true,
             done = function() return not is_read_only(new) end,
             run = function() new:set_read_only(false) end,
             undo = function()

@@ -63,7 +63,8 @@ local function are_ready(cluster, workloads)
 end
 
 return procedure.define {
-  summary = "Drain and reboot Kubernetes nodes", api = 1,
+  summary = "Drain and reboot Kubernetes nodes",
+  api = 2, command_timeout = "60s",
   params = {
     context = param.string { doc = "the cluster's context in the kubeconfig" },
     nodes = param.hosts { doc = "the nodes" },
@@ -107,7 +108,8 @@ return procedure.define {
           ctx:cleanup("uncordon after a failure, if the node is healthy", function()
             if is_cordoned() and ops.try(is_ready, { "ssh.*" }) then node:uncordon() end
           end)
-          ctx:step("cordon", { done = is_cordoned, run = function() node:cordon() end, undo = uncordon })
+          ctx:step("cordon", { done = is_cordoned, run = function() node:cordon() end, undo = uncordon,
+            trust_done = true })
         end
         ctx:step("drain", { run = function() node:drain(options) end })
         ensure.on(ctx, host):rebooted()

@@ -34,7 +34,8 @@ local function may_restart(ctx, p, name)
 end
 
 return procedure.define {
-  summary = "Restart ZooKeeper without losing its quorum", api = 1,
+  summary = "Restart ZooKeeper without losing its quorum",
+  api = 2, command_timeout = "60s",
   forbid_skips = "the ensemble could lose its quorum",
   params = {
     hosts = param.hosts { doc = "all servers of the ensemble" },
@@ -59,7 +60,7 @@ return procedure.define {
         if holds then holds, seen = may_restart(ctx, p, name) end
       end
       return holds, seen
-    end)
+    end, { recheck = false })  -- an interrupted restart makes it false, and the guard below protects the quorum
     local leader = ctx:fact("leader", function() return ensemble().leader end)
     local order = list.filter(p.hosts, function(name) return address(name) ~= leader end)
     order[#order + 1] = list.filter(p.hosts, function(name) return address(name) == leader end)[1]
