@@ -62,6 +62,7 @@ end
 local function install(ctx, machine, archive, home)
   local copy = site.work_folder .. "/" .. archive.path:match("[^/]*$")
   ctx:step("install Java 8", {
+    trust_done = true,
     done = function() return java.has_8(machine) end,
     run = function()
       package_file.require_same(archive)
@@ -96,7 +97,8 @@ end
 return procedure.define {
   summary = "Install JDK 8, which HotDB needs from version 2.5.6 on",
   source = "HotDB Server upgrade handbook, JDK upgrade",
-  api = 1,
+  api = 2,
+  command_timeout = "60s",
   params = {
     hosts = param.hosts { doc = "the hosts of the compute nodes and of the management platform" },
     package = param.string { doc = "the archive of the JDK, on this machine" },

@@ -67,7 +67,8 @@ end
 return procedure.define {
   summary = "Collect the machine fingerprints for a request of HotDB licences",
   source = "HotDB Server upgrade handbook, new licence",
-  api = 1,
+  api = 2,
+  command_timeout = "60s",
   params = {
     nodes = param.hosts { default = { "@" .. site.groups.nodes }, doc = "the compute nodes" },
     package = param.string { doc = "the vendor's package of the new version, on this machine" },

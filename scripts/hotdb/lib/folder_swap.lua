@@ -357,6 +357,7 @@ function M.replace(ctx, program, settings, options)
   local copied = copy(ctx, program, package, undo)
   ctx:step(("move the old folder of %s aside"):format(where), {
     title = ("rename %s to %s"):format(program.folder, old:match("[^/]*$")),
+    trust_done = true,
     done = function()
       local is_there = machine:exists(old)
       return is_there, is_there and old or "it is in its place"
@@ -367,6 +368,7 @@ function M.replace(ctx, program, settings, options)
   })
   ctx:step(("unpack the new version of %s"):format(where), {
     title = "unpack the new version into " .. program.folder,
+    trust_done = true,
     done = function()
       local is_there = machine:exists(old) and machine:exists(program.folder)
       return is_there, is_there and program.folder or "it is not unpacked"

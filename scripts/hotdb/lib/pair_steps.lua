@@ -80,6 +80,7 @@ function M.stop_keepalived(ctx, pair, node, options)
     host = node.name, subject = "keepalived",
     title = "stop keepalived",
     impact = options and options.impact,
+    trust_done = true,
     done = function()
       local seen = pair:keepalived(node):status({ details = false })
       return not seen.running and #seen.addresses == 0, seen.running and "it runs" or #seen.addresses > 0
@@ -102,6 +103,7 @@ function M.start_keepalived(ctx, pair, node, options)
   ctx:step("start keepalived on " .. node.name, {
     host = node.name, subject = "keepalived",
     title = "start keepalived",
+    trust_done = true,
     done = function()
       local running = pair:keepalived(node):status({ details = false }).running
       return running, running and "it runs" or "it is stopped"
@@ -154,6 +156,7 @@ local function set_server_xml(ctx, node, role, partner_address, settings)
   local path = node:path("conf/server.xml")
   ctx:step(("server.xml of %s has the role %s"):format(node.name, role), {
     title = ("set the role %s in server.xml"):format(role),
+    trust_done = true,
     done = function()
       local text = data.edit_xml(node:text("conf/server.xml"))
       local state, partner = text:get(HA_STATE), text:get(HA_NODE_HOST) or ""
@@ -177,6 +180,7 @@ local function set_keepalived_conf(ctx, pair, node, role)
   local keepalived = pair:keepalived(node)
   ctx:step(("keepalived.conf of %s has the role %s"):format(node.name, role), {
     title = ("set the role %s in keepalived.conf"):format(role),
+    trust_done = true,
     done = function()
       local problems = keepalived_form.problems(keepalived:conf(), role)
       return #problems == 0, #problems == 0 and "it has the form of " .. role or joined(problems)

@@ -188,6 +188,7 @@ function M.start(ctx, one, goal)
   return ctx:step(goal.step or ("start the %s on %s"):format(one.title, one.name), {
     host = one.name, subject = one.title,
     title = "start the " .. one.title,
+    trust_done = true,
     done = start_failure.watch(ctx, one, goal, M.serves, function() return is_undone end),
     run = function() M.control(one, "start", goal.arguments, { user = goal.user, plain = plain }) end,
     undo_title = goal.undo_title or "stop the " .. one.title,
@@ -211,6 +212,7 @@ function M.stop(ctx, one, goal)
     title = goal.title or "stop the " .. one.title,
     impact = goal.impact,
     irreversible = goal.irreversible,
+    trust_done = true,
     done = function() return M.is_stopped(one, goal.ports) end,
     run = function() stop(one) end,
     undo_title = goal.undo_title or ("start the %s with its old version"):format(one.title),

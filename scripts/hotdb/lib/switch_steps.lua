@@ -57,6 +57,7 @@ local function first_aid(ctx, pair, to, world)
       return has, has and world.address or "it has moved again"
     end, function()
       ctx:step("open the service port of " .. to.name, {
+        trust_done = true,
         done = function() return pair:serves(to, world.address, world.ports[to.name].service) end,
         run = function() to:manager(world.ports[to.name].manager):online() end,
         timeout = site.times.storage,
@@ -81,6 +82,7 @@ local function go_back(ctx, pair, from, goal, world)
   ctx:try("take the address away", function() pair_steps.stop_keepalived(ctx, pair, to, keep) end, DOWN)
   ctx:try("close the port", function()
     ctx:step(to.name .. " serves no clients", {
+      trust_done = true,
       done = is_closed,
       run = function() program_steps.control(to, "stop", {}, { repeatable = true }) end,
       timeout = site.times.node_stop,
@@ -89,6 +91,7 @@ local function go_back(ctx, pair, from, goal, world)
   ctx:guard(to.name .. " serves no clients", is_closed, function()
     ctx:step(("start the compute node on %s again"):format(from.name), {
       host = from.name, subject = from.title,
+      trust_done = true,
       done = start_failure.watch(ctx, from, goal, program_steps.serves),
       run = function() program_steps.control(from, "start", {}, { user = goal.user }) end,
       timeout = site.times.node_start,

@@ -88,7 +88,8 @@ end
 return procedure.define {
   summary = "Upgrade the config database of HotDB's compute nodes",
   source = "HotDB Server upgrade handbook, config database",
-  api = 1,
+  api = 2,
+  command_timeout = "60s",
   params = {
     target = param.host { doc = "a compute node, whose configuration names the database" },
     from = param.string { optional = true, doc = "the version before; default: the one that runs" },

@@ -137,7 +137,8 @@ params.sql = param.strings {
 return procedure.define {
   summary = "Upgrade the management platform of HotDB",
   source = "HotDB Server upgrade handbook, management platform",
-  api = 1,
+  api = 2,
+  command_timeout = "60s",
   params = params,
   -- http is for the page.
   uses = { ssh = "change", mysql = "change", ["local"] = "observe", http = "observe" },
