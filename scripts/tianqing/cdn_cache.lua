@@ -89,6 +89,7 @@ local function change(ctx, world, cdn, before)
   ctx:step("keep the cache on the machines", {
     undo_title = "keep the cache in the pods again",
     impact = "the pods of the CDN are replaced",
+    trust_done = true,
     done = function()
       -- A conflict: others have set something else.
       local results = ops.try(function() return world.cluster:diff(manifest(spec), options) end, { "k8s.conflict" })
@@ -128,6 +129,7 @@ local function run(ctx, p)
   assumptions:require(ctx, world, { "root" })
   site_access.each(ctx, world.app, function(machine)
     ctx:step("make the folder", {
+      trust_done = true,
       done = function() return machine:exists(site.cdn_folder), site.cdn_folder end,
       run = function() machine.ssh:mkdir(site.cdn_folder, { parents = true, as_user = machine.root }) end,
     })
@@ -143,7 +145,8 @@ end
 return procedure.define {
   summary = "Keep the cache of Tianqing's darwin-cdn on the machines' disks",
   source = "Tianqing V10 cluster upgrade guide 6.2",
-  api = 1,
+  api = 2,
+  command_timeout = "60s",
   params = { target = param.host { doc = "the cluster: a host of the inventory" } },
   uses = { ssh = "change", k8s = "change", ["local"] = "observe" },
   run = run,

@@ -88,6 +88,7 @@ local function delete_container(ctx, one, name)
   ctx:step("delete the container " .. name, {
     impact = "the clients of this access point have no service",
     irreversible = "the containers of the access point are deleted",
+    trust_done = true,
     done = function()
       local there = one:read({ "docker", "ps", "-aq", "--filter", ("name=^/%s$"):format(name) }).stdout ~= ""
       return not there, there and "it is there" or "it is gone"
@@ -106,6 +107,7 @@ local function restart_docker(ctx, one)
   local before = ctx:fact("start of Docker", started)
   ctx:step("restart Docker", {
     impact = "Docker restarts, which may stop other containers",
+    trust_done = true,
     done = function()
       local state = one:unit("docker")
       return state == "running" and started() ~= before, state
@@ -142,6 +144,7 @@ local function run(ctx, p)
   ctx:point_of_no_return("removal", "the containers and their data are deleted. Resume the run, or abandon it")
   for _, name in ipairs(found.names) do delete_container(ctx, one, name) end
   ctx:step("delete the folder " .. found.folder, {
+    trust_done = true,
     done = function()
       local there = one:exists(found.folder)
       return not there, there and "it is there" or "it is gone"
@@ -155,7 +158,8 @@ end
 return procedure.define {
   summary = "Remove an old access point of Tianqing, which cannot be upgraded",
   source = "Tianqing V10 cluster upgrade guide 7.1",
-  api = 1,
+  api = 2,
+  command_timeout = "60s",
   params = {
     target = param.host { doc = "the machine of the access point" },
     version = param.string { doc = "the version of the access point" },

@@ -76,6 +76,7 @@ local function add_port(ctx, world, new, path, md5)
       .. "--fixsvc-md5 was mistyped, abandon this run and start a new one"):format(seen, md5 or "none")
   end)
   ctx:step("add the port to proxy-pp", {
+    trust_done = true,
     done = function() return has_port(world) end,
     run = function() world.first:run(library:command "commands.add_port", { cwd = paths.of(new).saas }) end,
   })
@@ -146,7 +147,8 @@ end
 return procedure.define {
   summary = "Upgrade an access point of Tianqing",
   source = "Tianqing V10 cluster upgrade guide 7.2",
-  api = 1,
+  api = 2,
+  command_timeout = "60s",
   params = {
     target = param.host { doc = "the cluster of the access point: a host of the inventory" },
     version = param.string { doc = "the new version" },

@@ -40,6 +40,7 @@ function M.set_flag(ctx, workload, name, flag, value)
     title = ("set -%s of %s to %s"):format(flag, name, value),
     undo_title = ("set -%s of %s back to %s"):format(flag, name, before or "its default"),
     impact = ("the pods of %s are replaced"):format(name),
+    trust_done = true,
     done = function()
       local now = arguments.get(workload:inspect(), flag)
       return now == value, now or "it is not set"

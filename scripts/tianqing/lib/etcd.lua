@@ -47,6 +47,7 @@ function M.step(ctx, machine, key, value)
   ctx:step(value and ("set %s to %s"):format(key, value) or "delete " .. key, {
     title = value and ("set %s to %s in etcd"):format(key, value) or ("delete %s in etcd"):format(key),
     undo_title = before and ("set %s back to %s in etcd"):format(key, before) or ("delete %s in etcd"):format(key),
+    trust_done = true,
     done = function()
       local now = M.get(machine, key)
       return now == value, now or "it is not set"

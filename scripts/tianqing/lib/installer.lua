@@ -54,6 +54,7 @@ function M.put_check_back(ctx, world, version)
   local script = paths.of(version).update
   ctx:step("have the installer check the platform again", {
     title = "enable the installer's platform check again",
+    trust_done = true,
     done = function()
       local text = world.first:text(script)
       return text ~= nil and M.with_check(text) == text, script
@@ -75,6 +76,7 @@ function M.leave_check_out(ctx, world, version)
   local script = paths.of(version).update
   ctx:step("leave the installer's own check of the platform out", {
     title = "disable the installer's platform check",
+    trust_done = true,
     done = function()
       local text = world.first:text(script)
       if not text then return false, script .. " is not there yet" end
@@ -170,6 +172,8 @@ function M.run(ctx, world, about)
       about.backup and "with a backup in " .. about.backup or "without a backup"),
     impact = "console and clients have no service for about an hour",
     irreversible = "the installer's changes; only snapshots or the vendor can restore the old version",
+    -- With api 2 a resume would call this function again. It would need the password, and could not follow the fibers.
+    api = 1,
     run = function()
       local showing, failure = ops.try(function() return install_and_watch(world, about) end,
         { "ssh.exit", "ssh.signal" })

@@ -63,6 +63,7 @@ local function delete(ctx, world, kind)
   ctx:step(("delete the %s of the old sabre"):format(kind), {
     title = ("save and delete the %s of the old sabre"):format(kind),
     undo_title = ("recreate the %s of the old sabre"):format(kind),
+    trust_done = true,
     done = function()
       local is_there = find(world, kind) ~= nil
       return not is_there, is_there and "it is there" or "it is gone"

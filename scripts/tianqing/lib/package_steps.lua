@@ -123,6 +123,7 @@ local function upload(ctx, world, package, folder)
   end)
   if is_there then return end
   ctx:step("make the folder", {
+    trust_done = true,
     done = function() return world.first:exists(parts), parts end,
     run = function() world.first.ssh:mkdir(parts, { parents = true, as_user = world.first.root }) end,
   })
@@ -130,6 +131,7 @@ local function upload(ctx, world, package, folder)
   for number = 0, count - 1 do upload_part(ctx, world, package, parts, number, count) end
   ctx:step("put the parts together", {
     title = "join the uploaded parts of the package",
+    trust_done = true,
     done = function() return world.first:exists(target) and not world.first:exists(parts), target end,
     run = function()
       world.first:run({ "sh", "-euc", JOIN, "sh", parts, target, ("%d"):format(ops.bytes(site.part_size) / MIB),
@@ -156,6 +158,7 @@ function M.install(ctx, world, version, package, installer)
   local mark = where.folder .. "/.opshost-unpacked"
   ctx:step("unpack the package", {
     title = ("unpack %s into %s"):format(package.name, where.folder),
+    trust_done = true,
     done = function()
       local is_unpacked = (world.first:text(mark) or ""):match("%x*") == package.sha256
       return is_unpacked, is_unpacked and where.folder or "it is not unpacked"

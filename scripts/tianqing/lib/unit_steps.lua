@@ -81,6 +81,7 @@ function M.stop(ctx, machine, unit, units)
   ctx:step("stop " .. unit, {
     host = machine.name, subject = unit,
     impact = OUTAGE,
+    trust_done = true,
     done = function() return is_stopped(machine, unit) end,
     run = function()
       be_patient(machine, units)
@@ -121,6 +122,7 @@ fi]]
 function M.start(ctx, machine, unit, before)
   ctx:step("start " .. unit, {
     host = machine.name, subject = unit,
+    trust_done = true,
     done = function()
       -- A plan may be made while the machine is off.
       local answers, seen = machine:answers()

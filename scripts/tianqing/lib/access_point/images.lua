@@ -49,6 +49,7 @@ function M.load(ctx, world, new)
   site_access.each(ctx, world.app, function(one)
     ctx:step("load the images", {
       title = "load the images of " .. new,
+      trust_done = true,
       done = function()
         if #images == 0 then return false, "they are in the package" end
         return are_loaded(one, images)

@@ -141,6 +141,7 @@ function M.make(ctx, world, new, current)
     end)
     ctx:step("decrypt", {
       title = "decrypt the template",
+      trust_done = true,
       done = function()
         local there = world.first:exists(clear) or result_of(world, where.plan_client) ~= nil
         return there, there and "it is decrypted" or "it is encrypted"
@@ -152,6 +153,7 @@ function M.make(ctx, world, new, current)
     })
     ctx:step("convert", {
       title = "convert the template to the new version",
+      trust_done = true,
       done = function()
         local result = result_of(world, where.plan_client)
         return result ~= nil, result or "there is no result"
@@ -165,6 +167,7 @@ function M.make(ctx, world, new, current)
   local copy = where.saas .. "/" .. result:match("[^/]*$")
   ctx:step("put it beside the services", {
     title = "copy the new template and darwin-client to " .. where.saas,
+    trust_done = true,
     done = function()
       local text = world.first:text(copy)
       if not text then return false, "it is not there" end
