@@ -70,6 +70,7 @@ end
 
 local function remove_container(ctx, world, one)
   ctx:step("delete " .. one.name, {
+    trust_done = true,
     done = function() return world.machine.engine:find_container(one.id) == nil, one.name end,
     run = function() world.machine.engine:container(one.id):delete({ force = true }) end,
     repeatable = true,
@@ -79,6 +80,7 @@ end
 -- A container may have got the name since, and would lose its network.
 local function remove_endpoint(ctx, world, one)
   ctx:step("disconnect " .. one.name, {
+    trust_done = true,
     done = function()
       local left = world.machine.engine:network(one.network):inspect().Containers or {}
       local is_taken = known_of(survey.containers(world.swarm))[one.name] == true
@@ -121,7 +123,8 @@ end
 return procedure.define {
   summary = "Remove containers of an Ark site that nothing manages any more",
   source = "Ark fault recovery guide 5.3",
-  api = 1,
+  api = 2,
+  command_timeout = "60s",
   params = {
     host = param.string { optional = true, doc = "only those on this host; default is all hosts" },
     container = param.string { optional = true, doc = "only the one with this name" },

@@ -135,7 +135,8 @@ end
 return procedure.define {
   summary = "Check the environment of an Ark deployment",
   source = "Ark deployment guide 3.2",
-  api = 1,
+  api = 2,
+  command_timeout = "60s",
   params = {
     mode = param.choice { choices = { "physical", "virtual" }, doc = "machine type" },
     products = param.strings { optional = true, doc = "only what these products need; default is all" },

@@ -59,6 +59,7 @@ local function depth_of(folder) return tostring(select(2, folder:gsub("[^/]+", "
 local function unpack_package(ctx, machine, root, package)
   local mark = mark_of(root, package)
   ctx:step("unpack " .. package.name, {
+    trust_done = true,
     done = function() return machine:text(mark) == package.mark, mark end,
     run = function()
       machine:run({ "sh", "-euc", UNPACK, "sh", package.path, root, package.above, depth_of(package.above), mark,
@@ -90,7 +91,7 @@ local function check_room(ctx, machine, root, list)
     local free = machine:disk(root .. "/docker").free
     return free >= needed, ("%s has %s free, and the packages need %s"):format(root, ops.size_text(free),
       ops.size_text(needed))
-  end)
+  end, { recheck = false })
 end
 
 -- Whether the registry has all that is on its disk.
@@ -125,7 +126,8 @@ end
 return procedure.define {
   summary = "Fill the image registry of an Ark site without internet access",
   source = "Ark deployment guide 7.1",
-  api = 1,
+  api = 2,
+  command_timeout = "60s",
   params = {
     target = param.host { doc = "the client host, which has the registry" },
     root = param.string { doc = "folder of the registry: registry_dir in ark.properties" },

@@ -98,11 +98,12 @@ function relay_log.apply(ctx, name, server, execute)
     return applied, seen
   end
   if not execute then
-    ctx:wait(name .. " has applied its relay log", is_applied, { timeout = site.times.database_start })
+    ctx:wait(name .. " has applied its relay log", is_applied, { timeout = site.times.database_start, recheck = false })
     return
   end
   ctx:step(name .. " has applied its relay log", {
     title = ("apply the relay log of %s, and start its applier if that is stopped"):format(name),
+    trust_done = true,
     done = is_applied,
     run = function()
       local _, seen, stopped = check(server)

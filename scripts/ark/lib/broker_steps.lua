@@ -65,7 +65,7 @@ function M.await_registration(ctx, world, container)
       return false, is_known and "no name server lists " .. container.address or "no name server can be queried"
     end
     return entry.everywhere, (entry.everywhere and "each" or "not each") .. " name server lists " .. container.address
-  end, { timeout = site.times.start })
+  end, { timeout = site.times.start, recheck = false })
 end
 
 --- Done when its probe succeeds and every name server lists it.

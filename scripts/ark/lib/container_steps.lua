@@ -15,6 +15,7 @@ local M = {}
 function M.stop(ctx, machine, container, grace, verify)
   ctx:step("stop " .. container.name, {
     host = machine.name, subject = container.name,
+    trust_done = true,
     done = function()
       local runs, state = machine:runs(container.name)
       return not runs and state ~= "restarting" and state ~= "paused", state
@@ -38,6 +39,7 @@ function M.set_policy(ctx, machine, name, step, policy)
   ctx:step(step, {
     host = machine.name, subject = name,
     title = ("set the restart policy of %s to %s"):format(name, policy),
+    trust_done = true,
     done = function()
       local state = machine:container_state(name)
       if state == "gone" then return true, state end
@@ -77,6 +79,7 @@ function M.start(ctx, machine, container, title)
     host = machine.name, subject = container.name,
     title = planned_containers.find(machine, container.name) and "start the new container " .. container.name
       or title or nil,
+    trust_done = true,
     done = function()
       runs, state = machine:runs(container.name)
       return runs, state
@@ -124,6 +127,7 @@ function M.await_well(ctx, machine, container, grace)
   end
   ctx:step("probe of " .. container.name, {
     host = machine.name, subject = container.name,
+    trust_done = true,
     done = is_well,
     run = function() start_again(ctx, machine, container, grace) end,
     timeout = site.times.start,

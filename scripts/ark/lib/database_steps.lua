@@ -80,6 +80,7 @@ local function stop_both(ctx, world, name, impact)
     host = world.machine.name, subject = name,
     title = "stop MySQL in " .. name,
     impact = impact,
+    trust_done = true,
     done = function()
       local runs, seen = M.server_runs(world.machine, name)
       return not runs, seen
@@ -125,6 +126,7 @@ function M.start_server(ctx, world, of)
   ctx:step("start the server in " .. name, {
     host = world.machine.name, subject = name,
     title = "start MySQL in " .. name,
+    trust_done = true,
     done = function()
       local side = M.look_here(world, of)
       return side.server_runs, side.server_runs and "it answers as " .. tostring(side.role) or side.error
@@ -168,6 +170,7 @@ function M.replicate(ctx, world, of, nobody)
   ctx:step("replicate in " .. name, {
     host = world.machine.name, subject = name,
     title = "start replication in " .. name,
+    trust_done = true,
     done = function()
       local side = M.look_here(world, of)
       local is_level, seen = level(side)
@@ -257,6 +260,7 @@ function M.open_for_writing(ctx, world, of, partner_dead, levelled)
     ctx:step("make " .. name .. " writable", {
       host = world.machine.name, subject = name,
       title = "make " .. name .. " the primary (writable)",
+      trust_done = true,
       done = function()
         local side = M.look_here(world, of)
         return side.role == "RW", side.role or side.error

@@ -26,6 +26,7 @@ end
 -- Stop the socket first: otherwise the next call of any docker client would start the daemon again.
 local function stop_socket(ctx, machine)
   ctx:step("stop " .. site.docker.socket, {
+    trust_done = true,
     done = function()
       local state = machine:unit(site.docker.socket)
       return state == nil or state == "stopped", state or "there is no such unit"
@@ -37,6 +38,7 @@ end
 -- Checks the unit and the processes. A docker client would connect to the socket and start the daemon.
 local function stop_daemon(ctx, machine)
   ctx:step("stop " .. site.docker.service, {
+    trust_done = true,
     done = function()
       local state = machine:unit(site.docker.service)
       local processes = machine:daemons()
@@ -104,6 +106,7 @@ end
 --- Starts Docker. `with_socket`: also start its socket, which was active before.
 function M.start(ctx, machine, with_socket)
   ctx:step("start " .. site.docker.service, {
+    trust_done = true,
     done = function()
       local state = machine:unit(site.docker.service)
       return state == "running", "the service is " .. (state or "not there")

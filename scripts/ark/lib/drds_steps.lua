@@ -171,6 +171,7 @@ end
 local function start_node(ctx, world, node)
   ctx:step("start " .. node.container, {
     host = world.machine.name, subject = node.container,
+    trust_done = true,
     done = function()
       local runs, state = world.machine:runs(node.container)
       return runs or state == "gone", state

@@ -14,6 +14,7 @@ local LAST_CODE_OF_PING = 2
 function M.load_module(ctx, machine, needed)
   if not needed then return false end
   return ctx:step("load " .. site.network_module, {
+    trust_done = true,
     done = function() return machine:has_module(site.network_module), "/sys/module/" .. site.network_module end,
     run = function()
       machine.ssh:run(library:command("commands.load_module", { MODULE = site.network_module }),
@@ -79,7 +80,7 @@ end
 --- Waits until a container reaches its gateway.
 function M.await_gateway(ctx, world, container)
   ctx:wait("look at the network", function() return M.reaches_gateway(world.machine, container) end,
-    { title = container.name .. " reaches its gateway", timeout = site.times.start })
+    { title = container.name .. " reaches its gateway", timeout = site.times.start, recheck = false })
 end
 
 --- Starts a container. If it is the test container (`world.witness`), it has to reach its gateway before anything else

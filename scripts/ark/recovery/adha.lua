@@ -13,6 +13,7 @@ return component.define {
   recover = function(ctx, world, container)
     revival.revive(ctx, world, container)
     ctx:step("its monitor runs", {
+      trust_done = true,
       done = function()
         local result, state = world.machine:ask(container.name, settings.commands.adha_monitor, { accept = { 0, 1 } })
         if not result then return false, state end

@@ -30,6 +30,7 @@ local function end_console(ctx, world, container, console, state)
   local function send_signal()
     ctx:step("end " .. console, {
       host = world.machine.name, subject = container.name,
+      trust_done = true,
       done = function(s)
         local running, seen = runs(world, container, console)
         if not running or s.attempt > 0 or state.is_forced then return not running, seen end
@@ -56,6 +57,7 @@ local function restart_console(ctx, world, container, console, state)
   end
   ctx:step("start " .. console, {
     host = world.machine.name, subject = container.name,
+    trust_done = true,
     done = function() return runs(world, container, console) end,
     run = function()
       world.machine:container(container.name):run(with(library:command "recovery.commands.console_start", console),

@@ -137,7 +137,7 @@ end
 
 local function after(ctx, world, container)
   ctx:wait("the group is whole", broker_group.watch(world, container.address),
-    { title = "the broker group has all members", timeout = site.times.start })
+    { title = "the broker group has all members", timeout = site.times.start, recheck = false })
 end
 
 return component.define {

@@ -82,6 +82,7 @@ local function catch_up(ctx, world, replica, primary)
   return not select(2, ctx:try("before the switch", function()
     worlds.also(ctx, world, replica.host)
     ctx:step(server.name .. " has all changes", {
+      trust_done = true,
       done = function()
         local side = server.look()
         pair_evidence.identify(side, source.side, source)
@@ -161,7 +162,7 @@ local function await_writer(ctx, world, pair)
     ctx:wait("a side of " .. named(pair.own) .. " is writable", function()
       local now = look_at_both(world, pair)
       return now.own == "RW" or now.other == "RW", now.seen
-    end, { title = named(pair.own) .. " has a primary", timeout = settings.times.switch })
+    end, { title = named(pair.own) .. " has a primary", timeout = settings.times.switch, recheck = false })
   end, { "procedure.goal" })
   return not late
 end
@@ -176,6 +177,7 @@ end
 
 local function start_server(ctx, world, own, server)
   ctx:step("start the server " .. server.name, {
+    trust_done = true,
     done = function()
       local side = server.look()
       if side.server_runs then return true, "it answers as " .. side.role end
@@ -278,6 +280,7 @@ local function member_of(ctx, world, listed, name, pair)
     end
     ctx:step("only one side of " .. member.name .. " is writable", {
       title = "make " .. member.name .. " read-only, because its partner is the primary",
+      trust_done = true,
       done = function()
         local has_two, seen, writes = has_two_writers()
         return not (has_two or is_started and writes and listed_role(ctx, world, instance) == "slave"), seen
@@ -347,7 +350,8 @@ end
 return procedure.define {
   summary = "Recover the business databases on a host of an Ark site",
   source = "Ark fault recovery guide 1.1, 2.1, 3.1, 4.1",
-  api = 1,
+  api = 2,
+  command_timeout = "60s",
   forbid_skips = "a database pair could get two primaries",
   params = {
     target = param.host { doc = "their host" },

@@ -221,6 +221,7 @@ local function member_of(ctx, side, open_world)
   function member.fence()
     ctx:step("keep " .. member.name .. " read-only", {
       title = "set read_only in " .. member.name .. ", if it is writable",
+      trust_done = true,
       done = function()
         local now = database_steps.look_here(member.world(), of)
         return now.role ~= "RW" and not now.is_unknown, now.role or now.error or "it does not answer"

@@ -76,6 +76,7 @@ local function retire_scripts(ctx, world, container)
   local machine = worlds.also(ctx, world, control.name).machine
   for index, path in ipairs(paths) do
     ctx:step(("put away run script %d"):format(index), {
+      trust_done = true,
       done = function() return machine.ssh:exists(path, { as_user = site.docker.as_user }) == nil, path end,
       run = function()
         machine.ssh:run({ "sh", "-c", PUT_AWAY, path, settings.work_folder .. "/released" },

@@ -63,7 +63,7 @@ local function await_answer(ctx, name, answers, timeout)
   local result = ctx:wait(name .. " answers", function()
     local reached = answers()
     return reached, reached and "it answers" or "it does not answer", reached
-  end, { timeout = timeout })
+  end, { timeout = timeout, recheck = false })
   if result.value ~= true then ctx:fail(name .. " does not answer") end
 end
 
@@ -88,6 +88,7 @@ local function stop_hung_docker(ctx, machine)
   })
   if answer == "leave it" then ctx:fail(("Docker on %s does not answer"):format(machine.name)) end
   ctx:step("stop the Docker that hangs", {
+    trust_done = true,
     done = function()
       local state = machine:unit(site.docker.service)
       return state ~= "running" or machine.engine:alive(), state
@@ -157,7 +158,7 @@ local function restart_hung(ctx, world, forced)
       ctx:wait(container.name .. " answers", function()
         local state, seen = managers.state(world.machine)
         return state == "answers", seen
-      end, { timeout = site.times.start })
+      end, { timeout = site.times.start, recheck = false })
     end
   end
 end
@@ -225,7 +226,8 @@ end
 return procedure.define {
   summary = "Bring a host of an Ark site back after a crash",
   source = "Ark fault recovery guide 2.13, 3.14",
-  api = 1,
+  api = 2,
+  command_timeout = "60s",
   forbid_skips = "a database pair could get two primaries, or ZooKeeper could lose its quorum",
   params = {
     target = param.host { doc = "the host" },

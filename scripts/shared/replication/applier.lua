@@ -87,6 +87,7 @@ function M.apply_on_one_thread(ctx, policy, server)
     local is_started = false
     return ctx:step("apply on one thread in " .. server.name, {
       title = "replicate on one thread in " .. server.name,
+      trust_done = true,
       done = function()
         local replication = server.look().replication or {}
         if is_stuck(replication) then return is_started, error_of(replication) end
@@ -126,6 +127,7 @@ function M.replace_row(ctx, policy, server, refused, mode)
     return ctx:step(("apply the event at %s:%d in %s"):format(refused.log, refused.position, server.name), {
       title = ("apply %s:%d in %s as IDEMPOTENT"):format(refused.log, refused.position, server.name),
       irreversible = "the conflicting rows in " .. server.name .. " are overwritten",
+      trust_done = true,
       done = function()
         local replication = server.look().replication
         if has_applied(replication, refused.log, refused.position) then return true, "it has applied that" end

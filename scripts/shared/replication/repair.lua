@@ -47,6 +47,7 @@ local function start(ctx, policy, server, partner)
   local is_started, alone = false, partner == nil
   ctx:step("replicate in " .. server.name, {
     title = "start replication in " .. server.name .. ", if it is stopped",
+    trust_done = true,
     done = function()
       local side = server.look()
       if not side.server_runs then return false, side.error or "its server does not run" end
@@ -81,7 +82,7 @@ local function catch_up(ctx, policy, server, partner)
       goal = goal or partner.query(partner.log_status or "SHOW MASTER STATUS")[1] or {}
       return replication.lag == 0 and (not goal.File or has_applied(replication, goal.File, tonumber(goal.Position))),
         (replication.lag or "unknown") .. " s behind"
-    end, { title = server.name .. " is in sync", timeout = policy.times.catch_up })
+    end, { title = server.name .. " is in sync", timeout = policy.times.catch_up, recheck = false })
   end, { "procedure.goal" })
   if late then ctx:log(("%s replicates, and is still behind: %s"):format(server.name, late.message)) end
 end

@@ -51,6 +51,7 @@ end
 local function make_network(ctx, world, machine)
   local name = world.network.name
   ctx:step("make the network " .. name, {
+    trust_done = true,
     done = function()
       if not machine:docker_runs() then return false, "Docker is stopped" end
       return machine.engine:find_network(name) ~= nil, name

@@ -10,6 +10,7 @@ function M.keep_module(ctx, machine)
   local path, module = settings.modules_at_boot, site.network_module
   local options = { as_user = site.docker.as_user }
   ctx:step(("load %s at boot"):format(module), {
+    trust_done = true,
     done = function()
       if not machine.ssh:exists(path) then return false, path .. " does not exist" end
       return boot_modules.has(machine.ssh:read_file(path), module), path

@@ -27,6 +27,7 @@ end
 function M.fetch_images(ctx, machine, scripts)
   local missing
   ctx:step("fetch images", {
+    trust_done = true,
     done = function()
       missing = missing_images(machine, scripts)
       return #missing == 0, #missing == 0 and "all are there" or #missing .. " are missing"
@@ -45,6 +46,7 @@ end
 --- Loads the image of a script from a file on the machine.
 function M.load_image(ctx, machine, script, file)
   ctx:step("load the image " .. script.spec.image, {
+    trust_done = true,
     done = function() return has_image(machine, script.spec.image), file end,
     run = function()
       machine.ssh:run(library:command("deployment.commands.load_image", { FILE = file }),
@@ -75,6 +77,7 @@ function M.run(ctx, machine, script)
   local state
   ctx:step("run " .. script.name, {
     host = machine.name, subject = script.name,
+    trust_done = true,
     done = function()
       state = state_of(ctx, machine, script)
       return state == "running", state

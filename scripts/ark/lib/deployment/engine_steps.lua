@@ -48,6 +48,7 @@ openssl verify -CAfile ca.pem server.pem client.pem | grep ': OK$']]
 local function certify(ctx, client, machine)
   local about = settings.engine
   ctx:step("certificates", {
+    trust_done = true,
     done = function()
       local result = machine.ssh:read({ "sh", "-c", VERIFY, about.certificates },
         { as_user = site.docker.as_user, accept = "any" })
@@ -75,6 +76,7 @@ end
 local function allow_login(ctx, machine, user)
   local group = settings.engine.group
   ctx:step(("%s may use Docker"):format(user), {
+    trust_done = true,
     done = function() return may_use_docker(machine, user) end,
     run = function()
       machine.ssh:run({ "groupadd", "-f", group }, AGAIN)
@@ -191,6 +193,7 @@ local function start(ctx, world, machine)
   ctx:step("start Docker", {
     -- Only a run looks again behind the restart. The rest of a plan asks the engine of before only if its containers
     -- stay.
+    trust_done = true,
     done = function()
       machine.awaits_restart = false
       return has_settings(world, machine)

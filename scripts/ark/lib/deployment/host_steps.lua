@@ -24,6 +24,7 @@ end
 
 local function set_names(ctx, machine, entries)
   ctx:step("names of all hosts", {
+    trust_done = true,
     done = function() return has_names(machine, entries), HOSTS end,
     run = function()
       machine.ssh:edit(HOSTS, function(text) return hosts_file.with(text, entries) end, EDIT)
@@ -35,6 +36,7 @@ local function write_host_info(ctx, machine)
   local path = settings.host_info.path
   local text = base_scripts.filled(settings.host_info.text, { ADDRESS = machine.address, HOST = machine.name })
   ctx:step("write " .. path, {
+    trust_done = true,
     done = function() return text_of(machine, path) == text, path end,
     run = function() machine.ssh:write_file(path, text, ROOT) end,
   })

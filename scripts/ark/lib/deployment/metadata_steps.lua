@@ -91,6 +91,7 @@ end
 
 local function join(ctx, world, pair)
   ctx:step("join", {
+    trust_done = true,
     done = function()
       for _, side in ipairs(look(world, pair)) do
         if not side.replication then return false, side.container .. " has no replication source" end

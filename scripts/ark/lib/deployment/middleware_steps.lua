@@ -59,6 +59,7 @@ local function await_probe(ctx, machine, script)
   local command = site.commands.after_start[script.component]
   ctx:step("probe of " .. script.name, {
     host = machine.name, subject = script.name,
+    trust_done = true,
     done = function() return container_steps.is_well(machine, script) end,
     run = function()
       if not command then return end

@@ -86,6 +86,7 @@ end
 local function set_aside_left_behind(ctx, client, folder, scripts)
   local paths
   ctx:step("set aside run scripts of former hosts", {
+    trust_done = true,
     done = function()
       paths = left_behind(client, folder, scripts)
       return #paths == 0, #paths == 0 and "no container has moved" or table.concat(paths, ", ")
@@ -111,6 +112,7 @@ function M.keep(ctx, client, folder, scripts)
       replaced_folder(folder), (edited:gsub("\n", ", "))))
   end
   ctx:step("keep the run scripts", {
+    trust_done = true,
     done = function() return compare().exit_code == 0, folder end,
     run = function()
       client.ssh:run({ "bash", "-c", FILES, "write", folder, replaced_folder(folder) },

@@ -30,6 +30,7 @@ end
 
 local function make_key(ctx, client)
   return ctx:step("a key of " .. client.name, {
+    trust_done = true,
     done = function()
       local key = client.ssh:read({ "sh", "-c", FIND_KEY }).stdout:gsub("%s+$", "")
       return key ~= "", key ~= "" and "there is one" or "there is none in ~/.ssh", key
@@ -69,6 +70,7 @@ function M.run(ctx, world)
   ctx:each(world.hosts, { parallel = #world.hosts }, function(host)
     local machine = world.of[host.name]
     ctx:step(client.name .. " may log in", {
+      trust_done = true,
       done = function() return reaches(client, machine) end,
       run = function()
         add_lines(client, "known_hosts", known_hosts(machine))

@@ -121,6 +121,7 @@ function M.fetch(ctx, from, to, peer, is_stopped)
   end, { title = "delete the archive of the message store" })
   ctx:step("copy the store of " .. peer, {
     title = "archive the message store of " .. peer,
+    trust_done = true,
     done = function()
       return from.ssh:exists(file, { as_user = site.docker.as_user }) ~= nil, file
     end,
@@ -133,6 +134,7 @@ function M.fetch(ctx, from, to, peer, is_stopped)
   if from.name == to.name then return file end
   ctx:step(("bring the copy from %s to %s"):format(from.name, to.name), {
     title = ("copy the archive from %s to %s"):format(from.name, to.name),
+    trust_done = true,
     done = function()
       local there = to.ssh:exists(file, { as_user = site.docker.as_user })
       if not there then return false, "it is not there" end

@@ -39,6 +39,7 @@ end
 
 local function remove_mark(ctx, machine, name)
   ctx:step(name .. " has its data", {
+    trust_done = true,
     done = function() return not M.is_open(machine, name), mark_of(name) end,
     run = function()
       machine.ssh:run({ "rm", "-f", mark_of(name) }, { as_user = site.docker.as_user, repeatable = true })
@@ -74,6 +75,7 @@ end
 --- of the container, or another one that no other server on that machine has.
 function M.begin(ctx, machine, name)
   ctx:step(name .. " lacks its data", {
+    trust_done = true,
     done = function() return M.is_open(machine, name), mark_of(name) end,
     run = function()
       machine.ssh:write_file(mark_of(name), "", { mode = "0644", parents = true, as_user = site.docker.as_user })

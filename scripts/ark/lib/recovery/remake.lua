@@ -62,6 +62,7 @@ function M.volumes(ctx, world, container) return spec_of(ctx, world, container).
 local function fetch_image(ctx, world, image)
   ctx:step("the image " .. image, {
     title = "pull the image " .. image .. ", if it is missing",
+    trust_done = true,
     done = function() return world.machine.engine:find_image(image) ~= nil, image end,
     run = function()
       world.machine.ssh:run(library:command("recovery.commands.pull_image", { IMAGE = image }),
@@ -96,6 +97,7 @@ local function clear_unfinished(ctx, world, name, id, has_data)
   if has_data then
     local kept = aside(name, id)
     ctx:step("keep the unfinished " .. kept, {
+      trust_done = true,
       done = function() return world.machine.engine:find_container(kept) ~= nil, kept end,
       run = function() world.machine.engine:container(id):rename(kept) end,
       repeatable = true,
@@ -106,6 +108,7 @@ local function clear_unfinished(ctx, world, name, id, has_data)
     return
   end
   ctx:step("delete the unfinished " .. name, {
+    trust_done = true,
     done = function() return world.machine.engine:find_container(id) == nil, name end,
     run = function() world.machine.engine:container(id):delete({ force = true }) end,
     repeatable = true,
@@ -117,6 +120,7 @@ local function set_aside(ctx, world, container, id, grace)
   local name = aside(container.name, id)
   ctx:step("keep it as " .. name, {
     title = "rename the old container to " .. name,
+    trust_done = true,
     done = function() return world.machine.engine:find_container(name) ~= nil, name end,
     run = function() world.machine.engine:container(id):rename(name) end,
     -- The name tells whether it was renamed.
@@ -155,6 +159,7 @@ local function create(ctx, world, container, before, grace, has_data)
   ctx:step("create " .. container.name, {
     host = world.machine.name, subject = container.name,
     title = "recreate " .. container.name .. " from its run script",
+    trust_done = true,
     done = function()
       local id = find_new(world, container, before)
       return id ~= "", id == "" and "there is none" or id:sub(1, 12)
@@ -176,6 +181,7 @@ local function finish(ctx, world, container)
   ctx:step("name it " .. container.name, {
     host = world.machine.name, subject = container.name,
     title = "rename the new container to " .. container.name,
+    trust_done = true,
     done = function() return world.machine.engine:find_container(container.name) ~= nil, container.name end,
     run = function()
       local new = planned_containers.find(world.machine, container.name)
@@ -255,6 +261,7 @@ function M.discard(ctx, world, container, kept)
   })
   if answer == "keep" then return end
   ctx:step("delete " .. kept, {
+    trust_done = true,
     done = function() return world.machine.engine:find_container(kept) == nil, kept end,
     run = function() world.machine.engine:container(kept):delete() end,
     repeatable = true,

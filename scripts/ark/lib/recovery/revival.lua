@@ -44,6 +44,7 @@ function M.restart(ctx, world, container, grace, needed)
   ctx:group("restart " .. container.name, function()
     ctx:step("stop " .. container.name, {
       host = world.machine.name, subject = container.name,
+      trust_done = true,
       done = function()
         local runs, state = world.machine:runs(container.name)
         if not runs then return state ~= "restarting", state end
@@ -81,13 +82,14 @@ function M.await(ctx, world, container, look)
         world.machine.name), why_ended(world, container))
     end
     return state.is == "well", state.seen
-  end, { title = container.name .. " is healthy", timeout = site.times.start })
+  end, { title = container.name .. " is healthy", timeout = site.times.start, recheck = false })
 end
 
 --- Unpauses a container, if it is paused.
 function M.unpause(ctx, world, container)
   ctx:step("unpause " .. container.name, {
     host = world.machine.name, subject = container.name,
+    trust_done = true,
     done = function()
       local state = world.machine:container_state(container.name)
       return state ~= "paused", state
