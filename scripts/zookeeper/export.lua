@@ -32,7 +32,7 @@ local function from_ensemble(ctx, client, top)
 end
 
 return procedure.define {
-  summary = "Write a subtree of the ensemble or of a backup to a file, for zookeeper.import", api = 1,
+  summary = "Write a subtree of the ensemble or of a backup to a file, for zookeeper.import", api = 2,
   params = live.with_params {
     path = param.string { doc = "the top node of the subtree" },
     to = param.path { doc = "a new file of this machine" },
@@ -42,7 +42,7 @@ return procedure.define {
   run = function(ctx, p)
     local top = nodes.require_path(ctx, "--path", p.path)
     -- An earlier export may be the only copy of nodes that have since been deleted.
-    ctx:require("the file is new", function() return not machine.exists(p.to), p.to end)
+    ctx:require("the file is new", function() return not machine.exists(p.to), p.to end, { recheck = false })
     local session = not p.from and live.session(ctx, p)
     -- Nodes often hold passwords, so their data stays out of the plan and the journal.
     local step = ctx:step("export", { repeatable = true, sensitive = true,

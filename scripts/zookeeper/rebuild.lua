@@ -36,7 +36,8 @@ local function check(ctx, ensemble, member, accept_loss)
 end
 
 return procedure.define {
-  summary = "Replace the damaged or lost data of one member with the leader's", api = 1,
+  summary = "Replace the damaged or lost data of one member with the leader's",
+  api = 2, command_timeout = "60s",
   forbid_skips = "the ensemble could lose its quorum or its data",
   params = {
     servers = group.PARAM, target = param.string { doc = "the member" },

@@ -56,7 +56,8 @@ local function stop_all(ctx, ensemble, first, is_chosen)
 end
 
 return procedure.define {
-  summary = "Bring back a lost quorum from the newest data that is left", api = 1,
+  summary = "Bring back a lost quorum from the newest data that is left",
+  api = 2, command_timeout = "60s",
   forbid_skips = "a member with old data or none could take over the ensemble",
   params = {
     servers = group.PARAM,

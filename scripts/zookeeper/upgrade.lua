@@ -47,7 +47,8 @@ local function unpack_archive(ctx, ensemble, p, release)
 end
 
 return procedure.define {
-  summary = "Upgrade the members one at a time, from an archive or from packages", api = 1,
+  summary = "Upgrade the members one at a time, from an archive or from packages",
+  api = 2, command_timeout = "60s",
   forbid_skips = "the ensemble could lose its quorum",
   params = {
     servers = group.PARAM, set = rolling.SET, unset = rolling.UNSET,

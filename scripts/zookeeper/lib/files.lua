@@ -186,6 +186,7 @@ function files.set_aside(ctx, member, old, keeps_new, user)
   ctx:step("move the data aside", {
     title = "with the service stopped, move the data to " .. places, undo_title = "move the data back from " .. places,
     repeatable = true, impact = "none",
+    trust_done = true,
     done = function() return member.host:exists(member.layout.data_dir .. "/" .. old .. "/complete") ~= nil end,
     run = function()
       access.give(member, user)

@@ -73,6 +73,7 @@ local function start(ctx, member, test)
   local watch = member:watch(ctx)
   ctx:step(test and "test its start" or "start", { repeatable = true, timeout = times.start, every = 0.5,
     run = function() watch:start(times.start) end,
+    trust_done = true,
     done = watch:checking(function()
       local rival = test and list.filter(test.rivals, answers)[1]
       if rival then return true, rival.name .. " runs" end

@@ -174,6 +174,7 @@ local function restart_one(ctx, group, turn, how)
       function() how.change(member, turn) end)
     if handled.changed or how.version and how.version == turn.version then return end
     ctx:step("restart", { run = restart, repeatable = true, timeout = times.start, every = 0.5, impact = impact,
+      trust_done = true,
       done = watch:checking(function()
         if turn.process and member:process() == turn.process then return false, "the old process still runs" end
         -- A server that exits has to fail this step, which a resume repeats, and not the wait that follows.
@@ -184,7 +185,7 @@ local function restart_one(ctx, group, turn, how)
         local state, seen = member:service_state()
         return state == "running" and (turn.process ~= nil or (answers())), seen
       end) })
-    ctx:wait("in sync", watch:checking(is_back), { timeout = times.start, every = 0.5 })
+    ctx:wait("in sync", watch:checking(is_back), { timeout = times.start, every = 0.5, recheck = false })
   end)
   if turn.is_alone then
     ctx:found(("%s runs, but too few members do for a quorum. `%s` starts the others"):format(member.name,

@@ -140,6 +140,7 @@ function changes.create(job, missing, guarded)
   end
   job.ctx:step("create", { repeatable = true, sensitive = true,
     title = "create " .. changes.describe(missing), undo_title = "delete " .. changes.describe(missing),
+    trust_done = true,
     done = function()
       local count = #open()
       return count == 0, count .. " nodes are missing"
@@ -166,6 +167,7 @@ function changes.finish_acls(job, guarded)
   end
   job.ctx:step("finish the ACLs", { repeatable = true, sensitive = true,
     title = "remove the import's login from the ACL of " .. changes.describe(guarded),
+    trust_done = true,
     done = function() return not open()[1] end,
     run = function()
       local tree, selected = changes.tree(job), open()
@@ -231,10 +233,12 @@ function changes.overwrite(job, wanted, save_to)
     return assert(found)
   end
   job.ctx:step("save", { sensitive = true, repeatable = true, title = "save the present values to " .. save_to,
+    trust_done = true,
     done = function() return machine.exists(save_to) ~= nil end,
     run = function() machine.write_file(save_to, file.text(present()), { mode = "0600" }) end })
   job.ctx:step("overwrite", { repeatable = true, sensitive = true,
     title = "overwrite " .. changes.describe(wanted), undo_title = "put back the values of " .. save_to,
+    trust_done = true,
     done = function() return not differing(job, wanted)[1] end,
     run = function()
       replace(job, job.ctx.planning and present() or saved(), wanted,
