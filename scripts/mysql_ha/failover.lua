@@ -248,7 +248,8 @@ local function report(ctx, group, roles, p)
 end
 
 return procedure.define {
-  summary = "Replace a failed primary by a replica, with all transactions that any log still has", api = 1,
+  summary = "Replace a failed primary by a replica, with all transactions that any log still has",
+  api = 2, command_timeout = "60s",
   forbid_skips = "two servers could accept writes, or acknowledged writes could be lost",
   params = {
     servers = groups.PARAM,

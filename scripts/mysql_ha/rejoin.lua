@@ -175,7 +175,8 @@ local function join(ctx, group, target, primary, channel, directory, pair, is_su
 end
 
 return procedure.define {
-  summary = "Make a returned server a replica of the primary", api = 1,
+  summary = "Make a returned server a replica of the primary",
+  api = 2, command_timeout = "60s",
   forbid_skips = "a server with other data could become a replica",
   params = {
     servers = groups.PARAM,

@@ -113,6 +113,7 @@ end
 local function reopen(ctx, servers, primary, request)
   ctx:step("allow writes", {
     title = "allow writes on " .. primary.name, repeatable = true,
+    trust_done = true,
     done = function() return primary:is_writable() end,
     run = function()
       -- Decide again: before a late resume, another server may have taken writes that this one lacks.
@@ -151,7 +152,8 @@ local function report(ctx, servers, is_reported)
 end
 
 return procedure.define {
-  summary = "Repair stopped replicas, and reopen a primary that has restarted read-only", api = 1,
+  summary = "Repair stopped replicas, and reopen a primary that has restarted read-only",
+  api = 2, command_timeout = "60s",
   forbid_skips = "rows could be overwritten without a copy",
   params = {
     servers = groups.PARAM,

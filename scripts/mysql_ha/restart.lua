@@ -3,7 +3,8 @@ local group, member = require "mysql_ha.lib.group", require "mysql_ha.lib.member
 local procedure, rolling = require "ops.procedure", require "mysql_ha.lib.rolling"
 
 return procedure.define {
-  summary = "Restart the replicas one at a time, switch over, then restart the former primary", api = 1,
+  summary = "Restart the replicas one at a time, switch over, then restart the former primary",
+  api = 2, command_timeout = "60s",
   forbid_skips = "the primary could lose its last replica",
   params = rolling.params {},
   uses = group.USES,

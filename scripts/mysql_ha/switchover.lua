@@ -146,10 +146,11 @@ local function hand_over(ctx, group, roles, p, is_fresh)
   })
   ops.deadline(math.max(limit - (began and ops.now() - began or 0), 0.001), function()
     -- Without this wait, the new primary could be detached before it has received the last acknowledged writes.
+    -- In a resume, "allow writes" compares the servers again. A question here would leave them without a primary.
     ctx:wait(new.name .. " has all transactions", function()
       local extra = lacks(group, roles)
       return extra == "", "it lacks " .. (extra == "" and "none" or extra)
-    end, { timeout = limit, every = "1ms" })
+    end, { timeout = limit, every = "1ms", recheck = false })
     promotion.prepare(ctx, group, roles, function() end)  -- the undo above takes these back too
     -- An administrator or an XA transaction can write in spite of read_only. The new primary would lack that write.
     ctx:require("the old primary has stood still", function()
@@ -159,7 +160,7 @@ local function hand_over(ctx, group, roles, p, is_fresh)
       if not has_none then return false, seen end
       local extra = lacks(group, roles)
       return extra == "", extra == "" and "no new transactions" or "it has written " .. extra
-    end)
+    end, { recheck = false })
   end)
 end
 
@@ -228,7 +229,8 @@ local function attempt(ctx, group, p)
 end
 
 return procedure.define {
-  summary = "Make a replica the primary, without losing a write", api = 1,
+  summary = "Make a replica the primary, without losing a write",
+  api = 2, command_timeout = "60s",
   forbid_skips = "two servers could accept writes",
   params = {
     servers = groups.PARAM,

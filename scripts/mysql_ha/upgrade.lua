@@ -137,7 +137,8 @@ local function upgrade_server(ctx, servers, server, old, p)
 end
 
 return procedure.define {
-  summary = "Upgrade the replicas one at a time, switch over, then upgrade the former primary", api = 1,
+  summary = "Upgrade the replicas one at a time, switch over, then upgrade the former primary",
+  api = 2, command_timeout = "60s",
   forbid_skips = "a replica could be left with an older version than its primary",
   params = rolling.params {
     version = param.string { doc = "the version that the servers will report, such as 8.4.2" },

@@ -77,6 +77,7 @@ function events.move(ctx, primary, names, starts_scheduler)
   local function lacks_scheduler() return starts_scheduler and primary:value "@@GLOBAL.event_scheduler" == "OFF" end
   ctx:step("move the events", {
     title = ("run the events on %s: %s"):format(primary.name, names[1] and table.concat(names, ", ") or "none yet"),
+    trust_done = true,
     done = function() return #pending() == 0 and not lacks_scheduler() end,
     run = function()
       for _, event in ipairs(pending()) do

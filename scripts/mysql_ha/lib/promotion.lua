@@ -116,6 +116,7 @@ function promotion.finish(ctx, group, roles, lacks)
   local new = group:get(roles.new)
   ctx:step("allow writes", {
     title = "allow writes", repeatable = true, every = "10ms",
+    trust_done = true,
     done = function() return new:is_writable() end,
     run = function()
       if not ctx.planning then

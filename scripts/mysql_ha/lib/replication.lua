@@ -141,6 +141,7 @@ function replication.attach(ctx, group, server, primary, how)
   local is_pointed = how ~= nil and how.attached ~= nil and how.attached[server.name]
   ctx:step("replicate from " .. primary.name, {
     title = "replicate from " .. primary.name, repeatable = true, timeout = settings.times.attach, every = "50ms",
+    trust_done = true,
     done = function()
       -- A writable replica could diverge. With a primary's semi-sync, its applier would wait for replicas of its own.
       if server:is_writable() or semi_sync.of_primary(server) then return false, server.name .. " acts as a primary" end

@@ -140,6 +140,7 @@ function ring.connect(ctx, group, primary, passive)
     local is_new = ctx:fact("the channel is new", function() return not primary.db:replica_status() end)
     ctx:step("close the ring", { repeatable = true, timeout = settings.times.attach, every = "50ms",
       title = ("make %s replicate from %s"):format(primary.name, passive.name),
+      trust_done = true,
       done = function()
         local follows, seen = replication.follows(primary, passive)
         return follows and primary.db:replica_status().uses_gtid, seen

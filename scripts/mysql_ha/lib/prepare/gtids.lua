@@ -154,6 +154,7 @@ function gtids.use_for_positions(job)
       end)
     end
     ctx:step("use GTIDs", { title = "replicate by GTIDs", repeatable = true, timeout = times.attach, every = "100ms",
+      trust_done = true,
       done = function()
         local status = server.db:replica_status() or {}
         local failure = status.io_error or status.applier_error

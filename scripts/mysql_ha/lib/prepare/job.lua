@@ -83,6 +83,7 @@ function Job:close_replicas()
   self:each("read-only", self.changes.close, function(server)
     self.ctx:step("stop writes", { title = "make it read-only", repeatable = true,
       impact = "writes to " .. server.name .. " fail",
+      trust_done = true,
       done = function() return not server:is_writable() end,
       run = function() server.db:set_read_only(true) end,
       undo = function() server.db:set_read_only(false) end })

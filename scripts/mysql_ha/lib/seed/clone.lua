@@ -41,7 +41,7 @@ local function install_plugin(ctx, server)
   if ctx:fact("clone plugin on " .. server.name, is_installed) then return end
   member.as_administrator(ctx, server, "plugin on " .. server.name, function()
     ctx:step("install", {
-      title = "install the clone plugin on " .. server.name, done = is_installed,
+      title = "install the clone plugin on " .. server.name, trust_done = true, done = is_installed,
       run = function() server.db:execute("INSTALL PLUGIN clone SONAME 'mysql_clone.so'") end,
     })
   end)

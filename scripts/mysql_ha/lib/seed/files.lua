@@ -32,6 +32,7 @@ function M.stage(ctx, job, method)
   end)
   ctx:step("copy", {
     title = ("copy %s to %s on %s, by %s"):format(job.donor.name, new, job.target.name, job.method), repeatable = true,
+    trust_done = true,
     done = function() return host:exists(mark) ~= nil, mark end,
     run = function()
       method.cancel(job)
