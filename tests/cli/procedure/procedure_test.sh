@@ -31,6 +31,7 @@ run describe three_files.lua
 exits 0 "described"
 prints 'three_files.lua: Three files
 source: Manual 1.2
+api: 1
 on failure: stop
 uses local (destroy)
 flag       kind                     what

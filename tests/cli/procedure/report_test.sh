@@ -72,6 +72,7 @@ run describe main.lua
 exits 0 "a procedure in two files"
 hide_ids
 prints 'main.lua: x
+api: 1
 on failure: stop
 uses nothing
 no parameters
@@ -94,6 +95,7 @@ LUA
 run describe computed.lua
 exits 0 "names that are computed"
 prints 'computed.lua: x
+api: 1
 on failure: stop
 uses nothing
 no parameters
