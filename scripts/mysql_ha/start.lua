@@ -48,7 +48,8 @@ return procedure.define {
     for _, name in ipairs(p.target) do group:get(name) end
     group:locked(function()
       for _, name in ipairs(p.target) do
-        ctx:require("there is no primary beside " .. name, function() return has_no_primary(group, name) end)
+        ctx:require("there is no primary beside " .. name, function() return has_no_primary(group, name) end,
+          { recheck = false })
         ctx:group(name, function()
           ctx:guard("there is no primary", function() return has_no_primary(group, name) end, function()
             start(ctx, group:get(name))

@@ -188,7 +188,7 @@ local function check_login(ctx, p, world)
     local works, seen = login.works(world, account)
     if not works then ctx:refuse(seen) end
     return true, p.password
-  end)
+  end, { recheck = false })
   return account
 end
 

@@ -29,8 +29,9 @@ local function check(ctx, ensemble, member, accept_loss)
     end
     return true, verdict.seen
   end
-  ctx:require("the others have a quorum", function() return holds("quorum", "links", "files", "health") end)
-  ctx:require("the leader has all writes", function() return holds("copy") end)
+  ctx:require("the others have a quorum", function() return holds("quorum", "links", "files", "health") end,
+    { recheck = false })
+  ctx:require("the leader has all writes", function() return holds("copy") end, { recheck = false })
   ctx:require("the disk has room beside the old files", function() return holds("room") end)
   return found
 end

@@ -253,7 +253,7 @@ return procedure.define {
     ctx:require("no member has got newer data", function()
       local losses = p.accept_loss and {} or compare(ctx, ensemble, p.from, backup).losses
       return losses[1] == nil, losses[1] or "none"
-    end)
+    end, { recheck = false })
     on_all("clear", function(member)
       guard_rollback(ctx, ensemble, members, member, job.epoch, function()
         guard(ctx, ensemble, job, member, function() files.set_aside(ctx, member, job.old) end)

@@ -83,17 +83,18 @@ local function check_site(ctx, world)
     return docker_steps.ends_what_is_left(world.machine, world.excluded)
   end)
   ctx:require("no container of the host is paused", function() return guards.none_paused(world.before.containers) end)
-  ctx:require("Swarm's managers run without the host", function() return managers_hold(world, guards.all_managers) end)
+  ctx:require("Swarm's managers run without the host", function() return managers_hold(world, guards.all_managers) end,
+    { recheck = false })
   ctx:require("Swarm's ZooKeeper is whole without the host", function()
     return ensemble_holds(world, "swarm", guards.whole)
   end)
   ctx:require("the middleware's ZooKeeper is whole without the host", function()
     return ensemble_holds(world, "middleware", guards.whole)
-  end)
+  end, { recheck = false })
   for _, broker in ipairs(snapshot.of_class(world.before, "broker")) do
     ctx:require("another broker of the group of " .. broker.name .. " is listed", function()
       return broker_steps.other_is_listed(world, broker)
-    end)
+    end, { recheck = false })
   end
 end
 
@@ -194,7 +195,7 @@ local function decide(ctx, world, given, earlier)
     if of and #sides == 1 then
       ctx:require("the other side of " .. pair.name .. " is well", function()
         return database_steps.survivor(world, of)
-      end)
+      end, { recheck = false })
     end
   end
   return decided

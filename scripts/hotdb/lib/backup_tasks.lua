@@ -34,7 +34,7 @@ end
 --- Checks that no backup task is unfinished. The processes show only tasks that dump now, so a person looks at the
 --- platform's page, too. `platform`: the name of its host.
 function M.check(ctx, machines, platform)
-  ctx:require("no backup runs", function() return M.none_runs(machines) end)
+  ctx:require("no backup runs", function() return M.none_runs(machines) end, { recheck = false })
   local is_idle = site_hooks.find("hotdb.backup.idle")
   if is_idle then
     ctx:require("no backup task is unfinished", function()

@@ -33,7 +33,7 @@ function M.find(ctx, program, options)
   ctx:require("the config database is writable", function() return db:is_writable(name) end)
   ctx:require("the config databases are level", function()
     return patience.look(site.times.lag, function() return db:is_level() end)
-  end)
+  end, { recheck = false })
   return { db = db, name = name, database = db.database, hosts = options.hosts, allow = options.allow }
 end
 

@@ -127,7 +127,7 @@ function M.await_service(ctx, pair, node, address, port)
         .. "resume"):format(node.title, node.name, node:path("logs")), start_failure.reason(node))
     end
     return serves, seen
-  end, { timeout = time_to_serve() })
+  end, { timeout = time_to_serve(), recheck = false })
 end
 
 --- Waits until the pair has no problem and could switch. `known`: problems that it had before, which do not count.

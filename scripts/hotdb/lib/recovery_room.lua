@@ -89,7 +89,7 @@ end
 local function stop_all(ctx, upgrade, world, order, keepalived)
   local function holds() return center_serves(upgrade, world) end
   -- Where all are switched off, the guard has no change to check. They could be started until their folders are moved.
-  if not any_runs(upgrade, order) then ctx:require("the center serves", holds) end
+  if not any_runs(upgrade, order) then ctx:require("the center serves", holds, { recheck = false }) end
   ctx:guard("the center serves", holds, function()
     for _, node in ipairs(order) do
       if keepalived.runs[node.name] then pair_steps.stop_keepalived(ctx, keepalived.pair, node) end

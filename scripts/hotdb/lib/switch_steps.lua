@@ -44,7 +44,7 @@ local function await_switch(ctx, pair, to, world)
       ctx:fail(to.name .. " has the virtual address, but does not serve clients", seen)
     end
     return serves, seen
-  end, { timeout = site.times.switch })
+  end, { timeout = site.times.switch, recheck = false })
 end
 
 -- Opens the service port where the address is and the command of keepalived has failed. Nobody is asked, because nobody

@@ -46,7 +46,7 @@ local function await_whole(ctx, upgrade, name)
       end
     end
     return agree, seen
-  end, { timeout = site.times.election })
+  end, { timeout = site.times.election, recheck = false })
 end
 
 -- With downtime -------------------------------------------------------------------------------------------------------

@@ -131,7 +131,7 @@ local function run(ctx, p)
     goals[name] = { ports = before.ports, open = { "listener" }, user = before.user }
   end
   program_upgrade.require_service(ctx, upgrade, goals)
-  ctx:require("no SQL is under way", function() return becomes_idle(nodes) end)
+  ctx:require("no SQL is under way", function() return becomes_idle(nodes) end, { recheck = false })
   program_upgrade.confirm(ctx, upgrade, p, "compute nodes lose their connection with each listener in turn, for up to "
     .. site.times.listener_connected .. "; transactions of that time may be lost, so no client may work")
 

@@ -62,7 +62,7 @@ local function with_downtime(ctx, world, upgrade)
   local sessions = world.before[world.primary.name].sessions
   ctx:require("clients reach " .. world.primary.name, function()
     return world.pair:serves(world.primary, world.address, world.ports[world.primary.name].service)
-  end)
+  end, { recheck = false })
   world.problems = ctx:fact("problems before", function() return world.pair:problems(world.primary, world.ports) end)
   ctx:require("the nodes keep their roles", function() return world.pair:has_roles(world.primary, world.ports) end)
   node_upgrade.require_alone(ctx, upgrade, world.hosts, "stop it first")

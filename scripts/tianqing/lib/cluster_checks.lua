@@ -59,7 +59,7 @@ end
 
 --- Checks the nodes of the cluster, and tells of budgets that would stop a rollout.
 function M.run(ctx, world)
-  ctx:require("all nodes take pods", function() return M.nodes_take_pods(world) end)
+  ctx:require("all nodes take pods", function() return M.nodes_take_pods(world) end, { recheck = false })
   tell_budgets(ctx, world)
 end
 

@@ -162,7 +162,7 @@ local function join(ctx, job, other, has_quorum)
   end)
   if not has_quorum then return end
   ctx:wait("in sync", function() return health.stay_in_sync(job.group, { member }) end,
-    { timeout = times.start, every = 0.5 })
+    { timeout = times.start, every = 0.5, recheck = false })
 end
 
 --- The same, but a member that fails is only reported, so that it blocks neither the others nor its repair.
@@ -279,7 +279,7 @@ local function form_quorum(ctx, job)
     end
   end
   ctx:wait("quorum", function() return helpers.have_quorum(job, quorum, kept) end,
-    { timeout = times.start, every = 0.5 })
+    { timeout = times.start, every = 0.5, recheck = false })
   job.has_quorum = true
   if kept[1] then helpers.report(ctx, job, quorum, kept) end
   return rest
