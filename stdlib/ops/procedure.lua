@@ -349,12 +349,12 @@ module.record("ContextWaitOptions", "A step that only waits", {
   { "every", "duration", "pause between two checks", default = "1s" },
   { "key", "string", "its name in the journal, if the name itself may differ in a resume" },
   { "title", "string", "its line on the plan page, in place of its name" },
-  { "recheck", "boolean", "false: a resume does not check it again, because the next change makes it false, or a later"
-    .. " step checks the same", default = true },
+  { "recheck", "boolean", "false: a resume does not check it again, because the next change makes it false, or a guard"
+    .. " checks the same", default = true },
 })
 module.record("RequireOptions", "A precondition", {
-  { "recheck", "boolean", "false: a resume does not check it again, because the next change makes it false, or a later"
-    .. " step checks the same", default = true },
+  { "recheck", "boolean", "false: a resume does not check it again, because the next change makes it false, or a guard"
+    .. " checks the same", default = true },
 })
 module.record("HandlerOptions", "The step of a handler", {
   { "run", "function", "called as run(s): restarts or reloads", required = true },

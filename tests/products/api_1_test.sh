@@ -8,6 +8,13 @@ for sample in ark/recovery/remake hotdb/folder_swap tianqing/unit_steps ark/repl
   exits 0 "$sample with api = 1"
 done
 
+mkdir copies
+long scripts export copies zookeeper.lib.rolling
+api_of() { "$OPSHOST" describe --json --scripts copies "$1" | jq .api; }
+same "the api beside a new copy of a module" 2 "$(api_of zookeeper.restart)"
+sed -i '/trust_done/d; s/, recheck = false//' copies/zookeeper/lib/rolling.lua
+same "beside an older one, and in another library" "1 2" "$(api_of zookeeper.restart) $(api_of mysql_ha.restart)"
+
 # apis: that of each attempt in the last run.
 apis() { "$OPSHOST" show --json last | jq -r '[.records[] | select(.k == "attempt") | .api // 1] | join(" ")'; }
 

@@ -44,15 +44,17 @@ function main.definition_of(procedure, name)
   return definition
 end
 
---- The version whose rules apply to a procedure in this run. A run keeps those with which it has begun, although a new
---- opshost has moved the built-in procedure to api = 2.
+--- The version whose rules apply to a procedure. A built-in one keeps api = 1 in a run that has begun with it, and
+--- beside a site's copy of a module that was written for it.
 ---@param definition table
 ---@return integer
 function main.api_of(definition)
-  if not run.predates_api_2_libraries then return definition.api end
-  local is_built_in = not native.internal("procedure/records/source_text").is_of_site(definition.run)
-  if is_built_in and native.internal("library/earlier_versions").had_api_1(definition.name) then return 1 end
-  return definition.api
+  if definition.api == 1 or not native.find_script(definition.name or "", true) then return definition.api end
+  local earlier_versions = native.internal("library/earlier_versions")
+  local is_edited = native.internal("procedure/records/source_text").is_of_site(definition.run)
+  if is_edited or not earlier_versions.had_api_1(definition.name) then return definition.api end
+  local keeps_api_1 = run.predates_api_2_libraries or earlier_versions.has_older_copy(definition.name)
+  return keeps_api_1 and 1 or definition.api
 end
 
 -- Hosts ---------------------------------------------------------------------------------------------------------------
@@ -518,7 +520,7 @@ function main.describe(procedure, name)
       required = declared.default == nil and not declared.optional }
   end
   return { name = definition.name, summary = definition.summary, source = definition.source, uses = definition.uses,
-    api = definition.api, on_failure = definition.on_failure, params = list }
+    api = main.api_of(definition), on_failure = definition.on_failure, params = list }
 end
 
 return main

@@ -9,22 +9,12 @@ local bytecode_at = native.open_jit_util().funcbc
 local source_text = {}
 
 --- by the name of the chunk
----@type table<string, string[]|false|nil>, table<string, boolean?>
-local lines_of, is_of_site = {}, {}
+---@type table<string, string[]|false|nil>, table<string, string|false|nil>
+local lines_of, originals = {}, {}
+---@type table<string, boolean?>  by the text of a function
+local is_original = {}
 ---@type table<string, string?>  by the chunk and the lines of a function
 local texts = {}
-
---- False for the code of opshost and its built-in libraries, which keeps what it needs in facts.
----@param fn function
----@return boolean
-function source_text.is_of_site(fn)
-  local chunk = native.get_info(fn, "S").source
-  if is_of_site[chunk] == nil then
-    local module = chunk:match("^@scripts/([%w_/]+)%.lua$")
-    is_of_site[chunk] = not chunk:find("^=%[") and not (module and native.find_script((module:gsub("/", ".")), true))
-  end
-  return is_of_site[chunk]
-end
 
 ---@param chunk string
 ---@return string[]|false
@@ -50,6 +40,36 @@ function source_text.of(functions)
     parts[i] = texts[key]
   end
   return table.concat(parts, "\n")
+end
+
+--- The built-in file of which this chunk is a copy; false: there is none.
+---@param chunk string
+---@return string|false
+local function original_of(chunk)
+  local path = chunk:gsub("/copy_%x+/", "/")
+  for slash in path:gmatch("()/") do
+    local relative = path:sub(slash + 1)
+    local original = relative:find("/") and native.built_in_text(relative)
+    if original then return original end
+  end
+  return false
+end
+
+--- False for the code of opshost and its built-in libraries, which keeps what it needs in facts. That includes the
+--- unedited functions of a site's copy, so that an export alone changes no rule.
+---@param fn function
+---@return boolean
+function source_text.is_of_site(fn)
+  local chunk = native.get_info(fn, "S").source
+  if chunk:find("^=%[") then return false end
+  if originals[chunk] == nil then originals[chunk] = original_of(chunk) end
+  local original = originals[chunk]
+  if not original then return true end
+  if chunk:find("^@scripts/") then return false end
+  local own = source_text.of { fn }
+  if not own then return true end
+  if is_original[own] == nil then is_original[own] = original:find((own:gsub("\r", "")), 1, true) ~= nil end
+  return not is_original[own]
 end
 
 ---@param source string
