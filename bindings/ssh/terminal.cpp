@@ -9,8 +9,12 @@
 #include <array>
 #include <boost/asio/signal_set.hpp>
 #include <cstdlib>
+#include <optional>
 #include <string>
 
+#include "bindings/ssh/exec/command_line.hpp"
+#include "bindings/ssh/exec/login_noise.hpp"
+#include "bindings/ssh/exec/sudo_dialog.hpp"
 #include "host/runtime/base/os/terminal.hpp"
 #include "host/runtime/base/os/write_all.hpp"
 #include "host/runtime/fiber/shared_descriptor.hpp"
@@ -42,12 +46,47 @@ winsize window_size() {
   return size;
 }
 
+/// What comes before the output of a program: the login's own messages, and the dialog with sudo.
+class ProgramStart {
+ public:
+  ProgramStart(Connection& connection, const RunOptions& options, const CommandToken& token)
+      : name_(connection.name()), noise_(token.output_mark()) {
+    if (options.as_user) sudo_.emplace(connection, *options.as_user, options.as_user_password, token);
+  }
+
+  /// Returns the part of `bytes` that the program itself has written.
+  std::string take(std::string_view bytes, const Channel& channel) {
+    if (!sudo_) return std::string(noise_.skip(bytes));
+    const auto rest = sudo_->take(bytes, channel);
+    if (!rest) return {};
+    sudo_.reset();
+    return std::string(noise_.skip(*rest));
+  }
+
+  [[nodiscard]] bool is_over() const { return noise_.is_over(); }
+
+  /// For a channel that has ended before the program started.
+  [[nodiscard]] Error failure() const {
+    if (sudo_) return sudo_->ended();
+    return Error("ssh.shell", name_ + ": command: the login did not start it: check the user's login shell, its " +
+                                  "startup files, and ForceCommand")
+        .on(name_);
+  }
+
+ private:
+  std::string name_;
+  std::optional<SudoDialog> sudo_;
+  LoginNoise noise_;
+};
+
 /// Copies keys to a channel, and its output to the terminal.
 class TerminalRelay {
  public:
-  TerminalRelay(Call& call, Channel& channel)
+  /// `start`: nullptr for a login shell.
+  TerminalRelay(Call& call, Channel& channel, ProgramStart* start)
       : call_(call),
         channel_(channel),
+        start_(start),
         keyboard_(copy_for_waiting(call.executor(), STDIN_FILENO)),
         resizes_(call.executor(), SIGWINCH) {}
 
@@ -73,6 +112,8 @@ class TerminalRelay {
   }
 
  private:
+  [[nodiscard]] bool is_starting() const { return start_ != nullptr && !start_->is_over(); }
+
   bool read_keys() {
     pollfd keys{.fd = STDIN_FILENO, .events = POLLIN, .revents = 0};
     if (poll(&keys, 1, 0) <= 0) return true;
@@ -89,7 +130,8 @@ class TerminalRelay {
   }
 
   bool send_keys() {
-    if (unsent_.empty() || !channel_.session().may_write()) return false;
+    // Before the start, sudo would take the keys for a password.
+    if (unsent_.empty() || is_starting() || !channel_.session().may_write()) return false;
     const long sent = channel_.session().write(channel_.raw(), unsent_);
     if (sent > 0) unsent_.erase(0, static_cast<std::size_t>(sent));
     return sent > 0;
@@ -108,7 +150,8 @@ class TerminalRelay {
       const long count =
           channel_.session().note(libssh2_channel_read_ex(channel_.raw(), stream, buffer_.data(), buffer_.size()));
       if (count <= 0) continue;
-      (void)opshost::write_all(STDOUT_FILENO, {buffer_.data(), static_cast<std::size_t>(count)});
+      const std::string_view bytes(buffer_.data(), static_cast<std::size_t>(count));
+      (void)opshost::write_all(STDOUT_FILENO, is_starting() ? start_->take(bytes, channel_) : std::string(bytes));
       has_shown = true;
     }
     return has_shown;
@@ -127,6 +170,7 @@ class TerminalRelay {
 
   Call& call_;
   Channel& channel_;
+  ProgramStart* start_;
   asio::posix::stream_descriptor keyboard_;
   asio::signal_set resizes_;
   const RawTerminal raw_;
@@ -137,9 +181,9 @@ class TerminalRelay {
   bool has_tilde_ = false;  ///< it is held back until the next key
 };
 
-}  // namespace
-
-Awaitable<std::int64_t> open_terminal(Call& call, std::shared_ptr<Connection> connection) {
+/// Runs the command line with a terminal of the host. Without `start` it opens a login shell instead.
+Awaitable<std::int64_t> relay_terminal(Call& call, std::shared_ptr<Connection> connection, std::string line,
+                                       ProgramStart* start) {
   if (!is_terminal(STDIN_FILENO) || !is_terminal(STDOUT_FILENO)) {
     throw Error("usage.argument", "an interactive shell needs a terminal as stdin and stdout");
   }
@@ -155,7 +199,11 @@ Awaitable<std::int64_t> open_terminal(Call& call, std::shared_ptr<Connection> co
     return libssh2_channel_shell(raw);
   };
   long answer = co_await request_on(channel, ask_for_terminal, call.stop());
-  if (answer == 0) answer = co_await request_on(channel, ask_for_shell, call.stop());
+  if (answer == 0 && start == nullptr) {
+    answer = co_await request_on(channel, ask_for_shell, call.stop());
+  } else if (answer == 0) {
+    answer = co_await request_startup(channel, "exec", std::move(line), call.stop());
+  }
   if (answer != 0) {
     throw Error("ssh.channel",
                 connection->name() + ": channel: the server refuses an interactive shell: " + session->failure())
@@ -163,13 +211,32 @@ Awaitable<std::int64_t> open_terminal(Call& call, std::shared_ptr<Connection> co
   }
   constexpr std::int64_t kDisconnected = 255;
   try {
-    TerminalRelay relay(call, channel);
+    TerminalRelay relay(call, channel, start);
     const bool has_ended = co_await relay.run();
+    if (has_ended && start != nullptr && !start->is_over()) throw start->failure();
     co_return has_ended && session->told_end(channel.raw()) ? libssh2_channel_get_exit_status(channel.raw())
                                                             : kDisconnected;
   } catch (const Error& error) {
+    if (error.code() == "ssh.as_user") throw;
     throw Error(error).maybe_applied();
   }
+}
+
+}  // namespace
+
+Awaitable<std::int64_t> open_terminal(Call& call, std::shared_ptr<Connection> connection) {
+  return relay_terminal(call, std::move(connection), {}, nullptr);
+}
+
+Awaitable<std::int64_t> run_at_terminal(Call& call, std::shared_ptr<Connection> connection, Command command,
+                                        RunOptions options) {
+  options.pty = true;
+  check_command(command, options);
+  const CommandToken token;
+  std::string line = command_line(command, options, token, user_switch(*connection, options.as_user_password));
+  ProgramStart start(*connection, options, token);
+  const std::int64_t exit_code = co_await relay_terminal(call, connection, std::move(line), &start);
+  co_return exit_code;
 }
 
 }  // namespace opshost::ssh

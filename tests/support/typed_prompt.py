@@ -9,7 +9,7 @@ import termios
 import time
 
 PATIENCE = 60
-WAITS = r"(\n[\w :@,.-]*> |\[y/N\] |q: stop -- )$"
+WAITS = r"(\n[\w :@,./!~\[\]-]*> |\[y/N\] |q: stop -- )$"
 
 
 class Prompt:

@@ -1,6 +1,8 @@
 #include "host/cli/repl/natives.hpp"
 
 #include <poll.h>
+#include <sys/mman.h>
+#include <termios.h>
 #include <unistd.h>
 
 #include <filesystem>
@@ -13,6 +15,8 @@
 #include "host/cli/repl/recorded_line.hpp"
 #include "host/cli/repl/shell.hpp"
 #include "host/cli/repl/site.hpp"
+#include "host/runtime/base/os/descriptor.hpp"
+#include "host/runtime/base/os/write_all.hpp"
 #include "host/runtime/declare/sudo_choice.hpp"
 #include "host/runtime/journal/incident.hpp"
 #include "host/runtime/log/error_output.hpp"
@@ -22,6 +26,7 @@
 #include "host/runtime/natives/declared.hpp"
 #include "host/runtime/natives/natives.hpp"
 #include "host/runtime/terminal/output.hpp"
+#include "host/runtime/terminal/transcript.hpp"
 
 namespace opshost::cli {
 
@@ -47,14 +52,23 @@ void keep_for_children(const SessionOptions& options) {
   if (options.vm.unsafe_lua) words.emplace_back("--unsafe-lua");
 }
 
+/// With `input`, the program reads that from a file in memory, so that the output of a server never reaches a disk.
+Awaitable<std::int64_t> run_at_terminal(Call& call, std::vector<std::string> argv, std::optional<std::string> input) {
+  const Descriptor file(input ? memfd_create("opshost-output", MFD_CLOEXEC) : -1);
+  if (input && (!file || write_all(file.get(), *input) != 0 || lseek(file.get(), 0, SEEK_SET) != 0)) {
+    throw Error("local.system", "cannot pass the output to " + argv.front() + ": " + errno_text(errno));
+  }
+  standard_output().flush();
+  standard_error().flush();
+  const int exit_code = co_await run_in_foreground(call, std::move(argv), input ? file.get() : STDIN_FILENO);
+  co_return exit_code;
+}
+
 Awaitable<std::int64_t> run_opshost(Call& call, std::string command, std::vector<std::string> arguments) {
   std::vector<std::string> argv{std::filesystem::read_symlink("/proc/self/exe").string(), std::move(command)};
   argv.insert(argv.end(), options_of_children().begin(), options_of_children().end());
   argv.insert(argv.end(), arguments.begin(), arguments.end());
-  standard_output().flush();
-  standard_error().flush();
-  const int exit_code = co_await run_in_foreground(call, std::move(argv));
-  co_return exit_code;
+  return run_at_terminal(call, std::move(argv), std::nullopt);
 }
 
 bool refuse_all_changes(bool refuses, const lua::Context* context) {
@@ -80,6 +94,9 @@ bool has_typed_ahead() {
   return ::poll(&input, 1, 0) > 0;
 }
 
+void discard_typed_ahead() { tcflush(STDIN_FILENO, TCIFLUSH); }
+void add_to_record(const std::string& text) { transcribe(text); }
+
 /// Pushes the function that the file returns, and its arguments.
 void push_front_end(Runtime& runtime, const char* file, const ValueList& arguments) {
   lua_State* state = runtime.vm().state();
@@ -102,6 +119,10 @@ void declare_prompt_natives(lua::Module& natives) {
   natives.observe("run_opshost", run_opshost, {{"command"}, {"arguments"}},
                   "Run opshost at this terminal, with this session's options; returns its exit code",
                   lua::Timeout{kUnlimited});
+  natives.observe("run_at_terminal", run_at_terminal, {{"argv"}, {"input"}},
+                  "Run a program at this terminal; returns its exit code", lua::Timeout{kUnlimited});
+  natives.observe("discard_typed_ahead", discard_typed_ahead, {}, "Drop the keys that wait on stdin");
+  natives.observe("add_to_record", add_to_record, {{"text"}}, "Record it as output of the current line");
   natives.observe("refuse_all_changes", refuse_all_changes, {{"refuses"}}, "Set --observe-only; returns the old value");
   natives.observe("confirm_changes_as", confirm_changes_as, {{"subject"}, {"user"}}, "Ask before changes of a subject");
   natives.observe("waive_confirmation_of_user", waive_confirmation_of_user, {{"waives"}}, "Suspend confirm_changes_as");

@@ -125,7 +125,7 @@ void ReplPrompt::open_editor() {
           .enter = [this](std::string text, bool is_pasted) { return entered(std::move(text), is_pasted); },
           .paint =
               [this](std::string_view text) {
-                return sql_mode_.empty() ? painted(text) : std::vector<StyledText>{{.text = std::string(text)}};
+                return mode_.empty() ? painted(text) : std::vector<StyledText>{{.text = std::string(text)}};
               }});
   for (const auto& entry : history_.earlier()) editor_->remember(entry);
 }
@@ -150,8 +150,9 @@ int ReplPrompt::run() {
       run_entry(*entry);
       after_entry();
     } else if (!forget_interrupt()) {
-      if (sql_mode_.empty() || is_interrupted()) break;
+      if (mode_.empty() || is_interrupted()) break;
       run_command("\\q");  // Ctrl-D leaves only the mode
+      if (!end_) read_state(lines_.size());
     }
   }
   history_.keep();
@@ -174,7 +175,7 @@ std::optional<std::string> ReplPrompt::read_entry() {
 }
 
 std::string ReplPrompt::shown_name() const {
-  return sql_mode_.empty() ? name_ : name_ + (name_.empty() ? "" : " ") + "sql:" + sql_mode_;
+  return mode_.empty() ? name_ : name_ + (name_.empty() ? "" : " ") + mode_;
 }
 
 std::optional<std::string> ReplPrompt::edit_entry() {
@@ -239,7 +240,7 @@ Completion ReplPrompt::complete(std::string_view text) {
 }
 
 LineEditor::Entered ReplPrompt::entered(std::string text, bool is_pasted) {
-  const bool indents = !is_pasted && sql_mode_.empty() && !is_no_lua(text);
+  const bool indents = !is_pasted && mode_.empty() && !is_no_lua(text);
   if (indents) text = with_closing_line(std::move(text));
   const auto parts = parts_of(text);
   // Without bracketed paste (TERM=dumb, vi keys) each pasted line ends with Enter, while the next one already waits.
@@ -252,7 +253,7 @@ LineEditor::Entered ReplPrompt::entered(std::string text, bool is_pasted) {
 
 bool ReplPrompt::needs_more(const std::string& part) {
   if (is_no_lua(trimmed(part))) return continues_shell_line(part);
-  if (!sql_mode_.empty()) return call_helper("prompt/sql/is_unfinished", {part}) == Value(true);
+  if (!mode_.empty()) return call_helper("prompt/is_unfinished", {part}) == Value(true);
   return is_unfinished(runtime_, prompt_source(part)) && !ends_in_quotes(part);
 }
 
@@ -278,10 +279,10 @@ ReplPrompt::Parts ReplPrompt::parts_of(const std::string& entry) {
 void ReplPrompt::run_entry(const std::string& entry) {
   const auto parts = parts_of(entry).texts;
   for (std::size_t i = 0; i < parts.size() && !end_; ++i) {
-    const bool was_lua = sql_mode_.empty();
+    const bool was_lua = mode_.empty();
     const bool succeeded = run_recorded_part(parts[i], entry.starts_with(' '));
     // The other parts were split by the rules of the old language.
-    if ((succeeded && was_lua == sql_mode_.empty()) || i + 1 == parts.size()) continue;
+    if ((succeeded && was_lua == mode_.empty()) || i + 1 == parts.size()) continue;
     const auto left =
         static_cast<std::size_t>(std::count_if(parts.begin() + static_cast<std::ptrdiff_t>(i) + 1, parts.end(),
                                                [](const std::string& part) { return !trimmed(part).empty(); }));
@@ -294,8 +295,10 @@ void ReplPrompt::run_entry(const std::string& entry) {
 bool ReplPrompt::run_recorded_part(const std::string& part, bool is_private) {
   if (trimmed(part).empty()) return true;
   begin_recorded_line(is_private ? "(not recorded: the line began with a space)" : part, shown_name());
+  const std::size_t lines_before = lines_.size();
   const bool succeeded = run_part(part);
   end_recorded_line(!succeeded);
+  if (!end_) read_state(lines_before);
   return succeeded;
 }
 
@@ -306,7 +309,7 @@ bool ReplPrompt::run_part(const std::string& part) {
   if (text.starts_with('!')) return run_shell_line(text.substr(1));
   if (text.starts_with(':') && !text.starts_with("::")) return run_word(text);
   if (text == "help" || text.starts_with("help ")) return show_help(text.substr(4));
-  if (!sql_mode_.empty()) return run_command(text);
+  if (!mode_.empty()) return run_command(text);
   if (text.starts_with("help(") && text.ends_with(')')) return show_help(text.substr(5, text.size() - 6));
   if (asks_about_name(text)) return show_help(text.substr(0, text.size() - 1));
   if (text == "exit" || text == "quit") return quit();

@@ -69,12 +69,14 @@ class ReplPrompt {
   bool run_shell_line(const std::string& line);
   bool confirm_shell_line(const std::string& line);
   bool run_word(const std::string& text);
-  /// A short command, or a line in the SQL mode (stdlib/internal/prompt/commands.lua).
+  /// A short command, or a line in a mode (stdlib/internal/prompt/commands.lua).
   bool run_command(const std::string& text);
   bool show_help(const std::string& words);
   bool quit();
   bool save(const std::string& file);
 
+  /// After each line: gets the mode, and notes for `:save` whether the line has sent a change.
+  void read_state(std::size_t lines_before);
   void keep_last(lua_State* thread, int count);
   /// Calls stdlib/internal/FILE.lua. Reports its error and returns null then, because the prompt must continue.
   Value call_helper(const char* file, const ValueList& arguments);
@@ -86,15 +88,16 @@ class ReplPrompt {
   Site site_;
   std::string name_;
   bool is_in_run_;
-  std::string sql_mode_;  ///< the hosts that get the lines as SQL; empty: lines are Lua
+  std::string mode_;  ///< of the SQL or shell mode, as the prompt shows it; empty: lines are Lua
   LineConsent consent_;
   std::unique_ptr<LineEditor> editor_;  ///< nullptr: stderr leads elsewhere
   /// From the first Tab to the end of the entry, because its requests continue while the person types.
   std::optional<NoQuestions> while_completing_;
   ReplHistory history_;
-  ValueList lines_;         ///< prompt.Line of stdlib/internal/prompt/script.lua
-  ValueList saved_;         ///< files that this session wrote
-  std::optional<int> end_;  ///< exit code of a line that ended the session
+  ValueList lines_;           ///< prompt.Line of stdlib/internal/prompt/script.lua
+  ValueList changing_lines_;  ///< the numbers of those that have sent a change, from 1
+  ValueList saved_;           ///< files that this session wrote
+  std::optional<int> end_;    ///< exit code of a line that ended the session
 };
 
 }  // namespace opshost::cli

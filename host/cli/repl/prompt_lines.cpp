@@ -37,7 +37,7 @@ bool ReplPrompt::run_command(const std::string& text) {
   Value result;
   Outcome outcome;
   try {
-    const Value prompt = ValueMap{{"site", site_.name}, {"is_in_run", is_in_run_}};
+    const Value prompt = ValueMap{{"site", site_.name}, {"is_in_run", is_in_run_}, {"is_production", is_production()}};
     outcome = run_front_end(runtime_, "prompt/commands", {text, prompt}, result);
   } catch (const Error& error) {
     outcome.error = error;
@@ -45,7 +45,8 @@ bool ReplPrompt::run_command(const std::string& text) {
   const auto* failed = result.field("failed");
   const bool succeeded = outcome.returned && (failed == nullptr || *failed == Value(false));
   if (const auto script = text_field(result, "script"); !script.empty())
-    lines_.emplace_back(ValueMap{{"text", script}, {"failed", !succeeded}});
+    lines_.emplace_back(
+        ValueMap{{"text", script}, {"failed", !succeeded}, {"shell_line", text_field(result, "typed")}});
   const bool was_interrupted = outcome.error.code() == "interrupted";
   // Ctrl-C is the usual end of :watch and of :logs -f.
   if (was_interrupted && !outcome.error.is_maybe_applied()) {
@@ -54,7 +55,6 @@ bool ReplPrompt::run_command(const std::string& text) {
     report(outcome, options_, runtime_);
   }
   if (was_interrupted || is_interrupted()) end_unless_forgotten();
-  if (!end_) sql_mode_ = printable(text_field(call_helper("prompt/state", {}), "sql_mode"));
   return succeeded;
 }
 
@@ -149,10 +149,20 @@ bool ReplPrompt::run_shell_line(const std::string& line) {
   return code == 0;
 }
 
+void ReplPrompt::read_state(std::size_t lines_before) {
+  const Value state = call_helper("prompt/state", {});
+  if (state.is_null()) return;
+  mode_ = printable(text_field(state, "mode"));
+  const auto* has_changed = state.field("has_changed");
+  if (has_changed != nullptr && *has_changed == Value(true) && lines_.size() > lines_before)
+    changing_lines_.emplace_back(static_cast<std::int64_t>(lines_.size()));
+}
+
 bool ReplPrompt::show_help(const std::string& about) { return !call_helper("prompt/help", {about, true}).is_null(); }
 
 bool ReplPrompt::save(const std::string& file) {
   const auto session = present_fields({{"lines", lines_},
+                                       {"changing", changing_lines_},
                                        {"modules", text_list(runtime_.vm().bindings())},
                                        {"saved", saved_},
                                        {"inventory", chosen_inventory().file.value_or("")}});

@@ -45,11 +45,12 @@ class TerminalTaker {
 };
 
 /// Starts a program in a process group of its own, which gets the terminal before the program runs. Returns the errno
-/// of a failure.
-int spawn_in_group(std::vector<std::string> words, bool gets_terminal, pid_t& child) {
+/// of a failure. `input` becomes its stdin.
+int spawn_in_group(std::vector<std::string> words, bool gets_terminal, int input, pid_t& child) {
   posix_spawn_file_actions_t actions;
   posix_spawn_file_actions_init(&actions);
   if (gets_terminal) posix_spawn_file_actions_addtcsetpgrp_np(&actions, STDIN_FILENO);
+  if (input != STDIN_FILENO) posix_spawn_file_actions_adddup2(&actions, input, STDIN_FILENO);
   posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO + 1);
   posix_spawnattr_t attributes;
   posix_spawnattr_init(&attributes);
@@ -74,11 +75,11 @@ int spawn_in_group(std::vector<std::string> words, bool gets_terminal, pid_t& ch
   return failure;
 }
 
-pid_t start_in_foreground(const std::vector<std::string>& argv) {
+pid_t start_in_foreground(const std::vector<std::string>& argv, int input) {
   keep_exit_codes();
   pid_t child = 0;
   // Without job control there is no terminal to give away.
-  const int failure = spawn_in_group(argv, true, child) == 0 ? 0 : spawn_in_group(argv, false, child);
+  const int failure = spawn_in_group(argv, true, input, child) == 0 ? 0 : spawn_in_group(argv, false, input, child);
   if (failure != 0) throw Error("local.system", "cannot start " + argv.front() + ": " + errno_text(failure));
   return child;
 }
@@ -116,7 +117,7 @@ int exit_code_in(int status) {
 
 int run_in_shell(fiber::Scheduler& scheduler, const std::string& line) {
   const TerminalTaker taker;
-  const pid_t child = start_in_foreground({"/bin/sh", "-c", line});
+  const pid_t child = start_in_foreground({"/bin/sh", "-c", line}, STDIN_FILENO);
   int status = wait_for_news(scheduler, child);
   while (WIFSTOPPED(status)) {
     stop_with(child, taker);
@@ -125,10 +126,10 @@ int run_in_shell(fiber::Scheduler& scheduler, const std::string& line) {
   return exit_code_in(status);
 }
 
-Awaitable<int> run_in_foreground(Call& call, std::vector<std::string> argv) {
+Awaitable<int> run_in_foreground(Call& call, std::vector<std::string> argv, int input) {
   const TerminalTaker taker;
   asio::signal_set signals(call.executor(), SIGCHLD);
-  const pid_t child = start_in_foreground(argv);
+  const pid_t child = start_in_foreground(argv, input);
   const auto on_stop = call.stop().on_stop([child] { kill(-child, SIGHUP); });
   int status = 0;
   while (true) {

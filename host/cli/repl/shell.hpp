@@ -12,7 +12,7 @@ namespace opshost::cli {
 /// Error("local.system") if no shell can be started.
 int run_in_shell(fiber::Scheduler& scheduler, const std::string& line);
 
-/// The same for a program, from within a call. A stop of the call hangs up on the program.
-Awaitable<int> run_in_foreground(Call& call, std::vector<std::string> argv);
+/// The same for a program, from within a call. `input` is its stdin. A stop of the call hangs up on the program.
+Awaitable<int> run_in_foreground(Call& call, std::vector<std::string> argv, int input);
 
 }  // namespace opshost::cli

@@ -1,20 +1,26 @@
--- Runs a short command (":sql db1 SELECT 1"), or a line of the SQL mode.
+-- Runs a short command (":sql db1 SELECT 1"), or a line of the SQL or shell mode.
 local native = ...
 
 local COMMANDS = native.internal("prompt/command_list")
 local text = native.internal("front/text")
+
+---@class prompt.Setting
+---@field site string
+---@field is_in_run boolean  the prompt at a failed step
+---@field is_production boolean  the gate asks before each line that changes something
 
 ---@class prompt.Request
 ---@field name string ":sh!"
 ---@field options table<string, string|true|nil> by flag
 ---@field hosts string? the selection
 ---@field rest string the text after it, as it was typed
----@field prompt { site: string, is_in_run: boolean } `is_in_run`: the prompt at a failed step
+---@field prompt prompt.Setting
 ---@field usage fun(problem: string) raises
 
 ---@class prompt.Done
 ---@field failed boolean?
 ---@field script string? Lua that does the same, for `:save`
+---@field typed string? a shell line, for the comment that `:save --changes` makes of it
 
 ---@param unknown string
 ---@return prompt.Done
@@ -61,10 +67,10 @@ local function request_of(command, rest, prompt)
 end
 
 ---@param line string without blanks at its ends
----@param prompt { site: string, is_in_run: boolean }
+---@param prompt prompt.Setting
 ---@return prompt.Done
 local function run(line, prompt)
-  if not line:find("^:") then return native.internal("prompt/sql/mode").run(line) end
+  if not line:find("^:") then return assert(native.internal("prompt/session").mode).run(line) end
   local name, rest = line:match("^(%S+)%s*(.*)$")
   local command = text.find(COMMANDS, name, "name")
   if not (command and command.file) then return list_commands(name) end
@@ -74,7 +80,7 @@ local function run(line, prompt)
 end
 
 ---@param line string
----@param prompt { site: string, is_in_run: boolean }
+---@param prompt prompt.Setting
 ---@return prompt.Done
 return function(line, prompt)
   local ok, done = native.pcall(run, line, prompt)

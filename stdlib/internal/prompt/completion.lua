@@ -309,11 +309,9 @@ function complete(line, hosts)
   end
   if line:find("^:") then return complete_command(line, hosts) end
   if line:find("^!") then return complete_file(line) end
-  local mode = native.internal("prompt/sql/mode")
-  if not mode.hosts() then return complete_lua(line, hosts) end
-  local db, database = mode.server()
-  local server = { key = tostring(db), database = database, connect = function() return db end }
-  return offer_live(native.internal("prompt/live/sql")(server, line))
+  local mode = native.internal("prompt/session").mode
+  if mode then return offer_live(mode.complete(line)) end
+  return complete_lua(line, hosts)
 end
 
 ---@param line string

@@ -53,7 +53,42 @@ function output.paged_screen()
   return native.has_terminal() and native.screen() or nil
 end
 
---- Writes the text. At the prompt of a terminal it waits after each full window.
+--- Colours pass, a search works, and the text stays on the screen, unless the user has other options.
+local LESS = 'LESS=${LESS-FRX}; export LESS; '
+local NOT_FOUND = 127
+
+--- Shows the text in $PAGER or in less. False: there is none, or PAGER is empty.
+---@param value string
+---@return boolean
+local function show_in_pager(value)
+  local pager = native.globals.os.getenv("PAGER")
+  if pager == "" or not pager and native.globals.os.getenv("TERM") == "dumb" then return false end
+  local command = pager or ("command -v less >/dev/null || exit %d; exec less"):format(NOT_FOUND)
+  -- Only less is known to show colours.
+  local shown = (not pager or pager:find("^%S*less")) and value or output.without_colors(value)
+  if native.run_at_terminal({ "/bin/sh", "-c", LESS .. command }, shown) == NOT_FOUND then return false end
+  native.add_to_record(value)
+  return true
+end
+
+---@param line string
+---@param width integer
+---@return integer
+local function rows_of(line, width) return math.max(1, math.ceil(text.width(output.without_colors(line)) / width)) end
+
+---@param lines string[]
+---@param screen { width: integer, height: integer }
+---@return boolean
+local function fits(lines, screen)
+  local room = screen.height - 1
+  for _, line in ipairs(lines) do
+    room = room - rows_of(line, screen.width)
+    if room < 0 then return false end
+  end
+  return true
+end
+
+--- Writes the text. At the prompt of a terminal a long one goes to a pager, or else waits after each full window.
 ---@param value string
 ---@param write fun(text: string)?  default: native.write, which masks secrets
 function output.page(value, write)
@@ -66,8 +101,9 @@ function output.page(value, write)
     return
   end
   local lines, room = text.lines(value), screen.height - 1
+  if not fits(lines, screen) and show_in_pager(value) then return end
   for i, line in ipairs(lines) do
-    local rows = math.max(1, math.ceil(text.width(output.without_colors(line)) / screen.width))
+    local rows = rows_of(line, screen.width)
     if room < rows and i > 1 then
       native.flush_output()
       native.show(("-- %s left; Enter: next page, a: all, q: stop -- "):format(text.counted(#lines - i + 1, "line")))

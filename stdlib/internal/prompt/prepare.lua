@@ -8,7 +8,10 @@ return function(is_terminal)
   session.share_access()
   native.internal("echo").pager = native.internal("prompt/output")
   native.has_terminal() -- it keeps its first answer, which would be false during a completion
-  if is_terminal then session.prepare(variables) end
+  if is_terminal then
+    session.prepare(variables)
+    native.internal("procedure/run").before_each_change(function() session.has_changed = true end)
+  end
   local metatable = getmetatable(variables)
   local others = metatable.__index
   metatable.__index = function(_, name)

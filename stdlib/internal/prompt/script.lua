@@ -16,6 +16,8 @@ local READING = text.words("require print shell connect read read_file exists qu
 ---@field is_shell boolean?
 ---@field failed boolean?
 ---@field values integer? how many it has shown
+---@field shell_line string? of :sh or the shell mode, as it was typed; empty for another short command
+---@field is_omitted boolean? the repair does not need it
 
 --- How often each variable appears. Locals of functions and blocks are included.
 ---@param list source.Token[]
@@ -36,7 +38,7 @@ end
 ---@param line prompt.Line
 ---@return boolean
 local function uses_last_value(line)
-  local list = (line.failed or line.is_shell) and {} or tokens.list(line.text)
+  local list = (line.failed or line.is_shell or line.is_omitted) and {} or tokens.list(line.text)
   for i, token in ipairs(list) do
     local is_ignored = tag(list, i - 1) == "for" or tag(list, i - 1) == "local" or tag(list, i + 1) == "in"
     if token.tag == "<name>" and token.text == "_" and not is_ignored then return true end
@@ -126,6 +128,15 @@ local function may_change(typed, real)
   return false
 end
 
+--- Nobody knows for sure that a shell line has only read, so it stays visible.
+---@param line prompt.Line
+---@return string
+local function omitted(line)
+  local typed = line.is_shell and "!" .. line.text or line.shell_line or ""
+  if typed == "" then return "" end
+  return ("-- omitted: %s\n"):format((native.redact(typed):gsub("[\r\n]", "\n--   ")))
+end
+
 ---@param lines prompt.Line[]
 ---@param variables table<string, true?> the names that the lines have set
 ---@param modules string[] those that the prompt loads without `require`
@@ -135,11 +146,13 @@ return function(lines, variables, modules)
   local printer = variables.ops and 'require("ops").print' or "ops.print"
   for i, line in ipairs(lines) do
     local real, user
-    if not line.failed then
+    if not line.failed and not line.is_omitted then
       real, user = real_calls.source(native.prompt_source(typed_text(line)), function(name) return names.used[name] end)
     end
     local source = real and not user and without_secrets(real)
-    if source then
+    if line.is_omitted then
+      body[i] = omitted(line)
+    elseif source then
       local list = tokens.list(source)
       local counts = count_names(list)
       local new = table.concat(text.map(text.keys(counts), function(name)
@@ -148,7 +161,8 @@ return function(lines, variables, modules)
       for name in pairs(counts) do used[name] = true end
       if line.values == 1 and not variables.ops then used.ops = true end
       local declaration = new == table.concat(declarable(list, counts), ", ") and "local " or "local " .. new .. "\n"
-      body[i] = (new == "" and "" or declaration) .. printing(source, line.values or 0, printer, keeps_last) .. "\n"
+      body[i] = native.internal("prompt/stale_values").comment(source) .. (new == "" and "" or declaration)
+        .. printing(source, line.values or 0, printer, keeps_last) .. "\n"
     else
       local why = user and ("it ran on this machine as %s; use the module `local` with as_user"):format(user)
         or real and "it has a secret" or "a script cannot start another one; use opshost run"

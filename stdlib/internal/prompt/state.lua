@@ -1,5 +1,11 @@
--- What the line editor needs to know after a short command.
+-- What the prompt needs to know after a line.
 local native = ...
 
----@return { sql_mode: string }
-return function() return { sql_mode = native.internal("prompt/sql/mode").hosts() or "" } end
+local session = native.internal("prompt/session")
+
+---@return { mode: string, has_changed: boolean }
+return function()
+  local has_changed = session.has_changed
+  session.has_changed = false
+  return { mode = session.mode and session.mode.label() or "", has_changed = has_changed }
+end

@@ -41,10 +41,12 @@ local places = {}
 
 ---@param selection string
 ---@param argv string[]
+---@param user string?  nil: the login
 ---@return { stdout: string, exit_code: integer? }
-local function read(selection, argv)
-  places[selection] = places[selection] or access.place(hosts.select(selection)[1])
-  return place.call(places[selection], "read", argv, { accept = "any" })
+local function read(selection, argv, user)
+  local key = text.join(" ", selection, user)
+  places[key] = places[key] or access.place(hosts.select(selection)[1], user)
+  return place.call(places[key], "read", argv, { accept = "any" })
 end
 
 ---@param selection string
@@ -84,6 +86,55 @@ local function files(selection, path)
   end), typed
 end
 
+--- Where the names for a shell line come from.
+---@class live.Shell
+---@field selection string
+---@field key string  equal for shells with the same user, directory and variables
+---@field read fun(script: string): string  runs it there, and returns its output
+
+local PROGRAMS = 'IFS=:; for folder in $PATH; do ls -1 -- "$folder/"; done 2>/dev/null'
+
+--- A name from a server must stay one word of the line.
+---@param name string
+---@return string
+local function escaped(name) return (name:gsub("[^%w%-%./_@%%+=:,\128-\255]", "\\%0")) end
+
+--- True if the shell takes the word after this text for a program.
+---@param before string
+---@return boolean
+local function is_before_program(before)
+  local words = text.words(before:match("[^;&|(`\n]*$"))
+  return not words[1] or not words[2] and text.find({ "sudo", "time", "watch", "xargs" }, words[1]) ~= nil
+end
+
+---@param shell live.Shell
+---@param line string
+---@return string[] names
+---@return string typed
+function commands.complete_shell(shell, line)
+  local word = line:sub(#line + 1 - #line:gsub("\\.", "__"):match("[^%s;&|()<>`=]*$"))
+  local before = line:sub(1, #line - #word)
+  -- A backslash has no effect inside quotes.
+  if before:gsub("\\.", ""):gsub("([\"']).-%1", ""):find("[\"']") or word:find("^[\"'$]") then return {}, word end
+  local folder, typed = word:match("^(.*/)(.*)$")
+  local script = "ls -1ApL"
+  if folder then
+    local home, path = folder:gsub("\\(.)", "%1"):match("^(~?/?)(.*)$")
+    if home == "~" then return {}, word end
+    script = script .. " -- " .. home .. native.shell_word(path)
+  elseif before:find("systemctl +%a[^;|&]* $") or before:find("journalctl.* %-u +$") then
+    return units(shell.selection), word
+  elseif before:find("docker +%a[^;|&]* $") then
+    return containers(shell.selection), word
+  elseif is_before_program(before) then
+    script = PROGRAMS
+  end
+  local found = requests.names(shell.key .. " " .. script, function()
+    return text.map(text.lines(shell.read(script)), escaped)
+  end)
+  return found, typed or word
+end
+
 ---@param cluster live.Server
 ---@param word string  the start of [NAMESPACE/]KIND/NAME
 ---@param namespace string?
@@ -115,13 +166,14 @@ end
 ---@return string typed
 function commands.complete(name, selection, rest, line)
   if name == ":sql" then return native.internal("prompt/live/sql")(commands.service(selection, "mysql"), rest) end
+  if name ~= ":logs" then
+    if not rest:find("%S") then return {}, "" end
+    local user = line:sub(1, #line - #rest):match(" %-u +(%S+)")
+    return commands.complete_shell({ selection = selection, key = text.join(" ", selection, user),
+      read = function(script) return read(selection, { "sh", "-c", script }, user).stdout end }, rest)
+  end
   local word = line:reverse():match("^%S*"):reverse()
   if word:find("^/") then return files(selection, word) end
-  if name ~= ":logs" then
-    local is_unit = rest:find("systemctl +%a[^;|&]* %S*$") or rest:find("journalctl.* %-u +%S*$")
-    if is_unit then return units(selection), word end
-    return rest:find("docker +%a[^;|&]* %S*$") and containers(selection) or {}, word
-  end
   local option = line:match(" (%-%S+) +%S*$")
   if option == "--namespace" then return names.objects(commands.cluster(selection), "namespaces"), word end
   if option and option ~= "-c" and option ~= "-f" then return {}, word end

@@ -1,15 +1,20 @@
 -- The SQL mode: each line is SQL for the same sessions, so USE, SET and BEGIN last.
 local native = ...
 
+local session = native.internal("prompt/session")
 local text = native.internal("front/text")
 
-local mode = {}
+local mode = { has_session = true }
 
 ---@type { hosts: string, sessions: sql.Sessions, database: string? }?
 local current
 
----@return string? hosts nil: lines are Lua
-function mode.hosts() return current and current.hosts end
+---@return string
+function mode.label() return "sql:" .. assert(current).hosts end
+
+---@param typed string
+---@return boolean
+function mode.is_unfinished(typed) return native.internal("prompt/sql/is_unfinished")(typed) end
 
 ---@param line string
 ---@return boolean
@@ -20,7 +25,7 @@ end
 
 local function leave()
   if current then current.sessions:close() end
-  current = nil
+  current, session.mode = nil, nil
 end
 
 ---@param hosts string
@@ -33,6 +38,7 @@ function mode.enter(hosts, sessions)
   end
   leave()
   current = { hosts = hosts, sessions = sessions }
+  session.mode = mode --[[@as prompt.Mode]]
   native.say("End a statement with ; or \\G. Ctrl-D or \\q returns to Lua, and rolls back an open transaction.\n")
   return {}
 end
@@ -41,17 +47,20 @@ end
 ---@param sessions sql.Sessions
 ---@return string?
 local function database_of(sessions)
-  return sessions:each({ sessions.hosts[1] }, function(session)
-    return session:one("SELECT DATABASE() AS name").name
+  return sessions:each({ sessions.hosts[1] }, function(connection)
+    return connection:one("SELECT DATABASE() AS name").name
   end)[1].value
 end
 
---- The server whose names Tab offers.
----@return any db
----@return string? database
-function mode.server()
+--- Tab offers the names of the first server.
+---@param line string
+---@return string[] names
+---@return string typed
+function mode.complete(line)
   local sessions = assert(current).sessions
-  return sessions.servers[sessions.hosts[1]].handle, assert(current).database
+  local db = sessions.servers[sessions.hosts[1]].handle
+  local server = { key = tostring(db), database = assert(current).database, connect = function() return db end }
+  return native.internal("prompt/live/sql")(server, line)
 end
 
 ---@param line string

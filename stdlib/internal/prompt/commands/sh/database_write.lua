@@ -2,6 +2,7 @@
 local native = ...
 
 local code_of = native.internal("prompt/sql/code_of")
+local shell_words = native.internal("prompt/commands/sh/words")
 local text = native.internal("front/text")
 
 local SQL_CLIENTS = text.words("psql mysql mariadb")
@@ -20,40 +21,6 @@ local REDIS_PAIRS = { config = text.words("set rewrite resetstat"), client = tex
   cluster = text.words("failover forget reset meet") }
 --- The options of redis-cli whose next word is their value.
 local REDIS_OPTIONS = text.words("-h -p -s -a -u -n -r -i -d --user --pass --cacert --cert --key --sni --pattern")
-
----@param line string
----@param at integer  of the opening quote
----@return string? content  nil: it is not closed
----@return integer? after
-local function double_quoted(line, at)
-  local last = line:find('["\\]', at + 1)
-  while last and line:sub(last, last) == "\\" do last = line:find('["\\]', last + 2) end
-  if not last then return nil, nil end
-  return (line:sub(at + 1, last - 1):gsub('\\(["$`\\])', "%1")), last + 1
-end
-
---- The words of each command of the line, without their quotes. Nothing is expanded.
----@param line string
----@return string[][]
-local function commands_of(line)
-  local commands, word, at = { {} }, nil, 1
-  while at <= #line + 1 do
-    local char = line:sub(at, at)
-    local part, after = line:match("^'([^']*)'()", at)
-    if char == '"' then part, after = double_quoted(line, at) end
-    if not part then part, after = line:match("^\\(.)()", at) end
-    if part then
-      word, at = (word or "") .. part, after
-    elseif char == "" or char:find("[%s;&|()`]") then
-      text.append(commands[#commands], { word })
-      if char:find("[\n;&|()`]") then table.insert(commands, {}) end
-      word, at = nil, at + 1
-    else
-      word, at = (word or "") .. char, at + 1
-    end
-  end
-  return commands
-end
 
 ---@param sql string
 ---@return string?
@@ -97,14 +64,46 @@ end
 --- The programs that run another one. After any other program, the name of a client is only an argument.
 local RUNNERS = text.words("sudo runuser doas docker podman kubectl xargs env timeout nice time exec command do then")
 
+--- The texts that the line may pipe into a client: the arguments of echo and printf, and a here-document.
+---@param line string
+---@param commands string[][]
+---@return string[]
+local function piped_texts(line, commands)
+  local texts = { line:match("<<[^\n]*\n(.*)") }
+  for _, words in ipairs(commands) do
+    if words[1] == "echo" or words[1] == "printf" then
+      text.append(texts, { unpack(words, 2) })
+      table.insert(texts, table.concat(words, " ", 2))
+    end
+  end
+  return texts
+end
+
+---@param program string
+---@param words string[]
+---@param first integer  the position after the program
+---@param input string[]  see piped_texts
+---@return string?
+local function write_of(program, words, first, input)
+  if text.find(SQL_CLIENTS, program) then
+    return write_of_sql_client(words, first) or text.map(input, write_in_sql)[1]
+  end
+  if not text.find(REDIS_CLIENTS, program) then return nil end
+  return write_of_redis_client(words, first) or text.map(text.lines(table.concat(input, "\n")), function(command)
+    return write_of_redis_client(text.words(command), 1)
+  end)[1]
+end
+
 ---@param line string
 ---@return string?  such as "psql DELETE"
 return function(line)
-  for _, words in ipairs(commands_of(line)) do
+  local commands = shell_words.commands_of(line)
+  local has_input = line:find("|") or line:find("<<")
+  local input = has_input and piped_texts(line, commands) or {}
+  for _, words in ipairs(commands) do
     for i, word in ipairs(words) do
       local program = word:match("[^/]*$")
-      local write = text.find(SQL_CLIENTS, program) and write_of_sql_client(words, i + 1)
-        or text.find(REDIS_CLIENTS, program) and write_of_redis_client(words, i + 1)
+      local write = write_of(program, words, i + 1, input)
       if write then return program .. " " .. write end
       local is_assignment = word:find("^[%w_]+=")
       if i == 1 and not is_assignment and not text.find(RUNNERS, program) then break end
