@@ -240,7 +240,7 @@ int parse_and_run(const Command& command, std::span<const char* const> words) {
 }
 
 /// Makes the declared command `triage` do `run triage.site`. It takes all options of `run`, also those that its --help
-/// leaves out. The script gets the other options, and its own --json and --sudo.
+/// leaves out. The script gets the other options, and its own --json, --sudo and --verbose.
 Command triage_through(const Command& run, Command triage) {
   const auto words = std::make_shared<std::vector<std::string>>(1, "triage.site");
   for (auto& option : triage.options) {
@@ -252,7 +252,7 @@ Command triage_through(const Command& run, Command triage) {
     const auto declared = std::ranges::find(triage.options, option.name, &Option::name);
     if (declared == triage.options.end()) {
       triage.options.push_back({.name = option.name, .value_name = option.value_name, .doc = "", .set = option.set});
-    } else if (option.name != "--json" && option.name != "--sudo") {
+    } else if (option.name != "--json" && option.name != "--sudo" && option.name != "--verbose") {
       declared->set = option.set;
     }
   }

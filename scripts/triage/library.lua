@@ -54,6 +54,12 @@ return library.define {
       auto_increment_percent = param.integer { default = 90, doc = "how much of an AUTO_INCREMENT range may be used" },
       tables = param.integer { default = 2000, doc = "with more tables, their AUTO_INCREMENT counters are not read" },
     },
+    postgresql = {
+      lock_wait = param.duration { default = "5s", doc = "how long a session may wait for a lock or for a standby" },
+      connections_percent = param.integer { default = 90, doc = "how much of a limit of connections may be used" },
+      slot_size = param.size { default = "1GiB", doc = "how much WAL a replication slot may retain, if its disk has"
+        .. " as much free" },
+    },
     zookeeper = {
       outstanding = param.integer { default = 100, doc = "this many unanswered requests of a server are reported" },
       connections_percent = param.integer { default = 90, doc = "how much of maxClientCnxns one address may use" },

@@ -3,7 +3,7 @@
 local command_line, data = require "triage.internal.command_line", require "data"
 local run = require "triage.lib.run"
 
-local ARGUMENTS = "[HOSTS] [--only CHECKS] [--sudo] [--context NAMES] [--json]"
+local ARGUMENTS = "[HOSTS] [--only CHECKS] [--sudo] [--context NAMES] [--verbose] [--json]"
 local USAGE = "usage: opshost run [-i INVENTORY] triage.site " .. ARGUMENTS .. [[
 
 Shows each problem of a site, with the next command. `opshost help triage.settings` lists the limits.
@@ -11,6 +11,7 @@ Shows each problem of a site, with the next command. `opshost help triage.settin
   --only CHECKS    only these areas or checks, such as host,mysql.locks
   --sudo           read as root on all hosts; ssh_as_user and ansible_become are followed without it
   --context NAMES  also check these contexts of the kubeconfig
+  --verbose        all notes and changes
   --json           the result as one JSON object]]
 
 local given = command_line.parse({ ... }, { "--only", "--context" },
@@ -19,8 +20,8 @@ if given.help then
   print(USAGE)
   return
 end
-local options = { hosts = given.hosts, sudo = given.sudo, only = command_line.names(given.values["--only"]),
-  contexts = command_line.names(given.values["--context"]) }
+local options = { hosts = given.hosts, sudo = given.sudo, verbose = given.verbose,
+  only = command_line.names(given.values["--only"]), contexts = command_line.names(given.values["--context"]) }
 
 local result = command_line.result_of(function() return (given.json and run.check or run.print)(options) end)
 if given.json then print(data.to_json(result)) end

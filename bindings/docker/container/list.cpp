@@ -153,9 +153,12 @@ Awaitable<Error> container_not_found(Call& call, std::shared_ptr<Connection> eng
   } catch (const Error&) {
     // The suggestion is optional: an error while looking for it is ignored.
   }
-  co_return Error("docker.not_found", "no container " + describe(Value(name)) + did_you_mean(name, names))
-      .on(engine->name())
-      .with(refused.detail());
+  // A handle stays with the id of its container.
+  const bool is_replaced = std::ranges::find(names, name) != names.end();
+  const std::string message = is_replaced ? "the container " + describe(Value(name)) +
+                                                " was replaced by another one of that name; call `container` again"
+                                          : "no container " + describe(Value(name)) + did_you_mean(name, names);
+  co_return Error("docker.not_found", message).on(engine->name()).with(refused.detail());
 }
 
 }  // namespace opshost::docker

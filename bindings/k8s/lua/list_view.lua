@@ -98,6 +98,25 @@ local function of_events(events)
   return { rows = rows, columns = text.words("namespace about age type reason count text"), is_whole = true }
 end
 
+--- A narrow window loses the last columns, so the reason comes before the addresses.
+---@param pods table[]  PodStatus
+---@return ListView
+local function of_pods(pods)
+  local rows = text.map(pods, function(pod)
+    return { namespace = pod.namespace, name = pod.name, ready = pod.ready, problem = pod.problem,
+      phase = pod.ending and "Terminating" or pod.phase, restarts = pod.restarts, node = pod.node, ip = pod.ip,
+      owner = pod.owner }
+  end)
+  return { rows = rows, columns = text.words("namespace name ready problem phase restarts node ip owner") }
+end
+
+---@param record table
+---@return boolean
+local function is_pod_status(record)
+  local declared = native.declared_type(record)
+  return declared ~= nil and declared.name == "PodStatus"
+end
+
 ---@param record table
 ---@return boolean
 local function is_document(record)
@@ -115,5 +134,6 @@ end
 ---@return ListView?
 return function(records)
   if #text.map(records, is_document) == #records then return of_documents(records) end
+  if #text.map(records, is_pod_status) == #records then return of_pods(records) end
   return #text.map(records, is_event) == #records and of_events(records) or nil
 end

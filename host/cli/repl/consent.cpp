@@ -23,6 +23,7 @@ namespace {
 struct UserConsents {
   std::map<std::string, LineConsent> by_user;
   bool are_waived = false;
+  LineConsent* of_production = nullptr;
 };
 
 UserConsents& user_consents() {
@@ -37,9 +38,13 @@ Awaitable<bool> ask_for_user(Call& call, std::string user, std::string change) {
                 change + " would run as " + user +
                     ", because the login has no access; nothing was sent. Add --sudo to allow that");
   }
-  const std::string reason = "The login has no access, so changes would run as " + user;
+  // In production this question names both reasons, so the line needs no second one.
+  const auto* production = user_consents().of_production;
+  const std::string reason = (production == nullptr ? "" : production->reason() + ". ") +
+                             "The login has no access, so changes would run as " + user;
   auto& consent = user_consents().by_user.try_emplace(user, reason, "as " + user).first->second;
   const bool agreed = co_await consent.ask(call, std::move(change));
+  if (agreed && user_consents().of_production != nullptr) user_consents().of_production->agree();
   co_return agreed;
 }
 
@@ -50,6 +55,8 @@ void confirm_changes_as(std::string subject, const std::string& user) {
     return ask_for_user(call, user, std::move(change));
   });
 }
+
+void share_confirmation_of_user(LineConsent* production) { user_consents().of_production = production; }
 
 void waive_confirmation_of_user(bool waives) { user_consents().are_waived = waives; }
 

@@ -22,6 +22,9 @@ class LineConsent {
     answer_.reset();
     changes_.clear();
   }
+  /// The person has agreed to this line in another question.
+  void agree() { answer_ = answer_.value_or(true); }
+  [[nodiscard]] const std::string& reason() const { return reason_; }
   /// True: the person agrees to what the line changes. Changes that begin at the same time, such as those of a fan-out,
   /// are listed in one question.
   Awaitable<bool> ask(Call& call, std::string change);
@@ -39,6 +42,8 @@ class LineConsent {
 
 /// From now on, a line that changes `subject` needs a confirmation that names `user`.
 void confirm_changes_as(std::string subject, const std::string& user);
+/// That confirmation then also counts for production. nullptr ends it.
+void share_confirmation_of_user(LineConsent* production);
 /// While it is true, those changes need no confirmation.
 void waive_confirmation_of_user(bool waives);
 /// The next of those changes is asked about again.

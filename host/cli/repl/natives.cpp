@@ -94,6 +94,15 @@ bool has_typed_ahead() {
   return ::poll(&input, 1, 0) > 0;
 }
 
+Runtime*& runtime_of_prompt() {
+  static Runtime* runtime = nullptr;
+  return runtime;
+}
+
+void announce_interrupts() {
+  if (runtime_of_prompt() != nullptr) runtime_of_prompt()->watchdog().set_at_prompt(false);
+}
+
 void discard_typed_ahead() { tcflush(STDIN_FILENO, TCIFLUSH); }
 void add_to_record(const std::string& text) { transcribe(text); }
 
@@ -121,6 +130,7 @@ void declare_prompt_natives(lua::Module& natives) {
                   lua::Timeout{kUnlimited});
   natives.observe("run_at_terminal", run_at_terminal, {{"argv"}, {"input"}},
                   "Run a program at this terminal; returns its exit code", lua::Timeout{kUnlimited});
+  natives.observe("announce_interrupts", announce_interrupts, {}, "From now on, Ctrl-C in this line has its message");
   natives.observe("discard_typed_ahead", discard_typed_ahead, {}, "Drop the keys that wait on stdin");
   natives.observe("add_to_record", add_to_record, {{"text"}}, "Record it as output of the current line");
   natives.observe("refuse_all_changes", refuse_all_changes, {{"refuses"}}, "Set --observe-only; returns the old value");
@@ -141,6 +151,7 @@ void declare_prompt_natives(lua::Module& natives) {
 
 void prepare_names(const SessionOptions& options, Runtime& runtime, bool is_terminal) {
   keep_for_children(options);
+  runtime_of_prompt() = &runtime;
   (void)call_front_end(runtime, "prompt/prepare", {is_terminal});
 }
 

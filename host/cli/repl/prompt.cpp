@@ -103,6 +103,7 @@ ReplPrompt::ReplPrompt(const SessionOptions& options, Runtime& runtime, const st
     return confirm_in_loop(call, "About to destroy" + place + ": " + destroyed + ". Continue?");
   };
   if (site_.is_production) {
+    share_confirmation_of_user(&consent_);
     gate::ask_before_changes([this](Call& call, std::string change) {
       return is_typed(call) ? consent_.ask(call, std::move(change)) : agree();
     });
@@ -112,6 +113,7 @@ ReplPrompt::ReplPrompt(const SessionOptions& options, Runtime& runtime, const st
 
 ReplPrompt::~ReplPrompt() {
   gate::ask_before_changes(nullptr);
+  share_confirmation_of_user(nullptr);
   runtime_.gate().confirm_destroy = nullptr;
 }
 

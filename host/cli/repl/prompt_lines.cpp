@@ -36,12 +36,15 @@ bool ReplPrompt::run_command(const std::string& text) {
   consent_.begin_line();
   Value result;
   Outcome outcome;
+  // Ctrl-C is the usual end of a read. Its message about changes in flight waits for the first change.
+  runtime_.watchdog().set_at_prompt(!is_in_run_);
   try {
     const Value prompt = ValueMap{{"site", site_.name}, {"is_in_run", is_in_run_}, {"is_production", is_production()}};
     outcome = run_front_end(runtime_, "prompt/commands", {text, prompt}, result);
   } catch (const Error& error) {
     outcome.error = error;
   }
+  runtime_.watchdog().set_at_prompt(false);
   const auto* failed = result.field("failed");
   const bool succeeded = outcome.returned && (failed == nullptr || *failed == Value(false));
   if (const auto script = text_field(result, "script"); !script.empty())

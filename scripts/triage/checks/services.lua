@@ -7,6 +7,8 @@ local last_lines, unit_facts = require "triage.lib.last_lines", require "triage.
 local MAX_LOGS = 6
 -- A unit that has run for this many seconds may have been repaired.
 local STEADY = 10
+-- A loop of restarts has ended once the unit has outlived so many of its periods.
+local MISSED_CRASHES = 4
 -- A daemon that has ended within so many seconds of the boot has never worked, and is no news after a day.
 local BOOT, DAY = 600, 86400
 
@@ -119,8 +121,13 @@ local function judge_restarts(unit, found, log)
     return ("had restarted %s%s, and has been running since a manual start %s ago"):format(
       format.count(found.restarts, "time"), how, format.age(found.age)), true
   end
+  local is_killed = logged == "oom" or logged == "SIGKILL"
+  if is_steady and not is_killed and log.loop_period and found.age >= MISSED_CRASHES * log.loop_period then
+    return ("had restarted %s%s, and has been running for %s"):format(format.count(found.restarts, "time"), how,
+      format.age(found.age)), true
+  end
   return ("has restarted %s%s%s"):format(last, how, is_steady and ", and has been running since" or ""),
-    found.restarts < settings.restarts and logged ~= "oom" and logged ~= "SIGKILL"
+    found.restarts < settings.restarts and not is_killed
 end
 
 ---@param host triage.Host
@@ -183,6 +190,7 @@ return {
   applies = function(host) return host.reachable and host.survey.has.systemd == true end,
   checks = {
     { name = "services.units", host = units },
+    { name = "services.timers", host = require "triage.checks.services.timers" },
     { name = "services.dns", host = require "triage.checks.services.dns" },
   },
 }

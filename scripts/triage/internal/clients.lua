@@ -5,7 +5,9 @@ local listeners, subjects = require "triage.internal.listeners", require "triage
 
 ---@class triage.Client
 ---@field unit string
----@field of_mysql boolean?  its error is one of MySQL. Otherwise it waits for an unknown server
+---@field of_mysql boolean?  its error is one of MySQL
+---@field programs string[]?  its error is one of another server, with these processes. Without both fields, it waits
+---  for an unknown server
 
 ---@alias triage.Server { host: triage.Host, listener: triage.Listener }
 
@@ -42,6 +44,7 @@ end
 ---@return boolean
 local function is_suspect(server, client, findings)
   local port, unit = "port:" .. server.listener.port, server.listener.unit
+  if client.programs and not list.contains(client.programs, server.listener.process or "") then return false end
   return unit ~= client.unit and list.filter(findings, function(one)
     local names = one.subjects or {}
     if not client.of_mysql then return one.harms == true and list.contains(names, port) end
@@ -100,7 +103,12 @@ return function(site, findings)
     ---@return boolean
     local function may_be_cause(server) return is_suspect(server, finding.client, on[server.host]) end
     if not (host and list.filter(servers, may_be_cause)[1]) then return end
-    for _, server in ipairs(list.filter(servers_of(site, host, finding.client, servers), may_be_cause)) do
+    local causes = list.filter(servers_of(site, host, finding.client, servers), may_be_cause)
+    -- A client may connect for each request. Its error still names the kind of server, and only one of those is broken.
+    local broken = finding.client.programs and list.filter(servers, may_be_cause) or {}
+    local is_one = not list.filter(broken, function(server) return server.listener.pid ~= broken[1].listener.pid end)[1]
+    if not causes[1] and is_one then causes = broken end
+    for _, server in ipairs(causes) do
       local need = (server.host == host and "port:" or "address:" .. server.host.name .. ":") .. server.listener.port
       if not list.contains(finding.needs, need) then table.insert(finding.needs, need) end
     end

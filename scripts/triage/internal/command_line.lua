@@ -8,9 +8,11 @@ local command_line = {}
 ---@field help boolean?
 ---@field json boolean?
 ---@field sudo boolean?
+---@field verbose boolean?
 ---@field values table<string, string[]?>  by option, in the given order
 
-local FLAGS = { ["--help"] = "help", ["-h"] = "help", ["--json"] = "json", ["--sudo"] = "sudo" }
+local FLAGS = { ["--help"] = "help", ["-h"] = "help", ["--json"] = "json", ["--sudo"] = "sudo",
+  ["--verbose"] = "verbose" }
 
 ---@param words string[]
 ---@param with_value string[]  the options that take a value

@@ -112,13 +112,14 @@ function context.add_changes(site, roots)
       or nil
   end
   ops.each(chosen, { parallel = MAX_EXPLAINED }, function(one)
-    local ok, lines, unseen = pcall(ops.deadline, settings.timeout / 2, function()
+    local ok, lines, unseen, main = pcall(ops.deadline, settings.timeout / 2, function()
       return require("triage.internal.changes").before(one.host, one.since, one.names)
     end)
     if not ok then
       local reason = type(lines) == "string" and lines or lines.code == "deadline.exceeded" and "timeout"
       lines, unseen = {}, { reason or lines.message }
     end
+    one.finding.main_changes = lines[1] and main and data.list(main) or nil
     -- Without any line, the reader would conclude that nothing has changed.
     lines[1] = lines[1] or unseen[1] and "not seen: " .. unseen[1]
     one.finding.changes = lines[1] and data.list(list.map(lines, reports.line)) or nil

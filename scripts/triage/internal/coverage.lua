@@ -34,7 +34,7 @@ return function(reports, hosts)
     if subject == "services" and with_systemd < answering then
       subject = ("services (%d of %d hosts)"):format(with_systemd, answering)
     end
-    local has_seen = report.has_checked or report.findings[1] or not report.unseen[1]
+    local has_seen = not report.is_skipped and (report.has_checked or report.findings[1] or not report.unseen[1])
     local has_failed = list.filter(report.findings, function(finding) return finding.kind == "unknown" end)[1]
     if has_seen and not has_failed and not list.contains(subjects, subject) then table.insert(subjects, subject) end
   end

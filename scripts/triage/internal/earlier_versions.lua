@@ -5,7 +5,7 @@ local earlier = {}
 
 earlier.added_checks = { ["triage.internal.mysql_pair"] = "is_declared" }
 
---- True for the commands for logs, web servers, trust and changes.
+--- True for the commands for logs, web servers, trust, changes, timers, PostgreSQL and Redis.
 ---@param call test.Call
 ---@param is_from library.IsFrom
 ---@return boolean
@@ -14,7 +14,10 @@ local function is_added_command(call, is_from)
   if argv[4] == "opshost-changes" then return true end
   if argv[4] ~= "opshost-triage" then return false end
   local checks_trust = tostring(argv[3]):find(" -verify_hostname ", 1, true) ~= nil
-  return checks_trust or is_from "triage/internal/logs/" or is_from "triage/internal/web/servers"
+  for _, place in ipairs { "internal/logs/", "internal/web/servers", "checks/services/timers", "checks/%l+/servers" } do
+    if is_from("triage/" .. place) then return true end
+  end
+  return checks_trust
 end
 
 ---@param call test.Call

@@ -2,10 +2,10 @@
 -- include them. It is a note, because no option could complete that check.
 local list = require "ops.list"
 
---- By the names of their processes.
+--- By the names of their processes. lib/survey_script.lua lists those that it looks for in containers.
 local SERVERS = {
-  { name = "PostgreSQL", processes = { "postgres", "postmaster" } },
-  { name = "Redis", processes = { "redis-server", "valkey-server" } },
+  { name = "PostgreSQL", processes = { "postgres", "postmaster" }, has_check = true },
+  { name = "Redis", processes = { "redis-server", "valkey-server" }, has_check = true },
   { name = "MongoDB", processes = { "mongod" } },
   { name = "memcached", processes = { "memcached" } },
 }
@@ -13,9 +13,13 @@ local SERVERS = {
 ---@param host triage.Host
 ---@param report triage.Report
 return function(host, report)
+  local contained = host.reachable and host.survey.lines.contained or {}
   for _, server in ipairs(SERVERS) do
-    if list.filter(server.processes, function(name) return host.processes[name] ~= nil end)[1] then
-      report:note(server.name .. " runs here, and triage has no check of its state")
+    local is_on_host = list.filter(server.processes, function(name) return host.processes[name] ~= nil end)[1]
+    if is_on_host and not server.has_check then
+      report:unchecked(server.name, "triage has no check of its state")
+    elseif list.filter(server.processes, function(name) return list.contains(contained, name) end)[1] then
+      report:unchecked(server.name, "it is in a container, of which triage reads only the state and the log")
     end
   end
 end

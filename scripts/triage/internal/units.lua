@@ -5,6 +5,7 @@ local units = {}
 ---@field lines string[]  what the unit itself has logged last; without such lines, those of systemd
 ---@field ending string?  how its last process has ended: "clean", "oom", "SIGKILL", "exit code 1", ...
 ---@field is_started_by_hand boolean?  its last start was no automatic restart
+---@field loop_period number?  the longest time between its last automatic restarts, in seconds
 ---@field missing string?  why the journal was not read
 
 -- The lines of a busy service would push those of PID 1 out of one query.
@@ -49,6 +50,21 @@ local function is_started_by_hand(messages)
   return false
 end
 
+---@param output string  of the journal, with times
+---@return number?  nil: it has fewer than two restarts
+local function loop_period(output)
+  local longest, previous = nil, nil
+  for line in output:gmatch("[^\n]+") do
+    local year, month, day, hour, min, sec = line:match("^(%d+)-(%d+)-(%d+)T(%d+):(%d+):(%d+)")
+    if year and line:find(" systemd%[1%]: .*Scheduled restart job") then
+      local time = os.time { year = year, month = month, day = day, hour = hour, min = min, sec = sec }
+      -- The times are whole seconds.
+      longest, previous = previous and math.max(longest or 0, time - previous + 1), time
+    end
+  end
+  return longest
+end
+
 ---@param host triage.Host
 ---@param name string
 ---@return triage.UnitLog
@@ -61,7 +77,7 @@ function units.log(host, name)
     own[#own + 1] = sender ~= "systemd[1]" and text or nil
   end
   return { lines = own[1] and own or all, ending = last_ending(messages), missing = missing,
-    is_started_by_hand = is_started_by_hand(messages) }
+    is_started_by_hand = is_started_by_hand(messages), loop_period = loop_period(output) }
 end
 
 --- The ports and sockets that a unit may serve when it runs: by its name, its command line and its log.

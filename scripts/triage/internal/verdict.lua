@@ -25,7 +25,9 @@ local function without_quiet(entries, notes)
     for _, finding in ipairs(entry.findings) do
       local line = finding.has_stopped and finding.evidence[1]
       local text = line and ("%s: %s"):format(finding.text, line) or finding.text
-      table.insert(notes, { host = finding.host, check = finding.check, text = text })
+      local last = finding.last_seen or finding.since
+      table.insert(notes, { host = finding.host, check = finding.check, text = text, age = last and os.time() - last,
+        is_over = finding.has_stopped })
     end
     return false
   end)
@@ -88,7 +90,10 @@ end
 
 ---@param report triage.Report
 ---@return boolean
-local function has_checked(report) return report.has_checked or report.findings[1] ~= nil or not report.unseen[1] end
+local function has_checked(report)
+  if report.is_skipped then return false end
+  return report.has_checked or report.findings[1] ~= nil or not report.unseen[1]
+end
 
 --- Each name of `--only` that has checked nothing is a gap. If all of them are, the run must not end as healthy.
 ---@param result triage.Result
@@ -108,9 +113,10 @@ local function judge_only(result, checks, only)
     end
   end
   if has_any then return nil end
+  local has_reason = result.not_seen[1] or result.notes[1]
   return { kind = "unknown", check = "only", host = "triage", stage = "state",
     text = ("--only %s has checked nothing"):format(table.concat(only, ",")),
-    evidence = { not result.not_seen[1] and "no selected host runs such a server, or the check is skipped" or nil } }
+    evidence = { not has_reason and "no selected host runs such a server, or the check is skipped" or nil } }
 end
 
 ---@param site triage.Site
@@ -125,7 +131,8 @@ function verdict.of(site, logins, checks, options)
   for _, host in ipairs(site.hosts) do hosts[host.name], ways[host.name] = host, commands.way_to(host) end
   for _, all in ipairs { logins, checks } do
     for _, report in ipairs(all) do
-      if all == checks and not report.findings[1] and not report.unseen[1] then result.passed = result.passed + 1 end
+      local has_passed = all == checks and not report.findings[1] and not report.unseen[1] and not report.is_skipped
+      if has_passed then result.passed = result.passed + 1 end
       for _, unseen in ipairs(report.unseen) do table.insert(result.not_seen, unseen) end
       for _, note in ipairs(report.notes) do table.insert(result.notes, note) end
       for _, finding in ipairs(report.findings) do table.insert(findings, finding) end

@@ -24,6 +24,8 @@ return {
   (require "triage.checks.services"),
   (require "triage.checks.docker"),
   (require "triage.checks.mysql"),
+  (require "triage.checks.postgresql"),
+  (require "triage.checks.redis"),
   (require "triage.checks.zookeeper"),
   (require "triage.checks.keepalived"),
   (require "triage.checks.kubernetes"),

@@ -1,5 +1,7 @@
 -- The result of triage as text.
 local list = require "ops.list"
+local joined = require "triage.internal.joined"
+local notes = require "triage.internal.notes"
 local count = require("triage.lib.format").count
 
 local layout = {}
@@ -17,7 +19,7 @@ local MAX_NAME = 16
 local MAX_NAMES_LISTED = 4
 -- The cause is what the reader needs, so its effects are kept short.
 local MAX_EFFECT_EVIDENCE, MAX_PARTS = 2, 3
--- The latest ones, such as an edit and the restart after it. The JSON has more.
+-- Of a finding without `main_changes`: the latest ones, such as an edit and the restart after it.
 local MAX_CHANGES = 2
 
 --- Appends a text, broken at blanks.
@@ -131,7 +133,8 @@ end
 ---@param margin string
 ---@param shown string[]  the evidence of its causes, which is not repeated
 ---@param printed table<string, true?>  the changes and commands of all earlier blocks, which are not repeated
-local function append_details(lines, block, margin, shown, printed)
+---@param is_verbose boolean?
+local function append_details(lines, block, margin, shown, printed, is_verbose)
   local finding, known = block.finding, #shown
   ---@param evidence string[]
   ---@param most integer
@@ -162,8 +165,8 @@ local function append_details(lines, block, margin, shown, printed)
       add_once(commands, part.command)
     end
   end
-  local changes = finding.changes or {}
-  for index = math.max(#changes - MAX_CHANGES + 1, 1), #changes do
+  local changes = not is_verbose and finding.main_changes or finding.changes or {}
+  for index = is_verbose and 1 or math.max(#changes - MAX_CHANGES + 1, 1), #changes do
     local key = finding.host .. " " .. changes[index]:gsub(" UTC, [^:]*", "", 1)
     if not printed[key] then append(lines, margin .. "  changed: ", margin .. "    ", changes[index]) end
     printed[key] = true
@@ -216,9 +219,18 @@ local function summary_line(result, roots, all)
     result.hosts > 0 and " on " .. count(result.hosts, "host") or "", result.seconds)
 end
 
+---@param remarks triage.Remark[]
+---@return string[]
+local function note_lines(remarks)
+  local lines = {}
+  append_remarks(lines, "note", remarks)
+  return lines
+end
+
 ---@param result triage.Result
+---@param is_verbose boolean?  true: with all notes and changes
 ---@return string
-function layout.text(result)
+function layout.text(result, is_verbose)
   local lines, printed, width, previous = {}, {}, 0, nil
   local roots, all = blocks_of(result.findings)
   for _, block in ipairs(all) do
@@ -232,18 +244,20 @@ function layout.text(result)
     if #name > width then lines[#lines + 1], name = name, "" end
     append(lines, name .. margin:sub(#name + 1), margin .. "    ", (finding.follows and "so probably: " or "")
       .. (finding.kind == "unknown" and "unknown: " or "") .. finding.text)
-    append_details(lines, block, margin, shown, printed)
+    append_details(lines, block, margin, shown, printed, is_verbose)
     previous = name_of(block)
     for _, effect in ipairs(block.effects) do append_block(effect, { unpack(shown) }) end
   end
   for _, root in ipairs(roots) do append_block(root, {}) end
-  append_remarks(lines, "note", result.notes)
-  append_remarks(lines, "not seen", list.filter(result.not_seen, function(one) return one.remedy ~= false end))
+  local ending = {}
+  append_remarks(ending, "not seen", list.filter(result.not_seen, function(one) return one.remedy ~= false end))
   if result.checked and result.checked[1] then
-    append(lines, "checked: ", "  ", table.concat(result.checked, ", "))
+    append(ending, "checked: ", "  ", table.concat(result.checked, ", "))
   end
-  lines[#lines + 1] = summary_line(result, roots, all)
-  if result.gaps and result.gaps[1] then lines[#lines + 1] = gaps_line(result.gaps) end
+  ending[#ending + 1] = summary_line(result, roots, all)
+  if result.gaps and result.gaps[1] then ending[#ending + 1] = gaps_line(result.gaps) end
+  local remarks = is_verbose and note_lines(result.notes) or notes.lines(result, #lines + #ending, note_lines)
+  lines = joined(lines, remarks, ending)
   return table.concat(lines, "\n")
 end
 

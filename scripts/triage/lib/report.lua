@@ -53,6 +53,7 @@ local settings = require("triage.library").settings
 ---@field effect_of? integer  the id of its probable cause, which may be on another host
 ---@field part_of? integer  the id of the finding that is about the same thing, and leads
 ---@field changes? string[]  what has changed on its host just before its start
+---@field main_changes? string[]  those of them that the text shows
 ---@field follows? string  the check whose finding probably explains this one
 ---@field command? string  `next` as the user types it
 
@@ -62,6 +63,9 @@ local settings = require("triage.library").settings
 ---@field check string
 ---@field text string
 ---@field remedy? string|false  how to see it, such as "add --sudo"; false: a finding explains why it was not seen
+---@field age number?  of a note: seconds since what it describes last happened; nil: it holds now
+---@field is_over boolean?  a note about errors that have stopped
+---@field is_unchecked boolean?  a note about a server that was not checked; the text always shows it
 
 ---@class triage.Report
 ---@field check string
@@ -70,6 +74,7 @@ local settings = require("triage.library").settings
 ---@field unseen triage.Remark[]
 ---@field notes triage.Remark[]
 ---@field has_checked boolean?  a check sets it if it has done part of its work, although something was not seen
+---@field is_skipped boolean?  a check sets it if it could read nothing, and a note says so. It has then not passed
 ---@field waited number?  for a check that runs again: the seconds since its first run began
 ---@field omitted integer  the findings above MAX_FINDINGS
 local Report = {}
@@ -174,8 +179,18 @@ end
 --- Reports a fact that may explain an alarm, but is not a problem by itself, such as a reboot.
 ---@param text string  hosts with the same text share a line
 ---@param host? string  default is the host of the check
-function Report:note(text, host)
-  table.insert(self.notes, { host = report.line(host or self.host), check = self.check, text = report.line(text) })
+---@param when? { age: number?, is_over: boolean? }  see triage.Remark
+function Report:note(text, host, when)
+  table.insert(self.notes, { host = report.line(host or self.host), check = self.check, text = report.line(text),
+    age = when and when.age and math.floor(when.age), is_over = when and when.is_over or nil })
+end
+
+--- Names a server that runs on the host, but was not checked. It is a note, so the result stays complete.
+---@param server string
+---@param reason string
+function Report:unchecked(server, reason)
+  self:note(("%s runs here, and was not checked: %s"):format(server, reason))
+  self.notes[#self.notes].is_unchecked = true
 end
 
 ---@param check string

@@ -18,6 +18,7 @@ local reports, survey = require "triage.lib.report", require "triage.lib.survey"
 ---@field contexts? string[]  contexts of the kubeconfig to check
 ---@field sudo? boolean  read as root on all hosts
 ---@field only? string[]  run only these checks or areas
+---@field verbose? boolean  print all notes and changes
 ---@field prompt? boolean  write the next commands for the prompt
 
 ---@class triage.Result
@@ -261,7 +262,7 @@ end
 ---@return triage.Result
 function run.print(options)
   local result = run.check(options)
-  print(require("triage.lib.layout").text(result))
+  print(require("triage.lib.layout").text(result, options and options.verbose))
   return result
 end
 

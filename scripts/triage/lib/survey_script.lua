@@ -123,12 +123,14 @@ END {
   for (pid in name) {
     if (state[pid] == "Z" && threads[pid] < 2) { zombies[parent[pid]]++; continue }
     if (!in_container(pid)) running[name[pid]]++
+    else if (name[pid] ~ /^(postgres|postmaster|redis-server|valkey-server|mongod|memcached)$/) contained[name[pid]] = 1
     if (name[pid] == "stat") suspect("probe", pid " " now - started[pid])
     if (now - started[pid] < 100 || name[pid] ~ /^sshd/ && name[parent[pid]] ~ /^sshd/) continue
     if (state[pid] == "T" && tty[pid] == 0) suspect_process("stopped", pid, name[pid])
     check_descriptors(pid)
   }
   for (one in running) suspect("process", running[one] " " one)
+  for (one in contained) print "contained", one
   for (pid in zombies) if (zombies[pid] > 9) suspect_process("zombies", pid, zombies[pid] " " name[pid])
   for (file in pids) if (file ~ /max$/ && pids[file] != "max") {
     group = substr(file, 1, length(file) - 9)

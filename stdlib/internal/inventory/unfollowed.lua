@@ -59,10 +59,15 @@ end
 local has_warned = {}
 
 ---@param inventory table
+---@return boolean
+local function is_switched_off(inventory)
+  return first(inventory, SWITCH, function(_, value) return not Config.is_true(value) end) ~= nil
+end
+
+---@param inventory table
 ---@param message string
 local function warn(inventory, message)
-  local is_off = first(inventory, SWITCH, function(_, value) return not Config.is_true(value) end)
-  if is_off or has_warned[message] then return end
+  if is_switched_off(inventory) or has_warned[message] then return end
   has_warned[message] = true
   native.warn(("%s\nTo hide this warning, set the variable %s to false."):format(message, SWITCH))
 end
@@ -207,6 +212,9 @@ local function cure(config, top, paths)
     config and "" or ("create an empty %s and "):format(file), table.concat(options, " "))
 end
 
+--- In an incident, one line is enough for the become variables.
+unfollowed.is_at_prompt = false
+
 --- The warning that waits for the first login that it concerns.
 ---@type fun()?
 local pending
@@ -230,7 +238,10 @@ function unfollowed.outside_project(inventory, paths, beside)
     table.concat(text.map(paths, short), ", "), table.concat(lines, "\n  "), cure(config, top, paths))
   pending = function()
     pending = nil
-    warn(inventory, message)
+    if is_urgent or not unfollowed.is_at_prompt then return warn(inventory, message) end
+    if not is_switched_off(inventory) then
+      native.warn("this runs as the login, although the inventory has become variables; -u USER or --sudo switches")
+    end
   end
   if is_urgent then pending() end
 end

@@ -11,8 +11,8 @@
 ---@type prompt.Command[]
 return {
   { name = ":triage", usage = "[HOSTS]", doc = "check the site; show each problem and the next command",
-    file = "commands/triage", options = { ["--only"] = "CHECKS", ["--sudo"] = true, ["--context"] = "NAMES" },
-    takes_hosts = true },
+    file = "commands/triage", options = { ["--only"] = "CHECKS", ["--sudo"] = true, ["--context"] = "NAMES",
+      ["--verbose"] = true }, takes_hosts = true },
   { name = ":sql", usage = "HOSTS [STATEMENT]", doc = "run SQL; without a statement, start the SQL mode",
     file = "commands/sql", options = { ["-n"] = "ROWS", ["-t"] = "TIMEOUT", ["-u"] = "root", ["--diff"] = true },
     takes_hosts = true },

@@ -10,7 +10,11 @@ return function(is_terminal)
   native.has_terminal() -- it keeps its first answer, which would be false during a completion
   if is_terminal then
     session.prepare(variables)
-    native.internal("procedure/run").before_each_change(function() session.has_changed = true end)
+    native.internal("procedure/run").before_each_change(function()
+      session.has_changed = true
+      native.announce_interrupts()
+    end)
+    native.internal("inventory/unfollowed").is_at_prompt = true
   end
   local metatable = getmetatable(variables)
   local others = metatable.__index

@@ -166,7 +166,7 @@ t.test("a problem shows the nearest changes and one of its own service, and a to
     local all = list.map({ ... }, function(one)
       return { time = NOW - one[2], kind = "file", verb = "changed", name = one[1], text = one[1], is_vague = one[3] }
     end)
-    return table.concat(list.map(changes.lines(all, NOW, names), function(line) return line:match("%S+$") end), " ")
+    return table.concat(list.map((changes.lines(all, NOW, names)), function(line) return line:match("%S+$") end), " ")
   end
   local own, touched = { "/etc/shop/shop.env", 300 }, { "/etc/nginx/a", 2, true }
   t.equal(shown({ "shop" }, own, { "/etc/workshop", 290 }, touched), "/etc/shop/shop.env /etc/workshop")
@@ -201,4 +201,15 @@ t.test("the command lists a run of opshost, and fails for a host that it cannot 
   result = opshost("run", "--scripts", ".", "triage.changes")
   t.equal(result.exit_code, 2)
   t.truthy(result.stdout:find("\nunknown on local: the survey has failed.*; the list is incomplete, see above\n$"))
+end)
+t.test("restarts do not hide the edit before them, and an unrelated earlier change is no main one", function()
+  local function change(kind, name, age)
+    return { time = NOW - age, kind = kind, name = name, verb = name, text = name }
+  end
+  local function main(names, ...)
+    return list.map(select(2, changes.lines({ ... }, NOW, names)), function(line) return line:match("%S+$") end)
+  end
+  t.equal(main({ "shop" }, change("file", "/etc/shop.conf", 900), change("service", "shop-web", 60),
+    change("service", "shop", 5)), { "/etc/shop.conf", "shop" })
+  t.equal(main({ "shop" }, change("package", "cron", 1500)), {})
 end)

@@ -243,3 +243,9 @@ t.test("for a failed request, a rare error is noted if it is new", function()
   t.equal({ verdict(log), #report.notes }, { "quiet", 1 })
   t.equal(report.notes[1].text:match("has logged 3 times, last .- ago: (.*)"), REFUSED)
 end)
+
+t.test("uploads that are suddenly too large are a note, and never a problem", function()
+  local line = "2027/01/01 07:00:00 [error] 7#7: *9 client intended to send too large body: 2048 bytes"
+  local found, report = judged(0, { { line, 40, 1, 30 } })
+  t.equal({ #found, report.notes[1].text:match "too large body" }, { 0, "too large body" })
+end)

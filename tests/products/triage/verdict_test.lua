@@ -333,8 +333,24 @@ end)
 
 t.test("a server without a check is a note, and leaves the result complete", function()
   local report = reports.new("ssh", "db1")
-  require "triage.internal.unchecked"({ processes = { postgres = 7, nginx = 2 } }, report)
+  require "triage.internal.unchecked"({ processes = { mongod = 1, nginx = 2 } }, report)
   local result = verdict.of(SITE, { report }, {}, {})
   t.equal({ result.healthy, result.complete, #result.notes }, { true, true, 1 })
-  t.equal(result.notes[1].text, "PostgreSQL runs here, and triage has no check of its state")
+  t.equal(result.notes[1].text, "MongoDB runs here, and was not checked: triage has no check of its state")
+end)
+
+t.test("at most a third of the lines are notes, and none from before the problem", function()
+  local report = reports.new("logs.host", "web1")
+  report:problem { text = "app fails", since = NOW - 100, evidence = { "a", "b", "c", "d", "e", "f" } }
+  report:note("an earlier fault", nil, { age = 900, is_over = true })
+  for number = 1, 5 do report:note("hint " .. ("i"):rep(number), nil, { age = 60 - number }) end
+  report:unchecked("MongoDB", "no check")
+  local result = verdict.of(SITE, {}, { report }, {})
+  result.seconds = 0
+  t.equal(layout.text(result):match("\n(note.*)\n1 problem"), [[
+note on web1: MongoDB runs here, and was not checked: no check
+note on web1: hint iiiii
+note on web1: hint iiii
+notes: --verbose shows 4 more, 1 of them about errors that have stopped]])
+  t.equal({ select(2, layout.text(result, true):gsub("\nnote on", "")), #result.notes }, { 7, 7 })
 end)

@@ -25,6 +25,7 @@ local findings = {}
 ---@field text string
 ---@field newest number
 ---@field is_failure boolean
+---@field is_limit boolean  the server refuses what its clients send, which may be their fault
 ---@field counts triage.LogCount[]
 ---@field trend triage.Trend
 ---@field is_problem boolean  as long as it continues
@@ -41,10 +42,12 @@ local UNDATED_MOMENT = 120
 local function patterns_of(log)
   local patterns, by_key = {}, {}
   for _, entry in ipairs(log.entries) do
-    local weight = not format.matches(settings.logs.ignore, entry.text) and lines.weight(entry.text, entry.priority)
+    local weight = not format.matches(settings.logs.ignore, entry.text)
+      and (lines.weight(entry.text, entry.priority) or lines.is_size_limit(entry.text) and "limit")
     if weight then
       local key = weight .. lines.pattern(entry.text)
-      local pattern = by_key[key] or { counts = {}, newest = math.huge, is_failure = weight == "failure" }
+      local pattern = by_key[key] or { counts = {}, newest = math.huge, is_failure = weight == "failure",
+        is_limit = weight == "limit" }
       if not by_key[key] then patterns[#patterns + 1], by_key[key] = pattern, pattern end
       for _, part in ipairs(entry.counts) do
         table.insert(pattern.counts, part)
@@ -72,6 +75,7 @@ end
 ---@return boolean is_problem
 local function judge(pattern)
   local found = pattern.trend
+  if pattern.is_limit then return found.kind ~= "old" and not pattern.has_stopped, false end
   if found.kind == "again" and not pattern.is_failure then found.kind = "unknown" end
   local is_flood = found.rate >= 1
   if found.kind == "old" then
@@ -110,7 +114,7 @@ local function gives_reason(pattern) return lines.pattern(pattern.text) ~= "stat
 local function shown_of(log, waited)
   local shown = {}
   for _, pattern in ipairs(format.matches(settings.logs.ignore, log.name) and {} or patterns_of(log)) do
-    local least = settings.logs.repeats * (pattern.is_failure and 1 or 2)
+    local least = settings.logs.repeats * ((pattern.is_failure or pattern.is_limit) and 1 or 2)
     local found, is_shown = trend.of(pattern.counts, log.spans, settings.recent, least), false
     if found then
       pattern.trend, pattern.has_stopped = found, is_stopped(found, log, waited)
@@ -193,7 +197,10 @@ function findings.report(logs, report)
     local problem = shown[1] and shown[1].is_problem and problem_of(shown, log) or nil
     local noted = not problem and shown[1]
       or list.filter(shown, function(pattern) return pattern.has_stopped ~= shown[1].has_stopped end)[1]
-    if noted then report:note(("%s: %s"):format(text_of(noted, log), evidence(noted.text)), log.host) end
+    if noted then
+      report:note(("%s: %s"):format(text_of(noted, log), evidence(noted.text)), log.host,
+        { age = noted.trend.newest, is_over = noted.has_stopped })
+    end
     problems[#problems + 1] = problem
     if problem and (problem.stage == "state" or add_limit(problem, shown[1], logs)) then reasons[log.name] = problem end
   end
@@ -225,7 +232,7 @@ function findings.note_rare(logs, report)
     end
   end
   table.sort(rare, function(a, b) return a.age < b.age or a.age == b.age and a.text < b.text end)
-  for index = 1, math.min(#rare, SHOWN) do report:note(rare[index].text) end
+  for index = 1, math.min(#rare, SHOWN) do report:note(rare[index].text, nil, { age = rare[index].age }) end
 end
 
 return findings

@@ -39,6 +39,11 @@ local OF_CLIENTS = { "directory index ", "access forbidden by rule", "client den
 local OF_MYSQL = { "mysql", "mariadb", "%lerror%)?:? %(%d%d%d%d, ", "sqlstate%[%w+%]:? [%a ]*[:%[] ?[1-4]%d%d%d%f[%D]",
   "error %d%d%d%d %(%w%w%w%w%w%)", "%f[%w_]er_%l[%l_]+:" }
 
+-- What PostgreSQL and Redis answer when they refuse, and the names of their client libraries.
+local OF_POSTGRESQL = { "psycopg", "psqlexception", "pg::", "canceling statement due to", "too many clients already",
+  "connection slots are reserved" }
+local OF_REDIS = { "misconf ", "oom command not allowed", "noreplicas ", "redis.exceptions", "max number of clients" }
+
 --- A regular expression for awk. It matches the lower case of each line that `weight` may count.
 lines.CANDIDATES = "err|fail|fatal|panic|exception|cannot|unable|denied|refused|timeout|emerg|alert|crit|severe"
   .. '|^[ef][0-9][0-9][0-9][0-9] |[ =:"]50[0234]([ ,"}]|$)|"level":[56]0|' .. table.concat(FAILURES, "|"):gsub("/", ".")
@@ -187,6 +192,11 @@ function lines.is_limit(text)
   return (text:find("%d limiting requests, excess") or text:find("%d limiting connections by")) ~= nil
 end
 
+--- Whether nginx has refused a request with 413. If that is new and steady, its limit may have changed.
+---@param text string
+---@return boolean
+function lines.is_size_limit(text) return text:find("client intended to send too large", 1, true) ~= nil end
+
 --- The `client` of a finding, for a line that blames a server without giving its address.
 ---@param text string
 ---@param unit string?  its writer
@@ -197,6 +207,8 @@ function lines.client(text, unit)
   for _, form in ipairs(OF_MYSQL) do
     if lower:find(form) then return { unit = unit, of_mysql = true } end
   end
+  if has_any(lower, OF_POSTGRESQL) then return { unit = unit, programs = { "postgres", "postmaster" } } end
+  if has_any(lower, OF_REDIS) then return { unit = unit, programs = { "redis-server", "valkey-server" } } end
   return has_any(lower, { "timeout", "timed out" }) and { unit = unit } or nil
 end
 

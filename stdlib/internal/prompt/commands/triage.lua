@@ -47,6 +47,7 @@ return function(request)
   if not ok and failure.code:find("^inventory%.") then text.fail("usage.command", "%s", failure.message) end
   if not ok then error(failure, 0) end
   if options.sudo then share_access(hosts) end
-  native.internal("prompt/output").page(native.globals.require("triage.lib.layout").text(result) .. "\n")
+  local shown = native.globals.require("triage.lib.layout").text(result, request.options["--verbose"] ~= nil)
+  native.internal("prompt/output").page(shown .. "\n")
   return { script = ('require("triage.lib.run").print { %s }'):format(table.concat(fields, ", ")) }
 end
