@@ -69,7 +69,11 @@ end
 local function start(ctx, upgrade)
   local ok, failure = pcall(function()
     for _, node in ipairs(upgrade.nodes) do
+      -- A start may fail long after the node has begun to serve, as in a site's hook.
+      local may_roll_back = upgrade.has_just_started
+      upgrade.has_just_started = false
       program_steps.start(ctx, node, node_upgrade.goal_after(upgrade, node, program_steps.SERVING))
+      upgrade.has_just_started = may_roll_back
       node_upgrade.require_licence(ctx, upgrade, node)
     end
   end)

@@ -58,7 +58,8 @@ function notes.lines(result, other_lines, lines_of)
   for _, note in ipairs(result.notes) do
     if not is_shown[note] then hidden, over = hidden + 1, over + (note.is_over and 1 or 0) end
   end
-  if hidden == 0 then return lines end
+  -- A single short note takes no more room than the line that would count it.
+  if #lines_of(result.notes) <= #lines + 1 then return lines_of(result.notes) end
   table.insert(lines, ("notes: --verbose shows %d more%s"):format(hidden,
     over > 0 and (", %d of them about errors that have stopped"):format(over) or ""))
   return lines

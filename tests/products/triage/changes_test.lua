@@ -155,7 +155,8 @@ t.test("a problem gets the changes of the hour before it, on our clock, from one
     end)
     return { stdout = table.concat(lines) .. "end\n", stderr = "", stdout_dropped = 0 }
   end
-  t.equal({ changes.before(host, since) },
+  local lines, unseen = changes.before(host, since)
+  t.equal({ lines, unseen },
     { { os.date("!%H:%M:%S", since - 12) .. " UTC, 12 s before: /etc/\\x1b-12.conf changed" },
       { "services, because the host has no systemd" } })
   t.equal({ #changes.before(host, nil), commands }, { 2, 1 })

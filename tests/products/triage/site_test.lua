@@ -64,10 +64,11 @@ end)
 
 t.test("a host without systemd has no gap, and one line says what was checked", function()
   local site = [[return { settings = { triage = { skip = { "docker", "mysql", "zookeeper", "keepalived", "kubernetes",
+    "postgresql", "redis",
     "web", "tls", "logs", "host.space", "host.read_only", "host.mounts", "host.memory", "host.oom", "host.throttling",
     "host.pressure", "host.descriptors", "host.tasks", "host.network" } } } }]]
   local code, output = triage(site, {}, replaced("sh", '/bin/sh "$@" | grep -vx "has systemd"'))
-  t.equal({ code, output:match("checked: .*") }, { 0, [[
+  t.equal({ code, output:match("%f[^\n%z]checked: .*") }, { 0, [[
 checked: clock, reboots
 no problem found; 2 checks on 1 host passed]] })
 end)
