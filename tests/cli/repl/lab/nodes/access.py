@@ -132,10 +132,30 @@ def names_and_help():
     completes('node2:read_file("/etc/os-r', "elease")
     shows('dk1.docker:container("typed-box"):exec{"id"}', "Use :read or :run")
     shows("?", "Type Lua")
-    shows("help :save", r"^:save FILE.{50,400}$")
+    shows("help :save", r"^:save \[--changes\] FILE.{50,800}$")
     for line in ["help prompt", '("a\\n"):rep(500)']:
         shows(line, "lines left")
         shows("q", "lines not shown")
+
+
+def shell_mode():
+    shows(":sh node2 -u root", "sh:root@node2> ")
+    completes("cat /root/typed.l", "og")
+    shows("cd /root; export COLOUR=green PS1='inner> '", "sh:root@node2:/root> ")
+    check("a stream", prompt.press("tail -f typed.log\r", until="only for root"), "only for root")
+    check("Ctrl-C", prompt.press("\x03"), r"^(\^C)?\s*[\w ]*sh:root@node2:/root> ")
+    check("tail has ended", on("node2", "pgrep -c tail || :"), "^0")
+    prompt.press("sh\r", until="inner> $")
+    check("a terminal", prompt.press('test -t 0 && echo "$COLOUR $PWD $(id -un)"\r', until="\ninner> $"),
+          "green /root root")
+    shows("exit", "sh:root@node2:/root> ")
+    check("the file of its variables", on("node2", "ls /tmp | grep -c '^tmp\\.' || :"), "^0")
+    shows(":sh @web", "sh:@web> ")
+    on("node1", "mkdir /tmp/only-here")
+    shows("cd /tmp/only-here", "failed on node2.*sh:@web> ")
+    on("node1", "rmdir /tmp/only-here")
+    shows("id -un", r"node1, node2 \(2\):\s+admin")
+    shows("exit", "> ")
 
 
 def sql_mode():
@@ -187,7 +207,7 @@ on("dk1", "docker run -d --name typed-box -p 8099:80 lab/busybox:1 sh -c 'echo b
 sql("CREATE DATABASE typed; CREATE TABLE typed.orders (id INT PRIMARY KEY, amount INT) SELECT 1 AS id, 0 AS amount")
 prompt = Prompt([OPSHOST, "repl", "--scripts", "."])
 try:
-    for part in [server_on_another_port, reads, groups, changes, names_and_help, sql_mode]:
+    for part in [server_on_another_port, reads, groups, changes, names_and_help, shell_mode, sql_mode]:
         part()
 finally:
     on("node2", "systemctl kill -s CONT mariadb; rm /root/typed.log")
