@@ -16,7 +16,7 @@ SELECT 'server ' || row_to_json(t) FROM (
       AND last_failed_time > coalesce(last_archived_time, '-infinity')
       AND last_failed_time > now() - interval '5 minutes') AS unarchived) t;
 SELECT 'clients ' || row_to_json(t) FROM (
-  SELECT usename AS role, datname AS database, coalesce(host(client_addr), 'local') AS address, state,
+  SELECT usename AS role, a.datname AS database, coalesce(host(client_addr), 'local') AS address, state,
     count(*) AS count, max(r.rolconnlimit) AS role_limit, max(d.datconnlimit) AS database_limit
   FROM pg_stat_activity a LEFT JOIN pg_roles r ON r.oid = a.usesysid LEFT JOIN pg_database d ON d.oid = a.datid
   WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()

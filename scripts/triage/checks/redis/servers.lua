@@ -22,11 +22,12 @@ export LC_ALL=C
 unit=$1; shift
 cli=$(command -v redis-cli || command -v valkey-cli) || { echo "redis-cli is not installed" >&2; exit 1; }
 ask() { printf '%s\n' INFO 'CONFIG GET dir' 'CONFIG GET stop-writes-on-bgsave-error' | timeout 3 "$cli" "$@"; }
-answer=$(ask "$@") code=$?
+answer=$(ask "$@")
+code=$?
 case $answer in NOAUTH*)
   file=$(systemctl show -p ExecStart -- "$unit" 2>/dev/null | grep -o '/[^ ;]*\.conf' | head -n 1)
   password=$(sed -n 's/^ *requirepass  *//p' "${file:-/dev/null}" 2>/dev/null | tail -n 1 | sed 's/^"\(.*\)"$/\1/')
-  [ -z "$password" ] || answer=$(export REDISCLI_AUTH="$password"; ask "$@") code=$? ;;
+  [ -z "$password" ] || { answer=$(export REDISCLI_AUTH="$password"; ask "$@"); code=$?; } ;;
 esac
 printf '%s\n' "$answer"
 [ "$code" != 124 ] || echo "no answer within 3 s" >&2]]
