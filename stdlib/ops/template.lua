@@ -18,8 +18,8 @@ module.error("template.unsupported", "the template uses a part of Jinja or Ansib
   "compute the value in Lua and pass it as a variable")
 module.error("template.undefined", "the template uses a variable or an item that does not exist",
   "define it, or use the filter default")
-module.error("template.value", "an operator or filter of the template got a value that it cannot use",
-  "check the variable, or convert it with a filter such as int, string or list")
+module.error("template.value", "the template got a value that it cannot use, or the name of a missing file",
+  "check the value or the file in the message; a filter such as int, string or list converts a value")
 module.error("template.limit", "the template, or a value in it, is too large or nested too deeply",
   "look for a loop or a macro that does not end")
 

@@ -37,7 +37,8 @@ class ShellMode(unittest.TestCase):
         self.shows(":sh a", r"sh:a> $")
         self.shows("cd 'my logs'; umask 027", r"sh:a:/\S*/my logs> $")
         self.shows("export A=\"it's $(printf 'x\\ny')\"; b=plain; unset LC_ALL; printf end", r"^end\n")
-        self.shows('echo "[$A] [$b] [${LC_ALL-none}] $(umask) ${PWD##*/}"', r"\[it's x\ny\] \[plain\] \[none\] 0027 my logs")
+        self.shows('echo "[$A] [$b] [${LC_ALL-none}] $(umask) ${PWD##*/}"',
+                   r"\[it's x\ny\] \[plain\] \[none\] 0027 my logs")
         self.shows("cat /proc/$$/cmdline | grep -c pl''ain", r"^0\n\(exit code 1\)")
         self.shows("cd missing", r"missing.*/my logs> $")
         self.shows("cd -", r"sh:a> $")
@@ -114,7 +115,8 @@ class ShellMode(unittest.TestCase):
         self.prompt.enter(":sh a")
         self.prompt.enter("cd 'my logs'; export COLOUR=green PS1='inner> '")
         self.prompt.press("sh\r", until=r"inner> $")
-        self.assertIn("green my logs", self.prompt.press('test -t 0 && echo "$COLOUR ${PWD##*/}"\r', until=r"\ninner> $"))
+        shown = self.prompt.press('test -t 0 && echo "$COLOUR ${PWD##*/}"\r', until=r"\ninner> $")
+        self.assertIn("green my logs", shown)
         self.assertRegex(self.prompt.press("exit 3\r"), r"exit code 3\)\n.*sh:a")
         self.assertEqual(list(Path(os.environ["TMPDIR"]).glob("tmp.*")), [])
 
