@@ -62,17 +62,18 @@ end
 ---@param server triage.PostgresServer
 ---@param report triage.Report
 function sessions.locks(server, report)
-  local all, by_pid, blocked_by = assert(server.rows).session, {}, {}
+  local all, by_pid, blocked_by, holders = assert(server.rows).session, {}, {}, {}
   for _, session in ipairs(all) do by_pid[session.pid] = session end
   local waiting = list.filter(all, function(session) return session.blockers ~= nil and session.age ~= nil end)
   table.sort(waiting, function(a, b) return a.age > b.age end)
   for _, session in ipairs(waiting) do
     for _, pid in ipairs(holders_of(session, by_pid)) do
+      if not blocked_by[pid] then table.insert(holders, pid) end
       blocked_by[pid] = blocked_by[pid] or {}
       table.insert(blocked_by[pid], session)
     end
   end
-  for _, pid in ipairs(tables.keys(blocked_by)) do
+  for _, pid in ipairs(holders) do
     -- A session that has ended since the first part of the query has no row.
     local exists = by_pid[pid] ~= nil or pid == PREPARED
     if exists and blocked_by[pid][1].age >= limits.lock_wait then
