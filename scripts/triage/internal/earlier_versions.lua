@@ -5,7 +5,7 @@ local earlier = {}
 
 earlier.added_checks = { ["triage.internal.mysql_pair"] = "is_declared" }
 
---- True for the commands for logs, web servers, trust, changes, timers, PostgreSQL and Redis.
+--- True for the commands for logs, web servers, trust, changes, timers, /etc/hosts, PostgreSQL and Redis.
 ---@param call test.Call
 ---@param is_from library.IsFrom
 ---@return boolean
@@ -13,6 +13,7 @@ local function is_added_command(call, is_from)
   local argv = type(call.args[1]) == "table" and call.args[1] or {}
   if argv[4] == "opshost-changes" then return true end
   if argv[4] ~= "opshost-triage" then return false end
+  if tostring(argv[3]):find("^getent ") then return true end
   local checks_trust = tostring(argv[3]):find(" -verify_hostname ", 1, true) ~= nil
   for _, place in ipairs { "internal/logs/", "internal/web/servers", "checks/services/timers", "checks/%l+/servers" } do
     if is_from("triage/" .. place) then return true end

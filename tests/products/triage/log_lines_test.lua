@@ -127,7 +127,7 @@ end)
 
 t.test("the evidence of a failed DNS lookup is masked", function()
   local outputs = { "2026-03-01T10:00:00+0000 web1 app[7]: Could not resolve host: db for mysql://app:hunter2@db/a\n",
-    "1 192.0.2.53\n" }
+    "1 192.0.2.53\n", "" }
   local host = { survey = { has = { systemd = true } },
     read = function() return { exit_code = 0, stdout = table.remove(outputs, 1) } end }
   local report = require("triage.lib.report").new("services.dns", "web1")

@@ -32,6 +32,9 @@ for server in $(awk '$1 == "nameserver" && ++count <= 3 { print $2 }' $file); do
 done
 wait]=]
 
+-- Prints the entry. The name servers are not queried, so this does not wait for them.
+local HOSTS_ENTRY = 'getent -s files hosts -- "$1" | sed "s/^/entry /"'
+
 ---@param host triage.Host
 ---@param report triage.Report
 ---@return nil
@@ -58,6 +61,9 @@ return function(host, report)
   end
   local name
   for _, form in ipairs(NAMES) do name = name or line:match(form) end
+  if name and host:read({ "sh", "-c", HOSTS_ENTRY, "opshost-triage", name }).stdout:find("^entry ") then
+    return report:note(("a service has logged a failed lookup of %s, but /etc/hosts has that name now"):format(name))
+  end
   -- The host may never have needed DNS, and then the new name is the fault.
   local start = name and name .. " does not resolve, and " or "DNS fails: "
   report:problem { stage = "resource", cause = "dns", subjects = { "resource:dns" }, evidence = { evidence(line) },

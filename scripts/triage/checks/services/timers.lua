@@ -12,6 +12,7 @@ set -f
 ---@param report triage.Report
 return function(host, report)
   local output = host:read({ "sh", "-c", TIMERS, "opshost-triage" }).stdout
+  local unstarted = {}
   for block in (output .. "\n"):gmatch("(.-\n)\n") do
     local name = block:match("Id=([^\n]*)")
     local stopped = tonumber(block:match("InactiveEnterTimestampMonotonic=(%d+)") or "")
@@ -24,7 +25,10 @@ return function(host, report)
         next = { sh = { "systemctl", "status", "--no-pager", "--", name } } }
     elseif is_checked and block:find("ConditionTimestampMonotonic=0\n") then
       -- Otherwise it was tried, and has a condition that does not hold here.
-      report:note(name .. " is enabled, but was not started, so its job does not run before the next boot")
+      table.insert(unstarted, name)
     end
+  end
+  if unstarted[1] then
+    report:note("enabled, but not started before the next boot: " .. table.concat(unstarted, ", "))
   end
 end

@@ -57,7 +57,7 @@ time.sleep(600)]], { name = "a service was killed for memory once, and runs agai
     repair = function()
       sh("node1", "systemctl disable triage-api; rm /etc/systemd/system/triage-api.service /run/triage-api")
     end },
-  { name = "the name server is down", host = "node1", check = "services.dns",
+  { name = "the name server is down", host = "node1", check = "services.dns", uses = { "node1 lookup" },
     says = "^DNS fails: no name server answers %(127.0.0.9%)\n.*Temporary failure in name resolution",
     make = function()
       sh("node1", "cp /etc/resolv.conf /run/resolv.old; echo nameserver 127.0.0.9 >/etc/resolv.conf")
@@ -70,6 +70,19 @@ time.sleep(600)]])
     repair = function()
       machines.stop("node1", "lookup")
       sh("node1", "cat /run/resolv.old >/etc/resolv.conf; journalctl --rotate; journalctl --vacuum-size=1")
+    end },
+  { name = "a name is missing from /etc/hosts", host = "node1", check = "services.dns", uses = { "node1 lookup" },
+    says = "^cache.lab.test does not resolve",
+    make = function()
+      sh("node1", "grep -v cache.lab.test /etc/hosts >/run/hosts.new; cat /run/hosts.new >/etc/hosts")
+      machines.start("node1", "client", {}, [[import time
+print('could not translate host name "cache.lab.test": Temporary failure in name resolution', flush=True)
+time.sleep(600)]])
+    end,
+    -- The failed lookup stays in the log.
+    repair = function()
+      machines.stop("node1", "client")
+      sh("node1", "echo 127.0.0.1 cache.lab.test >>/etc/hosts")
     end },
   { name = "an enabled service was stopped and forgotten", host = "node2", check = "services.units",
     uses = { "node2 keepalived" }, says = "^keepalived.service is enabled, but stopped",
