@@ -47,9 +47,15 @@ bool ReplPrompt::run_command(const std::string& text) {
   runtime_.watchdog().set_at_prompt(false);
   const auto* failed = result.field("failed");
   const bool succeeded = outcome.returned && (failed == nullptr || *failed == Value(false));
-  if (const auto script = text_field(result, "script"); !script.empty())
+  const bool is_shell_line = text.starts_with(":") ? text.starts_with(":sh") : mode_.starts_with("sh");
+  if (const auto script = text_field(result, "script"); !script.empty()) {
     lines_.emplace_back(
         ValueMap{{"text", script}, {"failed", !succeeded}, {"shell_line", text_field(result, "typed")}});
+  } else if (is_shell_line && !outcome.returned) {
+    // It may have changed something before it was stopped, so `:save` keeps it as a comment.
+    const auto typed = redact(text.starts_with(":") ? text : mode_ + "> " + text);
+    lines_.emplace_back(ValueMap{{"text", typed}, {"failed", true}, {"shell_line", typed}});
+  }
   const bool was_interrupted = outcome.error.code() == "interrupted";
   // Ctrl-C is the usual end of :watch and of :logs -f.
   if (was_interrupted && !outcome.error.is_maybe_applied()) {

@@ -47,7 +47,7 @@ answers shell-42
 shows "exit code 3"
 answers "a terminal"
 answers "Unknown command :sav. The commands are:"
-shows ':save FILE'
+shows ':save [--changes] FILE'
 answers "Lists begin at [1]."
 answers "row has no nmae, but name."
 answers 'there is no variable "rwo"; did you mean "row"?'

@@ -103,6 +103,13 @@ class ShellMode(unittest.TestCase):
         shown = self.prompt.press("echo pid $$; exec sleep 600\r", until=r"pid \d+\n")
         self.assertRegex(self.prompt.press("\x03"), r"sh:a> $")
         self.assertFalse(Path("/proc", re.search(r"pid (\d+)", shown)[1]).exists())
+        self.prompt.enter(":save stopped.lua")
+        self.assertIn("--   sh:a> echo pid $$; exec sleep 600\n", Path("stopped.lua").read_text())
+
+    def test_the_verb_of_a_server_program_is_a_change(self):
+        self.start()
+        for line in ("pg_ctlcluster 15 main start", "pg_ctl -D none promote", "nginx -s reload"):
+            self.shows(":sh a PATH=/nowhere " + line, "Use :sh!")
 
     def test_loops_and_documents_take_several_lines(self):
         self.start()

@@ -5,7 +5,10 @@ local text = native.internal("front/text")
 
 local CHANGING_PROGRAMS = text.words("rm rmdir mv cp ln dd touch mkdir truncate shred unlink chmod chown chgrp tee "
   .. "kill pkill killall reboot shutdown poweroff halt umount swapoff")
-local MANAGERS = text.words("systemctl service docker podman kubectl apt apt-get dnf yum")
+local MANAGERS = text.words("systemctl service docker podman kubectl apt apt-get dnf yum supervisorctl nginx")
+--- Their verb may follow several arguments.
+local CONTROLLERS = text.words("pg_ctl pg_ctlcluster apachectl apache2ctl")
+local CONTROLLER_VERBS = text.words("start stop restart reload promote graceful")
 local CHANGING_VERBS = text.words("start stop restart reload kill enable disable mask rm rmi prune run delete apply "
   .. "down scale drain cordon install remove purge upgrade")
 local PREFIXES = text.words("sudo xargs nohup exec command time timeout env nice ionice if do then else {")
@@ -26,6 +29,7 @@ return function(line)
     if text.find(CHANGING_PROGRAMS, program) then return program end
     for i = 2, #words do
       local is_change = i <= 3 and text.find(MANAGERS, program) and text.find(CHANGING_VERBS, words[i])
+        or text.find(CONTROLLERS, program) and text.find(CONTROLLER_VERBS, words[i])
         or program == "sed" and words[i]:find("^%-i") or program == "find" and words[i] == "-delete"
       if is_change then return program .. " " .. words[i] end
     end
