@@ -32,6 +32,7 @@ lists 'c:objects("svc", {all_namespaces = true})' 'NAMESPACE +NAME +TYPE.*market
 lists 'c:walk("secrets", {namespace = "market"})' 'market +login +Opaque +1'
 lists 'c:objects("deploy", {namespace = "market"})' 'DESIRED +READY.*market +basket +1 +[01]'
 lists 'c:events{namespace = "market"}' 'ABOUT +AGE +TYPE.*deployment/basket +[0-9]+s +Normal +ScalingReplicaSet'
+lists 'c:pods{namespace = "market"}' 'NAME +READY .*PHASE.*basket-'
 continues 'c:pods{namespace = "mar' ket
 continues 'c:pod("bas' "${pod#bas}"
 continues 'c:objects("statefuls' ets

@@ -121,6 +121,19 @@ def changes():
     check("only the allowed changes", sql("SELECT GROUP_CONCAT(id) FROM typed.orders"), "^1,2,3,4$")
 
 
+def production():
+    with open("hosts.ini") as plain, open("production.ini", "w") as marked:
+        marked.write(plain.read() + "opshost_production=true\n")
+    other = Prompt([OPSHOST, "repl", "-i", "production.ini"])
+    try:
+        check("the become variables take one line", other.enter(":sh node2 id -un"), r"--sudo switches\n[^\n]*admin")
+        check("one question has both reasons", other.enter(":sql node2 DELETE FROM typed.orders WHERE id = 9"),
+              r"in production.*run as root.*\[y/N\]")
+        check("no second question", other.enter("y"), "0 rows affected")
+    finally:
+        other.close()
+
+
 def names_and_help():
     completes(":sql node1 SELECT * FROM mysql.global_p", "riv")
     completes(":logs node2 keepal", "ived")
@@ -207,7 +220,7 @@ on("dk1", "docker run -d --name typed-box -p 8099:80 lab/busybox:1 sh -c 'echo b
 sql("CREATE DATABASE typed; CREATE TABLE typed.orders (id INT PRIMARY KEY, amount INT) SELECT 1 AS id, 0 AS amount")
 prompt = Prompt([OPSHOST, "repl", "--scripts", "."])
 try:
-    for part in [server_on_another_port, reads, groups, changes, names_and_help, shell_mode, sql_mode]:
+    for part in [server_on_another_port, reads, groups, changes, production, names_and_help, shell_mode, sql_mode]:
         part()
 finally:
     on("node2", "systemctl kill -s CONT mariadb; rm /root/typed.log")
