@@ -71,7 +71,7 @@ end
 ---@param listener triage.Listener
 ---@return triage.RedisServer
 local function read(host, listener)
-  local options, place = options_of(listener), listener.socket or "port " .. listener.port
+  local options, place = options_of(listener), listener.socket or ("port " .. listener.port)
   local result = host:read(joined({ "sh", "-c", REDIS_CLI, "opshost-triage", listener.unit or "" }, options))
   local server = { name = listener.port == USUAL_PORT and "Redis" or "Redis on " .. place, options = options,
     unit = listener.unit, subjects = { listener.socket and "socket:" .. listener.socket or "port:" .. listener.port,

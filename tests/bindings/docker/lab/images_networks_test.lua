@@ -74,7 +74,9 @@ test("networks: list, inspect, connect with an address, disconnect", function()
   replaced:delete()
   engine:create({ image = lab.image, name = "test-nearest-name" })
   local ok, failure = pcall(function()
-    t.raises("docker.not_found", "was replaced by another one of that name", function() replaced:start() end)
+    t.raises("docker.not_found",
+      'the container "test-nearest-name" was replaced by another one of that name; call `container` again',
+      function() replaced:start() end)
     for _, call in ipairs({ "connect", "disconnect" }) do
       local refused = t.raises("docker.not_found", 'no container "test-nearest-nam"; did you mean "test-nearest-name"?',
         function() network[call](network, "test-nearest-nam") end)
