@@ -171,8 +171,8 @@ endfunction()
 # A long test whose cases do not fit in its time limit has the comment "opshost: N parts". It becomes NAME.part1 and so on,
 # which get TEST_PART and TEST_PARTS, and together try all cases. `out` receives the names.
 function(opshost_add_parts out name file groups)
-  file(STRINGS "${file}" line LIMIT_COUNT 1 REGEX "^(#|--) opshost: [2-9] parts$")
-  string(REGEX MATCH "[2-9]" parts "${line}")
+  file(STRINGS "${file}" line LIMIT_COUNT 1 REGEX "^(#|--) opshost: [1-9][0-9]? parts$")
+  string(REGEX MATCH "[0-9]+" parts "${line}")
   set(names "")
   if(parts)
     set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${file}")
