@@ -10,6 +10,12 @@ edited() { sed "$1" "$OPSHOST_SOURCE/examples/runbooks/compose.lua" >compose.lua
 
 refused "an image in place of a tag" '"shop:2" is not a tag' --tag shop:2
 refused "a URL without an address" "the URL cannot be checked from this machine" --tag 2 --url http://nosuch.lab.test/
+openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=other.lab.test -keyout tls.pem -out tls.pem
+openssl s_server -www -accept 127.0.0.1:0 -cert tls.pem >tls.log &
+tls_server=$!
+wait_until grep -q ^ACCEPT tls.log
+refused "a URL with a wrong certificate" "certificate it trusts" --tag 2 --url "https://$(sed -n 's/^ACCEPT //p' tls.log)/"
+kill "$tls_server"
 edited 's/"db", { "shop" }/"db", { "shpo" }/'
 refused "a misspelt database" "has no tables in a database shpo" --tag 2
 edited 's/"db", { "shop" }/"web", { "shop" }/'
@@ -27,6 +33,19 @@ await_database
 as_root "REVOKE TRIGGER ON shop.* FROM app; ALTER USER root@localhost IDENTIFIED BY 'changed'"
 refused "an account that does not see everything" "lacks the privilege TRIGGER" --tag 2
 shop 'docker exec -i shop-db-1 mariadb -pchanged' <<<"ALTER USER root@localhost IDENTIFIED BY 'lab-root'"
+
+# For Compose, a variable of its own environment overrides .env.
+on dk1 'cat >/usr/local/bin/docker; chmod +x /usr/local/bin/docker' <<'END'
+#!/bin/sh
+TAG=1 exec /usr/bin/docker "$@"
+END
+long run "${RELEASE[@]}" --tag 2
+exits 5 "an overridden tag"
+mentions "Check which file or variable overrides it"
+long resume last --rollback --yes
+exits 0 "its rollback"
+on dk1 'rm /usr/local/bin/docker'
+same "the application and its tag" "release 1 TAG=1" "$(application) $(shop 'grep ^TAG .env')"
 
 # fails_early WHAT TEXT
 fails_early() {

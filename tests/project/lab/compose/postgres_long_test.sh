@@ -20,6 +20,18 @@ sql 'DROP INDEX sorted'
 sql "CREATE SUBSCRIPTION copy CONNECTION 'host=db' PUBLICATION orders WITH (connect = false, slot_name = NONE)"
 refused "a database that cannot be dropped" "which has the subscription copy" --tag 2
 sql 'DROP SUBSCRIPTION copy'
+sql "ALTER SYSTEM SET wal_level = logical"
+compose 'restart db'
+await_database
+sql "SELECT pg_create_logical_replication_slot('feed', 'pgoutput')"
+refused "a database with a slot" "which has the replication slot feed" --tag 2
+sql "SELECT pg_drop_replication_slot('feed')"
+# The check reads only the catalogue, so another extension stands in under that name.
+for extension in timescaledb citus; do
+  sql "UPDATE pg_extension SET extname = '$extension' WHERE extname = 'pg_trgm'"
+  refused "a database with $extension" "which has the extension $extension" --tag 2
+  sql "UPDATE pg_extension SET extname = 'pg_trgm' WHERE extname = '$extension'"
+done
 
 shop 'cat >compose.override.yml' <<'END'
 services:
