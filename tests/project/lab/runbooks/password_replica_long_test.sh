@@ -42,7 +42,8 @@ long resume last --rollback --yes
 exits 0 "its rollback"
 same "the accounts in use" "api1 api1" "$(in_use)"
 
-sed -i 's/quiet_time + 600/quiet_time + 4/' password.lua
+sed -i 's/quiet_time = p.quiet_time,/& timeout = 4,/' password.lua
+grep -q 'timeout = 4' password.lua
 long run password.lua --hosts node1 --database node1 --replicas node2 --quiet-time 3s
 exits 2 "a forgotten client of the replica"
 same "the accounts in use" "api2 api1" "$(in_use)"
