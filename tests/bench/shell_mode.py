@@ -83,6 +83,7 @@ def report(port):
     ssh = Prompt(["ssh", "-qtF", "none", "-i", ENV["LAB_SSH_KEY"], "-oStrictHostKeyChecking=no", "-p", str(port),
                   "-oUserKnownHostsFile=/dev/null", ENV["LAB_SSH_KEY_USER"] + "@127.0.0.1", "echo; PS1='> ' sh"])
     of_ssh = round_trips(ssh)
+    ssh.close()
     prompt = Prompt([sys.argv[1], "repl"])
     prompt.enter(":sh far")
     prompt.enter("cd /tmp")
@@ -102,7 +103,6 @@ def report(port):
         follow(prompt, 1)
         times.append(interrupt(prompt))
     missed.append(row("Ctrl-C in that log, to the prompt", statistics.median(times) * 1000, 200, "ms"))
-    ssh.close()
     prompt.close()
     return any(missed)
 
