@@ -12,7 +12,10 @@ local function saves(server, report)
   local has_lost_snapshot = info.rdb_last_bgsave_status == "err"
   local has_lost_rewrite = info.aof_enabled == "1" and info.aof_last_bgrewrite_status == "err"
   if not (has_lost_log or has_lost_snapshot or has_lost_rewrite) then return end
-  local refuses = has_lost_log or has_lost_snapshot and info["config:stop-writes-on-bgsave-error"] ~= "no"
+  local stops_writes = info["config:stop-writes-on-bgsave-error"] == "yes" and info["config:save"] ~= ""
+  -- Where CONFIG is disabled, the count of refusals tells.
+  if not info["config:stop-writes-on-bgsave-error"] then stops_writes = info.errorstat_MISCONF ~= nil end
+  local refuses = has_lost_log or has_lost_snapshot and stops_writes
   local directory = info["config:dir"]
   report:problem { subjects = server.subjects, harms = refuses or nil,
     text = ("%s cannot %s%s%s"):format(server.name, has_lost_snapshot and "save" or "write its append-only file",
@@ -48,8 +51,9 @@ end
 ---@param report triage.Report
 local function replication(server, report)
   local info, next = assert(server.info), servers.info(server, "replication")
-  if info.role == "master" and info.min_slaves_good_slaves == "0" then
-    report:problem { text = server.name .. " refuses writes, because min-replicas-to-write finds no replica",
+  local good, wanted = tonumber(info.min_slaves_good_slaves or ""), tonumber(info["config:min-replicas-to-write"] or "")
+  if info.role == "master" and good and good < (wanted or 1) then
+    report:problem { text = server.name .. " refuses writes, because min-replicas-to-write finds too few replicas",
       subjects = server.subjects, harms = true, next = next }
   end
   if info.master_link_status ~= "down" then return end

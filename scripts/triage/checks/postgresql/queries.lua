@@ -27,7 +27,8 @@ WITH waiting AS (
     ORDER BY query_start LIMIT 500) oldest)
 SELECT 'session ' || row_to_json(t) FROM (
   SELECT a.pid, usename AS role, coalesce(host(client_addr), 'local') AS address, backend_type, state, wait_event,
-    extract(epoch FROM now() - state_change)::bigint AS age, left(query, 200) AS query, w.blockers
+    extract(epoch FROM now() - state_change)::bigint AS age, left(query, 200) AS query, w.blockers,
+    extract(epoch FROM now() - xact_start)::bigint AS transaction_age
   FROM pg_stat_activity a LEFT JOIN waiting w ON w.pid = a.pid
   WHERE w.pid IS NOT NULL OR a.pid IN (SELECT unnest(blockers) FROM waiting) ORDER BY a.pid) t;
 SELECT 'slot ' || row_to_json(t) FROM (

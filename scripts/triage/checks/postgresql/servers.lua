@@ -33,6 +33,7 @@ local REFUSALS = {
   { "connection slots are reserved", "resource", "has used up its connections" },
   { "the database system is shutting down", "process", "is shutting down, and refuses connections" },
   { "the database system is in recovery mode", "process", "recovers from a crash, and refuses connections" },
+  { "the database system is starting up", "process", "is starting, and refuses connections" },
   { "not yet accepting connections", "process", "is starting, and refuses connections" },
   { "timeout expired", "process", "does not answer" },
 }

@@ -34,6 +34,12 @@ local function activity_of(holder)
   return ("is %s for %s"):format((holder.state or "idle"):gsub("in transaction", "in a transaction"), age)
 end
 
+--- A statement's age also has its work before the wait. No wait is older than the transaction that causes it.
+---@param waiting table
+---@param holder table?
+---@return number  seconds
+local function wait_of(waiting, holder) return math.min(waiting.age, holder and holder.transaction_age or math.huge) end
+
 ---@param server triage.PostgresServer
 ---@param pid integer
 ---@param holder table?
@@ -41,8 +47,9 @@ end
 ---@return triage.Problem
 local function lock_problem(server, pid, holder, blocked)
   local longest, count = blocked[1], format.count(#blocked, "session")
-  local problem = { cause = "lock", subjects = server.subjects, since = os.time() - longest.age, harms = true,
-    evidence = { ("the longest wait is %s: %s"):format(format.age(longest.age), evidence(longest.query or "")) } }
+  local wait = wait_of(longest, holder)
+  local problem = { cause = "lock", subjects = server.subjects, since = os.time() - wait, harms = true,
+    evidence = { ("the longest wait is up to %s: %s"):format(format.age(wait), evidence(longest.query or "")) } }
   if pid == PREPARED or not holder then
     problem.text = ("%s: a prepared transaction blocks %s"):format(server.name, count)
     problem.next = { sh = servers.psql(server, "TABLE pg_prepared_xacts") }
@@ -76,7 +83,7 @@ function sessions.locks(server, report)
   for _, pid in ipairs(holders) do
     -- A session that has ended since the first part of the query has no row.
     local exists = by_pid[pid] ~= nil or pid == PREPARED
-    if exists and blocked_by[pid][1].age >= limits.lock_wait then
+    if exists and wait_of(blocked_by[pid][1], by_pid[pid]) >= limits.lock_wait then
       report:problem(lock_problem(server, pid, by_pid[pid], blocked_by[pid]))
     end
   end

@@ -14,6 +14,7 @@ local servers = {}
 
 local PROGRAMS = { "redis-server", "valkey-server" }
 local USUAL_PORT = 6379
+local SETTINGS = { "dir", "save", "stop-writes-on-bgsave-error", "min-replicas-to-write" }
 
 -- The arguments are the unit, and the options of the client. If the server wants a password, the `requirepass` of the
 -- unit's own file is tried. It stays on the host, and out of command lines.
@@ -21,7 +22,7 @@ local REDIS_CLI = [[
 export LC_ALL=C
 unit=$1; shift
 cli=$(command -v redis-cli || command -v valkey-cli) || { echo "redis-cli is not installed" >&2; exit 1; }
-ask() { printf '%s\n' INFO 'CONFIG GET dir' 'CONFIG GET stop-writes-on-bgsave-error' | timeout 3 "$cli" "$@"; }
+ask() { { echo INFO; printf 'CONFIG GET %s\n' ]] .. table.concat(SETTINGS, " ") .. [[; } | timeout 3 "$cli" "$@"; }
 answer=$(ask "$@")
 code=$?
 case $answer in NOAUTH*)
@@ -78,7 +79,7 @@ local function read(host, listener)
       listener.unit and "unit:" .. listener.unit } }
   local output, info = result.stdout:gsub("\r", ""), {}
   for name, value in output:gmatch("\n([%w_]+):([^\n]*)") do info[name] = value end
-  for _, name in ipairs { "dir", "stop-writes-on-bgsave-error" } do
+  for _, name in ipairs(SETTINGS) do
     info["config:" .. name] = output:match("\n" .. name:gsub("%-", "%%-") .. "\n([^\n]*)")
   end
   server.info = info.redis_version and info or nil

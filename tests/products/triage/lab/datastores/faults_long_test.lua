@@ -105,6 +105,9 @@ local FAULTS = {
       redis "client kill type replica"
     end,
     repair = function() sh "redis-cli -p 6380 config set masterauth 'lab redis'" end },
+  { name = "Redis wants two replicas, and has one", check = "redis.replication", says = "finds too few replicas",
+    make = function() redis "config set min-replicas-to-write 2" end,
+    repair = function() redis "config set min-replicas-to-write 0" end },
   { name = "Redis is frozen", check = "redis.status", says = "on port 6380 does not answer",
     make = function() sh "systemctl kill -s STOP triage-replica" end,
     repair = function() sh "systemctl kill -s CONT triage-replica" end },
