@@ -30,23 +30,41 @@ local function variables_in(line, variables)
   end)
 end
 
---- Sets `is_omitted` in the other lines. A statement that names a needed variable may alter it, so it is kept.
+--- A line that shows a value usually only reads. A function of the session, or table.remove, may also alter a variable.
+---@param line prompt.Line
+---@param variables table<string, true?>
+---@return boolean
+local function may_alter(line, variables)
+  local callee = line.text:match("^([%a_][%w_.]*)%s*[({\"']")
+  return (line.values or 0) == 0 or callee == "table.remove" or variables[callee or ""] ~= nil
+end
+
+--- Sets `is_omitted` in the other lines. A statement that names a needed variable may alter it, so it is kept. Its
+--- other names, such as an alias or a function, are then needed too, also in the lines that follow it.
 ---@param lines prompt.Line[]
 ---@param changing integer[]  the numbers of those that have sent a change
 ---@param variables table<string, true?>  the names that the lines have set
 ---@return boolean  false: no line has made a change
 return function(lines, changing, variables)
-  local needed, has_change = {}, false
-  for number = #lines, 1, -1 do
-    local line = lines[number]
-    local names, shows_value = variables_in(line, variables), (line.values or 0) > 0
-    local is_change = text.find(changing, number) ~= nil or is_change_elsewhere(line)
-    local sets_needed = not shows_value and text.map(names, function(name) return name ~= "_" and needed[name] end)[1]
-    local is_needed = not line.failed and (sets_needed or shows_value and needed._)
-    if shows_value then needed._ = nil end
-    line.is_omitted = not is_change and not is_needed
-    has_change = has_change or is_change
-    for _, name in ipairs((line.is_omitted or line.failed) and {} or names) do needed[name] = true end
-  end
+  local needed = {}
+  local has_change, has_grown
+  repeat
+    has_change, has_grown, needed._ = false, false, nil
+    for number = #lines, 1, -1 do
+      local line = lines[number]
+      local names, shows_value = variables_in(line, variables), (line.values or 0) > 0
+      local is_change = text.find(changing, number) ~= nil or is_change_elsewhere(line)
+      local sets_needed = has_change and may_alter(line, variables)
+        and text.map(names, function(name) return name ~= "_" and needed[name] end)[1]
+      local is_needed = not line.failed and (sets_needed or shows_value and needed._)
+      if shows_value then needed._ = nil end
+      line.is_omitted = not is_change and not is_needed
+      has_change = has_change or is_change
+      for _, name in ipairs((line.is_omitted or line.failed) and {} or names) do
+        has_grown = has_grown or name ~= "_" and not needed[name]
+        needed[name] = true
+      end
+    end
+  until not has_grown
   return has_change
 end

@@ -65,8 +65,9 @@ end
 
 --- Replaces each string that is a secret by a question; nil: a secret appears elsewhere.
 ---@param source string
+---@param is_shell_line boolean  the answer to a question must not become its command
 ---@return string?
-local function without_secrets(source)
+local function without_secrets(source, is_shell_line)
   local redacted = native.redact_lua(source)
   if redacted == source then return source end
   local list, redacted_list = tokens.list(source), tokens.list(redacted)
@@ -75,7 +76,7 @@ local function without_secrets(source)
   for i, token in ipairs(list) do
     if token.tag == "<name>" then name = token.text end
     if token.text ~= redacted_list[i].text then
-      if token.tag ~= "<string>" then return nil end
+      if token.tag ~= "<string>" or is_shell_line and tag(list, i - 1) ~= "=" then return nil end
       result = ('%s%srequire("ops").secret.input("%s")'):format(result, source:sub(copied + 1, token.at - 1), name)
       copied = token.last
     end
@@ -149,7 +150,7 @@ return function(lines, variables, modules)
     if not line.failed and not line.is_omitted then
       real, user = real_calls.source(native.prompt_source(typed_text(line)), function(name) return names.used[name] end)
     end
-    local source = real and not user and without_secrets(real)
+    local source = real and not user and without_secrets(real, (line.shell_line or "") ~= "")
     if line.is_omitted then
       body[i] = omitted(line)
     elseif source then

@@ -41,6 +41,10 @@ class ShellMode(unittest.TestCase):
                    r"\[it's x\ny\] \[plain\] \[none\] 0027 my logs")
         self.shows("cat /proc/$$/cmdline | grep -c pl''ain", r"^0\n\(exit code 1\)")
         self.shows("cd missing", r"missing.*/my logs> $")
+        self.shows("cd /missing", r"missing.*/my logs> $")
+        for number, line in enumerate(("b=0 # a comment", "b=1 2>/dev/null", "b=${none:-2 x}", "readonly b=3")):
+            self.prompt.enter(line)
+            self.shows("echo $b", f"^{number}")
         self.shows("cd -", r"sh:a> $")
         self.assertRegex(self.prompt.press("\x04"), r"\n\w+> $")
         self.assertFalse(Path("state/runs").exists())
@@ -151,6 +155,29 @@ class ShellMode(unittest.TestCase):
             path.unlink()
         opshost("run", "-i", "site.ini", "repair.lua")
         self.assertTrue(all(path.exists() for path in made))
+
+    def test_save_keeps_what_alters_a_needed_variable(self):
+        self.start()
+        for line in ('files = {"first", "dropped"}', "table.remove(files)", "function add(n) files[#files + 1] = n end",
+                     'add("second")', "alias = files", 'table.insert(alias, "third")',
+                     'local.run{"touch", unpack(files)}', ":save --changes repair.lua"):
+            self.prompt.enter(line)
+        for name in ("first", "second", "third"):
+            Path(name).unlink()
+        opshost("run", "repair.lua")
+        self.assertEqual([name for name in ("first", "dropped", "second", "third") if Path(name).exists()],
+                         ["first", "second", "third"])
+
+    def test_a_secret_variable_is_neither_recorded_nor_saved(self):
+        self.start()
+        for line in (":sh! a", "export PGPASSWORD=hunter2x9 K=plain-value", "touch one", "API_TOKEN=other3x9 touch two",
+                     ":save saved.lua"):
+            self.prompt.enter(line)
+        self.assertNotRegex(next(Path("state/runs").glob("*/journal.jsonl")).read_text(), "hunter|other3|plain-value")
+        script = Path("saved.lua").read_text()
+        self.assertRegex(script, r'"touch one".*K = "plain-value", PGPASSWORD = \S+secret.input\("PGPASSWORD"\)')
+        self.assertRegex(script, r"left out, because it has a secret:\n.*touch two")
+        self.assertNotRegex(script, "hunter|other3")
 
     def test_long_output_goes_to_the_pager(self):
         self.addCleanup(os.environ.update, PAGER="")

@@ -87,7 +87,8 @@ local function command_of(state, line, verb, mark)
   local hide, variables = require("ops").secret.hide, state:variables_script()
   if mark then
     local script = hide("set --; " .. variables .. state:place_script(line) .. ShellState.with_report(line, mark))
-    return FROM_STDIN .. (verb == "run" and "# " .. (state:place_script(line) .. line):gsub("\n", "\n# ") or ""), script
+    local shown = ShellState.assignments_of(line) or native.redact(state:place_script(line) .. line)
+    return FROM_STDIN .. (verb == "run" and "# " .. shown:gsub("\n", "\n# ") or ""), script
   end
   if variables == "" then return state:place_script(line) .. line, nil end
   return FROM_STDIN .. state:place_script(line) .. line, hide(variables)
@@ -154,7 +155,9 @@ local function keep_state(line, parts)
   local reports, stayed, has_moved = {}, {}, false
   for _, host in ipairs(shell.hosts) do
     local report, state = ShellState.report_of(parts[host] or {}), shell.states[host]
-    local moves = report and report.directory ~= state.directory
+    -- Such a line starts in the login's directory, so that is where a failed one ends.
+    local has_not_left = report and report.has_failed_cd and ShellState.only_leaves(line)
+    local moves = report and report.directory ~= state.directory and not has_not_left
     if report then state:keep_variables(report, line) end
     if not report or report.has_failed_cd and not moves then table.insert(stayed, host.name) end
     reports[host], has_moved = report, has_moved or moves
@@ -199,8 +202,7 @@ local function run_on_hosts(line)
   if verb == "run" then confirm(change) end
   local mark, parts, saved = ShellState.may_change(line) and shell.mark or nil, {}, {}
   for _, host in ipairs(shell.hosts) do
-    local state = shell.states[host]
-    parts[host], saved[host] = {}, state:variables_script() .. state:place_script(line) .. line
+    parts[host], saved[host] = {}, { shell.states[host]:saved(line) }
   end
   ---@type prompt.ShellLine
   local sent = { selection = shell.request.hosts --[[@as string]], hosts = shell.hosts, user = shell.user, verb = verb,
@@ -210,9 +212,11 @@ local function run_on_hosts(line)
     take_report = mark and function(host, printed) return ShellState.take_report(parts[host], printed, mark) end }
   local results = sending.run(sent, describe)
   if mark then keep_state(line, parts) end
-  -- A saved line has the state in its own text.
-  sent.command_for = function(host) return saved[host] end
-  return { failed = sending.has_failed(results), script = sending.script_of(sent, results) }
+  -- Each saved line has the state in its own text, so an assignment needs no call.
+  local assignments = ShellState.assignments_of(line)
+  local script = assignments and "-- " .. assignments
+    or sending.script_of(sent, results, function(host) return unpack(saved[host], 1, 2) end)
+  return { failed = sending.has_failed(results), script = script, typed = assignments }
 end
 
 ---@param line string
@@ -224,7 +228,7 @@ function mode.run(line)
   end
   local label, program = mode.label(), terminal.needed_by(line)
   local done = program and run_at_terminal(line, program) or run_on_hosts(line)
-  done.typed = label .. "> " .. line
+  done.typed = label .. "> " .. (done.typed or line)
   return done
 end
 

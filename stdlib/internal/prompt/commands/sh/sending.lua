@@ -124,34 +124,38 @@ end
 --- Any failure stops the script, also that of a read: it may be the check before a change.
 ---@param line prompt.ShellLine
 ---@param results prompt.Result[]
+---@param saved_for (fun(host: prompt.Host): string, string?)?  the command, and a further option as Lua source
 ---@return string
-function sending.script_of(line, results)
-  local calls, commands, remote = {}, {}, {}
-  ---@param target string
-  ---@param command string
+function sending.script_of(line, results, saved_for)
+  local statements, calls, remote = {}, {}, {}
+  ---@param host prompt.Host
   ---@param user string?
-  local function add_call(target, command, user)
+  ---@return string
+  local function call_of(host, user)
+    local command, option = (saved_for or line.command_for)(host)
     local options = text.join(", ", user and "as_user = " .. native.lua_string(user),
-      line.timeout and "timeout = " .. native.lua_string(line.timeout))
-    calls[#calls + 1] = ('require("ops").print(%s%s({ "sh", "-c", %s }%s))'):format(target, line.verb,
-      native.lua_string(command), options == "" and "" or ", { " .. options .. " }")
+      line.timeout and "timeout = " .. native.lua_string(line.timeout), saved_for and option)
+    return ('%s({ "sh", "-c", %s }%s)'):format(line.verb, native.lua_string(command),
+      options == "" and "" or ", { " .. options .. " }")
   end
   for _, result in ipairs(results) do
-    local host, command = result.host, line.command_for(result.host)
+    local host = result.host
     if host.is_local then
       -- The module `local` has no default user.
-      add_call('require("local").', command, line.user or not result.error and hosts.local_user(host) or nil)
+      local user = line.user or not result.error and hosts.local_user(host) or nil
+      table.insert(statements, ('require("ops").print(require("local").%s)'):format(call_of(host, user)))
     else
-      if not remote[command] then table.insert(commands, command) end
-      remote[command] = text.append(remote[command] or {}, { type(host.entry) == "string" and host.entry or host.name })
+      local call = call_of(host, line.user)
+      if not remote[call] then table.insert(calls, call) end
+      remote[call] = text.append(remote[call] or {}, { type(host.entry) == "string" and host.entry or host.name })
     end
   end
-  for _, command in ipairs(commands) do
-    local selection = #remote[command] == #results and line.selection or table.concat(remote[command], ",")
-    add_call(('require("ssh").hosts(%s, { on_error = "stop" }):'):format(native.lua_string(selection)), command,
-      line.user)
+  for _, call in ipairs(calls) do
+    local selection = #remote[call] == #results and line.selection or table.concat(remote[call], ",")
+    table.insert(statements, ('require("ops").print(require("ssh").hosts(%s, { on_error = "stop" }):%s)')
+      :format(native.lua_string(selection), call))
   end
-  return table.concat(calls, "\n")
+  return table.concat(statements, "\n")
 end
 
 return sending

@@ -26,7 +26,8 @@ ShellState.__index = ShellState
 
 --- The shell sets these by itself.
 local OF_SHELL = { _ = true, PWD = true, OLDPWD = true, SHLVL = true }
-local CHANGES_STATE = text.words("cd export unset umask source . eval read for")
+local CHANGES_STATE = text.words("cd export readonly unset umask source . eval read for")
+local ASSIGNMENT = "^([%a_][%w_]*)="
 local KEYWORDS = text.words("if then else elif do while until { ! command builtin")
 
 --- Each part of the report is one line of hexadecimal digits, whatever its bytes are. `set -a` also keeps a variable
@@ -52,11 +53,31 @@ end
 function ShellState.may_change(line)
   for _, words in ipairs(shell_words.commands_of(line)) do
     while text.find(KEYWORDS, words[1]) do table.remove(words, 1) end
-    local only_assigns = words[1] and #text.map(words, function(word) return word:find("^[%a_][%w_]*=") end) == #words
-    if only_assigns or text.find(CHANGES_STATE, words[1]) then return true end
+    if (words[1] or ""):find(ASSIGNMENT) or text.find(CHANGES_STATE, words[1]) then return true end
   end
-  return false
+  return line:find("%${[%w_]+:?=") ~= nil
 end
+
+--- What a line does that only gives values to variables, without these values, which may be secret.
+---@param line string
+---@return string?  nil: it may do more
+function ShellState.assignments_of(line)
+  if line:find("[`(<>]") then return nil end
+  local names = {}
+  for _, words in ipairs(shell_words.commands_of(line)) do
+    if words[1] == "export" then table.remove(words, 1) end
+    for _, word in ipairs(words) do
+      if not word:find(ASSIGNMENT) then return nil end
+      table.insert(names, word:match(ASSIGNMENT))
+    end
+  end
+  return names[1] and "set " .. table.concat(names, ", ")
+end
+
+--- True for a `cd` to an absolute path, which also works if the directory so far is gone.
+---@param line string
+---@return boolean
+function ShellState.only_leaves(line) return line == "cd" or line:find("^cd +[/~][%w%./_-]*$") ~= nil end
 
 --- Commands that restore the variables; empty: there are none.
 ---@return string
@@ -67,12 +88,29 @@ function ShellState:variables_script()
   end))
 end
 
+--- The line for a saved script. Its variables stay apart, so that the script can ask for a secret one.
+---@param line string
+---@return string command
+---@return string? env  Lua source of the option
+function ShellState:saved(line)
+  local unset, fields = "", {}
+  for _, name in ipairs(text.keys(self.variables)) do
+    local value = self.variables[name]
+    if value then
+      local key = native.load("return { " .. name .. " = 1 }", "=key") and name or "[" .. native.lua_string(name) .. "]"
+      table.insert(fields, key .. " = " .. native.lua_string(value))
+    else
+      unset = unset .. ("unset %s; "):format(name)
+    end
+  end
+  return unset .. self:place_script(line) .. line, fields[1] and "env = { " .. table.concat(fields, ", ") .. " }"
+end
+
 --- Commands that restore the rest. They end the shell if its directory is gone, unless the line only leaves that.
 ---@param line string
 ---@return string
 function ShellState:place_script(line)
-  local only_leaves = line == "cd" or line:find("^cd +[/~][%w%./_-]*$")
-  local enters = self.directory ~= self.home and not only_leaves
+  local enters = self.directory ~= self.home and not ShellState.only_leaves(line)
   return table.concat {
     enters and ("cd %s || exit; "):format(quoted(self.directory)) or "",
     self.previous and line:find("cd +%-") and ("OLDPWD=%s; "):format(quoted(self.previous)) or "",
