@@ -88,7 +88,9 @@ function lab.with_watched_engine(fn)
         { timeout = "59s", grace = 0 })
     end)
     group:spawn(function()
-      ops.wait_until(function() return machine.exists(socket) ~= nil, "no socket yet" end,
+      -- The socket's file exists before socat listens.
+      local listeners = { "ss", "-Hx", "state", "listening", "src", socket }
+      ops.wait_until(function() return machine.read(listeners).stdout ~= "", "no listener yet" end,
         { timeout = "30s", every = "20ms" })
       ok, failure = pcall(fn, docker.connect("unix://" .. socket), answers, "unix://" .. socket)
       error("that ends the proxy", 0)
