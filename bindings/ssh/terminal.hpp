@@ -4,6 +4,7 @@
 
 #include "bindings/ssh/exec/command_options.hpp"
 #include "bindings/ssh/transport/connection.hpp"
+#include "host/runtime/base/command.hpp"
 
 namespace opshost::ssh {
 
