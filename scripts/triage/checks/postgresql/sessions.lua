@@ -18,7 +18,13 @@ local function holders_of(session, by_pid)
   for _, waiting in ipairs(queue) do
     for _, pid in ipairs(waiting.blockers) do
       local waits_too = by_pid[pid] and (by_pid[pid].blockers or {})[1]
-      if not is_known[pid] then table.insert(waits_too and queue or holders, waits_too and by_pid[pid] or pid) end
+      if not is_known[pid] then
+        if waits_too then
+          table.insert(queue, by_pid[pid])
+        else
+          table.insert(holders, pid)
+        end
+      end
       is_known[pid] = true
     end
   end
