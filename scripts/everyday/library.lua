@@ -1,3 +1,3 @@
 return require("ops.library").define {
-  summary = "Steps for everyday runbooks: patching, releases and rotations", version = "0.6.0",
+  summary = "Steps for everyday runbooks: patching, releases and rotations", version = "0.7.0",
 }

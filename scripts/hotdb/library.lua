@@ -1,5 +1,5 @@
 return require("ops.library").define {
-  summary = "Upgrade a HotDB site", version = "0.6.0",
+  summary = "Upgrade a HotDB site", version = "0.7.0",
   settings_files = { hotdb = "hotdb.site" },
   settings_errors = "hotdb.internal.commands",
   assumptions = "hotdb.lib.assumptions",
