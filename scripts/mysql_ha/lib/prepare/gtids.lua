@@ -148,10 +148,11 @@ function gtids.use_for_positions(job)
         local purged = mysql.gtid_subtract(source:value "@@GLOBAL.gtid_purged", server:executed())
         return purged == "", purged == "" and "it can" or ("it has yet to apply %s, which is purged"):format(purged)
       end, { timeout = times.apply + job.members[server.name].replica.delay })
+      -- Not checked again: the next step stops the replica, which then lacks every new transaction.
       ctx:require("it has the GTIDs of its source", function()
         local unknown = ctx.planning and "" or facts.unknown_gtids(server, source)
         return unknown == "", unknown == "" and "all" or "it lacks " .. unknown
-      end)
+      end, { recheck = false })
     end
     ctx:step("use GTIDs", { title = "replicate by GTIDs", repeatable = true, timeout = times.attach, every = "100ms",
       trust_done = true,
