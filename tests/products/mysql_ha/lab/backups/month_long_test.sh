@@ -31,6 +31,8 @@ kill_in() {
   while [[ $(changes_in "$1") == "$known" ]]; do kill -0 "$started" && sleep 0.02 || return 1; done
   kill_started
 }
+# The transfer of a killed backup runs to its end, and the next backup is refused meanwhile.
+nothing_is_received() { ! pgrep -f 'exec 9>>backup.lock' >/dev/null; }
 
 for day in {1..30}; do
   echo "== day $day, at $SECONDS s"
@@ -64,6 +66,7 @@ for day in {1..30}; do
       ;;
   esac
   succeeds archive_logs
+  wait_until nothing_is_received
 done
 
 succeeds status
