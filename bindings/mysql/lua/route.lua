@@ -7,7 +7,7 @@ local route = {}
 
 local via_of, user_of = setmetatable({}, { __mode = "k" }), setmetatable({}, { __mode = "k" })
 -- The databases that the script has opened.
-local opened = setmetatable({}, { __mode = "k" })
+local opened = native.internal("weak_list").new()
 --- The connections that the prompt has opened as root only for reading, each with its question before a change.
 ---@type table<any, fun(change: string)?>
 route.borrowed = setmetatable({}, { __mode = "k" })
@@ -22,7 +22,7 @@ function route.remembering(connect)
   return function(options, ...)
     local db = connect(options, ...)
     if type(options) == "table" then via_of[db], user_of[db] = options.via, options.socket_user end
-    opened[db] = true
+    opened:add(db)
     return db
   end
 end
@@ -68,7 +68,7 @@ function route.ask_open_primary(replica, address, fn)
   -- Recordings and the stubs of offline tests have the query on a new connection.
   if native.seam then return nil end
   local host, port = "--host=" .. reachable_name(replica, address.host), ("--port=%d"):format(address.port)
-  for db in pairs(opened) do
+  for _, db in ipairs(opened:items()) do
     local is_open, arguments = pcall(client_arguments, db)
     if is_open and arguments[2] == host and arguments[3] == port and via_of[db] == via_of[replica] then
       return (native.globals.require("ops").try(function() return fn(db, SECONDS) end, { "mysql.*" }))

@@ -19,6 +19,7 @@ local given_of, given_for = setmetatable({}, { __mode = "k" }), {}
 local handles = setmetatable({}, { __mode = "v" })
 ---@type table<any, true?>
 local is_closed = setmetatable({}, { __mode = "k" })
+local all_handles = native.internal("weak_list").new()
 
 --- Called with a handle that the script is about to close.
 ---@type fun(handle: any)?
@@ -44,7 +45,9 @@ function logins.watch(connect, methods)
   end
   return function(given, ...)
     local handle = connect(given, ...)
-    if not connections[handle] or type(given) == "table" and rawget(given, "is_jump_host") then return handle end
+    if not connections[handle] then return handle end
+    all_handles:add(handle)
+    if type(given) == "table" and rawget(given, "is_jump_host") then return handle end
     local name = logins.name_of(handle)
     given_of[handle], handles[name] = given, handle
     if (native.frame() or 0) ~= 0 then given_for[name] = given end
@@ -55,6 +58,14 @@ end
 ---@param handle any
 ---@return boolean
 function logins.is_open(handle) return handle ~= nil and not is_closed[handle] end
+
+--- The handles that are neither closed nor collected, with those of jump hosts.
+---@return any[]
+function logins.open_handles()
+  return native.internal("front/text").map(all_handles:items(), function(handle)
+    return logins.is_open(handle) and handle
+  end)
+end
 
 ---@param name string
 ---@return boolean

@@ -24,8 +24,14 @@ HandleBox& box_of_self(lua_State* state) {
   return *box;
 }
 
+/// Leaves a closed handle that owns nothing. A table with weak keys has the handle for one more cycle of the collector,
+/// so a script can still use it.
 int collect(lua_State* state) {
-  if (auto* box = to_any_handle(state, 1)) box->~HandleBox();
+  auto* box = to_any_handle(state, 1);
+  if (box == nullptr) return 0;
+  HandleClass* const handle_class = box->handle_class;
+  box->~HandleBox();
+  new (box) HandleBox{handle_class, nullptr};
   return 0;
 }
 
@@ -161,6 +167,10 @@ std::shared_ptr<void> read_handle(lua_State* state, int index, const HandleClass
   if (box == nullptr || !(same || box->handle_class->also.contains(&wanted))) {
     wrong_type(state, index, wanted.type.name, mismatch);
     return nullptr;
+  }
+  if (!box->object && !is_mock(*box) && box->closed_subject.empty()) {
+    throw Error("closed", "the garbage collector has closed this " + box->handle_class->type.name +
+                              ", because only a weak table had it; keep it in a variable");
   }
   if (!box->object) {
     throw Error("closed", handle_subject(*box) + " was closed by this script; open it again to use it");

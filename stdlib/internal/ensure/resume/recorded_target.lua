@@ -30,7 +30,8 @@ local function find_host(login, name)
   -- Only in an inventory does a name stand for one machine, whose address may have been corrected.
   local is_listed = name and native.chosen_inventory() and native.internal("inventory/chosen").by_name()[name]
   local by_name
-  for handle, options in pairs(connections) do
+  for _, handle in ipairs(native.internal("ssh/logins").open_handles()) do
+    local options = assert(connections[handle])
     if has_route(options, login) then return handle end
     if is_listed and options.name == name then by_name = handle end
   end

@@ -219,8 +219,8 @@ end
 local function find_place(handler, name, as_user)
   if name == "local" then return native.globals.require("local") end
   local other
-  for host, options in pairs(connections) do
-    if name_of(host) == name and options.as_user == as_user then return host end
+  for _, host in ipairs(native.internal("ssh/logins").open_handles()) do
+    if name_of(host) == name and connections[host].as_user == as_user then return host end
     if name_of(host) == name then other = host end
   end
   if other then return other end

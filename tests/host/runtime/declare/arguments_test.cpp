@@ -148,6 +148,15 @@ TEST_CASE("a closed handle says so, and closes once") {
         "script.lua:1: bench.name_of: thing a was closed by this script; open it again to use it [closed]");
 }
 
+TEST_CASE("a collected handle that is still a weak key is closed") {
+  TestRuntime test;
+  CHECK(test.run("local weak = setmetatable({}, {__mode = 'k'}) "
+                 "local function open() weak[bench.open('a')] = true end "
+                 "open() collectgarbage() local t = next(weak) t:close() t:name()") ==
+        "script.lua:1: Thing:name: the garbage collector has closed this Thing, because only a weak table had it; keep "
+        "it in a variable [closed]");
+}
+
 TEST_CASE("a close that fails is an error with its own words") {
   TestRuntime test;
   CHECK(test.run("bench.open('stuck'):close()") == "script.lua:1: Thing:close: it does not close [bench.stuck]");

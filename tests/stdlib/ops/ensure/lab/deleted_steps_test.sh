@@ -7,7 +7,7 @@ source "$OPSHOST_SOURCE/tests/support/ready_steps.sh"
 source "$OPSHOST_SOURCE/tests/stdlib/ops/ensure/lab/targets.sh"
 export LAB_SSH_PASSWORD
 
-# rolls_back WHAT PLACE OPTIONS DELETED: the lines that match DELETED are gone before the rollback.
+# rolls_back WHAT PLACE OPTIONS DELETED [FIRST_LINE]: the lines that match DELETED are gone before the rollback.
 rolls_back() {
   echo old >"$scratch/conf"
   cat >p.lua <<LUA
@@ -18,6 +18,7 @@ local function connect(number, options)
 end
 return require("ops.procedure").define { summary = "x", api = 2, uses = { ssh = "change", docker = "change" },
   run = function(ctx)
+    ${5:-}
     local on = require("ops.ensure").on(ctx, $2, { backups = "$scratch/backups", $3 })
     on:file("$scratch/conf", "new\n")
     on = nil collectgarbage() collectgarbage()
@@ -36,6 +37,8 @@ KEY="user = '$LAB_SSH_KEY_USER', key = '$LAB_SSH_KEY'"
 PASSWORD="user = '$LAB_SSH_PASSWORD_USER', password = require('ops.secret').env('LAB_SSH_PASSWORD')"
 rolls_back "a jump host with a password" "connect(2, { $KEY, via = connect(1, { $PASSWORD }) })" "as_user = 'root'" "on:file"
 rolls_back "the login in the journal" "connect(2, { $KEY, as_user = 'root', via = connect(1, { $KEY }) })" "" "on:file|on = "
+rolls_back "a connection that the script has closed" "connect(2, { $KEY, as_user = 'root' })" "" "on:file|on = " \
+  "connect(2, { $KEY }):close()"
 in_container
 rolls_back "a container" "$place" "" "on:file"
 finish
