@@ -1,6 +1,7 @@
 -- The business databases of a host that is stopped for maintenance. They run outside of Docker, and the maintenance
 -- guide has no step for them. So the stop leaves them running, and names them.
 local answers = require "ark.lib.answers"
+local instance_process = require "ark.internal.instance_process"
 local instances = require "ark.lib.recovery.instances"
 local machines = require "ark.lib.machine"
 local ops = require "ops"
@@ -32,11 +33,8 @@ end
 ---@param port integer
 ---@return boolean?
 local function runs(machine, port)
-  local result = ops.try(function()
-    return machine.ssh:read(instances.for_port(settings.commands.instance_process, port),
-      { as_user = site.docker.as_user, accept = { 0, 1 } })
-  end, { "ssh.*" })
-  return result and result.exit_code == 0
+  local command = instances.for_port(settings.commands.instance_process, port)
+  return (ops.try(function() return instance_process.exists(machine.ssh, command) end, { "ssh.*" }))
 end
 
 ---@param world any

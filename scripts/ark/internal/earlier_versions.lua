@@ -5,6 +5,7 @@ local earlier = {}
 
 earlier.added_reads = {
   { file = "ark/internal/business_host.lua", mark = "sql", sender = "callee", "^SELECT instance_id, .*, port$" },
+  { file = "ark/internal/instance_process.lua", mark = "last_argument", sender = "file", "^%-lf$" },
   { file = "ark/internal/probe_url.lua", mark = "script_name", '^{ exec 3<>"/dev/tcp/127%.0%.0%.1/$1" || exec' },
   { file = "ark/internal/relay_log.lua", mark = "sql", sender = "callee", "^SHOW SLAVE STATUS$",
     "^SELECT STATE AS state FROM .* <> 'Daemon'$" },

@@ -3,6 +3,7 @@
 local assumptions = require "ark.lib.assumptions"
 local closing = require "ark.internal.closing"
 local component = require "ark.lib.recovery.component"
+local instance_process = require "ark.internal.instance_process"
 local instances = require "ark.lib.recovery.instances"
 local library = require "ark.library"
 local maintenance = require "ark.lib.recovery.maintenance"
@@ -184,10 +185,9 @@ local function start_server(ctx, world, own, server)
       return false, ("%s; its log ends with: %s"):format(side.error, last_of_log(world, own))
     end,
     run = function()
-      local options = { as_user = site.docker.as_user, accept = { 0, 1 } }
       -- One that is starting does not answer for minutes.
       local process = instances.for_port(settings.commands.instance_process, own.port)
-      if world.machine.ssh:read(process, options).exit_code == 0 then return end
+      if instance_process.exists(world.machine.ssh, process) then return end
       world.machine.ssh:run(instances.for_port(library:command "recovery.commands.instance_start", own.port),
         { as_user = site.docker.as_user, timeout = site.times.database_start, repeatable = true })
     end,

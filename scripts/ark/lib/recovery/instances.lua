@@ -1,6 +1,7 @@
 -- Business databases: MySQL servers on the hosts themselves, in pairs that the platform's own database lists. Changes
 -- nothing by itself.
 local database_server = require "ark.lib.recovery.database_server"
+local instance_process = require "ark.internal.instance_process"
 local mysql = require "mysql"
 local ops = require "ops"
 local rebuild = require "ark.lib.recovery.rebuild"
@@ -122,11 +123,11 @@ end
 
 --- A server that hangs, or that cannot be reached from here, may still write for its clients.
 function M.may_run(world, instance)
-  local result = ops.try(function()
-    return worlds.machine(world, instance.host).ssh:read(M.for_port(settings.commands.instance_process, instance.port),
-      { as_user = site.docker.as_user, accept = { 0, 1 } })
+  local command = M.for_port(settings.commands.instance_process, instance.port)
+  local exists = ops.try(function()
+    return instance_process.exists(worlds.machine(world, instance.host).ssh, command)
   end, { "ssh.*" })
-  return not result or result.exit_code == 0
+  return exists ~= false
 end
 
 --- Whether a server that is down only has to be started.

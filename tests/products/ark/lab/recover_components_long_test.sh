@@ -91,8 +91,10 @@ export OPSHOST_SCRIPTS=$PWD/own:$OPSHOST_SCRIPTS
 business() { on_machine "$1" my 3701 -N -B -e 'SELECT @@read_only'; }
 rm answers.json
 lab break ark dbnode-not-switched
+on_machine ark1 systemd-run --quiet --collect --service-type exec --unit follow-log tail -F /u01/my3701/log/alert.log
 recover run --target "$LAB_ARK1:3701"
-exits 0 "a business database without a writable side"
+on_machine ark1 systemctl stop follow-log
+exits 0 "a business database without a writable side, whose log somebody follows"
 same "which side is read-only" "1 0" "$(business ark1) $(business ark2)"
 recover run --target "$LAB_ARK1:3701"
 exits 0 "once more"
