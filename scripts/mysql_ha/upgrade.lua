@@ -55,12 +55,13 @@ local function check_server(ctx, server, p, former)
     return running
   end)
   if old.version == p.version then return old end
+  -- Not checked again: it queries the server, which the next change stops.
   ctx:require(("%s can be upgraded to %s"):format(server.name, p.version), function()
     local obstacle = program.obstacle(server, old, p.version)
       or p.archive and not program.is_below(server, old, settings.link)
       and ("it runs %s, which is not below the link %s (the setting `link`)"):format(old.path, settings.link) or nil
     return obstacle == nil, obstacle or ("it runs " .. old.version)
-  end)
+  end, { recheck = false })
   return old
 end
 

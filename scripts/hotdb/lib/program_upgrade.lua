@@ -86,9 +86,10 @@ end
 --- `program_steps.serves` takes them.
 function M.require_service(ctx, upgrade, goals)
   for _, program in ipairs(upgrade.pending) do
+    -- Not checked again: the next change stops the program.
     ctx:require(("the %s on %s serves"):format(program.title, program.name), function()
       return program_steps.serves(program, goals[program.name])
-    end)
+    end, { recheck = false })
   end
 end
 

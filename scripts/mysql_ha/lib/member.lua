@@ -202,13 +202,14 @@ function M.replicate(ctx, servers, server, expected, channel, is_pair, is_rebuil
     })
   end)
   -- Without this wait, a rolling restart could stop the next replica while this one still lags or cannot apply.
+  -- A rebuild does not check it again, because it may stop the replica next, to set its delay.
   ctx:wait(server.name .. " has caught up", function()
     if ctx.planning then return false, "only after the changes" end
     local status = server.db:replica_status()
     if status and status.delay > 0 then return true, ("it is delayed by %d s on purpose"):format(status.delay) end
     server.db:wait_caught_up(primary().db, { timeout = times.apply, every = "100ms" })
     return true, "it is in sync"
-  end, { timeout = times.apply })
+  end, { timeout = times.apply, recheck = not is_rebuilt })
   if not is_pair and not list.contains(settings.two_way, server.name) then return end
   -- After a restart, the primary's I/O thread would only try again in a minute.
   local name = ctx:fact("primary of the pair", function() return primary().name end)

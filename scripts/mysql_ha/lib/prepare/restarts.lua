@@ -146,12 +146,13 @@ end
 local function restart_replica(job, server, primary, wanted)
   restart(job, server, primary, wanted)
   local source = server == job.primary and primary or job.group:get(job.changes.sources[server.name])
+  -- Not checked again: the restart of its source stops this replica for a moment.
   job.ctx:wait(server.name .. " has caught up", function()
     if job.ctx.planning then return false, "only after the changes" end
     if assert(server.db:replica_status()).delay > 0 then return replication.follows(server, source) end
     server.db:wait_caught_up(source.db, { timeout = times.apply, every = "100ms" })
     return true, "it is in sync"
-  end, { timeout = times.apply })
+  end, { timeout = times.apply, recheck = false })
 end
 
 --- Stores the options of the replicas, and restarts those that need it, one at a time.

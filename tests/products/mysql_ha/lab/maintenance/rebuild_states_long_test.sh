@@ -27,6 +27,13 @@ for method in $(printf '%s\n' dump $METHOD | sort -u); do
   exits 0 "$method: delayed"
   same "the delay" 3600 "$(replica_field db3 SQL_Delay)"
   holds "it has the rows" have_same_rows db1 db3
+  # What a kill just after the first statement of the step "delay" leaves.
+  journals=(state/runs/*/journal.jsonl)
+  sed -i '/"k":"intent".*"step":"delay"/q' "${journals[-1]}"
+  sql db3 'STOP SLAVE; CHANGE MASTER TO MASTER_DELAY = 0'
+  long resume last
+  exits 0 "$method: resumed while the replica is stopped for its delay"
+  same "the delay and the applier" "3600 Yes" "$(replica_field db3 SQL_Delay) $(replica_field db3 Slave_SQL_Running)"
 
   diverge
   sql db1 "SET GLOBAL rpl_semi_sync_$(is_mysql8 && echo source || echo master)_enabled = OFF"
