@@ -83,7 +83,7 @@ the question "base/settings/restart Docker" needs an answer: Docker has to be re
 The run RUN on ark1 is waiting for an answer [answer.needed].
 There is no terminal. Valid answers: "yes", "no". Answer with:
   opshost resume RUN --answer 'base/settings/restart Docker=yes'
-`opshost run` takes --answer, too, or a JSON file with --answers; --yes answers every confirmation
+`opshost run` takes --answer, too, or a JSON file with --answers
 END
 same "changes" "" "$(changes_of last)"
 long run --yes --as-planned plan.json "${INSTALL[@]}" --steps base
