@@ -16,4 +16,11 @@ earlier.added_checks = {
   ["hotdb.internal.start_failure"] = "has_ended",
 }
 
+---@param name string
+---@param module table
+---@param revision integer?
+function earlier.adapt_module(name, module, revision)
+  if name == "hotdb.internal.priority" and (revision or 0) < 3 then module.await_full = function() end end
+end
+
 return earlier

@@ -4,6 +4,7 @@ local manager = require "hotdb.lib.manager"
 local ops = require "ops"
 local pair_steps = require "hotdb.lib.pair_steps"
 local precondition = require "hotdb.lib.precondition"
+local priority = require "hotdb.internal.priority"
 local program_steps = require "hotdb.lib.program_steps"
 local site = require "hotdb.site"
 local start_failure = require "hotdb.internal.start_failure"
@@ -98,11 +99,15 @@ local function go_back(ctx, pair, from, goal, world)
     })
   end)
   pair_steps.await_service(ctx, pair, from, world.address, world.ports[from.name].service)
-  ctx:try("backup", function()
+  local _, failure = ctx:try("backup", function()
     program_steps.start(ctx, to, { ports = world.ports[to.name], keep = true, user = goal.user,
       open = program_steps.WAITING.open, closed = program_steps.WAITING.closed })
+    priority.await_full(ctx, from.name, pair:keepalived(from))
     pair_steps.start_keepalived(ctx, pair, to, keep)
   end, DOWN)
+  if failure then
+    ctx:log(("The pair has no failover until you run hotdb.pair.rebuild: %s"):format(failure.message))
+  end
 end
 
 --- Refuses a pair that could not switch now. For `pair_steps.open`.

@@ -5,6 +5,11 @@ set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/products/hotdb/lab/site.sh"
 
+# keepalived notices the restart of hotdb1's node late, so its priority is still below that of hotdb2 when it serves again.
+home=/usr/local/hotdb/hotdb-server
+on hotdb1 "touch -d '1 minute ago' $home/run/hotdb-server.pid
+  sed -i.saved 's|process) runs|& \&\& find $home/run/hotdb-server.pid ! -newermt \"15 seconds ago\" \| grep -q .|' \
+    $home/bin/check_hotdb_process.sh"
 "$LAB_COMMAND" break hotdb online-fails hotdb2 >/dev/null
 begin_writer
 procedure run pair.switch --nodes "hotdb1,hotdb2"
@@ -13,10 +18,11 @@ exits 2 "a switch to a node that does not open its port"
 holds "it says what to do" grep -qF 'hotdb2 did not take over, and hotdb1 serves again; remove the cause, abandon this run, and switch again' "$TMPDIR/stderr"
 same "the pair after it" "hotdb1 MASTER ON 2.5.3 BACKUP OFF 2.5.3" "$(holder) $(node hotdb1) $(node hotdb2)"
 same "confirmed rows of a client" "$confirmed" "$(written)"
-"$LAB_COMMAND" mend hotdb online-fails >/dev/null
 
 "$OPSHOST" abandon last --reason "its cause is repaired" >/dev/null
-wait_until can_switch
+holds "the address stays on hotdb1" wait_until can_switch
+on hotdb1 "mv $home/bin/check_hotdb_process.sh.saved $home/bin/check_hotdb_process.sh"
+"$LAB_COMMAND" mend hotdb online-fails >/dev/null
 procedure run pair.switch --nodes "hotdb1,hotdb2"
 exits 0 "a switch"
 same "the pair" "hotdb2 BACKUP OFF 2.5.3 MASTER ON 2.5.3" "$(holder) $(node hotdb1) $(node hotdb2)"
