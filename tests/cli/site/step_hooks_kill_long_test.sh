@@ -28,4 +28,31 @@ for ((point = 1; ; point++)); do
   done
 done
 holds "it was killed in every step" test "$point" -gt 30
+
+# The first command kills opshost, after it has reached the goal or before. `done` must not hide the second one.
+steps 'mark(ctx, "b")'
+# shellcheck disable=SC2016  # for the command's shell
+for first in 'echo +x >>trace; kill -KILL $PPID' 'kill -KILL $PPID'; do
+  fresh
+  site "steps = { p = { b = { before = function(ctx)
+    local machine = require 'local'
+    ctx:step('two', { done = function() return machine.exists('trace') ~= nil end, run = function()
+      machine.run { 'sh', '-c', '$first' }
+      machine.run { 'sh', '-c', 'echo +y >>trace' }
+    end })
+  end } } }"
+  { run run p.lua; } 2>/dev/null
+  exits 137 "killed in the first command"
+  if [[ -e trace ]]; then
+    run plan --resume last
+    printed "echo +y"
+    run resume last
+    exits 0 "a resume with the goal reached"
+    traced "+x +y +b"
+  else
+    run resume last
+    exits 3 "a resume without the goal asks"
+    traced ""
+  fi
+done
 finish

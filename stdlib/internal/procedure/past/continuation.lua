@@ -133,6 +133,19 @@ local function position_in(step, log, reads_live, keeps_all)
   return position
 end
 
+--- Treats the step's first change as made, if its result is unknown and the goal has become true since.
+---@param step table
+---@param has_goal fun(step: table): boolean
+function continuation.settle_first_change(step, has_goal)
+  local facts = facts_of(step)
+  local log = assert(facts.log)
+  local is_only_change = log.unfinished == 1 and #log.calls == 1 and not log.is_parallel
+  if facts.api ~= 2 or not is_only_change or facts.last_result ~= "unknown" then return end
+  if tracked.unended[step.path] or not has_goal(step) then return end
+  native.record("return", { path = step.path, number = 1, is_skipped = true })
+  step.has_failed = nil
+end
+
 --- Decides about a step or an undo that has sent an unrepeatable change, and whose goal does not hold.
 ---@param step table
 ---@param failure any  of the attempt that has just lost a reply

@@ -337,6 +337,14 @@ local function has_goal(step)
   return ok and reached
 end
 
+-- Sites have written hooks for api = 1, where `done` finishes an interrupted step. Such a step may have several changes
+-- now, so its `done` settles only the first one.
+local function settle_by_goal_of_hook(step)
+  local frame = step.frame
+  while frame and not frame.hook and not frame.is_procedure do frame = frame.parent end
+  if frame and frame.hook and not step.is_undo then continuation.settle_first_change(step, has_goal) end
+end
+
 -- Continues a step that was interrupted, or that a clean-up reopened.
 local function take_on(step, record)
   local before, cut_off = record, record.state == "begun"
@@ -359,7 +367,11 @@ local function take_on(step, record)
   if record.verdict == "verify" then return take_on_acted(step, record, cut_off) end
   step.s.in_doubt = record.verdict == "ask"
   if step.s.in_doubt and continues_itself(step, record) then return attempt_until_done(step, 1) end
-  if step.s.in_doubt then return not is_cut_short(step, record) and finish_if_done(step) or decide(step, 1) end
+  if step.s.in_doubt and is_cut_short(step, record) then
+    settle_by_goal_of_hook(step)
+    return decide(step, 1)
+  end
+  if step.s.in_doubt then return finish_if_done(step) or decide(step, 1) end
   -- It made no change, so a clean-up cannot have undone it.
   if before.finished and not step.options.done and not record.changed then
     return finish(step, before.state, before.seen)
