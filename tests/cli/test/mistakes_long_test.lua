@@ -19,9 +19,9 @@ end
 
 plant("a missing ctx:fact", "rolling_restart",
   'ctx:fact("workers before", function() return host:read_file(conf):match("workers=(%d+)") end)',
-  'host:read_file(conf):match("workers=(%d+)")', 27)
+  'host:read_file(conf):match("workers=(%d+)")', 28)
 plant("a wrong undo", "mysql_switchover", "undo = function() old:set_read_only(false) end",
-  "undo = function() old:set_read_only(true) end", 106)
+  "undo = function() old:set_read_only(true) end", 108)
 plant("a restart outside its handler", "deploy_release", 'on:link("/opt/shop/current", directory)',
   'on:link("/opt/shop/current", directory) ctx:step("again", { run = function() service.restart(host, "shop") end })',
     23)
@@ -30,10 +30,10 @@ plant("an append that is not repeatable", "deploy_release",
   'ctx:step("add", { repeatable = true, run = function() host:edit("/etc/default/shop", '
   .. 'function(text) return text .. "RELEASE=" .. p.release .. "\\n" end) end })', 22)
 plant("a guard that is always true", "zookeeper_restart", "return may_restart(ctx, p, name) end",
-  "return true end", 69)
+  "return true end", 70)
 plant("a health check that is always true", "deploy_release", '":8080/health") end', '":8080/health") or true end', 17)
-plant("a missing undo", "node_maintenance", ", undo = uncordon", "", 110)
-plant("a missing wait", "mysql_switchover", "to.db:wait_caught_up(from.db)", "", 139)
-plant("a misspelt name in an undo", "mysql_switchover", "pair[p.old]:start()", "pair[p.old]:strat()", 128)
+plant("a missing undo", "node_maintenance", ", undo = uncordon", "", 111)
+plant("a missing wait", "mysql_switchover", "to.db:wait_caught_up(from.db)", "", 144)
+plant("a misspelt name in an undo", "mysql_switchover", "pair[p.old]:start()", "pair[p.old]:strat()", 132)
 plant("a stop before the server is out", "rolling_restart",
-  'on:file(folder .. "/health", "out", { name = "take out" })', "", 33)
+  'on:file(folder .. "/health", "out", { name = "take out" })', "", 34)

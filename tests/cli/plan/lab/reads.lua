@@ -15,9 +15,11 @@ local function file_reads(directory, ...)
     { "list", directory }, { "checksum", file }, ... }
 end
 
-call("local", machine, file_reads(".", { "temp" }, { "port_answers", "127.0.0.1", 9 }))
-call("http", http, { { "get", url, direct }, { "head", url, direct }, { "get_json", url, direct },
+call("local", machine, file_reads(".", { "temp" }, { "port_answers", "127.0.0.1", 9 }, { "read_stdin" },
+  { "stdin_lines" }))
+local of_http = call("http", http, { { "get", url, direct }, { "head", url, direct }, { "get_json", url, direct },
   { "chunks", url, direct }, { "answers", url, direct }, { "query", url, { proxy = "none", json = { a = 1 } } } })
+call("http", http, { { "retry_after", of_http.get } })
 
 local host = call("ssh", ssh, { { "connect", login }, { "hosts", { login } }, { "default_user", ssh.connect(login) },
   { "host_keys", { host = login.host, port = login.port, known_hosts = "no_known_hosts" } },

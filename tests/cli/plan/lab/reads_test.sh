@@ -52,7 +52,7 @@ picture() {
 before=$(picture)
 status=0
 WEB_PORT=$(cat "$TMPDIR/port") HOME=$PWD/home OPSHOST_STATE=$PWD/state timeout "$LIMIT" env TMPDIR="$PWD/tmp" \
-  "$OPSHOST" plan --scripts "$OPSHOST_SOURCE/tests" "$OPSHOST_SOURCE/tests/cli/plan/lab/reads.lua" /tmp/reads >"$TMPDIR/stdout" 2>"$TMPDIR/stderr" || status=$?
+  "$OPSHOST" plan --scripts "$OPSHOST_SOURCE/tests" "$OPSHOST_SOURCE/tests/cli/plan/lab/reads.lua" /tmp/reads </dev/null >"$TMPDIR/stdout" 2>"$TMPDIR/stderr" || status=$?
 exits 10 "the plan"
 same "this machine and the servers" "$before" "$(picture)"
 same "the requests" "GET GET GET GET HEAD POST" "$(grep -o '"[A-Z]*' "$TMPDIR/requests" | tr -d '"' | sort | xargs)"
