@@ -100,8 +100,8 @@ run help rollback
 holds "a table has columns" grep -qE '^  answer  +what happens  +exit code$' "$TMPDIR/stdout"
 run help failures
 holds "the way out of a failure fits on a screen" test "$(wc -l <"$TMPDIR/stdout")" -le 24
-run help stopped-runs
-holds "a numbered item begins a line" grep -q '^2\. Run' "$TMPDIR/stdout"
+run help procedures
+holds "a numbered item begins a line" grep -q '^2\. Hold' "$TMPDIR/stdout"
 
 run help sandbox
 holds "a topic gets its list from the program" grep -q '^- .io.popen.: use' "$TMPDIR/stdout"
