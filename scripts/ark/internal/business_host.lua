@@ -6,7 +6,6 @@ local instances = require "ark.lib.recovery.instances"
 local machines = require "ark.lib.machine"
 local ops = require "ops"
 local settings = require "ark.recovery.settings"
-local site = require "ark.site"
 local survey = require "ark.lib.survey"
 
 local M = {}
