@@ -55,4 +55,31 @@ for first in 'echo +x >>trace; kill -KILL $PPID' 'kill -KILL $PPID'; do
     traced ""
   fi
 done
+
+# The same holds within the run, if the reply to that change is lost.
+fresh
+steps 'ctx:step("b", function() end)'
+site 'steps = { p = { b = { before = function(ctx)
+  local machine = require "local"
+  ctx:step("two", { done = function() return machine.read { "state" }.stdout == "made" end, run = function()
+    machine.run { "first" }
+    machine.run { "second" }
+  end })
+end } } }'
+cat >lost_test.lua <<'END'
+local t = require "ops.test"
+t.test("each command is sent once", function(site)
+  local sent = {}
+  site:at("local"):on("read", function() return { stdout = sent[1] and "made" or "" } end)
+  site:at("local"):on("run", function(command)
+    table.insert(sent, command[1])
+    return {}
+  end)
+  site:at("local"):on("run", { "first" }, t.error("local.timeout", { applied = true }))
+  site:run "p.lua"
+  t.equal(sent, { "first", "second" })
+end)
+END
+run test lost_test.lua
+exits 0 "a lost reply with the goal reached"
 finish

@@ -209,6 +209,22 @@ local function finish_if_done(step)
   return reached and finish(step, "done", seen, value) or nil
 end
 
+-- A `done` that fails does not tell: the step's server may be down, or a later step has removed what it reads.
+local function has_goal(step)
+  if not step.options.done then return false end
+  local ok, reached = raw_pcall(ask, step, "done")
+  if not ok and native.is_stop(reached) then raw_error(reached, 0) end
+  return ok and reached
+end
+
+-- Sites have written hooks for api = 1, where `done` finishes an interrupted step. Such a step may have several changes
+-- now, so its `done` settles only the first one.
+local function settle_by_goal_of_hook(step)
+  local frame = step.frame
+  while frame and not frame.hook and not frame.is_procedure do frame = frame.parent end
+  if frame and frame.hook and not step.is_undo then continuation.settle_first_change(step, has_goal) end
+end
+
 -- Goes on after a failure if the reply to a change was lost, or if the option `retry` can repeat the function safely.
 local function after_failure(step, failure, attempts)
   local object = native.to_error(failure)
@@ -225,6 +241,7 @@ local function after_failure(step, failure, attempts)
     if tracked.unended[step.path] then fail_step(step, failure) end
     local result = step.options.trust_done and (is_lost or retries) and finish_if_done(step)
     if result then return result end
+    if is_lost then settle_by_goal_of_hook(step) end
     local is_finished
     is_finished, is_clear, has_unfinished = continuation.assess(step)
     is_lost = is_lost and (is_finished or has_unfinished)
@@ -327,22 +344,6 @@ local function take_on_acted(step, record, cut_off)
   end
   if record.may_repeat or continues_itself(step, record) then return attempt_until_done(step, 1) end
   return decide(step, 1)
-end
-
--- A `done` that fails does not tell: the step's server may be down, or a later step has removed what it reads.
-local function has_goal(step)
-  if not step.options.done then return false end
-  local ok, reached = raw_pcall(ask, step, "done")
-  if not ok and native.is_stop(reached) then raw_error(reached, 0) end
-  return ok and reached
-end
-
--- Sites have written hooks for api = 1, where `done` finishes an interrupted step. Such a step may have several changes
--- now, so its `done` settles only the first one.
-local function settle_by_goal_of_hook(step)
-  local frame = step.frame
-  while frame and not frame.hook and not frame.is_procedure do frame = frame.parent end
-  if frame and frame.hook and not step.is_undo then continuation.settle_first_change(step, has_goal) end
 end
 
 -- Continues a step that was interrupted, or that a clean-up reopened.
