@@ -1,8 +1,5 @@
 -- A list of handles that does not keep them open. Use it instead of `pairs` over a table with weak keys: such a table
 -- still has the handles that the garbage collector has closed, or is about to close. Weak values are removed in time.
-local native = ...
-
-local text = native.internal("front/text")
 
 ---@class WeakList
 ---@field by_number table<integer, any>
@@ -24,7 +21,11 @@ end
 --- The handles that are not collected, the oldest first.
 ---@return any[]
 function WeakList:items()
-  return text.map(text.keys(self.by_number), function(number) return self.by_number[number] end)
+  local numbers, handles = {}, {}
+  for number in pairs(self.by_number) do table.insert(numbers, number) end
+  table.sort(numbers)
+  for _, number in ipairs(numbers) do handles[#handles + 1] = self.by_number[number] end
+  return handles
 end
 
 return WeakList

@@ -18,12 +18,6 @@ std::map<const Type*, HandleClass*>& classes_by_type() {
   return classes;
 }
 
-HandleBox& box_of_self(lua_State* state) {
-  auto* box = to_any_handle(state, 1);
-  if (box == nullptr) luaL_error(state, "not a handle");
-  return *box;
-}
-
 /// Leaves a closed handle that owns nothing. A table with weak keys has the handle for one more cycle of the collector,
 /// so a script can still use it.
 int collect(lua_State* state) {
@@ -36,7 +30,9 @@ int collect(lua_State* state) {
 }
 
 int to_text(lua_State* state) {
-  const std::string text = handle_text(box_of_self(state));
+  const auto* box = to_any_handle(state, 1);
+  if (box == nullptr) return luaL_error(state, "not a handle");
+  const std::string text = handle_text(*box);
   lua_pushlstring(state, text.data(), text.size());
   return 1;
 }
