@@ -195,6 +195,21 @@ local function advice_line(run, failure)
   return "What to do: " .. advice .. "."
 end
 
+--- A bug of the script stops each resume until it is corrected. An answer keeps its meaning in the text, because
+--- `retry` sends a change again.
+---@param commands history.NextCommand[]
+---@return history.NextCommand[]
+local function after_correction(commands)
+  return text.map(commands, function(one, position)
+    if one.action ~= "resume" or (position > 1 and not one.is_answer) then return one end
+    local purpose = one.purpose
+    if position == 1 then
+      purpose = "after you have corrected the script" .. (one.is_answer and ", " .. one.purpose or "")
+    end
+    return { action = one.action, purpose = purpose, command = one.command:gsub(" %-%-edited", "") .. " --edited" }
+  end)
+end
+
 --- Leaves out the commands that cannot help against this failure. `show` has them all.
 ---@param run history.Run
 ---@param facts ending.Facts
@@ -207,11 +222,8 @@ local function useful_commands(run, facts, failure)
   local is_down = text.map(codes, function(code) return NO_ACCESS[code] or code:find("%.unreachable$") end)[1]
   local is_of_input = failure.is_bug or failure.error.code == "ssh.local_file" or failure.error.code:find("^template%.")
     or failure.error.code:find("^secret%.")
-  local first, targets = commands[1], run.start.targets or {}
-  if failure.is_bug and first and first.action == "resume" then
-    commands[1] = { action = first.action, purpose = "after you have corrected the script",
-      command = first.command:gsub(" %-%-edited", "") .. " --edited" }
-  end
+  local targets = run.start.targets or {}
+  if failure.is_bug then commands = after_correction(commands) end
   return text.map(commands, function(one)
     if one.action ~= "skip" then return one end
     -- The host to skip is that of an earlier failure, and not that of the obstacle.

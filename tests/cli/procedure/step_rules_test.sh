@@ -58,6 +58,9 @@ done
 procedure '' 'ctx:step("work", { api = 1, run = function() machine.run { "true" } machine.run { "true" } end })'
 long run p.lua
 holds "a step with api = 1 has its gate" grep -q gate.after_unrepeatable "$TMPDIR/stderr"
+holds "a command for the corrected script says that it sends a change again" grep -q \
+  '^After you have corrected the script, if the command has not taken effect, send it again: .*=retry --edited$' "$TMPDIR/stderr"
+holds "the other answer accepts the correction, too" grep -q '^If it has, continue after it: .*=skip --edited$' "$TMPDIR/stderr"
 procedure '' 'ctx:step("work", { api = 2, run = function() end })'
 long run p.lua
 holds "a step cannot have another api" grep -q 'a step can only have api = 1' "$TMPDIR/stderr"
