@@ -137,10 +137,12 @@ TEST_CASE_FIXTURE(Fixture, "signals are as a fresh program expects them") {
   signal(SIGPIPE, pipe_before);
   signal(SIGHUP, hup_before);
   // Signals 32 and 33 belong to the C library: its posix_spawn leaves them ignored in whatever it starts (make's
-  // children, this test among them), and its sigaction refuses to touch them.
-  const bool none_ignored = result.output == "SigBlk:\t0000000000000000\nSigIgn:\t0000000000000000\n";
-  const bool only_libc_s_ignored = result.output == "SigBlk:\t0000000000000000\nSigIgn:\t0000000180000000\n";
-  CHECK_MESSAGE((none_ignored || only_libc_s_ignored), result.output);
+  // children, this test among them), and its sigaction refuses to touch them. With the first thread, 33 gets a handler.
+  const auto ignores = [&](const std::string& mask) {
+    return result.output == "SigBlk:\t0000000000000000\nSigIgn:\t" + mask + "\n";
+  };
+  CHECK_MESSAGE((ignores("0000000000000000") || ignores("0000000180000000") || ignores("0000000080000000")),
+                result.output);
   CHECK(sigismember(&after, SIGUSR1) == 1);  // our own mask is as it was
 }
 
