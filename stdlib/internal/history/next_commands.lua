@@ -276,7 +276,9 @@ function next_commands.for_people(run, failure)
       command = command .. one.options, is_answer = true }
   end) or with_answers(run, open, first, first.action == "resume" or first.action == "rollback")
   if first.action == "resume" and text.find(next_commands.codes_of(failure), "procedure.unvisited") then
-    leading = after_unvisited_steps(run, leading[1])
+    -- These commands do not name their answers, so they must not decide about a change whose result is unknown.
+    local has_doubt = text.map(command and asked or open.resume, function(one) return not one.has_failed end)[1]
+    leading = after_unvisited_steps(run, has_doubt and first or leading[1])
   end
   local inventory = run.start.inventory and run.start.inventory.file
   if inventory and text.map(next_commands.codes_of(failure), function(code) return OF_LOGIN[code] end)[1] then

@@ -201,6 +201,25 @@ for rest in "" 'ctx:step("release", function() sh "release" end)'; do
   answers skip-rest
   exits 0 "the operator has finished it"
 done
+for by_option in true false; do
+  procedure_2 "$prepare"
+  rm -r made
+  fails_at migrate
+  asks "no longer reaches it"
+  key=$(grep -oE '"path":"no answer.*' "$OPSHOST_STATE"/runs/*/journal* | grep -oE 'prepare \(not reached\)@[0-9]+')
+  if $by_option; then run resume last --in-doubt skip-rest; else run resume last --answer "$key=skip-rest"; fi
+  exits 0 "skip-rest by the question's own key, or by --in-doubt: $by_option"
+done
+procedure_2 'if not machine.exists("work") then
+  ctx:step("prepare", function() machine.mkdir("work"); sh "migrate"; machine.run { "rmdir", "work" } end)
+end'
+fails_at migrate
+answers retry
+exits 3 "the retry does not reach the step"
+rmdir work
+answers skip-rest
+exits 0 "the work by hand leads the script to the step again"
+logged ""
 procedure_2 'ctx:step("first", { run = function() sh "first" end, undo = function() sh "undo" end })'"$prepare"
 rm -r made
 fails_at migrate
@@ -213,6 +232,24 @@ rm -r made && touch fail-migrate
 fails_at release
 run resume last --in-doubt retry
 exits 0 "pcall has handled it"
+
+echo "== a finished step that the script no longer reaches, beside a change in doubt"
+procedure_2 'ctx:each({ "a", "b" }, {}, function(name)
+  if name == "b" then
+    ctx:step("pay", function() machine.run({ "sleep", "60" }, { timeout = 0.2 }) end)
+  else
+    if not machine.exists("road") then ctx:step("mark", function() machine.mkdir("road") end) end
+    ctx:step("late", function() sh "late" end)
+  end
+end)'
+fails_at late
+run resume last --in-doubt retry
+mentions "[procedure.unvisited]"
+same "commands that send the change again without saying so" 0 "$(grep -c 'ontinue.*: opshost .*pay@2=retry' "$TMPDIR/stderr")"
+answers continue
+exits 3 "the printed command asks about the change"
+answers skip
+exits 0 "its answer ends the run"
 
 echo "== steps are not cut in two"
 procedure_2 'local has_failed

@@ -2,6 +2,7 @@
 -- step: "if the directory is missing, create it and migrate" now finds the directory.
 local native = ...
 
+local decision = native.internal("procedure/decision")
 local doubt = native.internal("procedure/questions/doubt")
 local frames = native.internal("procedure/frame")
 local lanes = native.internal("procedure/lanes")
@@ -63,7 +64,13 @@ end
 ---@param next_step string?  nil: the group has ended
 local function ask(path, group, next_step)
   local record = text.find(native.recorded_steps(path), path, "path")
-  local answer = doubt.halt { path = path, key = ("%s (not reached)@%d"):format(path, record.attempted),
+  -- The work by hand may lead the script to the step again. So `skip-rest` has the step's own key, under which it also
+  -- replaces an earlier `retry`.
+  local step_key = decision.key(path, native.step_state(path).sent)
+  local given = doubt.given_for { path = path, key = step_key, choices = { "skip-rest" }, meanings = {} }
+  if given then doubt.record_decision(path, given, "--answer") end
+  local answer = given or doubt.halt { path = path, key = decision.key(path, record.attempted, "not reached"),
+    step_key = step_key,
     text = ('The step "%s" has not finished, but the script %s. A value that it reads outside of steps has changed;'
       .. " read such values with ctx:fact. The step sent:\n%s"):format(path,
       next_step and ('goes on to "%s" without it'):format(next_step) or "no longer reaches it",

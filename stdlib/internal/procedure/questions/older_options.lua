@@ -78,7 +78,8 @@ function older_options.answer(step, question, asked)
     return question.of_reopened[run.options.reopened], "--reopened"
   end
   if word == "stop" then return word, "--in-doubt" end
-  if not question.option and not (question.step_key and (word == "restart" or word == "skip-rest")) then
+  local is_for_step = question.step_key and step.is_taken_on and (word == "restart" or word == "skip-rest")
+  if not question.option and not is_for_step then
     -- The option was meant for a change in doubt, unless the operator has added it after seeing this question.
     return asked and asked.in_doubt ~= word and word or nil, "--in-doubt"
   end
