@@ -37,7 +37,7 @@ local function is_for_another(handle, verb, failure)
 end
 
 -- How servers refuse an object in place of a list: for built-in kinds, for `apply`, and for custom resources.
-local NOT_A_LIST = { "cannot unmarshal object into .* of type %[%]", "expected %[ or n, but found {",
+local NOT_A_LIST = { "cannot unmarshal object into .* of type %[%]", "expect %[ or n, but found {",
   "expected list, got &{map%[%]}", 'must be of type array: "object"' }
 
 --- Lua has one form for an empty list and an empty map.
