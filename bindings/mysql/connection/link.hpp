@@ -161,7 +161,7 @@ class Link {
   void check_size(const std::string& statement, const ValueList& values);
   /// Call before each execute_with_variables. Throws mysql.unsupported if the server has no user variables.
   void prepare_variables(const std::string& statement, const ValueList& values);
-  void set_variables(const std::string& statement, ValueList values);
+  void set_variables(const std::string& statement, const ValueList& values);
   void execute_with_variables(const std::string& statement, const ValueList& values);
   std::uint64_t execute_prepared(const std::string& statement, const ValueList& values);
   void collect_results(ExecuteOutcome& outcome, std::size_t max_bytes);
@@ -188,7 +188,7 @@ class Link {
   bool has_prepared_ = false;
   bool queries_on_loop_ = false;
   std::vector<Column> columns_;
-  /// "SET @opshost_1 = ?, ..., @opshost_statement = ?". Key: the types of the values.
+  /// "SET @opshost_1 = ?, ..., @opshost_statement = ?", for the first values. Key: their types.
   std::map<std::string, std::unique_ptr<sql::PreparedStatement>> setters_;
   std::string variable_types_;
   std::string repeated_text_;

@@ -81,8 +81,12 @@ test("IN (?) takes a list", function()
       "1,2")
     t.equal({ ids("id IN (?)", { 3 }), ids("id NOT IN (?)", { {} }), ids("name IN (?)", { {} }) }, { "3", "1,2,3" })
     local many = {}
-    for i = 1, 5000 do many[i] = i + 1 end
-    t.equal(ids("id IN (?)", { many }), "2,3")
+    -- The first and the last value match, also where the values just fill a SET on their way to the server.
+    for _, count in ipairs { 499, 500, 501, 1000, 5000, 65534 } do
+      for i = 1, count do many[i] = -i end
+      many[1], many[count] = 2, 3
+      t.equal(ids("id IN (?)", { many }), "2,3")
+    end
     t.raises("usage.argument", "element 1 of value 1 is {1}: a list takes strings, numbers, booleans, secrets and "
       .. "ops.null", function() ids("id IN (?)", { { { 1 } } }) end)
     for i = 1, 65535 do many[i] = i end
