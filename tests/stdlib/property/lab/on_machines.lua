@@ -2,4 +2,7 @@
 local search = require "stdlib.property.rollouts.search"
 local t = require "testing"
 
-t.test("50 random rollouts on machines", function() search.test_on_machines(1, 50) end)
+local part = tonumber(os.getenv "TEST_PART") or 1
+local count = 50 / (tonumber(os.getenv "TEST_PARTS") or 1)
+
+t.test(count .. " random rollouts on machines", function() search.test_on_machines(1 + (part - 1) * count, count) end)

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Random rollouts of trees, packages, containers and a site's own ready step, on two machines over ssh.
+# opshost: 2 parts
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/support/nodes.sh"

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # The steps on files, resumed from every point of the journal, and rolled back from some; STRIDE=1 takes all.
+# opshost: 2 parts
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 scratch_parent=$LAB_SSH_DISK
@@ -11,6 +12,7 @@ in_container
 copies_large_files
 all_file_steps
 keeps_promises files_are_right
-survives_every_kill
-survives_kills "${STRIDE:-13}"
+stride=${STRIDE:-13} part=${TEST_PART:-1} parts=${TEST_PARTS:-1}
+if ((part == parts)); then survives_every_kill; fi
+survives_kills $((stride * parts)) $((stride * part))
 finish
