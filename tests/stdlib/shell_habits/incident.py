@@ -129,7 +129,10 @@ class Incident:
             self.clean_up(choice)
         else:
             stop.commands += 1
-            if not self.run(*choice.arguments) and not stop.is_question_due:
+            has_achieved = self.run(*choice.arguments)
+            # This question must come before the block is entered again, so that the service keeps running meanwhile.
+            asks_about_outdated = " (outdated)@" in self.output
+            if not has_achieved and not stop.is_question_due and not asks_about_outdated:
                 stop.refused += 1
         return True
 
