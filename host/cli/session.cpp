@@ -16,6 +16,7 @@
 #include "host/cli/script_source.hpp"
 #include "host/cli/seam_options.hpp"
 #include "host/runtime/base/command.hpp"
+#include "host/runtime/base/exit_codes.hpp"
 #include "host/runtime/base/os/terminal.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
 #include "host/runtime/base/text/json_text.hpp"
