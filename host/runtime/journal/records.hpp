@@ -17,7 +17,8 @@
 //             copy: the machine of a second journal; prompt: true for the changes of `repl` and `eval`;
 //             fleet: its options, if shards do the work (fleet/shard_journal.hpp); libraries: those loaded so far;
 //             setup: script_folders, memory, jit, project, vault_password_file; records_inputs: see format 7;
-//             guards_way_back: the run has the rules of docs/internals/engine.md; an older one keeps its own
+//             guards_way_back: the run has the rules of docs/internals/engine.md; an older one keeps its own;
+//             nonce: random, and part of the names of its jobs and temporary files (RunJournal::key_of)
 //   session   format, version, who, files, edited,  when another process continues the run; `plan`: a new one
 //             mode (resume, cleanup, rollback),
 //             plan, copy, setup, skip_hosts,

@@ -307,7 +307,12 @@ Awaitable<void> RunJournal::note_durably(ChangeId change, const std::string& key
   co_await durable.wait();
 }
 
-std::string RunJournal::key_of(ChangeId change) const { return folder_.id + "." + std::to_string(change); }
+std::string RunJournal::key_of(ChangeId change) const {
+  const std::string key = folder_.id + "." + std::to_string(change);
+  // A run of an older version has no nonce, and its resume must find the files that it has left.
+  const std::string nonce = history_.start() == nullptr ? "" : history_.start()->text("nonce");
+  return nonce.empty() ? key : key + "." + nonce;
+}
 
 Awaitable<void> RunJournal::outcome(ChangeId change, Outcome outcome) {
   Recorded recorded(io_.get_executor());

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <random>
 #include <sstream>
 
 #include "host/runtime/base/build_info.hpp"
@@ -67,6 +68,9 @@ ValueMap with_session(RunJournal& run, ValueMap fields, const std::vector<FileHa
   return fields;
 }
 
+/// A run's id is the time of its start, which a run in another state directory can share.
+std::string new_nonce() { return sha256_hex(std::to_string(std::random_device()())).substr(0, 8); }
+
 void give_back_space(RunJournal& run) {
   const auto& history = run.history();
   if (history.start() == nullptr || (history.unfinished() && !history.start()->flag("script"))) return;
@@ -91,6 +95,7 @@ void write_start(RunJournal& run, ValueMap fields, const std::vector<FileHash>& 
   std::error_code deleted;
   const auto folder = std::filesystem::current_path(deleted).string();
   if (!deleted) fields.emplace_back("cwd", to_journal_form(folder));
+  fields.emplace_back("nonce", new_nonce());
   write(run, "start", with_session(run, std::move(fields), files));
   record_in_incident("run", {{"id", run.folder().id}});
   to_syslog("run " + run.folder().id + " of " + procedure + " begins, by " + identity_text(identity()));

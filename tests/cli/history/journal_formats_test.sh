@@ -52,6 +52,15 @@ exits 0 "resumed"
 world "db-new normal 35000 1"
 
 left killed
+# Record 15 announces the run's second change, a write of the file "address".
+sed -i '16,$d' "$run_folder/journal.jsonl"
+temporary=.address.opshost-$(basename "$run_folder").2
+echo "half of" >"$temporary"
+run resume last
+exits 0 "resumed after a kill in a write"
+holds "the temporary file that the old version has left is deleted" test ! -e "$temporary"
+
+left killed
 run resume --rollback last
 exits 0 "rolled back"
 world "db-old normal - 0"

@@ -97,6 +97,7 @@ done
 exits 137 "killed before the answer"
 id=$(basename "$(dirname "$journal")")
 leftover=.written.opshost-$id.$(grep '"k":"intent"' "$journal" | grep -o '"id":[0-9]*' | cut -d: -f2)
+leftover+=.$(grep -o '"nonce":"[0-9a-f]*' "$journal" | cut -d '"' -f4)
 echo "half of" >"$leftover"
 run resume "$id"
 exits 0 "resumed"

@@ -4,6 +4,7 @@ import os
 import pty
 import re
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -235,7 +236,13 @@ def simultaneous_starts(site):
             leftover.unlink()
         children = [site.start(operator, ["run", "deploy.lua", "--release", release, "--hosts", "web1"])
                     for operator, release in (("ann", "2"), ("bob", "3"))]
-        texts = [child.communicate(timeout=60)[0] for child in children]
+        try:
+            texts = [child.communicate(timeout=60)[0] for child in children]
+        finally:
+            # A run that still waited would keep the test's output open.
+            for child in children:
+                child.terminate()
+        assert [child.returncode for child in children] == [0, 0], texts
         assert any("has not finished this procedure on web1" in text for text in texts), texts
 
 
@@ -252,6 +259,26 @@ def a_run_with_the_same_id(site):
     (site.checkout("bob") / "twin").write_text(site.last_run("ann"))
     result = site.run("bob", "run", "one.lua")
     expect(result, 0, site.last_run("bob") + "_twin", "has not finished this procedure on web1")
+
+
+@situation
+def a_command_of_a_run_with_the_same_id(site):
+    """Ann's killed run leaves its command's result on the host. Bob's run gets her id before its own first command."""
+    script(site, """ctx:step("change", function()
+        assert(not machine.exists("hold"))
+        ssh.connect { host = "web1" }:run { "env", "SITE=" .. site, site .. "/gate", "web1", "start" }
+      end)""")
+    (site.checkout("bob") / "one.lua").rename(site.checkout("bob") / "other.lua")
+    expect(site.run("ann", "run", "one.lua", fault="web1 start kill"), -signal.SIGKILL)
+    (site.checkout("bob") / "hold").touch()
+    expect(site.run("bob", "run", "other.lua"), 1)
+    (site.checkout("bob") / "hold").unlink()
+    runs = site.checkout("bob") / "state/runs"
+    (runs / site.last_run("bob")).rename(runs / site.last_run("ann"))
+    expect(site.run("bob", "resume", site.last_run("ann")), 0)
+    assert site.log() == [["web1", "start"]] * 2, site.log()
+    expect(site.run("ann", "resume", "last"), 0)
+    assert site.log() == [["web1", "start"]] * 2, site.log()
 
 
 @situation
