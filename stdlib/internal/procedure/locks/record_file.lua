@@ -33,6 +33,7 @@ local RUN_ID = "^%w[%w_-]*$"
 
 --- The input has a line with the entry, and one with a pattern for the lines to delete; each may be empty. The usual
 --- path starts only `tail`. The place is that of tracked commands (bindings/ssh/exec/job_script.cpp).
+--- `-e` comes before `-f`, because another run may create the file between the two tests.
 local SCRIPT = [[
 umask 077; IFS= read -r entry; IFS= read -r outdated; base=${HOME:-/nonexistent}/.opshost/runs
 [ -z "$entry" ] || [ -d "$base" ] || mkdir -p "$base"
@@ -44,7 +45,7 @@ fi
 read -r host </proc/sys/kernel/hostname || host=$(uname -n)
 read -r boot </proc/sys/kernel/random/boot_id; read -r uptime idle </proc/uptime
 file=$base/runs.$host.$2
-[ -f "$file" ] || [ ! -e "$file" ] || exit 0
+[ ! -e "$file" ] || [ -f "$file" ] || exit 0
 [ -z "$entry" ] || printf '\n%s %s %s\n' "${boot:--}" "${uptime:-0}" "$entry" >>"$file"
 if [ -n "$outdated" ]; then
   LC_ALL=C grep -a -v -E "$outdated" "$file" >"$file.$$" && mv "$file.$$" "$file" || rm -f "$file.$$"
