@@ -6,6 +6,7 @@ import pathlib
 import re
 import shlex
 import shutil
+import signal
 import socket
 import subprocess
 import time
@@ -95,11 +96,28 @@ class Site:
         self.set_fault(fault)
         child = self.start(operator, words)
         text = child.communicate(timeout=120)[0]
+        if child.returncode == -signal.SIGKILL:
+            self.await_orphans()
         self.set_fault("")
         return Result(child.returncode, text)
 
+    def await_orphans(self):
+        """With hosts in parallel, a `gate` can outlive the killed run. Its work would count as that of the next one."""
+        deadline = time.monotonic() + 30
+        programs = {bytes(self.folder / "gate"), os.fsencode(self.binary)}  # before its exec, a gate is an opshost
+        while any(programs.intersection(words[:2]) for words in command_lines()):
+            if time.monotonic() > deadline:
+                raise RuntimeError("a gate of the killed run has not ended")
+            time.sleep(0.02)
+
     def deploy(self, operator, release, *words, fault=""):
         return self.run(operator, "run", "deploy.lua", "--release", str(release), *words, fault=fault)
+
+
+def command_lines():
+    for file in pathlib.Path("/proc").glob("[0-9]*/cmdline"):
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            yield file.read_bytes().split(b"\0")
 
 
 def await_server(port, server):
