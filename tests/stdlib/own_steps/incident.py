@@ -11,7 +11,8 @@ from oracle import Violation, check, is_obstructed, judge
 from procedures import CHANGES, HOSTS, PROCEDURES
 
 # Printed commands after the operator's action, including the answers to its questions. The manual tasks of a procedure
-# do not count, and after a detour the count begins again.
+# do not count, and after a detour the count begins again. A corrected path is new work in a block that was left, so the
+# question whether its finished steps are outdated is due, and does not count either.
 MOST_COMMANDS = 2
 # It needs one more: the failed host is finished first, its command is in doubt, and the other host gets the new path.
 LONGER = "patch/run/web2/apt-get_dist-upgrade/fails+corrected-path/resume"
@@ -96,6 +97,10 @@ class Operator:
         words = shlex.split(lines[0])
         if "(reopened)@" in words[-1]:
             return printed["skip"]  # No clean-up of these procedures takes an unrepeatable change back.
+        if "(outdated)@" in words[-1]:
+            if self.incident.meanwhile == "corrected-path":
+                self.printed -= 1
+            return printed["keep"]  # Nothing changes the source of a finished step on these hosts.
         if re.search(r"@\d+=", words[-1]):
             return None if result.unreachable else printed[self.answer_doubt(set(printed))]
         if self.do_task(result):
@@ -103,6 +108,9 @@ class Operator:
         else:
             is_expected = "--skip-host" in words or self.incident.meanwhile == "deleted-command"
             check(is_expected, "question", question_of(result))
+            # The deleted step has another name on each host. Each name gets a question, and they count as one.
+            if sum("(dropped)=" in word for word in words) > 1:
+                self.printed -= 1
         return words
 
     def answer_obstacles(self, result):

@@ -24,8 +24,8 @@ RULES = {
 }
 # The other kinds of events end a command.
 OWN_METHOD = ("opshost", "fault", "meanwhile", "begin", "exit")
-# What precedes an answer about a change in doubt.
-ANSWER = r"(--in-doubt[= ]|(?<!reopened\))@\d+=)"
+# What precedes an answer about a change in doubt. The answer about a `leave` without a value settles no change.
+ANSWER = r"(--in-doubt[= ]|(?<!reopened\))(?<!no value\))@\d+=)"
 
 
 class Violation(Exception):
@@ -46,6 +46,7 @@ class Oracle:
         self.running = {}  # host -> command
         self.made, self.failed = set(), set()  # (host, command): in effect; failed, and not yet answered for
         self.ever_made = set()
+        self.asked_for = set()  # failed commands to send once more; another question may come before that
         self.faulty = None  # (host, command)
         self.interrupted = set()  # hosts whose latest function has met the fault
         self.left = set()  # those of them with a `leave` or a clean-up since
@@ -66,6 +67,8 @@ class Oracle:
         self.has_skipped |= "--skip-host" in self.line
         if re.search(ANSWER + "skip", self.line):
             self.failed.discard(self.faulty)
+        if re.search(ANSWER + "(retry|continue|restart)", self.line):
+            self.asked_for |= self.failed
         if re.search(ANSWER + "restart", self.line):
             host, faulty = self.faulty
             self.made -= {(host, command) for command in self.procedure.function_of(faulty)}
@@ -85,8 +88,8 @@ class Oracle:
         check(host not in self.running or is_given_up, "beside", f"{what} beside `{self.running.get(host)}`")
         if not change.repeatable:
             check((host, command) not in self.made, "twice", what)
-            is_asked = re.search(ANSWER + "(retry|continue|restart)", self.line)
-            check((host, command) not in self.failed or is_asked, "twice", f"{what} had failed")
+            check((host, command) not in self.failed - self.asked_for, "twice", f"{what} had failed")
+            self.asked_for.discard((host, command))
         check(change.needs <= event.state, "state", f"{what} without {sorted(change.needs - event.state)}")
         check(not (change.clears & OUT and event.state & BROKEN), "broken", f"{host} is {sorted(event.state & BROKEN)}")
         check(not (change.sets & OUT and self.out - {host}) or self.has_skipped, "pool", what)
