@@ -308,10 +308,10 @@ Awaitable<void> RunJournal::note_durably(ChangeId change, const std::string& key
 }
 
 std::string RunJournal::key_of(ChangeId change) const {
-  const std::string key = folder_.id + "." + std::to_string(change);
   // A run of an older version has no nonce, and its resume must find the files that it has left.
   const std::string nonce = history_.start() == nullptr ? "" : history_.start()->text("nonce");
-  return nonce.empty() ? key : key + "." + nonce;
+  // The number comes last, where stdlib/internal/test/crash.lua reads it.
+  return folder_.id + (nonce.empty() ? "" : "." + nonce) + "." + std::to_string(change);
 }
 
 Awaitable<void> RunJournal::outcome(ChangeId change, Outcome outcome) {

@@ -96,8 +96,8 @@ for ((point = 1; ; point++)); do
 done
 exits 137 "killed before the answer"
 id=$(basename "$(dirname "$journal")")
-leftover=.written.opshost-$id.$(grep '"k":"intent"' "$journal" | grep -o '"id":[0-9]*' | cut -d: -f2)
-leftover+=.$(grep -o '"nonce":"[0-9a-f]*' "$journal" | cut -d '"' -f4)
+nonce=$(grep -o '"nonce":"[0-9a-f]*' "$journal" | cut -d '"' -f4)
+leftover=.written.opshost-$id.$nonce.$(grep '"k":"intent"' "$journal" | grep -o '"id":[0-9]*' | cut -d: -f2)
 echo "half of" >"$leftover"
 run resume "$id"
 exits 0 "resumed"

@@ -7,10 +7,7 @@ source "$OPSHOST_SOURCE/tests/bindings/ssh/lab/cli/tracked_world.sh"
 
 jobs_left() { [[ $(find "$home/.opshost/jobs" -mindepth 2 -maxdepth 2 -name 'opshost.*' 2>/dev/null | wc -l) == "$1" ]]; }
 has_ended() { compgen -G "$home/.opshost/jobs/*/opshost.*/code" >/dev/null; }
-hide_ids() {
-  sed -Ei "s/[0-9]{8}-[0-9]{6}-[0-9]{3}/RUN/g; s/(RUN\.[0-9]+)\.[0-9a-f]{8}/\1/g; s|$world|/WORLD|g; s|$PWD|/PWD|g; s/pid [0-9]+/pid 1/g" \
-    "$TMPDIR/stdout" "$TMPDIR/stderr"
-}
+hide_ids() { sed -Ei "s/[0-9]{8}-[0-9]{6}-[0-9]{3}(\.[0-9a-f]{8})?/RUN/g; s|$world|/WORLD|g; s|$PWD|/PWD|g; s/pid [0-9]+/pid 1/g" "$TMPDIR/stdout" "$TMPDIR/stderr"; }
 
 # killed_in WORDS...: begins a run whose command has begun, and kills opshost then.
 killed_in() {
