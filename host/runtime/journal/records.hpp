@@ -18,7 +18,7 @@
 //             fleet: its options, if shards do the work (fleet/shard_journal.hpp); libraries: those loaded so far;
 //             setup: script_folders, memory, jit, project, vault_password_file; records_inputs: see format 7;
 //             guards_way_back: the run has the rules of docs/internals/engine.md; an older one keeps its own;
-//             nonce: random, and part of the names of its jobs and temporary files (RunJournal::key_of)
+//             nonce: random, and part of the names of its jobs, temporary files and backups (RunJournal::nonce)
 //   session   format, version, who, files, edited,  when another process continues the run; `plan`: a new one
 //             mode (resume, cleanup, rollback),
 //             plan, copy, setup, skip_hosts,

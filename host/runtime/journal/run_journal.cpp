@@ -307,11 +307,11 @@ Awaitable<void> RunJournal::note_durably(ChangeId change, const std::string& key
   co_await durable.wait();
 }
 
+std::string RunJournal::nonce() const { return history_.start() == nullptr ? "" : history_.start()->text("nonce"); }
+
 std::string RunJournal::key_of(ChangeId change) const {
-  // A run of an older version has no nonce, and its resume must find the files that it has left.
-  const std::string nonce = history_.start() == nullptr ? "" : history_.start()->text("nonce");
   // The number comes last, where stdlib/internal/test/crash.lua reads it.
-  return folder_.id + (nonce.empty() ? "" : "." + nonce) + "." + std::to_string(change);
+  return folder_.id + (nonce().empty() ? "" : "." + nonce()) + "." + std::to_string(change);
 }
 
 Awaitable<void> RunJournal::outcome(ChangeId change, Outcome outcome) {

@@ -185,7 +185,8 @@ Value locking_runs(const std::vector<std::string>& hosts) {
 }
 
 Value run_folder(const Context* context) {
-  return ValueMap{{"id", run_of(context).folder().id}, {"path", run_of(context).folder().path}};
+  const auto& run = run_of(context);
+  return ValueMap{{"id", run.folder().id}, {"path", run.folder().path}, {"nonce", run.nonce()}};
 }
 
 std::optional<std::string> pause_request(const Context* context) {
@@ -286,7 +287,7 @@ std::vector<journal::FileHash> files_of(const Vm& vm) {
 void declare_run_natives(Module& natives) {
   natives.observe("begin_run", begin_run, {{"about"}, {"targets"}, {"params"}, {"hosts"}, {"copy"}, {"beside"}},
                   "Begin or resume the run and lock its targets; `params` and `hosts` are kept for a resume");
-  natives.observe("run_folder", run_folder, {}, "{id, path} of the current run; not in a plan");
+  natives.observe("run_folder", run_folder, {}, "{id, path, nonce} of the current run; not in a plan");
   natives.observe("pause_request", pause_request, {}, "Who has asked the current run to pause, or nil");
   natives.observe("request_pause", request_pause, {{"folder"}, {"person"}}, "Ask the run in that folder to pause");
   natives.observe("detach_run", detach_run, {{"any"}}, "Changes bypass the journal and the saved plan from now on");

@@ -1,4 +1,5 @@
--- The directory on the target in which a step keeps what its undo needs: BASE/RUN/HASH-OF-THE-STEP.
+-- The directory on the target in which a step keeps what its undo needs: BASE/RUN/NAME. NAME is the run's nonce
+-- followed by the hash of the step, because a run in another state directory can have the same id and the same step.
 local native = ...
 
 local connections = native.internal("connections")
@@ -72,7 +73,7 @@ function backups.recorded(step) return (backups.fact(step.path) or {}).path end
 function backups.choose(target, step, uid)
   if native.is_plan() then return tostring(native.unknown("backup")) end
   local run, options = native.run_folder(), target.options
-  local own = "/" .. run.id:gsub("[^%w.-]", "_") .. "/" .. facts.step_id(step.path)
+  local own = "/" .. run.id:gsub("[^%w.-]", "_") .. "/" .. run.nonce .. facts.step_id(step.path)
   if target.kind == "local" and not options.as_user and not options.backups then
     return step:remember(WITH_JOURNAL, { path = native.absolute_path(run.path) .. "/backups-" .. uid .. own }).path
   end

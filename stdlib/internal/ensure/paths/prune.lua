@@ -5,18 +5,24 @@ local fan_out = native.internal("fan_out")
 local index = native.internal("history/index")
 local text = native.internal("front/text")
 
+-- $1 is the directory of the run, and $2 its nonce: another run with the same id may have backups there too.
 -- A backup of a directory may contain read-only directories.
 local DELETE = [[
 if denied "$1"; then fail 1 "Permission denied"; fi
 [ -d "$1" ] || exit 0
-find "$1" -type d ! -perm -700 -exec chmod u+rwx {} \;
-rm -rf "$1"
+for backup in "$1/$2"*; do
+  [ -e "$backup" ] || continue
+  find "$backup" -type d ! -perm -700 -exec chmod u+rwx {} \;
+  rm -rf "$backup"
+done
+[ -n "$(ls -A "$1")" ] || rmdir "$1"
 ]]
 
 --- One of `login` and `engine` says how to reach it. Neither is set for a backup on this machine.
 ---@class ensure.Leftover
 ---@field kind "backup"|"container"
 ---@field name string  the directory, or the id of the container
+---@field nonce string?  the start of the names of the run's backups in that directory; empty in an older run
 ---@field target string  for people
 ---@field login table?  see connections.lua
 ---@field as_user string?
@@ -55,9 +61,9 @@ end
 ---@param fact table  see backups.lua
 ---@return ensure.Leftover?
 local function backup_of(fact)
-  local directory = fact.path:match("^(/.+/%d[%w._-]+)/%x+$")
-  return directory and { kind = "backup", name = directory, target = fact.name or "this machine", login = fact.login,
-    as_user = fact.as_user, no_route = no_route_in(fact.login)
+  local directory, nonce = fact.path:match("^(/.+/%d[%w._-]+)/(%x*)" .. ("%x"):rep(16) .. "$")
+  return directory and { kind = "backup", name = directory, nonce = nonce, target = fact.name or "this machine",
+    login = fact.login, as_user = fact.as_user, no_route = no_route_in(fact.login)
       or fact.kind ~= "local" and not fact.login and "the journal has no login for a " .. fact.kind:lower() or nil }
 end
 
@@ -163,7 +169,7 @@ function Cleaner:delete_one(one)
   end
   local place = one.login and self:host(one.login) or native.globals.require("local")
   native.internal("ensure/target").new(place, { as_user = one.as_user }):change { script = DELETE,
-    args = { "prune", one.name }, what = "delete it", timeout = 600 }
+    args = { "prune", one.name, one.nonce }, what = "delete it", timeout = 600 }
 end
 
 --- Warns of each one that remains. What is gone already is no failure.

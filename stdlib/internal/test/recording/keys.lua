@@ -74,6 +74,8 @@ function keys.of(call, arguments, epoch)
   end
   local key = (call.on .. "\n" .. call.call .. "\n" .. codec.write(arguments))
     :gsub("%f[%d]%d%d%d%d%d%d%d%d%-%d%d%d%d%d%d%-%d%d%d", "<run>")
+    -- The name of a backup starts with the run's nonce (ensure/paths/backups.lua).
+    :gsub("<run>/" .. ("%x"):rep(8) .. "(" .. ("%x"):rep(16) .. ")%f[%X]", "<run>/%1")
     :gsub("(%d%d%d%d%-%d%d%-%d%d)T(%d%d):(%d%d):[%d.]+Z", function(date, hour, minute)
       for midnight = epoch - epoch % DAY - DAY, epoch + DAY, DAY do
         if os.date("!%Y-%m-%d", midnight) == date then return take(midnight + hour * 3600 + minute * 60) end

@@ -84,6 +84,48 @@ for point in $(seq $((answered - 1)) $((answered + 4))); do
 done
 same "the outcomes of the kills" "changed unchanged" "$(sort -u <<<"$outcomes" | xargs)"
 
+# The second run gets the id of the first, as if both had begun in the same millisecond in two state directories.
+own_state=$OPSHOST_STATE
+text_step() { steps "assert(not require('local').exists('hold')) on:file(dir .. '/$1', '$2', { name = 'text' })"; }
+run_twins() {
+  afresh
+  text_step motd bye
+  run run p.lua
+  shared_id=$(latest_run)
+  OPSHOST_STATE=$scratch/twin
+  rm -rf "$OPSHOST_STATE"
+  text_step login locked
+  touch hold
+  run run p.lua
+  rm hold
+  mv "$OPSHOST_STATE"/runs/* "$OPSHOST_STATE/runs/$shared_id"
+  run resume "$shared_id"
+  exits 0 "a run with the id of another"
+}
+roll_back_first_twin() {
+  OPSHOST_STATE=$own_state
+  text_step motd bye
+  rolls_back "$1"
+}
+# The latest run of a procedure is never pruned, so a later one sets the text $2.
+prune_after_later_run() {
+  text_step "$1" "$2"
+  run run p.lua
+  run runs --prune 2200-01-01 --yes
+  exits 0 "the pruning"
+}
+run_twins
+run resume --rollback "$shared_id"
+exits 0 "its rollback"
+roll_back_first_twin "the other run with that id"
+run_twins
+prune_after_later_run login 'password=winter-2030\n'
+same "the backups that remain" 1 "$(find "$backups/$shared_id" -name before | wc -l)"
+roll_back_first_twin "the run that was not pruned"
+prune_after_later_run motd later
+holds "the last backup takes the run's directory with it" test ! -e "$backups/$shared_id"
+
+rotation
 afresh
 run run p.lua
 OPSHOST_KILL_LOG=undo_points run resume --rollback last

@@ -18,6 +18,22 @@ keeps_promises files_are_right
 copies_large_files
 
 afresh
+head -c 3000000 /dev/zero >uploaded
+steps "on:copy('uploaded', dir .. '/uploaded')"
+long run --record upload.rec p.lua
+holds "the recording has an upload into the backup" grep -q "$scratch/backups/[^/]*/[0-9a-f]*/upload" upload.rec
+cat >upload_test.lua <<'LUA'
+local t = require "ops.test"
+t.test("the replay has a backup of another name", function(site)
+  site:replay "upload.rec"
+  site:run "p.lua"
+  t.equal(site:differences(), {})
+end)
+LUA
+run test upload_test.lua
+exits 0 "its replay"
+
+afresh
 steps "on:file(dir .. '/motd', ('x'):rep(100000))"
 "$LAB_COMMAND" fill ssh >/dev/null
 OPSHOST_STATE=$PWD/state run run p.lua
