@@ -11,7 +11,8 @@ return function(source, chunk_name, ...)
   local metatable = getmetatable(variables)
   local globals = metatable.__index --[[@as table]]
   metatable.__index = function(_, name)
-    local global = rawget(globals, name)
+    -- A script's own globals have only what differs from the standard ones.
+    local global = rawget(globals, name) or rawget(native.globals, name)
     if global ~= nil then return global end
     local names = native.internal("prompt/names")
     if names.is_module(name) then return globals.require(name) end

@@ -13,6 +13,10 @@ run eval -i shop.ini 'print(here:read{"echo", "hi"}.stdout, host["web-1"], web, 
 prints $'hi\n\t<host 127.0.0.1 (web-1)>\t<hosts here, there, web-1>\tfunction'
 run eval -i shop.ini 'here = 1'
 exits 1 "eval stays strict"
+printf '%s\n' '[os]' 'print ansible_connection=local' >standard_names.ini
+chmod go-w standard_names.ini
+run eval -i standard_names.ini 'print(type(os.time()), host["@os"])'
+prints $'number\t<hosts print>'
 echo 'print(here)' >strict.lua
 run run -i shop.ini strict.lua
 exits 1 "a script has no hosts as variables"
