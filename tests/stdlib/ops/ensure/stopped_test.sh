@@ -27,11 +27,12 @@ END
 chmod +x bin/*
 
 # upgrade RELEASE [BODY]: BODY comes first in the block.
+# The timeout also interrupts a poll, so it must hold a whole one, which starts two programs, under a sanitizer too.
 upgrade() {
   echo old >program
   echo running >unit
   procedure_2 'local on = require("ops.ensure").on(ctx, machine)
-on:stopped("shop", { timeout = "200ms", every = "50ms", verify = function() return not machine.exists "sick" end }, function()
+on:stopped("shop", { timeout = "2s", every = "500ms", verify = function() return not machine.exists "sick" end }, function()
   '"${2:-}"'
   on:file("program", "'"$1"'\n")
   ctx:step("migrate", function() sh "migrate" end)
