@@ -117,6 +117,7 @@ local function judge_as_only_owner(item, options)
     end
     if not failure then return judge(item, options) end
     if attempt == hand_over.ATTEMPTS then raw_error(failure, 0) end
+    hand_over.pause_after(attempt)
   end
 end
 

@@ -21,8 +21,10 @@ local waiting = native.internal("waiting")
 
 local hand_over = {}
 
--- Controllers may write the object between our read of its owners and our write.
-hand_over.ATTEMPTS = 5
+-- Controllers may write the object between our read of its owners and our write. They write in bursts, above all just
+-- after our apply, so the pause between the attempts doubles. All pauses add up to 12.7 seconds.
+hand_over.ATTEMPTS = 8
+local FIRST_PAUSE = 0.1
 
 local CLIENT_SIDE = "kubectl-client-side-apply"
 -- Writers of whole manifests. The server invents the last one for objects that had no owners yet.
@@ -205,12 +207,16 @@ function hand_over.send(item, before, paths, options)
   change.transmit(item.handle, "set", change.body(patch, "the owners of its fields"))
 end
 
+---@param attempt integer  the one that has met a conflict
+function hand_over.pause_after(attempt) native.sleep(FIRST_PAUSE * 2 ^ (attempt - 1)) end
+
 --- Calls fn(), which reads the object and calls hand_over.send, again after a conflict.
 ---@param fn fun()
 function hand_over.with_retries(fn)
-  for _ = 2, hand_over.ATTEMPTS do
+  for attempt = 1, hand_over.ATTEMPTS - 1 do
     local _, conflict = waiting.try(fn, { "k8s.conflict" })
     if not conflict then return end
+    hand_over.pause_after(attempt)
   end
   fn()
 end

@@ -59,6 +59,7 @@ for time in first second; do
   run run "$procedure" --namespace "$namespace" --manifest "$PWD/manifest.yaml" --meanwhile "'$LAB_K8S_KUBECTL' --cache-dir '$TMPDIR/kubectl' -n $namespace get cm fresh"
   exits 2 "the $time run fails, and is rolled back"
   holds "all is as before" diff before.txt <(picture)
+  holds "the report says so" grep -q 'rolled back' "$TMPDIR/stderr"
 done
 
 run run "$procedure" --namespace "$namespace" --manifest "$PWD/manifest.yaml" --meanwhile "'$LAB_K8S_KUBECTL' --cache-dir '$TMPDIR/kubectl' -n $namespace scale deployment web --replicas 7"
@@ -83,6 +84,27 @@ applies
 exits 2 "a first apply that only adds fields"
 is_rolled_back
 same "the deployment" "$before" "$(spec added)"
+
+# As the controller of a large deployment does with its status, a client writes the object without a pause for a while.
+created busy '{template: {spec: {containers: [{name: web, image: "web:2"}]}}}'
+cat >writer.lua <<LUA
+local machine, ops = require "local", require "ops"
+local object = require("k8s").connect { context = "admin", namespace = "$namespace" }:object("deployment", "busy")
+local until_time = ops.now() + 3
+ops.each({ "a", "b", "c", "d" }, { parallel = 4 }, function(name)
+  while ops.now() < until_time do
+    object:set { metadata = { labels = { [name] = ("%.6f"):format(ops.now()) } } }
+    if not machine.exists "writes" then machine.write_file("writes", "") end
+  end
+end)
+LUA
+(wait_until test -e applied && OPSHOST_STATE=$PWD/writer "$OPSHOST" run writer.lua) &
+writer=$!
+applies --meanwhile "touch applied; until [ -e writes ]; do sleep 0.05; done"
+exits 2 "a rollback beside a busy writer"
+is_rolled_back
+wait "$writer"
+same "the deployment" "$before" "$(spec busy)"
 
 created surge '{strategy: {rollingUpdate: {maxSurge: 0, maxUnavailable: 1}}}'
 applies
