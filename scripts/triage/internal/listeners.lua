@@ -1,7 +1,8 @@
 -- The listening sockets of a host, from the lines of its survey.
 local listeners = {}
 
---- It has `address` and `port`, or `socket`. The other fields are missing if the login may not read the process.
+--- It has `address` and `port`, or `socket`. The other fields are missing if the login may not read the process,
+--- or if the process is not among the 300 that the survey reads.
 ---@class triage.Listener
 ---@field address string?  "0.0.0.0" and "::" are all addresses
 ---@field port integer?

@@ -14,6 +14,8 @@ t.test("addresses of both families, and the unit of a process", function()
 end)
 
 t.test("the survey finds the process of a port and of a socket, also among many descriptors", function()
+  local processes = tonumber(machine.read({ "sh", "-c", "ls -d /proc/[0-9]*/fdinfo/2 2>/dev/null | wc -l" }).stdout)
+  if processes > 250 then t.skip(("the survey reads 300 processes, and this machine has %d"):format(processes)) end
   for _, descriptors in ipairs { "0", "1010" } do
     local path = machine.temp() .. "/s"
     machine.read({ "python3", "-c", [[import os, socket, sys, time
