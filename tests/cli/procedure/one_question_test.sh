@@ -112,9 +112,10 @@ on_terminal run p.lua --on-failure ask <<<retry
 exits 0 "--on-failure ask can retry"
 
 echo "== a hung command"
+# The journal has the command too, so the pattern must not match itself.
 # shellcheck disable=SC2016  # the variable is for the shell of the step
 procedure_2 'ctx:step("s", { undo = function() sh "undo" end, run = function()
-  machine.run { "sh", "-c", "until grep -rqs key.:.tracked state; do sleep 0.02; done; kill -9 $PPID; sleep 50" }
+  machine.run { "sh", "-c", "until grep -rqs key[^.]:.tracked state; do sleep 0.02; done; kill -9 $PPID; sleep 50" }
 end })'
 run run p.lua 2>/dev/null
 "$OPSHOST" resume last --rollback 2>waiting &
