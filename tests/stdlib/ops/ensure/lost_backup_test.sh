@@ -67,7 +67,9 @@ chmod 700 "$backups"
 has_no_script() { ! pgrep -f -- "ops.ensure $dir" >/dev/null; }
 outcomes=
 answered=$(grep -n '^change' points | cut -d: -f1)
-for point in $(seq $((answered - 1)) $((answered + 4))); do
+# At any later point the script has started, and may make its change before the kill.
+before_sending=$(head -n "$answered" points | grep -n '^journal.synced' | tail -n 1 | cut -d: -f1)
+for point in "$before_sending" $(seq $((answered - 1)) $((answered + 4))); do
   afresh
   killed_at "$point" run p.lua
   if ! has_begun || [[ $(changes_sent) == 0 ]]; then continue; fi
