@@ -15,7 +15,10 @@ end)
 
 t.test("the survey finds the process of a port and of a socket, also among many descriptors", function()
   local processes = tonumber(machine.read({ "sh", "-c", "ls -d /proc/[0-9]*/fdinfo/2 2>/dev/null | wc -l" }).stdout)
-  if processes > 250 then t.skip(("the survey reads 300 processes, and this machine has %d"):format(processes)) end
+  -- CI does not notice the skip of a single case, so the case always runs there.
+  if processes > 250 and os.getenv("CI") ~= "true" then
+    t.skip(("the survey reads 300 processes, and this machine has %d"):format(processes))
+  end
   for _, descriptors in ipairs { "0", "1010" } do
     local path = machine.temp() .. "/s"
     machine.read({ "python3", "-c", [[import os, socket, sys, time
