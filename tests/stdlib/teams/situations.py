@@ -311,6 +311,12 @@ def script(site, body, fields=""):
             f"{fields} run = function(ctx)\n{body}\nend }}")
 
 
+def restart_hosts(site, time_of_entries):
+    for host in HOSTS:
+        text = re.sub(r"(?m)^\S+ ", "earlier-boot ", site.record(host).read_text())
+        site.record(host).write_text(re.sub(r'"time":"[^"]+', f'"time":"{time_of_entries}', text))
+
+
 @situation
 def resume_before_any_host_is_reached(site):
     for operator in ("ann", "bob"):
@@ -321,10 +327,14 @@ def resume_before_any_host_is_reached(site):
     expect(site.run("ann", "resume", "last", fault="db migrate fail"), 2)
     expect_silence(site.deploy("bob", 4))
     expect(site.run("ann", "resume", "last"), 5, site.last_run("bob"), "Nothing was changed")
-    for host in HOSTS:
-        site.record(host).write_text(re.sub(r"(?m)^\S+ ", "earlier-boot ", site.record(host).read_text()))
-    expect(site.run("ann", "resume", "last"), 5, site.last_run("bob"))
-    assert site.releases() == [4, 4, 4]
+    # After a restart only the times of the entries tell the order. Bob may have begun in the same second as Ann.
+    same_second = re.sub(r"(....)(..)(..)-(..)(..)(..).*", r"\1-\2-\3T\4:\5:\6Z", site.last_run("ann"))
+    for time in (same_second, "2099-01-01T00:00:00Z"):
+        restart_hosts(site, time)
+        expect(site.run("ann", "resume", "last"), 5, site.last_run("bob"), "Nothing was changed")
+        assert site.releases() == [4, 4, 4]
+    restart_hosts(site, "2020-01-01T00:00:00Z")
+    expect_silence(site.run("ann", "resume", "last"))
 
 
 @situation

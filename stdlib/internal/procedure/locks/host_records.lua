@@ -112,7 +112,7 @@ local function find_later_runs()
   in_parallel(records, HostRecord.read)
   for _, found in ipairs(as_read(records)) do
     local own = text.find(found.runs.list, run.id, "id")
-    if own and own.first.written then began = math.min(began or math.huge, own.first.written) end
+    if own and own.first.earliest then began = math.min(began or math.huge, own.first.earliest) end
   end
   began = began or started
   if not run.rolls_back and run.mode == "run" then

@@ -22,11 +22,14 @@ local record_file = {}
 ---@field blocks string[]  in effect
 ---@field left string[]  the blocks that the run has left since its last entry
 ---@field dropped string[]  the latest runs whose entries were deleted
----@field written number?  when it was appended, as native.now() counts; nil: unknown
+---@field earliest number?  it was not appended before that, as native.now() counts; nil: the time is unknown
+---@field latest number?  nor after that
 ---@field has_remains boolean?  the rollback has left changes
 
 --- Seconds. A record is only a hint, so a slow host must not hold up a run.
 local TIMEOUT = 5
+--- Seconds. Neither os.time() nor the time of an entry has a fraction.
+local CLOCK_RESOLUTION = 1
 local MOST_BYTES = 256 * 1024
 local STATES = { working = true, ended = true, ["rolled back"] = true, withdrawn = true }
 local RUN_ID = "^%w[%w_-]*$"
@@ -77,12 +80,19 @@ local function parse(json)
   return entry.run:find(RUN_ID) ~= nil and entry
 end
 
---- For an entry from before the host's last boot.
+--- When an entry was appended. The host's uptime tells that best, but it starts again with the host or its container.
 ---@param entry procedure.RecordEntry
----@return number?  seconds
-local function age_by_clock(entry)
+---@param age_by_uptime number?  seconds; nil: the entry is from an earlier boot
+---@param now number
+---@return { earliest: number?, latest: number? }
+local function time_range(entry, age_by_uptime, now)
+  if age_by_uptime and age_by_uptime >= 0 then
+    return { earliest = now - age_by_uptime, latest = now - age_by_uptime }
+  end
   local time = native.parse_timestamp(entry.time)
-  return time and os.time() - time
+  local age = time and os.time() - time
+  if not age or age < 0 then return {} end
+  return { earliest = now - age - CLOCK_RESOLUTION, latest = now - age + CLOCK_RESOLUTION }
 end
 
 ---@param output string
@@ -94,10 +104,8 @@ local function entries_of(output)
     local then_boot, then_uptime, json = line:match("^(%S+) (%d+%.?%d*) ({.*})$")
     if json and parsed[json] == nil then parsed[json] = parse(json) end
     if json and parsed[json] then
-      local age = then_boot == boot and boot ~= "-" and (tonumber(uptime) or 0) - tonumber(then_uptime)
-        or age_by_clock(parsed[json])
-      entries[#entries + 1] = setmetatable({ written = age and age >= 0 and received - age or nil },
-        { __index = parsed[json] })
+      local age = then_boot == boot and boot ~= "-" and (tonumber(uptime) or 0) - tonumber(then_uptime) or nil
+      entries[#entries + 1] = setmetatable(time_range(parsed[json], age, received), { __index = parsed[json] })
     end
   end
   return entries

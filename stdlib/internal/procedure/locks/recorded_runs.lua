@@ -93,7 +93,8 @@ function recorded_runs.later_than(runs, id, began, is_arriving)
   local function is_later(other)
     if text.find(runs.dropped, id) and not own then return true end
     if own and not is_arriving then return other.begin_position > own.first_position end
-    return began ~= nil and (other.last_begin.written or began) > began
+    -- A doubt counts as later: the operator can override a refusal, but would not notice a downgrade.
+    return began ~= nil and (other.last_begin.latest or math.huge) > began
   end
   return text.map(runs.list, function(other)
     return other ~= own and (other.state ~= "rolled back" or other.last.has_remains) and is_later(other) and other
