@@ -56,12 +56,25 @@ local AWK = [=[
   close(file)
   return found
 }
-# Finds the processes of the listening sockets. The cost is bounded: 300 processes, four workers of each server, and
-# only the lowest descriptors of a process that has many.
- function owners(   pid, count, workers, large, paths, i, command, line) {
+# Chooses 300 processes that may own a socket, with four workers of each server. The names take turns, so that a crowd
+# of one name does not hide the server beside it.
+ function choose_owners(chosen,   pid, workers, of_name, in_turn, turn, ids, size, i, count) {
   for (pid in name) {
     if (state[pid] == "Z" || pid + 0 == 1 || name[pid] ~ /^(sshd|sh$|bash$|sudo$|grep$|m?awk$|sleep$)/) continue
-    if (name[pid] == name[parent[pid]] && ++workers[parent[pid]] > 4 || !is_open(pid, 2) || ++count > 300) continue
+    if (name[pid] == name[parent[pid]] && ++workers[parent[pid]] > 4) continue
+    turn = ++of_name[name[pid]]
+    in_turn[turn] = in_turn[turn] " " pid
+  }
+  for (turn = 1; turn in in_turn; turn++) {
+    size = split(in_turn[turn], ids, " ")
+    for (i = 1; i <= size && count < 300; i++) if (is_open(ids[i], 2)) { chosen[ids[i]] = 1; count++ }
+  }
+}
+# Finds the processes of the listening sockets. To bound the cost, it reads only the lowest descriptors of a process
+# that has many.
+ function owners(   chosen, pid, large, paths, i, command, line) {
+  choose_owners(chosen)
+  for (pid in chosen) {
     if (!is_open(pid, 1000) && !is_open(pid, 2000)) paths = paths " " pid "/fd/"
     else if (++large <= 20) for (i = 0; i < 300; i++) paths = paths " " pid "/fd/" i
   }

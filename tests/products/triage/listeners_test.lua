@@ -13,19 +13,25 @@ t.test("addresses of both families, and the unit of a process", function()
     { socket = "/run/a.sock", pid = 70, process = "my app", unit = "app@1.service" } })
 end)
 
-t.test("the survey finds the process of a port and of a socket, also among many descriptors", function()
-  local processes = tonumber(machine.read({ "sh", "-c", "ls -d /proc/[0-9]*/fdinfo/2 2>/dev/null | wc -l" }).stdout)
-  -- CI does not notice the skip of a single case, so the case always runs there.
-  if processes > 250 and os.getenv("CI") ~= "true" then
-    t.skip(("the survey reads 300 processes, and this machine has %d"):format(processes))
-  end
-  for _, descriptors in ipairs { "0", "1010" } do
-    local path = machine.temp() .. "/s"
-    machine.read({ "python3", "-c", [[import os, socket, sys, time
+-- The crowd has twice as many processes as the survey reads.
+local SERVER = [[
+import os, socket, subprocess, sys, time
+idle_input, release = os.pipe()
+crowd = [subprocess.Popen(["cat"], stdin=idle_input) for _ in range(int(sys.argv[3]))]
+if os.fork():
+    os.wait()
+    os.close(release)
+    sys.exit(any([one.wait() for one in crowd]))
+with open("/proc/self/comm", "w") as name: name.write("one-server")
 tcp, unix = socket.create_server(("127.0.0.1", 0)), socket.create_server(sys.argv[1], family=socket.AF_UNIX)
 for _ in range(int(sys.argv[2])): os.dup(0)
 print(os.getpid(), tcp.getsockname()[1], flush=True)
-while os.path.exists(sys.argv[1]): time.sleep(0.05)]], path, descriptors }, { on_line = function(line)
+while os.path.exists(sys.argv[1]): time.sleep(0.05)]]
+
+t.test("the survey finds the process of a port and of a socket, also among many descriptors or processes", function()
+  for _, case in ipairs { { descriptors = "0", crowd = "600" }, { descriptors = "1010", crowd = "0" } } do
+    local path = machine.temp() .. "/s"
+    machine.read({ "python3", "-c", SERVER, path, case.descriptors, case.crowd }, { on_line = function(line)
       local pid, port = line:match("^(%d+) (%d+)$")
       local host = hosts.select()[1]
       survey.read(host, reports.new("sh", "local"))
