@@ -72,8 +72,9 @@ test("a server killed in mid-query: a query may be repeated, a change may have b
   server_is_back()
   t.equal(db:one("SELECT 1 AS a").a, 1)
 
-  -- With TLS, the client library has another error number.
+  -- With TLS, Debian 12's client library has another error number than that of the release.
   db = connect()
+  t.equal(db:one("SHOW SESSION STATUS LIKE 'Ssl_version'").Value:sub(1, 3), "TLS")
   support.recreate(db, "TABLE", "faults_test", "(id INT PRIMARY KEY)")
   failure = while_it_runs("%killed while%", function()
     db:transaction(function(tx)
@@ -81,7 +82,8 @@ test("a server killed in mid-query: a query may be repeated, a change may have b
       tx:execute("INSERT INTO faults_test SELECT SLEEP(100) + LENGTH('killed while')")
     end)
   end, function() support.lab("kill", "mysql-tls") end)
-  t.equal({ failure.code, failure.maybe_applied, failure.detail.errno }, { "mysql.lost", true, 2026 })
+  t.equal({ failure.code, failure.maybe_applied }, { "mysql.lost", true })
+  assert(failure.detail.errno == 2026 or failure.detail.errno == 2013, failure.message)
   support.lab("start", "mysql-tls")
   server_is_back()
   t.equal(db:one("SELECT COUNT(*) AS n FROM faults_test").n, 0)
