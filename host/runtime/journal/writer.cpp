@@ -1,13 +1,13 @@
 #include "host/runtime/journal/writer.hpp"
 
 #include <fcntl.h>
-#include <signal.h>
 #include <sys/stat.h>
 
 #include <cerrno>
 #include <filesystem>
 
 #include "host/runtime/base/os/fault_point.hpp"
+#include "host/runtime/base/os/signals_held.hpp"
 #include "host/runtime/base/os/sync_folder.hpp"
 #include "host/runtime/base/os/write_all.hpp"
 #include "host/runtime/base/virtual_clock.hpp"
@@ -33,13 +33,8 @@ Writer::Writer(asio::io_context& io, Descriptor file, std::uint64_t end, std::ui
       last_number_(last_number),
       reserved_until_(end),
       folder_(std::move(folder)) {
-  // Block all signals: the watchdog handles them.
-  sigset_t all;
-  sigset_t before;
-  sigfillset(&all);
-  pthread_sigmask(SIG_SETMASK, &all, &before);
+  const SignalsHeld held;
   thread_ = std::thread([this] { work(); });
-  pthread_sigmask(SIG_SETMASK, &before, nullptr);
 }
 
 Writer::~Writer() {

@@ -3,6 +3,9 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include <thread>
+
+#include "host/runtime/base/os/signals_held.hpp"
 #include "tests/host/support/test_runtime.hpp"
 
 using opshost::test::TestRuntime;
@@ -57,4 +60,12 @@ TEST_CASE("what else a person presses while an interrupted run ends is not left 
     for (const int number : {SIGINT, SIGTERM, SIGHUP}) ::kill(::getpid(), number);
   }
   for (const int number : {SIGINT, SIGTERM, SIGHUP}) CHECK_FALSE(is_pending(number));
+}
+
+TEST_CASE("a helper thread gets only the signals of its own crash") {
+  const opshost::SignalsHeld held;
+  std::thread([] {
+    for (const int number : {SIGINT, SIGTERM, SIGHUP, SIGPIPE}) CHECK(is_blocked(number));
+    for (const int number : {SIGABRT, SIGSEGV, SIGBUS, SIGFPE, SIGILL}) CHECK_FALSE(is_blocked(number));
+  }).join();
 }

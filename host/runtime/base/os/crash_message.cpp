@@ -84,6 +84,10 @@ void explain_crashes() {
   }
 }
 
+void remove_crash_signals(sigset_t& signals) {
+  for (const auto& crash : kCrashSignals) sigdelset(&signals, crash.number);
+}
+
 void name_run_in_crashes(std::string_view id) {
   crash_facts.run.fill('\0');
   id.copy(crash_facts.run.data(), crash_facts.run.size() - 1);

@@ -1,7 +1,9 @@
 #pragma once
-// Blocks all signals in the calling thread, and in threads it starts, while this object lives. Only the watchdog's
-// thread handles signals.
+// Blocks signals in the calling thread, and in threads it starts, while this object lives. Only the watchdog's thread
+// handles signals. Those of a crash stay open: if one is blocked, it ends the process without the message.
 #include <signal.h>
+
+#include "host/runtime/base/os/crash_message.hpp"
 
 namespace opshost {
 
@@ -10,6 +12,7 @@ class SignalsHeld {
   SignalsHeld() {
     sigset_t all;
     sigfillset(&all);
+    remove_crash_signals(all);
     pthread_sigmask(SIG_SETMASK, &all, &before_);
   }
   ~SignalsHeld() { pthread_sigmask(SIG_SETMASK, &before_, nullptr); }
