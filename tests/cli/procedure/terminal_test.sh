@@ -184,8 +184,7 @@ crash_at_prompt() {
   wait_until test -s mode-after
 }
 printf '%s\n' 'stty -g >mode-before' "sh -c 'echo \$\$ >pid; exec \"\$OPSHOST\" repl'" 'stty -g >mode-after' >crash.sh
-TERM=xterm timeout "$LIMIT" script -qec 'sh crash.sh' /dev/null < <(crash_at_prompt) >shown
-wait $!  # or it would look for its file after the folder is deleted
+crash_at_prompt | TERM=xterm timeout "$LIMIT" script -qec 'sh crash.sh' /dev/null >shown
 holds "a crash at a terminal" grep -q "This is a bug in opshost" shown
 same "the terminal's mode" "$(<mode-before)" "$(<mode-after)"
 
