@@ -233,7 +233,7 @@ std::optional<Error> Writer::write_value(const ValueFile& value) {
   const auto path = folder_ + "/" + value.name;
   const Descriptor file(open_state_file(path, O_WRONLY | O_TRUNC));
   int failure = file ? write_file(file.get(), value.text) : errno;
-  if (failure == 0 && ::fsync(file.get()) != 0) failure = errno;
+  if (file && failure == 0 && ::fsync(file.get()) != 0) failure = errno;
   ++syncs_;
   if (failure == 0) failure = sync_folder(std::filesystem::path(path).parent_path().string());
   if (failure == 0) return std::nullopt;
