@@ -338,6 +338,18 @@ def resume_before_any_host_is_reached(site):
 
 
 @situation
+def a_restarted_container_has_a_lower_uptime(site):
+    site.deploy("ann", 2, fault="web2 drain fail")
+    expect_silence(site.deploy("bob", 3, "--hosts", "web3"))
+    record = site.record("web3")
+    record.write_text(re.sub(r"(?m)^(\S+) \S+ ", r"\1 999999999 ", record.read_text()))
+    expect(site.run("ann", "plan", "--resume", "last"), 5, site.last_run("bob"))
+    expect(site.run("ann", "resume", "last"), 5, site.last_run("bob"), "Nothing was changed")
+    expect(site.run("ann", "resume", "last", "--rollback"), 0)
+    assert site.releases() == [1, 1, 3] and not site.out()
+
+
+@situation
 def resume_without_the_reached_host(site):
     site.deploy("ann", 2, fault="web1 start fail")
     site.deploy("bob", 3, "--hosts", "web2,web3")
