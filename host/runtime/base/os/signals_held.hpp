@@ -1,6 +1,6 @@
 #pragma once
 // Blocks signals in the calling thread, and in threads it starts, while this object lives. Only the watchdog's thread
-// handles signals. Those of a crash stay open: if one is blocked, it ends the process without the message.
+// handles signals. Crash signals are not blocked, because a crash would then print no message.
 #include <signal.h>
 
 #include "host/runtime/base/os/crash_message.hpp"

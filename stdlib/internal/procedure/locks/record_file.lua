@@ -22,8 +22,8 @@ local record_file = {}
 ---@field blocks string[]  in effect
 ---@field left string[]  the blocks that the run has left since its last entry
 ---@field dropped string[]  the latest runs whose entries were deleted
----@field earliest number?  it was not appended before that, as native.now() counts; nil: the time is unknown
----@field latest number?  nor after that
+---@field earliest number?  the earliest time at which it can have been appended, as native.now() counts; nil: unknown
+---@field latest number?  the latest such time
 ---@field has_remains boolean?  the rollback has left changes
 
 --- Seconds. A record is only a hint, so a slow host must not hold up a run.

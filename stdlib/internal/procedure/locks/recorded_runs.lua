@@ -93,7 +93,7 @@ function recorded_runs.later_than(runs, id, began, is_arriving)
   local function is_later(other)
     if text.find(runs.dropped, id) and not own then return true end
     if own and not is_arriving then return other.begin_position > own.first_position end
-    -- A doubt counts as later: the operator can override a refusal, but would not notice a downgrade.
+    -- An unknown time counts as later: the operator can override a refusal, but would not notice a downgrade.
     return began ~= nil and (other.last_begin.latest or math.huge) > began
   end
   return text.map(runs.list, function(other)

@@ -72,7 +72,7 @@ test("a server killed in mid-query: a query may be repeated, a change may have b
   server_is_back()
   t.equal(db:one("SELECT 1 AS a").a, 1)
 
-  -- With TLS, Debian 12's client library has another error number than that of the release.
+  -- With TLS, libmariadb 3.3 reports the error 2026, and 3.4 reports 2013.
   db = connect()
   t.equal(db:one("SHOW SESSION STATUS LIKE 'Ssl_version'").Value:sub(1, 3), "TLS")
   support.recreate(db, "TABLE", "faults_test", "(id INT PRIMARY KEY)")
