@@ -1,4 +1,4 @@
--- The check before every run and plan. A mistake that would end the run later ends it now; the rest are warnings.
+-- The check before every run and plan. A mistake ends the run now, unless the script may catch its error.
 local native = ...
 
 local Declarations = native.internal("source/declarations")
@@ -10,9 +10,9 @@ local findings = native.internal("check/findings")
 return function(source, file)
   -- Loading all modules is slow, and only needed to confirm findings and to suggest names.
   if not findings(source, file, Declarations.load(native.internal("source/tokens").required(source)))[1] then return end
-  local mistakes, at = {}, nil
+  local mistakes, at, may_catch = {}, nil, source:find("pcall", 1, true)
   for _, finding in ipairs(findings(source, file, Declarations.load())) do
-    if finding.is_mistake and not finding.may_be_caught and not finding.never_stops then
+    if finding.is_mistake and not (may_catch and finding.may_be_caught) then
       mistakes[#mistakes + 1], at = at and finding.line or finding.text, at or finding.position
     elseif not finding.is_old_name then
       native.warn(finding.line)

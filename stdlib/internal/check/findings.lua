@@ -15,7 +15,6 @@ local tokens = native.internal("source/tokens")
 ---@field position string? "file:3:12"
 ---@field line string? the position and the text, as it is printed
 ---@field is_mistake boolean? false: only a suspicion
----@field never_stops boolean? before a run it is only a warning, because released versions ran such scripts
 ---@field is_old_name boolean? a name that was replaced, and still works
 ---@field is_missing boolean? no declaration has the name; a newer opshost may have it
 ---@field is_about_order boolean? it is from change_order.lua

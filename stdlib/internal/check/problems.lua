@@ -106,14 +106,14 @@ end
 ---@param method table
 ---@return check.Finding
 function problems.dot_call(method)
-  return { never_stops = true, text = ('%s is a method; call it with a colon: write ":%s", not ".%s"'):format(
+  return { text = ('%s is a method; call it with a colon: write ":%s", not ".%s"'):format(
     method.qualified, method.name, method.name) }
 end
 
 ---@param fn table
 ---@return check.Finding
 function problems.colon_call(fn)
-  return { never_stops = true, text = ('%s is not a method; call it with a dot: write ".%s", not ":%s"'):format(
+  return { text = ('%s is not a method; call it with a dot: write ".%s", not ":%s"'):format(
     fn.qualified, fn.name, fn.name) }
 end
 
@@ -129,7 +129,7 @@ end
 ---@param path string
 ---@return check.Finding
 function problems.missing_source(step, path)
-  return { is_mistake = step == "template", never_stops = true,
+  return { is_mistake = step == "template",
     text = ("the %s %s does not exist; a relative path starts at the procedure's file"):format(
       step == "template" and step or "source", native.describe(path)) }
 end
@@ -177,7 +177,7 @@ end
 ---@return check.Finding
 function problems.not_boolean(callback, type)
   local is_list = type.kind == "list"
-  return { never_stops = true, text = ('"%s" of %s must return a boolean, not a %s; compare it, as in `%s`'):format(
+  return { text = ('"%s" of %s must return a boolean, not a %s; compare it, as in `%s`'):format(
     callback.name, callback.call, is_list and "list" or type.name, is_list and "#list > 0" or "value ~= nil") }
 end
 
@@ -222,28 +222,28 @@ end
 ---@param wanted string "expected boolean"
 ---@return check.Finding
 function problems.computed_string(expected, wanted)
-  return { never_stops = true, text = ('"%s" of %s: %s, got a string'):format(expected.path, expected.call, wanted) }
+  return { text = ('"%s" of %s: %s, got a string'):format(expected.path, expected.call, wanted) }
 end
 
 ---@param expected check.Expected
 ---@param type table
 ---@return check.Finding
 function problems.result_for_function(expected, type)
-  return { never_stops = true, text = ('"%s" of %s: expected a function, got a %s; put the call inside '
+  return { text = ('"%s" of %s: expected a function, got a %s; put the call inside '
     .. "`function() ... end`"):format(expected.path, expected.call, type.name) }
 end
 
 ---@param expected check.Expected
 ---@return check.Finding
 function problems.result_for_string(expected)
-  return { never_stops = true,
-    text = ('"%s" of %s: expected a string, got a CommandResult; use its stdout'):format(expected.path, expected.call) }
+  return { text = ('"%s" of %s: expected a string, got a CommandResult; use its stdout'):format(expected.path,
+    expected.call) }
 end
 
 ---@param callback check.Expected
 ---@return check.Finding
 function problems.string_for_boolean(callback)
-  return { never_stops = true, text = ('"%s" of %s must return a boolean, not a string; compare it, as in '
+  return { text = ('"%s" of %s must return a boolean, not a string; compare it, as in '
     .. '`text ~= ""`'):format(callback.name, callback.call) }
 end
 

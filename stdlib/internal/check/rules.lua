@@ -207,7 +207,7 @@ function rules.field(scope, owner, name, at)
   end
   if not module then return nil end
   if module == "ops.procedure" and name == "param" then
-    return { type = scope.known.declarations:handle("Params").type, via = { via = owner.via, never_stops = true } }
+    return { type = scope.known.declarations:handle("Params").type, via = owner.via }
   end
   local fn = scope.known.declarations:fn(module, name)
   if fn and fn.replaced_by then scope:suspect("old_name", at, owner, fn, module) end

@@ -5,7 +5,6 @@ local native = ...
 ---@field via check.Origin? the variable that its value was read from
 ---@field also check.Origin? a second one
 ---@field is_reassigned boolean?
----@field never_stops boolean? the same for all findings that rely on it: see check.Finding
 
 ---@class check.Variable: check.Origin
 ---@field name string
@@ -125,9 +124,6 @@ function Scope:suspect(problem, at, basis, ...)
   local finding = native.internal("check/problems")[problem](...)
   finding.at, finding.via, finding.may_be_caught = at, basis.via, basis.may_be_caught or self.may_be_caught
   finding.is_mistake = finding.is_mistake ~= false and not basis.is_guess
-  local origin = basis.via
-  while origin and not origin.never_stops do origin = origin.via end
-  finding.never_stops = finding.never_stops or origin ~= nil
   table.insert(self.suspicions, finding)
 end
 

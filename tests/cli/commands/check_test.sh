@@ -64,7 +64,6 @@ found '' "$(procedure 'ctx:step("x", { run = function() require("keepalived").no
 found 'perhaps a mistake: a Context has no method "setp"; did you mean "step"?' \
   'require "ops.procedure" return function(ctx) ctx:setp("x", {}) end'
 
-# These make `check` fail, but only warn before a run.
 found 'Host:run is a method; call it with a colon: write ":run", not ".run"' \
   'local host = require("ssh").connect "web1" host.run { "true" }'
 found '' 'local host = require("ssh").connect "web1" host.run(host, { "true" }) pcall(host.run, host, { "true" })'
@@ -95,14 +94,23 @@ found 'perhaps a mistake: the source "app.bin" does not exist; a relative path s
   "$(procedure "$on"'on:copy("app.bin", "a")')"
 found '' "$(procedure "$on"'on:file("made.j2", "") on:template("made.j2", "a") on:template(p.target .. ".j2", "b")')"
 found '' 'return function(ctx) '"$on"'on:template("of-the-caller.j2", "a") end'
-cat >ran_before.lua <<LUA
+cat >unused.lua <<LUA
 $param
 return require("ops.procedure").define { summary = "x", api = 1, uses = {}, params = { n = param.integer { default = "3" } },
   run = function(ctx, p) if p.n == 0 then $on on:template("missing.j2", "a") ctx.log("x") end end }
 LUA
-OPSHOST_STATE=$PWD/other run run ran_before.lua --n 1
-exits 0 "a procedure with such mistakes in what it does not use"
-same "warnings" 3 "$(grep -c 'warning: ran_before.lua' "$TMPDIR/stderr")"
+OPSHOST_STATE=$PWD/other run run unused.lua --n 1
+exits 1 "a procedure with mistakes in what it does not use"
+same "mistakes" 3 "$(grep -c 'unused.lua:[0-9]' "$TMPDIR/stderr")"
+cat >helper.lua <<'LUA'
+local machine = require "local"
+local function twice(fn) fn() fn() end
+machine.write_file("changed.txt", "x")
+twice(function() machine:read { "true" } end)
+LUA
+run run helper.lua
+exits 1 "a mistake in a function that nothing catches"
+holds "it is refused before the first change" test ! -e changed.txt
 
 # run and plan look first: nothing has happened when the mistake in the last line is told.
 cat >late.lua <<'LUA'
@@ -192,11 +200,12 @@ says <<'END'
 undo.lua:4:36: perhaps a mistake: "old" is set in "run" of Context:step and read outside of that function. With api = 1 a resume or rollback loses the value; read the value with ctx:fact, or set api = 2 in procedure.define
 undo.lua:5:35: "command" of local.run: expected a program and its arguments ({"ls", "-l"}) or ops.shell "a | b", got a string
 END
-for command in plan:10 run:0; do
-  run "${command%:*}" undo.lua
-  exits "${command#*:}" "${command%:*} continues"
-  holds "with a warning" grep -qF 'undo.lua:5:35:' "$TMPDIR/stderr"
+for command in plan run; do
+  run "$command" undo.lua
+  exits 1 "$command refuses it"
+  holds "and names the place" grep -qF 'undo.lua:5:35:' "$TMPDIR/stderr"
 done
+holds "before its first change" test ! -e ran
 found 'perhaps a mistake: a reboot command returns before the shutdown, so `verify` can pass too early; use the ready step on:rebooted(), which waits for the new boot' \
   'return function(ctx, host) ctx:step("s", function() host:run { "reboot" } end) end'
 prints "1 warning"

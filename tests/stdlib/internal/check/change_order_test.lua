@@ -120,7 +120,7 @@ require "support.with_natives"(function(native, case)
       local source = HEAD .. marked:gsub("@", "")
       assert(loadstring(source))
       local found = findings(source, "x.lua", declarations, nil, has_api_1)
-      for _, finding in ipairs(found) do t.truthy(finding.never_stops or not finding.is_mistake) end
+      for _, finding in ipairs(sources ~= VALUES and found or {}) do t.truthy(not finding.is_mistake) end
       for i = #found, 1, -1 do source = source:sub(1, found[i].at - 1) .. "@" .. source:sub(found[i].at) end
       t.equal(source:sub(#HEAD + 1), marked)
     end
@@ -128,7 +128,7 @@ require "support.with_natives"(function(native, case)
 
   case("a change after an unrepeatable one is reported", function() compare(REFUSED, true) end)
   case("repeatable changes and exclusive branches are not", function() compare(ALLOWED, true) end)
-  case("a wrong value or call is reported, and stops no run", function() compare(VALUES, false) end)
+  case("a wrong value or call is reported", function() compare(VALUES, false) end)
   case("a reboot in an own step is reported", function() compare(REBOOTS, false) end)
   case("a variable that a resume loses is reported only with api = 1", function()
     compare(VARIABLES, true)
