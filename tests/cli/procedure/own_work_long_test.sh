@@ -41,7 +41,7 @@ run resume last --edited
 same "such a value in an edited template" old "$(cat b/bak)"
 
 fails_on_b "machine.read { 'cat', 'p.lua' } $CONF"
-VALUE=right run resume last --edited
+VALUE=right run resume last --edited --verbose
 said 'the step "b/conf" runs again, because it wants another state now'
 serves "new right right"
 

@@ -77,9 +77,9 @@ shown '[.records[] | select(.k == "attempt").path | select(startswith("undo: b/"
 
 fails_on_b "$CONF"
 echo old >b/conf
-run resume last
+run resume last --verbose
 exits 0 "a host that was reverted by hand"
-says <<<'HH:MM:SS warning: the step "b/conf" runs again, because b/conf is back in the state before it'
+said 'the step "b/conf" runs again, because b/conf is back in the state before it'
 serves "new new new"
 restarts "1 1 1"
 

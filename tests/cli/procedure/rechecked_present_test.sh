@@ -60,7 +60,7 @@ block() {
 block 'ctx:confirm("go", { text = "Switch?" })'
 run run p.lua
 run plan --resume last --yes
-holds "the plan has the repeated step" grep -q "runs again" "$TMPDIR/stderr"
+holds "the plan has the repeated step" grep -qx "stopped/copy:" "$TMPDIR/stdout"
 touch behind
 asks 'It had passed before "stopped" was left' --yes
 rm behind

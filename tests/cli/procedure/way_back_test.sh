@@ -168,7 +168,7 @@ echo primary >role
 run run p.lua
 holds "the first entry of a block stays after a failed check" test -e down
 rm down
-run resume last
+run resume last --verbose
 exits 5 "the check needs the block"
 logged "stop stop start"
 mentions 'leaving "stopped" again'

@@ -45,7 +45,7 @@ local function record(verb, body, text)
   machine.run { "rm", "-rf", "f", "state" }
   if text then machine.write_file("f", text) end
   local procedure = procedures.write(START .. body)
-  local result = procedures.opshost(verb, "--record", procedure .. ".rec", procedure)
+  local result = procedures.opshost(verb, "--verbose", "--record", procedure .. ".rec", procedure)
   t.truthy(result.stderr:find("review the file before you share it"), result.stderr)
   t.equal({ machine.read_file(procedure .. ".rec"):match("Vq0[%w ]*") }, {})
   return procedure

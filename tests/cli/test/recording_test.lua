@@ -9,7 +9,7 @@ local function record(verb, body, ...)
   local procedure, words = write(body), { ... }
   words[#words + 1] = procedure
   local result = procedures.opshost(verb, "--record", procedure .. ".rec", unpack(words))
-  t.truthy(result.stderr:find("review the file before you share it"), result.stderr)
+  t.truthy(machine.exists(procedure .. ".rec"), result.stderr)
   return procedure .. ".rec", procedure, result
 end
 

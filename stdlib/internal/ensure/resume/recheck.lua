@@ -105,7 +105,7 @@ end
 ---@param reason string
 function Finished:reopen(reason)
   old_content.confirm()
-  native.warn(('the step "%s" runs again, because %s'):format(self.path, reason))
+  native.log("info", ('the step "%s" runs again, because %s'):format(self.path, reason))
   local ready = self.ready
   local unrepeated = text.map(native.recorded_steps(""), function(step)
     return step.first_begun > self.state.first_begun and step.finished and step.changed and not step.subjects[1]

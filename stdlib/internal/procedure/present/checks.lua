@@ -199,7 +199,7 @@ local function poll(check)
     local holds, seen = check.ask()
     if not holds and not is_told then
       is_told = true
-      native.warn(('waiting again for "%s", up to %s'):format(check.path, native.duration_text(check.timeout)))
+      native.log("info", ('waiting again for "%s", up to %s'):format(check.path, native.duration_text(check.timeout)))
     end
     return holds, seen
   end)

@@ -102,7 +102,7 @@ function outdated_step.check(step, record)
   end
   local question = question_about(step.path, record, block)
   if not question or doubt.halt(question) == "repeat" then
-    native.warn(('the step "%s" runs again, because "%s" was left since'):format(step.path, block.path))
+    native.log("info", ('the step "%s" runs again, because "%s" was left since'):format(step.path, block.path))
     undo_order.keep(step.path, record)
     native.append("attempt", { path = step.path, api = 2 })
   elseif not record.finished then

@@ -53,7 +53,7 @@ function unused_round.record(block)
       outer = outer.outer
     end
   end
-  native.warn(('leaving "%s" again, because nothing was changed inside it'):format(block.path))
+  native.log("info", ('leaving "%s" again, because nothing was changed inside it'):format(block.path))
 end
 
 return unused_round

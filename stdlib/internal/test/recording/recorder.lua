@@ -265,9 +265,10 @@ local function write(path)
   native.write_private_file(path, text)
   local lines = Scrubber.suspicious_lines(text)
   local listed = table.concat(lines, ", ", 1, math.min(#lines, 20)) .. (lines[21] and " and more" or "")
-  native.warn(("recorded %d calls in %s. "):format(#calls, path)
-    .. "A password without a label is not recognised: review the file before you share it"
-    .. (lines[1] and "; long random words are in its lines " .. listed or ""))
+  native.log("info", ("recorded %d calls in %s. "):format(#calls, path)
+    .. "A password without a label is not recognised: review the file before you share it")
+  if not lines[1] then return end
+  native.warn(("%s may contain secrets: long random words are in its lines %s"):format(path, listed))
 end
 
 ---@param path string

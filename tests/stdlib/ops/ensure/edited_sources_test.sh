@@ -68,7 +68,6 @@ run resume last
 exits 3 "a further edit does"
 accept "a/template out/a"
 says <<END
-HH:MM:SS warning: the step "b/template out/b" runs again, because its source was edited
 HH:MM:SS warning: these steps keep the old content of edited inputs; a new run will update them:
     $PWD/source
       a/template out/a
