@@ -13,9 +13,8 @@ parallel, `ops.deadline` limits the time of a block, `ops.wait_until` waits for 
 `ops.args` is the list of the script's command-line arguments, which follow its name. `ops.null` is the null of
 documents (`data`). Compare values with it, because it is true in conditions.
 
-A plain script that uses neither `ops.args` nor `...`, also in its modules, takes the options of `run` and `plan` after
-its name, too. Any other gets them as arguments, with a warning for `--limit`, `-i` and `--observe-only` unless it has
-such an option itself.]],
+A script makes no change if an option such as `--limit` or `--dry-run` is among its arguments, unless `--` comes before
+it: see `opshost help plain-scripts`.]],
   example = [[
 local ops = require "ops"
 local results = ops.each({ "a", "b", "c" }, { parallel = 2 }, function(item)

@@ -1,6 +1,7 @@
 #include "host/cli/check/argument_use.hpp"
 
 #include <algorithm>
+#include <set>
 #include <vector>
 
 #include "host/runtime/base/error.hpp"
@@ -13,14 +14,13 @@ namespace {
 
 /// What the tokens of one file show.
 struct SourceFacts {
-  bool has_dots = false;
   bool has_own_dots = false;  ///< `...` outside of functions
   bool returns_value = false;
   bool defines = false;
+  bool has_define = false;
   bool reads_args = false;
   bool loads_unknown_code = false;
   std::vector<std::string> modules;
-  std::set<std::string> options;
 };
 
 bool is_name(const Token& token, std::string_view name) {
@@ -64,15 +64,13 @@ SourceFacts facts_of_source(const std::string& text, bool is_built_in) {
   for (auto token = lexer.next(); token.kind != Token::Kind::end; token = lexer.next()) {
     if (token.kind == Token::Kind::broken) break;
     blocks.add(token);
-    if (token.is("...")) facts.has_dots = true;
     if (token.is("...") && !blocks.in_function()) facts.has_own_dots = true;
     const bool may_be_table = token.kind == Token::Kind::name || token.is("(");
     if (previous.is("return") && may_be_table && !blocks.in_function()) facts.returns_value = true;
-    if (is_name(token, "define")) facts.defines = true;
+    if (is_name(token, "define")) facts.defines = facts.has_define = true;
     const bool is_string = token.kind == Token::Kind::string;
     const bool is_args = token.text == "args" && (is_string || previous.is("."));
     if (is_args && (!is_built_in || is_name(owner, "ops"))) facts.reads_args = true;
-    if (is_string && token.text.starts_with('-')) facts.options.emplace(token.text);
     const bool loads = is_name(token, "dofile") || is_name(token, "loadfile") || is_name(token, "loadstring") ||
                        (is_name(token, "load") && !previous.is(".") && !previous.is(":"));
     if (loads) facts.loads_unknown_code = true;
@@ -89,7 +87,7 @@ SourceFacts facts_of_source(const std::string& text, bool is_built_in) {
 
 ArgumentUse argument_use_of(const std::string& text, const lua::Vm& vm) {
   const auto script = facts_of_source(text, false);
-  ArgumentUse use{.may_read = script.has_own_dots, .has_dots = script.has_dots};
+  ArgumentUse use{.is_procedure = script.returns_value && script.has_define, .may_read = script.has_own_dots};
   auto folders = vm.options().script_path;
   if (!vm.script_folder().empty()) folders.insert(folders.begin(), vm.script_folder());
   std::set<std::string> seen;
@@ -102,19 +100,15 @@ ArgumentUse argument_use_of(const std::string& text, const lua::Vm& vm) {
     }
   };
   add(script);
-  use.options = script.options;
-  while (!pending.empty() && !use.may_be_procedure) {
+  while (!pending.empty() && !use.is_procedure) {
     const std::string module = std::move(pending.back());
     pending.pop_back();
     try {
       const auto source = lua::find_script(module, folders);
-      if (!source) continue;
-      const auto facts = facts_of_source(source->text, source->built_in);
-      add(facts);
-      if (facts.reads_args || !source->built_in) use.options.insert(facts.options.begin(), facts.options.end());
+      if (source) add(facts_of_source(source->text, source->built_in));
     } catch (const Error&) {
       // `require` reports the file, if the script gets that far.
-      add({.loads_unknown_code = true, .modules = {}, .options = {}});
+      add({.loads_unknown_code = true, .modules = {}});
     }
   }
   return use;

@@ -1,6 +1,5 @@
 #pragma once
 // What a script may do with the words after its name, judged by its source and that of its modules.
-#include <set>
 #include <string>
 
 #include "host/runtime/lua/vm.hpp"
@@ -9,9 +8,8 @@ namespace opshost::cli {
 
 struct ArgumentUse {
   bool may_be_procedure = false;
-  bool may_read = false;            ///< through `...`, ops.args, or code that is chosen at run time
-  bool has_dots = false;            ///< the script itself has `...`, in any function
-  std::set<std::string> options{};  ///< its strings that start with "-": options that it may have itself
+  bool is_procedure = false;  ///< the file itself defines one; then `may_read` is not determined
+  bool may_read = false;      ///< through `...`, ops.args, or code that is chosen at run time
 };
 
 /// `vm` has the folders in which `require` searches.

@@ -160,12 +160,12 @@ int plan_script(const SessionOptions& session, const RunOptions& options, const 
   const auto script = find_named_script(name, *runtime);
   arguments.erase(arguments.begin());
   ScriptOptions late_options(name, script, arguments, session, *runtime);
-  if (const auto ended = late_options.follow(ours)) return *ended;
+  if (const auto ended = late_options.follow(ours, options)) return *ended;
   if (const auto refused = refuse_mistakes(script, name, session, *runtime)) return *refused;
   runtime->gate().begin(about_script(name, arguments));
   if (shown.file) runtime->gate().plan.keep();
   ProcedureSlot procedure;
-  const auto outcome = runtime->run_text(script.text, script.chunk_name, arguments, procedure.keeper());
+  const auto outcome = late_options.run(script.chunk_name, procedure);
   if (outcome.returned) check_returned(procedure, *runtime, script.chunk_name);
   PlanView view(session, shown, *runtime);
   const auto command_line = [&] {
@@ -174,7 +174,6 @@ int plan_script(const SessionOptions& session, const RunOptions& options, const 
     return all;
   };
   if (!procedure.is_procedure()) {
-    if (outcome.returned) late_options.warn_of_ignored();
     const auto overlooked = outcome.returned ? overlooked_failures(*runtime) : std::nullopt;
     return overlooked ? view.show_failed(*overlooked) : view.show(outcome, command_line());
   }

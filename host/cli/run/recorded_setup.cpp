@@ -9,6 +9,7 @@
 #include "host/cli/project.hpp"
 #include "host/cli/run/procedure_run.hpp"
 #include "host/runtime/base/digest.hpp"
+#include "host/runtime/declare/resumed_inventory.hpp"
 #include "host/runtime/declare/sudo_choice.hpp"
 #include "host/runtime/journal/run_start.hpp"
 #include "host/runtime/log/log.hpp"
@@ -216,6 +217,7 @@ ValueMap take_on_hosts(journal::RunJournal& run, const InventoryChoice& given, b
     const auto* value = field == nullptr ? nullptr : field->get_if<std::string>();
     return value == nullptr ? std::nullopt : std::optional(*value);
   };
+  if (const auto* inventory = run.history().start()->field("inventory")) resumed_inventory() = *inventory;
   InventoryChoice recorded{.file = text("file"), .limit = text("limit")};
   if (recorded.file) recorded.file = sources_in(checkout, *recorded.file);
   ValueMap request;

@@ -93,18 +93,14 @@ int run_script(SessionOptions& session, RunOptions& options, const Modules& modu
   arguments.erase(arguments.begin());
   take_saved_plan(arguments, options, script.text);
   ScriptOptions late_options(name, script, arguments, session, *runtime);
-  late_options.refuse_misleading();
-  if (const auto ended = late_options.follow(ours)) return *ended;
+  if (const auto ended = late_options.follow(ours, options)) return *ended;
   if (const auto refused = refuse_mistakes(script, name, session, *runtime)) return *refused;
   // A person sees the mask; a file or a pipe would get changed data in silence.
   if (!script.built_in && kind_of(script.text) == ScriptKind::script && isatty(STDOUT_FILENO) == 0) {
     standard_output().warn_of_next_mask();
   }
   add_history_natives(*runtime);
-  const auto at_first_change = [&vm = runtime->vm(), &late_options] {
-    late_options.warn_of_ignored();
-    return lua::files_of(vm);
-  };
+  const auto at_first_change = [&vm = runtime->vm()] { return lua::files_of(vm); };
   const auto journal = std::make_shared<journal::ScriptJournal>(runtime->scheduler().io(), lasting_script_name(name),
                                                                 arguments, at_first_change);
   if (!options.journal_copy.value_or("").empty()) {
@@ -113,8 +109,8 @@ int run_script(SessionOptions& session, RunOptions& options, const Modules& modu
                                   " is not in a step; nothing was sent"));
   }
   if (!options.fleet.empty()) {
-    journal->refuse_changes(Error("usage.option", std::string(kOnlyProcedures) + ", and this change of " + name +
-                                                      " is not in a step; nothing was sent"));
+    journal->refuse_changes(Error("usage.option", "only the steps of a procedure run as a fleet, and this change of " +
+                                                      name + " is not in a step; nothing was sent"));
   }
   runtime->gate().journal = journal;
   hold_to_plan(options, *runtime);
@@ -126,19 +122,13 @@ int run_script(SessionOptions& session, RunOptions& options, const Modules& modu
   const auto chunk_name = name == "shared.hosts" ? "=[opshost] hosts" : script.chunk_name;
   const bool is_hosts_run = name == "shared.hosts" && arguments.size() > 1 && arguments[1] == "run";
   const OneLinerConsent consent(session, *runtime, options.yes || !is_hosts_run);
-  const auto outcome = runtime->run_text(script.text, chunk_name, arguments, procedure.keeper());
+  const auto outcome = late_options.run(chunk_name, procedure);
   // Code of a procedure's file outside of `run` may have made changes, too.
   const bool is_over = outcome.returned && !procedure.is_procedure();
   const auto overlooked = is_over ? overlooked_failures(*runtime) : std::nullopt;
   const int loaded = finish_script(outcome, *journal, session, *runtime, overlooked);
   if (outcome.returned) check_returned(procedure, *runtime, script.chunk_name);
   if (!procedure.is_procedure()) {
-    if (outcome.returned) late_options.warn_of_ignored();
-    if (outcome.returned && (options.events_file || options.on_failure))
-      log(Level::warn, "--events and --on-failure are for procedures, and " + name + " is a plain script");
-    if (options.note) log(Level::warn, "--note is for procedures, and " + name + " is a plain script");
-    if (outcome.returned && !options.fleet.empty())
-      throw Error("usage.option", name + " is a plain script and has run on this machine; " + kOnlyProcedures);
     has_run = journal->run() != nullptr;
     return loaded;
   }

@@ -4,12 +4,14 @@
 #include <array>
 #include <utility>
 
+#include "host/cli/check/argument_use.hpp"
 #include "host/cli/check/script_kind.hpp"
-#include "host/cli/run/procedure_run.hpp"
 #include "host/cli/short_options.hpp"
 #include "host/runtime/base/command.hpp"
+#include "host/runtime/base/exit_code_of.hpp"
 #include "host/runtime/base/text/habits.hpp"
 #include "host/runtime/base/text/utf8.hpp"
+#include "host/runtime/gate/unfollowed_option.hpp"
 #include "host/runtime/log/log.hpp"
 #include "host/runtime/terminal/output.hpp"
 #include "host/runtime/terminal/output_format.hpp"
@@ -20,9 +22,9 @@ namespace {
 
 /// A procedure refuses these after its name, but a session that is open can still follow them.
 constexpr auto kFollowedLate = std::to_array<std::string_view>({"--observe-only", "--verbose", "--log", "--unchecked"});
-/// They come too late for the Lua state. Without them a script does the same, or fails.
-constexpr auto kOfLuaState = std::to_array<std::string_view>({"--memory", "--jit", "--unsafe-lua"});
-constexpr auto kLimitsChanges = std::to_array<std::string_view>({"--limit", "--inventory", "--observe-only"});
+/// An operator who gives one of these expects no change. The last ones are those of Ansible, Puppet and PowerShell.
+constexpr auto kPromiseNoChange = std::to_array<std::string_view>(
+    {"--help", "--observe-only", "--dry-run", "--dryrun", "--check", "-C", "--noop", "--what-if"});
 
 template <class Names>
 bool is_among(const Names& names, std::string_view name) {
@@ -31,56 +33,54 @@ bool is_among(const Names& names, std::string_view name) {
 
 std::string option_in(const std::string& word) { return word.substr(0, word.find('=')); }
 
-/// What to do instead of an option that no plain script can follow; empty: it is not such an option.
-std::string instead_for_script(const std::string& option) {
-  if (option == "--journal-copy") return "only a procedure has a copy of its journal";
-  if (option == "--on") return kOnlyProcedures;
-  const auto instead = habit_of_option("--dry-run");
-  return habit_of_option(option) == instead ? std::string(instead) : std::string();
+/// The refusal of an option that a plain script would ignore; nullopt: none was given.
+std::optional<Error> option_for_procedures(const std::string& name, const RunOptions& options) {
+  std::string option;
+  if (options.note) option = "--note";
+  if (options.events_file) option = "--events";
+  if (options.on_failure.value_or("stop") != "stop") option = "--on-failure";
+  if (!options.fleet.empty()) option = "--on";
+  if (option.empty()) return std::nullopt;
+  return Error("usage.option", option + " is for procedures, and " + name + " is a plain script; omit the option");
+}
+
+/// The refusal of words for a script that reads none; nullopt: there are none.
+std::optional<Error> unread_words(const std::string& name, const std::vector<std::string>& words) {
+  std::string unread;
+  std::string instead;
+  for (const auto& word : words) {
+    if (word == "--") continue;
+    unread += " " + shell_word(word);
+    if (instead.empty()) instead = habit_of_option(option_in(word));
+  }
+  if (unread.empty()) return std::nullopt;
+  if (instead.empty()) instead = "check the spelling of options, and select hosts with --limit";
+  return Error("usage.option", name + " takes no arguments, so it would ignore" + unread + "; " + instead);
 }
 
 }  // namespace
 
 ScriptOptions::ScriptOptions(std::string name, const lua::ScriptSource& script, std::vector<std::string>& words,
                              const SessionOptions& session, Runtime& runtime)
-    : name_(std::move(name)), script_(script), words_(words), session_(session), runtime_(runtime) {
-  if (!words_.empty()) use_ = argument_use_of(script.text, runtime.vm());
-}
+    : name_(std::move(name)), script_(script), words_(words), session_(session), runtime_(runtime) {}
 
-bool ScriptOptions::is_own(const std::string& option) const {
-  return use_.may_read && (use_.options.contains(option) || use_.options.contains(option + "="));
-}
-
-void ScriptOptions::refuse_misleading() const {
-  // Such a script may pass the option on to a program.
-  const bool gets_all = use_.may_read && (use_.has_dots || kind_of(script_.text) != ScriptKind::script);
-  if (use_.may_be_procedure || gets_all) return;
-  for (const auto& word : words_) {
-    const auto instead = instead_for_script(option_in(word));
-    if (instead.empty() || is_own(option_in(word))) continue;
-    const auto ignored = " ignore " + word + " and make its changes; " + instead;
-    if (!use_.may_read) throw Error("usage.option", name_ + " takes no arguments, so it would" + ignored);
-    // A script may parse its options by a pattern, which its source does not show.
-    throw Error("usage.option", name_ + " does not name this option, so it might" + ignored +
-                                    ". If the script handles it, write \"" + option_in(word) +
-                                    "\" as a string in its code");
-  }
-}
+ScriptOptions::~ScriptOptions() { unfollowed_option() = {}; }
 
 void ScriptOptions::take(const std::vector<Option>& ours) {
-  std::vector<Option> followed;
-  for (auto option : ours) {
-    if (is_among(kOfLuaState, option.name)) continue;
-    if (option.behind == Behind::never && !is_among(kFollowedLate, option.name)) {
-      option.set = [this, name = option.name](const std::string&) {
-        throw Error("usage.option", name_ + " takes no arguments, so it would ignore " + name +
-                                        "; put the option before the name of the script");
-      };
-    }
-    followed.push_back(std::move(option));
+  auto followed = ours;
+  for (auto& option : followed) {
+    if (option.behind != Behind::never || is_among(kFollowedLate, option.name)) continue;
+    option.set = [this, name = option.name](const std::string&) {
+      throw Error("usage.option", name_ + " takes no arguments, so it would ignore " + name +
+                                      "; put the option before the name of the script");
+    };
   }
   const auto earlier_log = session_.log_file;
+  const auto end = std::ranges::find(words_, "--");
+  const std::vector<std::string> of_script(end, words_.end());
+  words_.erase(end, words_.end());
   take_options(words_, followed, {});
+  words_.insert(words_.end(), of_script.begin(), of_script.end());
   if (session_.verbose) log_to_stderr(Level::debug);
   if (session_.log_file && session_.log_file != earlier_log) log_to_file(*session_.log_file);
   runtime_.gate().observe_only = session_.observe_only;
@@ -88,38 +88,70 @@ void ScriptOptions::take(const std::vector<Option>& ours) {
   choose_inventory(session_.inventory);
 }
 
-std::optional<int> ScriptOptions::follow(const std::vector<Option>& ours) {
-  // The words of `opshost hosts` are a command for the hosts.
-  if (words_.empty() || name_ == "shared.hosts") return std::nullopt;
-  if (use_.may_read || use_.may_be_procedure) {
-    for (const auto& word : words_) {
-      if (word == "--") break;
-      const auto option = option_in(word);
-      const bool matters = is_among(kLimitsChanges, long_name_of(option)) || !instead_for_script(option).empty();
-      if (!matters || is_own(option)) continue;
-      const auto instead = instead_for_script(option);
-      warnings_.push_back("opshost does not follow " + option + " after the name of " + name_ +
-                          ", which gets it as an argument; " +
-                          (instead.empty() ? "put the option before the name of the script" : instead));
-    }
-    if (!use_.may_be_procedure) warn_of_ignored();
-    return std::nullopt;
+void ScriptOptions::refuse_changes(const Error& why) {
+  auto& check = unfollowed_option().before_change;
+  if (!check) check = [why] { throw Error(why); };
+  // This also refuses a download that would replace a file.
+  runtime_.gate().observe_only = true;
+}
+
+void ScriptOptions::guard_against(const std::string& word, bool is_plain) {
+  const auto option = option_in(word);
+  const std::string if_own = ". If it is the script's own option, write -- directly after the name";
+  if (is_among(kPromiseNoChange, option)) {
+    const auto instead = habit_of_option("--dry-run");
+    return refuse_changes(
+        Error("gate.observe_only",
+              name_ + " was started with " + word + ", so its change was not sent; " + std::string(instead) + if_own));
   }
-  take(ours);
-  if (is_among(words_, "--help") || is_among(words_, "-h")) {
+  const bool names_inventory = long_name_of(option) == "--inventory";
+  if (!names_inventory && option != "--limit") return;
+  const Error refusal("usage.option", name_ + " gets " + option + " as an argument, so opshost cannot follow it; " +
+                                          "nothing was changed. Put the option before the name of the script" + if_own);
+  refuse_changes(refusal);
+  // Without any inventory, the name of a host does not depend on --limit.
+  if (!names_inventory && !chosen_inventory().file) return;
+  unfollowed_option().before_inventory_use = [this, refusal, is_plain] {
+    if (is_plain) throw Error(refusal);
+    // The file of a procedure may use the inventory while it loads.
+    if (!failure_as_script_) failure_as_script_ = refusal;
+  };
+}
+
+std::optional<int> ScriptOptions::follow(const std::vector<Option>& ours, const RunOptions& options) {
+  // The words of `opshost hosts` are a command for the hosts.
+  if (name_ == "shared.hosts" || (words_.empty() && !option_for_procedures(name_, options))) return std::nullopt;
+  const auto use = argument_use_of(script_.text, runtime_.vm());
+  const bool is_plain = !use.may_be_procedure;
+  const bool takes_options = is_plain && !use.may_read;
+  if (takes_options) take(ours);
+  const std::vector<std::string> before_dashes(words_.begin(), std::ranges::find(words_, "--"));
+  if (takes_options && (is_among(before_dashes, "--help") || is_among(before_dashes, "-h"))) {
     const auto summary = printable(summary_of(script_.text));
     standard_output().write((summary.empty() ? "" : summary + "\n\n") + printable(name_) +
                             " is a plain script that takes no arguments. `opshost run --help` shows the options.\n");
     return 0;
   }
-  std::string ignored;
-  for (const auto& word : words_) ignored += " " + shell_word(word);
-  if (!ignored.empty()) log(Level::warn, name_ + " takes no arguments, so it ignores:" + ignored);
-  return read_inventory(session_, runtime_);
+  if (!takes_options) {
+    for (const auto& word : before_dashes) guard_against(word, is_plain);
+  }
+  if (use.is_procedure) return std::nullopt;
+  auto ignored = option_for_procedures(name_, options);
+  if (!ignored && !use.may_read) ignored = unread_words(name_, words_);
+  if (ignored && is_plain) throw Error(*ignored);
+  if (ignored) refuse_changes(failure_as_script_.emplace(*ignored));
+  return takes_options ? read_inventory(session_, runtime_) : std::nullopt;
 }
 
-void ScriptOptions::warn_of_ignored() {
-  for (const auto& warning : std::exchange(warnings_, {})) log(Level::warn, warning);
+Outcome ScriptOptions::run(const std::string& chunk_name, ProcedureSlot& procedure) {
+  // A later "--" is passed on, because the script may use it as a separator itself.
+  const bool has_dashes = !words_.empty() && words_.front() == "--";
+  const std::vector<std::string> arguments(words_.begin() + (has_dashes ? 1 : 0), words_.end());
+  auto outcome = runtime_.run_text(script_.text, chunk_name, arguments, procedure.keeper());
+  unfollowed_option() = {};
+  runtime_.gate().observe_only = session_.observe_only;
+  if (!failure_as_script_ || outcome.exit_code != 0 || procedure.is_procedure()) return outcome;
+  return {.error = *failure_as_script_, .exit_code = exit_code_of(*failure_as_script_)};
 }
 
 }  // namespace opshost::cli

@@ -1,45 +1,42 @@
 #pragma once
-// Options of opshost after the name of a plain script. None of them is ignored in silence.
+// Options of opshost after the name of a plain script: they are followed, or the script makes no change.
 #include <string>
 #include <vector>
 
-#include "host/cli/check/argument_use.hpp"
 #include "host/cli/command.hpp"
+#include "host/cli/run/procedure_run.hpp"
 #include "host/cli/session.hpp"
 
 namespace opshost::cli {
-
-inline constexpr const char* kOnlyProcedures = "only the steps of a procedure run as a fleet";
 
 class ScriptOptions {
  public:
   /// `words`: those after the name.
   ScriptOptions(std::string name, const lua::ScriptSource& script, std::vector<std::string>& words,
                 const SessionOptions& session, Runtime& runtime);
+  ScriptOptions(const ScriptOptions&) = delete;
+  ScriptOptions& operator=(const ScriptOptions&) = delete;
+  ~ScriptOptions();
 
-  /// For `run`: `fix.lua --dry-run` must not make the changes, nor `--journal-copy` make them without a copy. Throws
-  /// Error("usage.option").
-  void refuse_misleading() const;
+  /// If the script cannot read its arguments, follows the options of `ours`, which write to the session and to
+  /// `options`, and removes them from the words. Returns the exit code, or nullopt to continue. Throws
+  /// Error("usage.option") for a word or an option that nothing would read.
+  std::optional<int> follow(const std::vector<Option>& ours, const RunOptions& options);
 
-  /// If the script cannot read its arguments, follows the options of `ours`, which write to the session, and removes
-  /// them from the words. Otherwise warns of those that select hosts or prevent changes. Returns the exit code, or
-  /// nullopt to continue.
-  std::optional<int> follow(const std::vector<Option>& ours);
-
-  /// A file that may be a procedure gets its warnings only once it acts as a plain script: call this then.
-  void warn_of_ignored();
+  /// Runs the file, and refuses what would contradict an option of opshost among its arguments.
+  Outcome run(const std::string& chunk_name, ProcedureSlot& procedure);
 
  private:
   void take(const std::vector<Option>& ours);
-  [[nodiscard]] bool is_own(const std::string& option) const;
+  void guard_against(const std::string& word, bool is_plain);
+  void refuse_changes(const Error& why);
 
   std::string name_;
   const lua::ScriptSource& script_;
   std::vector<std::string>& words_;
   const SessionOptions& session_;
   Runtime& runtime_;
-  ArgumentUse use_;
-  std::vector<std::string> warnings_;
+  std::optional<Error> failure_as_script_;  ///< applies unless the file returns a procedure
 };
 
 }  // namespace opshost::cli

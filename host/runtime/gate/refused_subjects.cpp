@@ -3,6 +3,7 @@
 #include <map>
 
 #include "host/runtime/base/error.hpp"
+#include "host/runtime/gate/unfollowed_option.hpp"
 #include "host/runtime/journal/history.hpp"
 
 namespace opshost {
@@ -21,6 +22,7 @@ void refuse_subject(const std::string& subject, const std::string& message) {
 }
 
 void check_subject(const std::string& subject, const std::string& step) {
+  if (const auto& check = unfollowed_option().before_change) check();
   const auto found = messages_by_subject().find(subject);
   if (found == messages_by_subject().end() || journal::is_undo(step)) return;
   throw Error("inventory.refused", found->second);

@@ -42,15 +42,12 @@ echo 'print "Making..." require("local").mkdir("made")' >makes.lua
 run run makes.lua --dry-run
 exits 1 "a dry run behind a script that would ignore it"
 says <<'END'
-opshost: makes.lua takes no arguments, so it would ignore --dry-run and make its changes; `opshost plan SCRIPT` shows what a run would change, and changes nothing
+opshost: makes.lua takes no arguments, so it would ignore --dry-run; `opshost plan SCRIPT` shows what a run would change, and changes nothing
 `opshost run --help` shows the usage.
 END
 run run makes.lua --journal-copy standby
 exits 1 "a copy of its journal, which it would ignore too"
-says <<'END'
-opshost: makes.lua takes no arguments, so it would ignore --journal-copy and make its changes; only a procedure has a copy of its journal
-`opshost run --help` shows the usage.
-END
+holds "it is refused" grep -qF -- '--journal-copy is for the steps of a procedure, and this change of makes.lua is not in a step' "$TMPDIR/stderr"
 holds "nothing was made" test ! -e made
 echo 'print(...)' >takes.lua
 run run takes.lua --dry-run

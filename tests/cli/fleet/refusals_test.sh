@@ -108,7 +108,7 @@ END
 holds "none of these has begun a run" test ! -e state/runs
 
 echo 'require("local").write_file("made", "")' >plain.lua
-refused 1 run plain.lua --on k8s:ops <<<'opshost: plain.lua takes no arguments, so it would ignore --on and make its changes; only the steps of a procedure run as a fleet'
+refused 1 run plain.lua --on k8s:ops <<<'opshost: --on is for procedures, and plain.lua is a plain script; omit the option'
 run run --on k8s:ops plain.lua
 exits 1 "a plain script behind --on"
 holds "makes no change" test ! -e made

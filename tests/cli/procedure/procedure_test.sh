@@ -543,7 +543,10 @@ holds "one whose change was not sent is not" state_is failed False
   cat three_files.lua
 } >changes_at_load.lua
 run run changes_at_load.lua --help
-exits 0 "a procedure's file that changes something as it is loaded"
+exits 5 "--help for a procedure's file that changes something as it is loaded"
+holds "makes no change" test ! -e at_load
+run run changes_at_load.lua --unknown
+exits 1 "a wrong parameter for it"
 holds "leaves no run that seems to be killed" state_is "done" False
 
 run run p.lua --until 25:00

@@ -49,11 +49,10 @@ exits 1 "the name of a script in JSON"
 prints $'{"error":{"code":"script.error","message":"here","op":"","target":"","at":"\xef\xbf\xbd\xef\xbf\xbd.lua:1","retryable":false,"maybe_applied":false,"detail":null,"advice":"correct the line that the message names","exit_code":1}}'
 
 run run "$bad.lua" $'\e[31m'
-exits 1 "an argument that the script ignores"
+exits 1 "an argument that the script would ignore"
 says <<'END'
-HH:MM:SS warning: \xff\xfe.lua takes no arguments, so it ignores: '\x1b[31m'
-opshost: \xff\xfe.lua:1: here
-What to do: correct the line that the message names.
+opshost: \xff\xfe.lua takes no arguments, so it would ignore '\x1b[31m'; check the spelling of options, and select hosts with --limit
+`opshost run --help` shows the usage.
 END
 
 echo 'io.write(...)' >echo.lua

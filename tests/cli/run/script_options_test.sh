@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Options of opshost after the name of a plain script: followed, refused or named in a warning, but never ignored.
+# Options of opshost after the name of a plain script: they are followed, or the script makes no change.
 # shellcheck disable=SC2016 # backticks in expected messages
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
@@ -25,10 +25,27 @@ prints prod1
 says </dev/null
 run run restart.lua -i stage.ini
 prints stage1
-run run restart.lua --limit=prod2 --limt x
+run run restart.lua --limit=prod2
 prints prod2
-holds "other words get a warning" grep -q 'restart.lua takes no arguments, so it ignores: --limt x' "$TMPDIR/stderr"
 rm restarted
+run run restart.lua --limit=prod2 --limt x
+exits 1 "a word that nothing reads"
+says <<'END'
+opshost: restart.lua takes no arguments, so it would ignore --limt x; check the spelling of options, and select hosts with --limit
+`opshost run --help` shows the usage.
+END
+run plan restart.lua -- --limit prod1
+exits 1 "words after -- are not for opshost"
+run run --on-failure rollback restart.lua
+exits 1 "an option for procedures"
+says <<'END'
+opshost: --on-failure is for procedures, and restart.lua is a plain script; omit the option
+`opshost run --help` shows the usage.
+END
+# Only its end shows that this file is no procedure.
+echo 'require "ops.procedure" return require("local").append_file("restarted", "x")' >ambiguous.lua
+run run ambiguous.lua prod1
+exits 1 "a word for a script that looks like a procedure"
 run plan restart.lua --limit prod2
 holds "the plan has the selected host" grep -q 'append_file("restarted", "prod2 ")' "$TMPDIR/stdout"
 holds "and no other" test "$(grep -c prod1 "$TMPDIR/stdout")" = 0
@@ -52,21 +69,53 @@ echo 'print((require "words"))' >module.lua
 echo 'print(table.concat({ ... }, " "))' >dots.lua
 echo 'print((require("wor" .. "ds")))' >computed.lua
 for script in module.lua dots.lua computed.lua; do
-  run run "$script" web --limit prod1
+  run run "$script" web --limit 5
   exits 0 "$script keeps its words"
-  prints "web --limit prod1"
-  holds "and warns" grep -q "opshost does not follow --limit after the name of $script, which gets it as an argument; put the option before the name of the script" "$TMPDIR/stderr"
+  prints "web --limit 5"
+  says_nothing
 done
-run run module.lua --dry-run
-exits 1 "--dry-run for a script that has no such option"
-echo 'print(require("ops").args[1]:match("^%-%-(.+)") == "check")' >pattern.lua
-run run pattern.lua --check
-exits 1 "an option that only a pattern finds"
-holds "the refusal has the way out" grep -qF 'If the script handles it, write "--check" as a string in its code' "$TMPDIR/stderr"
-echo 'local args = require("ops").args print(args[1] == "--limit", args[2] == "--dry-run")' >own.lua
-run run own.lua --limit --dry-run
-prints $'true\ttrue'
-says </dev/null
+
+cat >reads.lua <<'LUA'
+local ops = require "ops"
+print(table.concat(ops.args, " "))
+if ops.args[1] == "list" then print(#ops.inventory.hosts()) end
+if ops.args[1] == "name" then print(require("ssh").connect "prod2") end
+pcall(require("local").append_file, "restarted", "caught")
+require("local").append_file("restarted", "x")
+LUA
+run run reads.lua list --limit prod1
+exits 1 "the inventory after a late --limit"
+prints "list --limit prod1"
+holds "the refusal has both ways out" grep -qF 'reads.lua:3: reads.lua gets --limit as an argument, so opshost cannot follow it; nothing was changed. Put the option before the name of the script. If it is the script'"'s own option, write -- directly after the name [usage.option]" "$TMPDIR/stderr"
+run run --project none reads.lua name -i stage.ini
+exits 1 "the name of a host after a late -i"
+prints "name -i stage.ini"
+for word in --limit=prod1 -i --inventory; do
+  run run reads.lua x "$word"
+  exits 1 "a change after a late $word"
+done
+run plan reads.lua x --limit prod1
+exits 1 "its plan fails too"
+for word in --help --dry-run --observe-only --check; do
+  run run reads.lua x "$word"
+  exits 5 "a change after $word"
+  prints "x $word"
+done
+holds "the refusal names the word" grep -qF 'reads.lua was started with --check, so its change was not sent; `opshost plan SCRIPT` shows what a run would change, and changes nothing. If it is' "$TMPDIR/stderr"
+echo 'require "ops.procedure" local ops = require "ops" return print(ops.args[1], #ops.inventory.hosts())' >ambiguous.lua
+run run ambiguous.lua --limit prod1
+exits 1 "the inventory in a script that looks like a procedure"
+holds "none of these has made a change" test ! -e restarted
+
+run run reads.lua -- list --limit 5 --dry-run
+exits 0 "words after -- are the script's alone"
+prints $'list --limit 5 --dry-run\n2'
+run run reads.lua x -- grep -i y
+exits 0 "a later -- is passed on"
+prints "x -- grep -i y"
+run plan --save own.json reads.lua -- x --limit 5
+run run --as-planned own.json
+exits 0 "a saved plan keeps the --"
 
 printf '\xff\xfep\0r\0' >wide.lua
 run run wide.lua
