@@ -11,9 +11,8 @@ module.error("inventory.not_chosen", "a script needs the hosts of an inventory, 
   "run it with --inventory FILE")
 module.error("inventory.not_trusted", "the inventory is world-writable, so anybody could redirect connections",
   "chmod o-w the file")
-module.error("inventory.refused", "a call for a database host would reach another server, because of a `mysql_host` "
-  .. "that the host inherits",
-  "set mysql_host=127.0.0.1 for the database hosts; with -i ansible.cfg, set opshost_mysql_host instead")
+module.error("inventory.refused", "a change would reach a host outside of --limit, or a call would reach another "
+  .. "server than the inventory means", "correct --limit or the inventory, as the message says")
 module.error("inventory.script", "an inventory script failed, timed out or printed no JSON",
   "run the script by hand and repair it")
 module.error("inventory.plugin", "a source of an Ansible project needs an inventory plugin, which only Ansible can run",
@@ -59,8 +58,8 @@ module.fn { "hosts",
   timeout = "60s",
   touches = "this machine",
   raises = HOSTS_RAISES,
-  doc = "The hosts of `--inventory FILE`, restricted by `--limit HOSTS`. A procedure "
-    .. "records them in its journal, so a resume uses the same hosts",
+  doc = "The hosts of `--inventory FILE`, restricted by `--limit HOSTS`. A name in `selection` also gives a host "
+    .. "outside of the limit. A procedure records them in its journal, so a resume uses the same hosts",
   run = function(selection)
     if selection then return native.internal("inventory/selection").hosts(selection) end
     return native.internal("inventory/chosen").hosts()
@@ -75,7 +74,7 @@ module.fn { "host",
   timeout = "60s",
   touches = "this machine",
   raises = HOSTS_RAISES,
-  doc = "One host of `--inventory FILE`",
+  doc = "One host of `--inventory FILE`, also outside of `--limit`",
   run = function(name) return native.internal("inventory/selection").host(name) end,
 }
 

@@ -2,6 +2,7 @@
 local native = ...
 
 local inventory_host = native.internal("inventory/connect_options")
+local limit = native.internal("inventory/limit")
 local ssh_endpoint = native.internal("docker/ssh_endpoint")
 
 local raw_pcall, raw_error = native.pcall, error
@@ -46,20 +47,37 @@ local function named_host(name)
 end
 
 --- For a host without `docker_endpoint`, connects to its local socket through ssh.
+---@param connect function
+---@param host table
+---@param options table?
+---@param ... any
+---@return any
+local function connect_to_host(connect, host, options, ...)
+  local with_way = {}
+  for name, value in pairs(options or {}) do with_way[name] = value end
+  local ssh = native.globals.require("ssh")
+  local own = inventory_host.value_of(host, "docker_endpoint")
+  if ssh_endpoint.is_one(own) then return connect(ssh_endpoint.resolve(own, options, host)) end
+  if with_way.via == nil and own and host.via then with_way.via = inventory_host.way_to(host, with_way) end
+  local is_behind_ssh = not own and not inventory_host.is_this_machine(host)
+  if with_way.via == nil and is_behind_ssh then
+    with_way.via = ssh.connect(rawget(host, "is_unlisted") and host.name or host)
+  end
+  if own then inventory_host.variables(host, "docker", { endpoint = true }, with_way) end
+  return connect(own or "unix:///var/run/docker.sock", with_way, ...)
+end
+
+-- inventory/limit.lua finds the host of any other engine in its subject.
 return function(connect)
   return function(endpoint, options, ...)
-    local host, with_way = named_host(endpoint), {}
-    if not inventory_host.is_host(host) then return connect(endpoint, options, ...) end
-    for name, value in pairs(options or {}) do with_way[name] = value end
-    local ssh = native.globals.require("ssh")
-    local own = inventory_host.value_of(host, "docker_endpoint")
-    if ssh_endpoint.is_one(own) then return connect(ssh_endpoint.resolve(own, options, host)) end
-    if with_way.via == nil and own and host.via then with_way.via = inventory_host.way_to(host, with_way) end
-    local is_behind_ssh = not own and not inventory_host.is_this_machine(host)
-    if with_way.via == nil and is_behind_ssh then
-      with_way.via = ssh.connect(rawget(host, "is_unlisted") and host.name or host)
+    local host = named_host(endpoint)
+    if inventory_host.is_host(host) then
+      local engine = connect_to_host(connect, host, options, ...)
+      return rawget(host, "is_unlisted") and engine or limit.note(engine, limit.servers_of(host))
     end
-    if own then inventory_host.variables(host, "docker", { endpoint = true }, with_way) end
-    return connect(own or "unix:///var/run/docker.sock", with_way, ...)
+    local engine = connect(endpoint, options, ...)
+    local address = type(endpoint) == "string" and not ssh_endpoint.is_one(endpoint)
+      and endpoint:match("^%a+://%[?([^/]-)%]?:%d+")
+    return address and limit.note(engine, limit.servers_at(address, options and options.via)) or engine
   end
 end

@@ -2,6 +2,7 @@
 local native = ...
 
 local inventory_host = native.internal("inventory/connect_options")
+local limit = native.internal("inventory/limit")
 local redirects = native.internal("mysql/redirects")
 local value_of = inventory_host.value_of
 
@@ -60,6 +61,7 @@ local function add_route(options, host, given, via)
   end
   local is_own = via == "ssh" or via == host.name
   options.via = native.globals.require("ssh").connect { host = is_own and host or via, as_user = false }
+  if not is_own then limit.use_as_route(options.via) end
   options.host = value_of(host, "mysql_host") or is_own and "127.0.0.1" or host.address
   options.socket = given.socket or given.port == nil and value_of(host, "mysql_socket") or nil
   if not options.socket then return end
@@ -88,6 +90,10 @@ local function mysql_options(host, given)
   return options
 end
 
+---@param options table  of a server that is not in the inventory
+---@return inventory.Server[]
+local function servers_of(options) return limit.servers_at(not options.socket and options.host, options.via) end
+
 return function(connect)
   return function(...)
     local host, redirect
@@ -95,7 +101,7 @@ return function(connect)
       local options = mysql_options(found, given)
       host, redirect = found, redirect_of(found, given)
       return options
-    end)(...)
+    end, servers_of)(...)
     if redirect then redirects.guard(db, host, redirect) end
     return db
   end

@@ -146,7 +146,10 @@ local function subject_of(db) return (tostring(db):gsub("^<(.*)>$", "%1")) end
 
 --- For a change by a client program, whose server the gate does not see.
 ---@param db table
-function redirects.check(db) native.check_subject(subject_of(db), native.step_path() or "") end
+function redirects.check(db)
+  native.internal("inventory/limit").check(db)
+  native.check_subject(subject_of(db), native.step_path() or "")
+end
 
 ---@type table<any, string?>  by handle: the mistake and its cure
 local mistakes = setmetatable({}, { __mode = "k" })

@@ -115,8 +115,14 @@ function inventory_host.bindings.ssh.setting_files(hosts)
   return native.hidden("ssh").setting_files(targets)
 end
 
+---@param options table  of a host that is not in the inventory
+---@return inventory.Server[]
+local function servers_of(options)
+  return type(options.host) == "string" and { { address = options.host, ssh = options } } or {}
+end
+
 return {
-  connect = function(connect) return inventory_host.accepts(connect, "host", ssh_options) end,
+  connect = function(connect) return inventory_host.accepts(connect, "host", ssh_options, servers_of) end,
   hosts = function(hosts)
     return function(list, ...)
       list = native.internal("inventory/host_group").as_list(list)

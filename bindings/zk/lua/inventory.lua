@@ -3,6 +3,7 @@ local native = ...
 
 local host_group = native.internal("inventory/host_group")
 local inventory_host = native.internal("inventory/connect_options")
+local limit = native.internal("inventory/limit")
 
 local raw_error = error
 
@@ -110,7 +111,8 @@ end
 
 --- Options with the servers, route and login of the inventory hosts in `hosts`; an ensemble has several.
 ---@param options table
----@return table
+---@return table options
+---@return any[]? hosts  with the inventory hosts instead of their names
 local function resolved(options)
   local hosts = host_group.without_handles(rawget(options, "hosts"))
   local first_name = type(hosts) == "table" and rawget(hosts, 1) or hosts
@@ -130,7 +132,22 @@ local function resolved(options)
     local first = check_one_way(hosts)
     if first then copy.via = inventory_host.way_to(first, copy) end
   end
-  return copy
+  return copy, hosts
+end
+
+--- A change goes to the whole ensemble, so --limit allows it if it selects one of these servers.
+---@param hosts any[]  inventory hosts, and texts such as "zk1:2181,zk2"
+---@param via any
+---@return inventory.Server[]
+local function servers_of(hosts, via)
+  local text, servers = native.internal("front/text"), {}
+  for _, host in ipairs(hosts) do
+    if inventory_host.is_host(host) then text.append(servers, limit.servers_of(host)) end
+    for server in (type(host) == "string" and host or ""):gmatch("[^, ]+") do
+      text.append(servers, limit.servers_at(server:match("^%[(.*)%]") or server:match("^[^:/]*"), via))
+    end
+  end
+  return servers
 end
 
 --- Splits ZooKeeper's usual "zk1:2181,zk2:2181/app". With the option `chroot` too, the binding refuses the path.
@@ -160,7 +177,10 @@ function exports.connect(connect)
     options = with_chroot(options)
     if type(options) == "string" then options = { hosts = named_hosts(options) } end
     if inventory_host.is_host(options) then options = { hosts = options } end
-    return connect(type(options) == "table" and resolved(options) or options, ...)
+    if type(options) ~= "table" then return connect(options, ...) end
+    local all, hosts = resolved(options)
+    local session = connect(all, ...)
+    return limit.note(session, servers_of(hosts or { all.hosts }, all.via))
   end
 end
 

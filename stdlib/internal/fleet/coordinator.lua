@@ -54,6 +54,7 @@ end
 local function assignment_maker(definition, p, request)
   local given = request.options
   local chosen = native.chosen_inventory() and native.internal("inventory/chosen")
+  local hosts = chosen and native.internal("inventory/outside_hosts").with_selected()
   -- `is_first`: an answer about steps in doubt is for those that the person has seen, not for those of a later crash.
   return function(number, state, mode, is_first)
     local work, own = native.surroundings(true), parameters_of(definition, p, number)
@@ -62,8 +63,9 @@ local function assignment_maker(definition, p, request)
     work.inventory = chosen and chosen.absolute()
     work.limit, work.sudo = native.chosen_limit(), native.chosen_sudo()
     work.request = { mode = mode, name = definition.name, script = work.script, params = own, shard = {
-      parallel = fleet.options.parallel, inventory = chosen and { file = work.inventory, limit = work.limit },
-      hosts = chosen and chosen.hosts(), host_records = run.record_setup,
+      parallel = fleet.options.parallel, hosts = hosts,
+      inventory = chosen and { file = work.inventory, limit = work.limit, outside = chosen.outside_record() },
+      host_records = run.record_setup,
       -- Whether to roll back is decided here, for all shards.
       options = { yes = given.yes, answers = fleet.answers, on_failure = "stop",
         answer_words = given.answer_words, answers_file = given.answers_file,

@@ -156,9 +156,8 @@ end
 function supplies.collect(definition, p, shards, named)
   local here = native.surroundings(true)
   local self = setmetatable({ home = here.home, uses = definition.uses, inventory = {}, looked = {} }, Collector)
-  for _, host in ipairs(native.chosen_inventory() and native.internal("inventory/chosen").hosts() or {}) do
-    self.inventory[host.name] = host
-  end
+  local all = native.chosen_inventory() and native.internal("inventory/outside_hosts").with_selected() or {}
+  for _, host in ipairs(all) do self.inventory[host.name] = host end
   local common, each, all_files = self:common(definition, p, named), {}, {}
   for number, hosts in ipairs(shards) do
     local own = { files = {}, secrets = {} }

@@ -64,6 +64,71 @@ end
 ---@return string[]
 function chosen.names() return selected().names end
 
+---@class inventory.Outside  the hosts that --limit does not select
+---@field names string[]
+---@field barred string[]  those that a term with "!" excludes
+---@field has table<string, true?>
+---@field is_barred table<string, true?>
+
+---@param names string[]?
+---@param barred string[]?
+---@return inventory.Outside
+local function new_outside(names, barred)
+  local outside = { names = names or {}, barred = barred or {}, has = {}, is_barred = {} }
+  for _, name in ipairs(outside.names) do outside.has[name] = true end
+  for _, name in ipairs(outside.barred) do outside.is_barred[name] = true end
+  return outside
+end
+
+---@param from table  of selected()
+---@return inventory.Outside
+local function find_outside(from)
+  local is_selected, names, terms = {}, {}, {}
+  for _, name in ipairs(from.names) do is_selected[name] = true end
+  for _, name in ipairs(from.whole:names()) do names[#names + 1] = not is_selected[name] and name or nil end
+  for term in from.limit:gmatch("[^,]+") do terms[#terms + 1] = term:match("^ *!(.*)") end
+  return new_outside(names, terms[1] and from.whole:names(table.concat(terms, ",")))
+end
+
+local record_of_run, outside_of_run
+
+--- A run keeps these names, like its hosts. nil: its journal has none. Such a run has used the names outside of --limit
+--- without the inventory, and its resume and rollback must reach the same machines.
+---@return inventory.Outside?
+function chosen.outside()
+  record_of_run = record_of_run or given and given.record or native.recorded_inventory()
+  if record_of_run then
+    local recorded = record_of_run.outside
+    outside_of_run = outside_of_run or recorded and new_outside(recorded.names, recorded.barred)
+    return outside_of_run
+  end
+  if not native.chosen_limit() then return new_outside() end
+  local from = selected()
+  from.outside = from.outside or find_outside(from)
+  return from.outside
+end
+
+--- chosen.outside() for a journal or a shard.
+---@return { names: string[]?, barred: string[]? }?
+function chosen.outside_record()
+  local outside = chosen.outside()
+  return outside and { names = outside.names[1] and outside.names, barred = outside.barred[1] and outside.barred }
+end
+
+--- The values of the host parameters of the run. Selections among them have become names within --limit.
+---@type table<string, true?>
+chosen.is_named = {}
+
+---@param definition table  of the procedure that the operator has started
+---@param p table
+function chosen.note_parameters(definition, p)
+  for name, param in pairs(definition.params) do
+    for _, host in ipairs(param.kind == "host" and { p[name] } or param.kind == "hosts" and p[name] or {}) do
+      chosen.is_named[host] = true
+    end
+  end
+end
+
 --- From this number of hosts on, a journal has the form of packed_hosts.lua.
 local FEWEST_PACKED = 200
 
@@ -75,7 +140,7 @@ end
 
 ---@class inventory.Stored
 ---@field list table[]  as packed_hosts.pack returns it; scripts get only copies
----@field by_name table<string, table>
+---@field by_name table<string, table>  may also have hosts outside of --limit
 ---@field outline table[]
 ---@field for_scripts table<string, table>
 ---@field for_templates table<string, table>
@@ -85,11 +150,14 @@ end
 local function stored()
   if of_run and native.frame() ~= 0 then return of_run end
   local list = given and given.hosts or corrected or native.recorded_hosts()
-  of_run = list and { list = list, by_name = {}, outline = {}, for_scripts = {}, for_templates = {} }
-  local whole = {}
-  for i, host in ipairs(list or {}) do
-    of_run.by_name[host.name], of_run.outline[i] = host, { name = host.name, groups = host.groups }
-    whole[#whole + 1] = host.vars and host
+  of_run = list and { list = {}, by_name = {}, outline = {}, for_scripts = {}, for_templates = {} }
+  local whole, outside = {}, list and chosen.outside()
+  for _, host in ipairs(list or {}) do
+    of_run.by_name[host.name], whole[#whole + 1] = host, host.vars and host
+    if not (outside and outside.has[host.name]) then
+      table.insert(of_run.list, host)
+      table.insert(of_run.outline, { name = host.name, groups = host.groups })
+    end
   end
   if list then refused_variables.prepare(whole) end
   return of_run
@@ -180,7 +248,12 @@ function chosen.record()
   if given then return given.record, given.hosts end
   local path, limit = native.chosen_inventory(), native.chosen_limit()
   if not path then return nil end
-  local hosts = native.internal("front/text").map(chosen.packed(), native.internal("inventory/blanked_values").marked)
+  local text = native.internal("front/text")
+  local named = text.map((chosen.outside() or {}).names or {}, function(name)
+    return chosen.is_named[name] and chosen.find(name)
+  end)
+  local hosts = text.map(text.append(text.append({}, chosen.packed()), named),
+    native.internal("inventory/blanked_values").marked)
   local unsafe = refused_variables.unsafe_texts()
   local machine, file, count = native.globals.require("local"), chosen.absolute()
   local is_file = count == 1 and with_local_reads(machine.stat, path).type ~= "directory"
@@ -190,13 +263,14 @@ function chosen.record()
       and { file = native.absolute_path(source), sha256 = with_local_reads(machine.checksum, source) } or nil
   end
   return { file = file, limit = limit, sha256 = is_file and with_local_reads(machine.checksum, path) or nil,
-    project_files = of_project[1] and of_project or nil, unsafe = unsafe[1] and unsafe or nil }, hosts
+    project_files = of_project[1] and of_project or nil, unsafe = unsafe[1] and unsafe or nil,
+    outside = chosen.outside_record() }, hosts
 end
 
 --- The inventory's file; nil if none was given, and in a shard of a fleet.
 function chosen.file() return not given and native.chosen_inventory() or nil end
 
---- A host for a template: that of a stored run, or else that of the file, also outside of --limit. nil: there is none.
+--- The host of a stored run, or else that of the file, also outside of --limit. nil: there is none.
 ---@param name string
 ---@return table?
 function chosen.find(name)
@@ -218,7 +292,7 @@ end
 --- A shard of a fleet gets the hosts from its coordinator, and has no file.
 function chosen.give(record, hosts)
   native.internal("inventory/ansible_templates").allow(record and record.unsafe)
-  of_run = nil
+  of_run, record_of_run, outside_of_run = nil, nil, nil
   given = { record = record, hosts = refused_variables.prepare(hosts) }
 end
 

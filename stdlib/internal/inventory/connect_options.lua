@@ -3,6 +3,7 @@
 -- `docker_endpoint`.
 local native = ...
 
+local limit = native.internal("inventory/limit")
 local lookalikes = native.internal("inventory/lookalikes")
 local refused_variables = native.internal("inventory/refused_variables")
 
@@ -138,10 +139,11 @@ end
 -- The jump host: from the script, else from the inventory.
 local function way_to(host, given)
   if given.via ~= nil or not host.via then return nil end
-  return native.globals.require("ssh").connect { host = host.via, as_user = false, is_jump_host = true }
+  local ssh = native.globals.require("ssh")
+  return limit.use_as_route(ssh.connect { host = host.via, as_user = false, is_jump_host = true })
 end
 
---- The host of that name in the selected inventory; else the given value.
+--- The host of that name in the inventory, also outside of --limit; else the given value.
 local function chosen_host(given)
   if type(given) ~= "string" or not (native.chosen_inventory() or given:find("^@")) then return given end
   return native.internal("inventory/selection").find(given) or given
@@ -174,7 +176,7 @@ function inventory_host.name_in(text)
   return text:find("^@") and chosen_host(text).name or options.host
 end
 
---- The options for the binding, with the details of the inventory host if one is given.
+--- The options for the binding, with the details of the inventory host if one is given, and that host.
 local function merged(options, field, make)
   local host = is_host(options) and options or chosen_host(rawget(options, field))
   local given = is_host(options) and {} or options
@@ -183,16 +185,18 @@ local function merged(options, field, make)
   for name, value in pairs(given) do
     if name ~= field then result[name] = value end
   end
-  return result
+  return result, host
 end
 
 --- Wraps `connect` so that it accepts an inventory host or a name, alone or in the option `field`. make(host, given)
---- returns the options for a host.
-function inventory_host.accepts(connect, field, make)
+--- returns the options for a host. servers_of(options) says where other options lead, for inventory/limit.lua.
+function inventory_host.accepts(connect, field, make, servers_of)
   return function(options, ...)
     if type(options) == "string" then options = options_of_name(options, field) end
-    if type(options) == "table" then options = merged(options, field, make) end
-    return connect(options, ...)
+    if type(options) ~= "table" then return connect(options, ...) end
+    local all, host = merged(options, field, make)
+    local handle = connect(all, ...)
+    return limit.note(handle, host and limit.servers_of(host) or servers_of and servers_of(all) or {})
   end
 end
 

@@ -18,13 +18,20 @@ local function chosen()
   return known
 end
 
+---@param name string
+---@return boolean
+local function is_outside(name)
+  local outside = inventory_hosts.outside()
+  return outside ~= nil and outside.has[name] == true
+end
+
 --- The end of a message about an unknown host, if that is the name of a group; else nil.
 ---@param name string
 ---@return string?
 function selection.group_hint(name)
   if not native.chosen_inventory() then return nil end
   local hosts = chosen()
-  if hosts.by_name[name] then return nil end
+  if hosts.by_name[name] or is_outside(name) then return nil end
   if not hosts.is_group then
     hosts.is_group = {}
     for _, host in ipairs(hosts.list) do
@@ -34,15 +41,14 @@ function selection.group_hint(name)
   return hosts.is_group[name] and "; it is a group: @" .. name or nil
 end
 
-local has_warned = {}
-
---- Only a warning, because DNS or ssh_config may know a host of that name.
+--- The host of that name outside of --limit; nil: the inventory has no such host.
 ---@param name string
-function selection.warn_if_group(name)
-  local hint = not has_warned[name] and selection.group_hint(name)
-  if not hint then return end
-  has_warned[name] = true
-  native.warn(("%s is used as the name of a host, but in the inventory%s"):format(native.describe(name), hint:sub(2)))
+---@return table?
+local function outside_host(name)
+  if not is_outside(name) then return nil end
+  return inventory_hosts.find(name) or error(native.new_error("inventory.unknown_host", ("the host %s is outside of "
+    .. "--limit, so the run has not stored it, and it cannot be read from the inventory; restore it there")
+    :format(native.describe(name))), 0)
 end
 
 ---@param name string  also "@GROUP", if that has one host
@@ -56,19 +62,26 @@ function selection.host(name)
       .. "ops.inventory.hosts(%s)"):format(name, #found, native.describe(name))), 0)
   end
   if hosts.by_name[name] then return inventory_hosts.complete(hosts.by_name[name]) end
-  error(native.new_error("inventory.unknown_host", "the inventory has no host "
-    .. native.describe(name) .. (native.chosen_limit() and " within --limit" or "")
+  return outside_host(name) or error(native.new_error("inventory.unknown_host", "the inventory has no host "
+    .. native.describe(name)
     .. (selection.group_hint(name) or native.nearest(name, hosts.names))), 0)
 end
 
+--- Groups and patterns select within --limit. A name also selects a host outside of it; these hosts come last.
 ---@param text string  in the syntax of --limit
 ---@return table[]  as in chosen.outline()
 local function matching(text)
-  local hosts, groups, is_selected, found = chosen().list, {}, {}, {}
+  local hosts, groups, is_selected, found = chosen().list, { all = { hosts = {} } }, {}, {}
   for _, host in ipairs(hosts) do
     for _, group in ipairs(host.groups) do
       groups[group] = groups[group] or { hosts = {} }
       groups[group].hosts[host.name] = native.null
+    end
+  end
+  local named = {}
+  for sign, name in text:gmatch("([!&]?)([^, ]+)") do
+    if is_outside(name) then
+      groups.all.hosts[name], named[#named + 1] = native.null, sign == "" and name or nil
     end
   end
   local inventory = native.globals.require("ops.inventory").parse(native.globals.require("data").to_yaml(groups),
@@ -82,6 +95,9 @@ local function matching(text)
   for _, name in ipairs(names) do is_selected[name] = true end
   for _, host in ipairs(hosts) do
     if is_selected[host.name] then found[#found + 1] = host end
+  end
+  for _, name in ipairs(named) do
+    found[#found + 1], is_selected[name] = is_selected[name] and outside_host(name) or nil, nil
   end
   return found
 end
@@ -136,7 +152,9 @@ function selection.names(text)
   return selection.is_selection(names) and selected_names(text) or names
 end
 
---- The host of that name in the inventory; nil: there is none, or no inventory. "@GROUP" must have one host.
+local has_hinted = {}
+
+--- The host of that name in the whole inventory; nil: there is none, or no inventory. "@GROUP" must have one host.
 ---@param name string
 ---@return table?
 function selection.find(name)
@@ -145,8 +163,13 @@ function selection.find(name)
   for _, host in ipairs(inventory_hosts.outline()) do
     if host.name == name then return inventory_hosts.complete(host) end
   end
-  selection.warn_if_group(name)
-  return nil
+  -- DNS or ssh_config may know a host of that name, so only a change there is refused.
+  local hint = not has_hinted[name] and selection.group_hint(name)
+  if hint then
+    has_hinted[name] = true
+    native.log("info", ("the inventory has no host %s%s"):format(native.describe(name), hint))
+  end
+  return outside_host(name)
 end
 
 return selection

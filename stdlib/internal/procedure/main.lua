@@ -467,6 +467,7 @@ function main.run(procedure, request)
   end
   inputs.check(definition.name, request)
   if not request.params then native.internal("procedure/start/selection")(definition, p) end
+  if native.chosen_limit() then native.internal("inventory/chosen").note_parameters(definition, p) end
   if definition.shardable then native.internal("procedure/steps/shardable").begin(definition, p, request) end
   if request.mode == "preflight" then return native.internal("procedure/start/preflight")(definition, p) end
   run.procedure, main.context.planning = definition.name, native.is_plan()

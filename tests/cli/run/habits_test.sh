@@ -51,7 +51,8 @@ run run -i hosts.ini p.lua --limit web1
 exits 0 "a later --limit also applies if the file has used the inventory while it loaded"
 prints 1
 run plan -i hosts.ini callee.lua --hosts web
-said '"web" is used as the name of a host, but in the inventory it is a group: @web'
+exits 1 "a group without its @"
+said '--hosts: the inventory has no host web; it is a group: @web'
 
 # connect "NAME" --------------------------------------------------------------------------------------------------------
 # same_handle SHORT LONG: both calls give the same target.
@@ -82,7 +83,7 @@ END
 KUBECONFIG=kubeconfig same_handle "require('k8s').connect 'north'" "require('k8s').connect { context = 'north' }"
 run eval -i hosts.ini 'require("ssh").connect "@web"'
 said '@web has 2 hosts, but one is needed here; name it, or loop over ops.inventory.hosts("@web")'
-run eval -i hosts.ini 'require("ssh").connect "web"'
+run eval --verbose -i hosts.ini 'require("ssh").connect "web"'
 exits 0 "a host may have the name of a group"
 said "it is a group: @web"
 run eval 'require("mysql").connect "mysql://app:hunter2hunter2@db2/shop"'

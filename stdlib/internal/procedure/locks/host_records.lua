@@ -253,7 +253,7 @@ end
 ---@param account string?
 function host_records.note_account(handle, account) accounts[logins.name_of(handle)] = account or nil end
 
---- The record of a host before the script's first change there; nil: its login is unknown.
+--- The record of a host before the script's first change there; nil: its login is unknown, or --limit protects it.
 ---@param host string
 ---@return procedure.HostRecord?
 function host_records.of_host(host)
@@ -262,6 +262,7 @@ function host_records.of_host(host)
     local is_remote = listed and not native.internal("inventory/connect_options").is_this_machine(listed)
     return logins.find(host) or is_remote and native.globals.require("ssh").connect(listed) or nil
   end)
+  if native.internal("inventory/limit").refusal(handle) then return nil end
   return handle and record_of(handle, accounts[host] or connections[handle].as_user)
 end
 

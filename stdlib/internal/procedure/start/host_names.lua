@@ -28,7 +28,7 @@ local function check_listed(failed)
     names[i], listed[host.name] = host.name, true
   end
   for _, result in ipairs(failed) do
-    if not listed[result.item.name] then
+    if not (listed[result.item.name] or native.internal("inventory/selection").find(result.item.name)) then
       error(native.new_error("procedure.refused", "the inventory has no host " .. result.item.name
         .. (native.internal("inventory/selection").group_hint(result.item.name)
           or "; seen: " .. native.seen_in_error(table.concat(names, ", ")))), 0)

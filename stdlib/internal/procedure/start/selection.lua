@@ -38,9 +38,9 @@ return function(definition, p)
       p[name] = hosts[1]
     elseif definition.params[name].kind == "hosts" and not definition.uses.ssh then
       -- With ssh, host_names.lua looks the names up.
-      local listed = native.internal("inventory/chosen").by_name()
       for _, host in ipairs(p[name] or {}) do
-        if not listed[host] then host_selection.warn_if_group(host) end
+        local hint = host_selection.group_hint(host)
+        if hint then fail(("%s: the inventory has no host %s%s"):format(params.flag(name), host, hint)) end
       end
     end
   end

@@ -107,6 +107,16 @@ run show last
 holds "the run is done" grep -q '^state      done' "$TMPDIR/stdout"
 are_marked "h1 h2"
 
+# The shards follow --limit --------------------------------------------------------------------------------------------
+
+fresh
+inventory 3
+run run mark.lua --inventory hosts.yml --hosts h1,h2,h3 --world "$world" "${on[@]}" --limit 'h1,!h3' --shards 1 --on-error collect
+exits 2 "a host that --limit excludes"
+holds "is refused" grep -qF "excludes h3, so the change was not sent" "$TMPDIR/stderr"
+are_marked "h1 h2"
+inventory 2
+
 # The answer about a step in a `try` reaches the shards ----------------------------------------------------------------
 
 fresh

@@ -47,6 +47,20 @@ holds "the first run ends in peace" wait "$first"
 run run --inventory site.ini p.lua
 exits 0 "then it is the next one's turn"
 
+cat >outside.lua <<'LUA'
+local host = require("ssh").connect((...))
+print(host:read({ "printenv", "SSH_CONNECTION" }).stdout:match("^%S+ %d+ (%S+)"))
+host:run { "true" }
+LUA
+run run -i site.ini --limit web1 outside.lua web2
+exits 5 "a host outside of --limit can be read, but not changed"
+prints 127.9.0.2
+procedure 'ctx:step("drain", function() require("ssh").connect("web2"):run { "true" } end)' \
+  'uses = { ssh = "change" }, params = { balancer = require("ops.procedure").param.host() },'
+run run -i site.ini --limit web1 p.lua --balancer web2
+exits 0 "unless a parameter names it"
+same "its changes" "Host:run host 127.9.0.2 (web2)" "$(changes_of last)"
+
 printf 'a[1-3] address=127.9.0.1 port=%s user=lab known_hosts=%s password=input\n' "$LAB_SSH_PORT" "$LAB_SSH_KNOWN_HOSTS" >asks.ini
 cat >who.lua <<'LUA'
 local ssh, ops = require "ssh", require "ops"
