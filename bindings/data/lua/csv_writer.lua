@@ -6,17 +6,24 @@ local object = native.internal("object")
 local writer = {}
 
 -- Spreadsheets for Chinese and Japanese also evaluate the full-width forms of these signs.
-local WIDE_SIGNS = { ["＝"] = true, ["＋"] = true, ["－"] = true, ["＠"] = true }
+local WIDE_SIGNS = { ["＝"] = "=", ["＋"] = "+", ["－"] = "-", ["＠"] = "@", ["（"] = "(", ["｜"] = "|", ["！"] = "!" }
 
---- A negative number is none: a database returns a DECIMAL as a text.
+--- A function, whose name may be translated; a program (DDE); a cell of another file, in Excel and in LibreOffice.
+local CALLS = { "[%a\128-\255][%d._]*%s*%(", "|", "[%w'%]\128-\255]![%w$'\128-\255]", "'#" }
+
+--- True for a text that begins with =, or with +, - or @ and can call something. So "+49 (30) 1234" and "-Xmx1g" are
+--- no formulas. Blanks at the start do not count, because spreadsheets may trim them.
 ---@param text string
 ---@return boolean
-local function is_formula(text)
-  if text:find("^%-%d+%.?%d*$") or text:find("^%-%d+%.?%d*[eE][+-]?%d+$") then return false end
-  local first = text:find("%S")
-  if not first then return false end
-  if text:find("^[\t\r]") or text:find("^[=+@-]", first) then return true end
-  return WIDE_SIGNS[text:sub(first, first + 2)] == true
+function writer.is_formula(text)
+  if not text:find("^%s*[=+@\239-]") then return false end
+  text = text:gsub("\239[\188\189].", WIDE_SIGNS)
+  local sign = text:match("^%s*([=+@-])")
+  if sign == nil or sign == "=" then return sign == "=" end
+  for _, call in ipairs(CALLS) do
+    if text:find(call) then return true end
+  end
+  return false
 end
 
 --- Nil is an empty field, and an empty text is "".
@@ -30,7 +37,7 @@ function writer.field(text, separator, escapes_formulas)
   if escapes_formulas then
     -- A spreadsheet may split at any of these, whatever the separator is.
     needs_quotes = needs_quotes or text:find("[,;\t]")
-    if is_formula(text) then text = "'" .. text end
+    if writer.is_formula(text) then text = "'" .. text end
   end
   return needs_quotes and '"' .. text:gsub('"', '""') .. '"' or text
 end
@@ -75,16 +82,21 @@ local function columns_of(rows)
   return table.move(others, 1, #others, #columns + 1, columns)
 end
 
---- A column may be empty in every row, so only a name that resembles another one counts as misspelt.
+--- A column may be empty in every row, so a name counts as misspelt only if it resembles a field that is left out.
 ---@param rows table[]
 ---@param columns string[]
-local function warn_of_unknown(rows, columns)
-  local names = columns_of(rows)
-  local is_known = {}
-  for _, name in ipairs(names) do is_known[name] = true end
+local function refuse_misspelt(rows, columns)
+  local is_known, is_written, left_out = {}, {}, {}
+  for _, column in ipairs(columns) do is_written[column] = true end
+  for _, name in ipairs(columns_of(rows)) do
+    is_known[name], left_out[#left_out + 1] = true, not is_written[name] and name or nil
+  end
   for _, column in ipairs(columns) do
-    local similar = not is_known[column] and native.nearest(column, names) or ""
-    if similar ~= "" then native.warn("data.to_csv: no row has the field " .. native.describe(column) .. similar) end
+    local similar = not is_known[column] and native.nearest(column, left_out) or ""
+    if similar ~= "" then
+      refuse("no row has the field %s%s For an empty column, set it to ops.null in a row", native.describe(column),
+        similar)
+    end
   end
 end
 
@@ -112,7 +124,7 @@ function writer.text(rows, options)
     lines[#lines + 1] = (count == 1 and fields[1] == "" and '""' or table.concat(fields, options.separator)) .. "\n"
   end
   local columns = options.columns or columns_of(has_names and rows or object.columns(rows) and rows or {})
-  if has_names and options.columns then warn_of_unknown(rows, columns) end
+  if has_names and options.columns then refuse_misspelt(rows, columns) end
   if options.header and columns[1] then add_line(#columns, function(i) return columns[i] end) end
   for number, row in ipairs(rows) do
     add_line(has_names and #columns or math.max(table.maxn(row), #columns), function(i)

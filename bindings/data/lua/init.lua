@@ -49,8 +49,9 @@ module.record("CsvWriteOptions", "Options for writing CSV", {
     .. "of a query, or all fields sorted by name" },
   { "separator", "string", "one character", default = "," },
   { "header", "boolean", "write the names of the columns first", default = true },
-  { "escape_formulas", "boolean", "put ' before a text that begins with =, +, - or @, so that a spreadsheet does not "
-    .. "evaluate it; negative numbers stay. Use false for a file that a program reads", default = true },
+  { "escape_formulas", "boolean", "put ' before a text that begins with =, or that begins with +, - or @ and can call "
+    .. "a function, a program or another file. Phone numbers and -Xmx1g stay. Use false for a file that a program "
+    .. "reads", default = true },
 })
 
 module.fn { "to_csv",
@@ -59,7 +60,7 @@ module.fn { "to_csv",
   returns = "string",
   returns_doc = "a line for each row; nil and ops.null are empty fields",
   raises = { "usage.argument" },
-  doc = "Write CSV (RFC 4180) for a spreadsheet; a text that looks like a formula stays text",
+  doc = "Write CSV (RFC 4180) for a spreadsheet; a formula is escaped, so that it stays text",
   example = [[
 local data = require "data"
 io.write(data.to_csv({ { host = "web-1", note = "=old, slow" } }, { columns = { "host", "note" } }))]],

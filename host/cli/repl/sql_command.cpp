@@ -17,6 +17,7 @@ struct SqlOptions {
   bool yes = false;
   bool csv = false;
   bool escape_formulas = false;
+  bool keep_formulas = false;
   bool diff = false;
   std::string max_rows;
   std::string timeout;
@@ -31,6 +32,7 @@ int run_sql(const SessionOptions& session, const SqlOptions& options, const Modu
   const auto given = present_fields({{"json", session.json},
                                      {"csv", options.csv},
                                      {"escape_formulas", options.escape_formulas},
+                                     {"keep_formulas", options.keep_formulas},
                                      {"diff", options.diff},
                                      {"max_rows", options.max_rows},
                                      {"timeout", options.timeout}});
@@ -55,9 +57,12 @@ Command sql_command(const Modules& modules) {
                   .required_arguments = 2};
   command.options = {
       json_option(session, "one JSON object for each row"),
-      {"--csv", "", "the rows as CSV", [options](const std::string&) { options->csv = true; }},
-      {"--escape-formulas", "", "with --csv: put ' before a text that a spreadsheet would evaluate",
+      {"--csv", "", "the rows as CSV; fails at a spreadsheet formula",
+       [options](const std::string&) { options->csv = true; }},
+      {"--escape-formulas", "", "with --csv: put ' before a formula, for a spreadsheet",
        [options](const std::string&) { options->escape_formulas = true; }},
+      {"--keep-formulas", "", "with --csv: write formulas exactly, for a program",
+       [options](const std::string&) { options->keep_formulas = true; }},
       {"--diff", "", "only the rows that differ between the servers",
        [options](const std::string&) { options->diff = true; }},
       {"--max-rows", "N", "rows for each host (1000; all for JSON and CSV)",

@@ -43,10 +43,26 @@ test("to_csv writes records and lists, and keeps formulas as text", function()
   t.equal(data.to_csv({ { 1, nil, 0.1 }, { 2 } }, { columns = { "a", "b", "c" } }), "a,b,c\n1,,0.1\n2,,\n")
   t.equal(data.to_csv({}, { columns = { "a" } }), "a\n")
   t.equal(data.to_csv({ { a = 1, b = 2 } }, { columns = { "b" }, header = false }), "2\n")
-  t.equal(data.to_csv { { "=1+1", "+49", "-1+2", "@A1", " =1", "＝1", "\tx", "a;=1", "-1.50", -2, "a=b" } },
-    "'=1+1,'+49,'-1+2,'@A1,' =1,'＝1,\"'\tx\",\"a;=1\",-1.50,-2,a=b\n")
+  local function written(text, options)
+    return data.from_csv(data.to_csv({ { text } }, options), { header = false, separator = "," })[1][1]
+  end
+  for _, text in ipairs { "=1+1", " =1", "\t=1", "＝1", "@SUM(A1)", "+LOG10 (2)", '-1+HYPERLINK("http://a")',
+    "＋СУММ（1）", "-2+3+cmd|' /C calc'!A0", "+'http://a/[b.xls]c'!A1", "+'file:///etc/passwd'#$passwd.A1" } do
+    t.equal({ written(text), written(text, { escape_formulas = false }) }, { "'" .. text, text })
+  end
+  for _, text in ipairs { "+49 30 1234", "+1 (555) 010-99", "+49 30 1234 (mobile)", "-Xmx1g", "--force", "-1.50", "-",
+    "@daily", "-rw-r--r--", "- done!", "\tx", "a=b", "f(x)", "ｆ(x)" } do
+    t.equal(written(text), text)
+  end
+  t.equal(data.to_csv { { "a;=1", -2 } }, '"a;=1",-2\n')
   t.equal(data.to_csv { { ["=a"] = 1 } }, "'=a\n1\n")
   for _, rows in ipairs { { a = 1 }, { "a" }, { { {} } }, { { 0 / 0 } }, { { a = 1 }, { 1 } } } do
     t.raises("usage.argument", nil, function() data.to_csv(rows) end)
   end
+end)
+
+test("to_csv refuses a misspelt column, but not one that is empty in every row", function()
+  t.raises("usage.argument", 'data.to_csv: no row has the field "hots"; did you mean "host"? For an empty column, set '
+    .. "it to ops.null in a row", function() data.to_csv({ { host = "a" } }, { columns = { "hots" } }) end)
+  t.equal(data.to_csv({ { ipv4 = "a" } }, { columns = { "ipv4", "ipv6", "note" } }), "ipv4,ipv6,note\na,,\n")
 end)

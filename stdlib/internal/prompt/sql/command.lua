@@ -8,11 +8,18 @@ local value_of = native.internal("prompt/sql/rows_text").value
 
 local FAILED, UNREACHABLE = 2, 4
 
----@param escapes_formulas boolean
+---@param options { escape_formulas: boolean, keep_formulas: boolean }
 ---@return fun(host: string, row: table)
-local function csv_writer(escapes_formulas)
-  local field = native.internal("data/csv_writer").field
-  local function csv_field(value) return field(value, ",", escapes_formulas) end
+local function csv_writer(options)
+  local csv = native.internal("data/csv_writer")
+  local function csv_field(value, column)
+    if value and not (options.escape_formulas or options.keep_formulas) and csv.is_formula(value) then
+      text.fail("data.unwritable", "the output is incomplete: %s is a formula, which a spreadsheet would run. Add "
+        .. "--keep-formulas for exact output, or --escape-formulas to put ' before each formula",
+        column and "a value of the column " .. native.describe(column) or "the name " .. native.describe(value))
+    end
+    return csv.field(value, ",", options.escape_formulas)
+  end
   local is_terminal, columns, header = native.screen() ~= nil, nil, nil
   local function write(first, fields)
     local line = csv_field(first) .. "," .. table.concat(fields, ",") .. "\n"
@@ -21,11 +28,11 @@ local function csv_writer(escapes_formulas)
   return function(host, row)
     if columns ~= object.columns(row) then
       columns = object.columns(row)
-      local titles = text.map(columns, csv_field)
+      local titles = text.map(columns, function(column) return csv_field(column) end)
       if table.concat(titles, ",") ~= header then write("host", titles) end
       header = table.concat(titles, ",")
     end
-    write(host, text.map(columns, function(column) return csv_field(value_of(row, column)) end))
+    write(host, text.map(columns, function(column) return csv_field(value_of(row, column), column) end))
   end
 end
 
@@ -43,8 +50,8 @@ local function write_json(host, row)
 end
 
 ---@param arguments string[]
----@param options { json: boolean, csv: boolean, escape_formulas: boolean, diff: boolean, max_rows: string?,
----  timeout: string? }
+---@param options { json: boolean, csv: boolean, escape_formulas: boolean, keep_formulas: boolean, diff: boolean,
+---  max_rows: string?, timeout: string? }
 ---@return integer exit_code
 return function(arguments, options)
   if arguments[3] then
@@ -52,6 +59,10 @@ return function(arguments, options)
   end
   if options.json and options.csv then text.fail("usage.option", "use either --json or --csv") end
   if options.escape_formulas and not options.csv then text.fail("usage.option", "--escape-formulas needs --csv") end
+  if options.keep_formulas and not options.csv then text.fail("usage.option", "--keep-formulas needs --csv") end
+  if options.keep_formulas and options.escape_formulas then
+    text.fail("usage.option", "use either --keep-formulas or --escape-formulas")
+  end
   local max_rows = Sessions.row_count(options.max_rows)
   if max_rows == false then
     text.fail("usage.option", '--max-rows takes a number from 1 on, got "%s"', options.max_rows)
@@ -63,7 +74,7 @@ return function(arguments, options)
   if options.diff and not selected[2] then text.fail("usage.option", "--diff needs two or more hosts") end
   local sessions = Sessions.new(selected, {
     max_rows = max_rows or nil, timeout = options.timeout, flag = "--max-rows", diff = options.diff,
-    stream = options.json and write_json or options.csv and csv_writer(options.escape_formulas) or nil,
+    stream = options.json and write_json or options.csv and csv_writer(options) or nil,
   })
   local exit_code = 0
   for _, failure in ipairs(sessions:run_once(Sessions.statements(arguments[2]))) do

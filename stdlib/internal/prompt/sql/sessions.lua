@@ -42,7 +42,7 @@ local MOST_BYTES = 16 * 2 ^ 20
 ---@field servers table<prompt.Host, prompt.Service?>
 ---@field is_lost boolean? a session has not survived Ctrl-C
 ---@field redirects table<prompt.Host, mysql.Redirect?>
----@field in_transaction table<prompt.Host, boolean?> after its last change that succeeded
+---@field uncommitted table<prompt.Host, boolean?> its open transaction has changes, after the last one that succeeded
 local Sessions = {}
 Sessions.__index = Sessions
 
@@ -50,7 +50,7 @@ Sessions.__index = Sessions
 ---@param options sql.Options
 ---@return sql.Sessions
 function Sessions.new(selected, options)
-  return setmetatable({ hosts = selected, options = options, open = {}, redirects = {}, in_transaction = {},
+  return setmetatable({ hosts = selected, options = options, open = {}, redirects = {}, uncommitted = {},
     servers = {} }, Sessions)
 end
 
@@ -165,6 +165,15 @@ function Sessions:query(session, sql, host, is_last)
   return answer
 end
 
+--- Without this note, the user would send the change again, with the option that the error names.
+---@param failure any of writing the rows that a change has returned
+---@return any
+local function after_success(failure)
+  if not native.is_error(failure) or native.is_stop(failure) then return failure end
+  return native.new_error(failure.code, "the statement has succeeded, but " .. failure.message,
+    { maybe_applied = true })
+end
+
 ---@param session any
 ---@param sql string
 ---@param host prompt.Host
@@ -173,18 +182,22 @@ function Sessions:execute(session, sql, host)
   local ok, change = native.pcall(session.execute, session, sql, nil, { timeout = self.options.timeout })
   if not ok then
     -- A statement without an answer may have committed, and its error says so.
-    if native.to_error(change).maybe_applied then self.in_transaction[host] = nil end
+    if native.to_error(change).maybe_applied then self.uncommitted[host] = nil end
     error(change, 0)
   end
   -- The statement has succeeded, even if the session has ended with it.
   local is_alive, is_open = native.pcall(native.hidden("mysql")["Session:in_transaction"], session)
-  self.in_transaction[host] = is_alive and is_open
+  self.uncommitted[host] = is_alive and is_open
+    and (self.uncommitted[host] or Sessions.outlasts_session { text = sql, only_reads = false })
   local stream, answer = self.options.stream, { change = change }
   local most = self.options.max_rows or (stream or self.options.diff) and math.huge or USUAL_ROWS
   answer.results = text.map(change.results, function(rows)
     answer.is_cut = answer.is_cut or #rows > most
     local kept = text.append({}, rows, most --[[@as integer]])
-    for _, row in ipairs(stream and kept or {}) do assert(stream)(host.name, row) end
+    for _, row in ipairs(stream and kept or {}) do
+      local is_written, failure = native.pcall(stream, host.name, row)
+      if not is_written then error(after_success(failure), 0) end
+    end
     return kept
   end)
   return answer
@@ -294,10 +307,10 @@ function Sessions:run(statements, is_last)
   return failures
 end
 
---- The hosts whose session still has a transaction. The server decides, because DDL commits, even if it fails.
+--- The hosts whose session still has uncommitted changes. The server decides, because DDL commits, even if it fails.
 ---@return string[]
 function Sessions:hosts_in_transaction()
-  local candidates = text.map(self.hosts, function(host) return self.in_transaction[host] and host end)
+  local candidates = text.map(self.hosts, function(host) return self.uncommitted[host] and host end)
   return text.map(self:each(candidates, function(session)
     session:query("SELECT 1") -- an error has no status
     return native.hidden("mysql")["Session:in_transaction"](session)
@@ -307,7 +320,7 @@ function Sessions:hosts_in_transaction()
   end)
 end
 
---- A transaction that the statements leave open is rolled back, with a warning.
+--- Changes that the statements leave uncommitted are rolled back, which is a failure.
 ---@param statements sql.Statement[]
 ---@return table[] failures
 function Sessions:run_once(statements)
@@ -316,8 +329,10 @@ function Sessions:run_once(statements)
   self:close()
   if not ok then error(failures, 0) end
   if open[1] then
-    native.warn(("there was no COMMIT, so the end of the session rolled back the open transaction on %s"):format(
-      table.concat(open, ", ")))
+    local message = ("there was no COMMIT, so the end of the session rolled back the open transaction on %s")
+      :format(table.concat(open, ", "))
+    native.say(native.printable(message .. (failures[1] and "" or "; end the SQL with COMMIT or ROLLBACK")) .. "\n")
+    failures[#failures + 1] = native.new_error("mysql.session_ended", message)
   end
   return failures
 end

@@ -9,6 +9,15 @@ run sql @mysql 'SELECT @@server_id AS id, NULL AS n, "a,b" AS t' --csv
 prints $'host,id,n,t\ndb1,1,,"a,b"\ndb2,2,,"a,b"\ndb3,3,,"a,b"'
 run sql db1 'SELECT "=1+1" AS f, -1.50 AS d' --csv --escape-formulas
 prints $'host,f,d\ndb1,\'=1+1,-1.50'
+run sql db1 'SELECT "=1+1" AS f' --csv --keep-formulas
+prints $'host,f\ndb1,=1+1'
+run sql db1 'SELECT "+49 30 1234" AS f UNION ALL SELECT "=1+1"' --csv
+exits 2 "a formula without an option"
+prints $'host,f\ndb1,+49 30 1234'
+holds "it names both options" grep -qF "the output is incomplete: a value of the column \"f\" is a formula, which a \
+spreadsheet would run. Add --keep-formulas for exact output, or --escape-formulas to put ' before each formula" "$TMPDIR/stderr"
+run sql db1 'CREATE TEMPORARY TABLE app.f (f TEXT); INSERT INTO app.f VALUES ("=1") RETURNING f' --csv
+holds "a change is not taken for failed" grep -qF 'the statement has succeeded, but the output is' "$TMPDIR/stderr"
 run sql db1 'SELECT 9007199254740993 AS id, NULL AS n' --json
 prints '{"host":"db1","row":{"id":9007199254740993,"n":null}}'
 run sql db1 'SELECT seq FROM mysql.seq_1_to_1000000'
@@ -24,15 +33,18 @@ prints $'host,got\ndb1,1'
 run show "$(basename "$(find state/runs -mindepth 1 -maxdepth 1 -type d | sort | tail -n 1)")"
 holds "show names the server" grep -q '  db1: .*GET_LOCK' "$TMPDIR/stdout"
 
-# rolls_back COUNT SQL: the number of warnings about the open transaction.
+# rolls_back COUNT SQL: the number of messages about the open transaction.
 rolls_back() {
   run sql db1 "$2"
-  same "warnings after $2" "$1" "$(grep -c 'rolled back the open transaction on db1' "$TMPDIR/stderr")"
+  same "messages after $2" "$1" "$(grep -c 'rolled back the open transaction on db1' "$TMPDIR/stderr")"
 }
 rolls_back 0 'CREATE TABLE app.t (id INT); SET autocommit = 0; INSERT INTO app.t VALUES (1); ALTER TABLE app.t ADD n INT'
 rolls_back 0 'BEGIN; INSERT INTO app.t (id) VALUES (2); CREATE TABLE app.t (id INT)'
 rolls_back 1 'BEGIN; INSERT INTO app.t (id) VALUES (3); SELECT missing; COMMIT'
 rolls_back 1 'BEGIN; INSERT INTO app.t (id) VALUES (4); SELECT seq FROM mysql.seq_1_to_1000000'
+exits 2 "changes without COMMIT"
+rolls_back 0 'START TRANSACTION READ ONLY; SELECT id FROM app.t'
+exits 0 "reads without COMMIT"
 same "the committed rows" 1,2 "$("$LAB_HA_SQL" db1 'SELECT GROUP_CONCAT(id ORDER BY id) FROM app.t')"
 
 printf '%s\n' '[mysql:vars]' opshost_site=shop opshost_production=true | cat "$LAB_HA_INVENTORY" - >shop.ini
