@@ -1,9 +1,30 @@
 #include "bindings/mysql/database.hpp"
 
+#include <algorithm>
+#include <array>
+
+#include "bindings/mysql/errors.hpp"
 #include "bindings/mysql/placeholders.hpp"
 #include "bindings/mysql/transaction.hpp"
 
 namespace opshost::mysql {
+
+namespace {
+
+/// True for CALL and for MariaDB's compound statements. Their text does not show what they leave in the session.
+bool runs_program(const std::string& statement) {
+  constexpr std::array kVerbs = {"CALL", "CASE", "FOR", "IF", "LOOP", "REPEAT", "WHILE"};
+  try {
+    syntax::Lexer lexer(statement);
+    const std::string verb = syntax::upper(lexer.next().text);
+    if (verb == "BEGIN") return syntax::upper(lexer.next().text) == "NOT";
+    return std::ranges::find(kVerbs, verb) != kVerbs.end();
+  } catch (const syntax::SqlFault&) {
+    return false;  // the server reports the syntax error
+  }
+}
+
+}  // namespace
 
 std::string Database::client_options(const std::optional<std::string>& ca) const {
   if (!ca && pool_->sent_cleartext_unverified()) {
@@ -44,8 +65,20 @@ Awaitable<ExecuteResult> Database::execute(Call& call, std::string statement, st
                                            ExecuteOptions options) {
   check_statement(statement);
   ValueList list = values_from(statement, std::move(values));
-  Lease lease = co_await pool_->acquire(call, Access::read_write);
-  co_return co_await execute_on(call, std::move(lease), std::move(statement), std::move(list), options);
+  if (pool_->settings().plain || !runs_program(statement)) {
+    Lease lease = co_await pool_->acquire(call, Access::read_write);
+    co_return co_await execute_on(call, std::move(lease), std::move(statement), std::move(list), options);
+  }
+  // Variables, locks and temporary tables of a program must not reach later calls, so its connection is not reused.
+  const Lease own = co_await pool_->open_own(call);
+  ExecuteResult result = co_await execute_on(call, own, statement, std::move(list), options);
+  if (!own->in_transaction()) co_return result;
+  throw Error("mysql.needs_session",
+              "the statement left a transaction open, which was rolled back. Call it inside db:transaction, or add "
+              "COMMIT to it. Statement: " +
+                  shorten(statement))
+      .on(subject())
+      .maybe_applied();
 }
 
 Awaitable<bool> Database::alive(Call& call) {

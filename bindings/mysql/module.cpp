@@ -189,6 +189,9 @@ void declare_errors(Module& module) {
                               "use a longer `timeout`, or find out what the statement waits for");
   module.error("mysql.not_a_query", "`query` accepts only one statement that reads",
                "use `execute` for changes; send several statements one at a time");
+  module.error("mysql.needs_session",
+               "the statement depends on one connection, but each call of a Database may use another one",
+               "send the statements that belong together inside db:session or db:transaction");
   module.error("mysql.duplicate_column", "two columns of the result have the same name", "rename one of them with AS");
   module.error(
       "mysql.plain", "a plain connection lacks this function",
@@ -214,8 +217,8 @@ void declare(Module& module) {
       "\"?\".\n\n"
       "`IN (?)` takes a list. With an empty one, IN matches no row, and NOT IN every row. NaN and infinity are "
       "refused.\n\n"
-      "Unlike in the mysql client, SET and USE belong in `session()`: outside of it they stay on one connection, and "
-      "affect some later calls but not others.\n\n"
+      "Statements that depend on one connection, such as USE, BEGIN, LOCK TABLES and SET without GLOBAL, need "
+      "`session()` or `transaction()`. Elsewhere they raise `mysql.needs_session`.\n\n"
       "Integers are exact (beyond 2^53 they are `ops.int64`), BIT and YEAR too. DECIMAL, dates, times and JSON are the "
       "server's text, BLOBs its bytes, FLOAT and DOUBLE numbers. NULL is nil: `row.columns` lists the names.");
   module.observe("connect", connect, {{"options", "the server and the login"}},

@@ -145,6 +145,9 @@ local function add_queries(type_name)
     run = each_row(first_rows) })
 end
 
+local on_pool, without_session_state = native.methods("mysql", "Database"), native.internal("mysql/session_state")
+on_pool.query, on_pool.execute = without_session_state(on_pool.query), without_session_state(on_pool.execute)
+
 add_queries("Database")
 add_queries("Session")
 add_queries("Transaction")
@@ -159,9 +162,9 @@ local statements_of = hidden["Transaction:statements"]
 local in_transaction = native.methods("mysql", "Transaction")
 local execute = in_transaction.execute
 in_transaction.execute = function(self, sql, values, options, ...)
-  if type(options) == "table" and options.repeatable == true then
-    native.warn(("%s: `repeatable` has no effect in a transaction; a resume asks whether it was committed")
-      :format(tostring(self)))
+  if type(options) == "table" and options.repeatable == true and not native.internal("mysql/is_reverting")() then
+    new_error("usage.argument", "remove `repeatable`: it has no effect in a transaction, where a resume asks whether "
+      .. "the commit was applied")
   end
   return execute(self, sql, values, options, ...)
 end

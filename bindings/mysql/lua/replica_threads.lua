@@ -183,8 +183,9 @@ replication.add_method { "stop_replica",
   doc = "Stop the threads of a replica. The relay log stays. If MySQL's parallel applier waits for the rest of a "
     .. "transaction that cannot arrive, it is killed first, which rolls that part back and leaves the error 1756",
   run = function(db, options)
-    if options.discard_relay_log then
-      native.warn(tostring(db) .. ": `discard_relay_log` has no effect, because a stop keeps the relay log")
+    if options.discard_relay_log and not native.internal("mysql/is_reverting")() then
+      error(native.new_error("usage.argument", "remove `discard_relay_log`: a stop keeps the relay log. To delete it, "
+        .. "pass the option to reset_replica", { target = tostring(db) }), 0)
     end
     local server, status, denied = replication.server_of(db, options), nil, nil
     if server.mariadb then

@@ -6,6 +6,7 @@ local client_arguments = native.hidden("mysql")["Database:client_arguments"]
 local route = {}
 
 local via_of, user_of = setmetatable({}, { __mode = "k" }), setmetatable({}, { __mode = "k" })
+local plain = setmetatable({}, { __mode = "k" })
 -- The databases that the script has opened.
 local opened = native.internal("weak_list").new()
 --- The connections that the prompt has opened as root only for reading, each with its question before a change.
@@ -21,7 +22,9 @@ function route.remembering(connect)
   connect_directly = connect
   return function(options, ...)
     local db = connect(options, ...)
-    if type(options) == "table" then via_of[db], user_of[db] = options.via, options.socket_user end
+    if type(options) == "table" then
+      via_of[db], user_of[db], plain[db] = options.via, options.socket_user, options.plain
+    end
     opened:add(db)
     return db
   end
@@ -30,6 +33,10 @@ end
 ---@param db table
 ---@return table? via
 function route.via(db) return via_of[db] end
+
+---@param db table
+---@return boolean
+function route.is_plain(db) return plain[db] == true end
 
 --- The user of the `via` host who runs the programs and owns their files; nil: the default of that connection.
 ---@param db table

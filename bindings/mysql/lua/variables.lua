@@ -171,7 +171,7 @@ local function is_resizing(db, options)
   return row ~= nil and row.Value ~= "" and not row.Value:find("^Completed") and not row.Value:find("^Size did not")
 end
 
--- Raises unless the variable has the value. Logs rounding and the server's warnings.
+-- Raises unless the variable has the value. Logs the server's warnings.
 ---@param db table
 ---@param name string in lower case
 ---@param wanted any
@@ -190,16 +190,16 @@ local function check_result(db, name, wanted, warnings, options)
     if warning.level ~= "Note" then said[#said + 1] = ("%s [%d]"):format(warning.message, warning.code) end
   end
   local reason = #said > 0 and "; the server warns: " .. table.concat(said, "; ") or ""
+  if verdict == "rounded" then return end
   if verdict == "same" then
     if #said > 0 then native.warn(("%s: %s was set%s"):format(tostring(db), name, reason)) end
     return
   end
   local actual_text = digits_of(actual) or tostring(actual)
   local values = ("%s is %s instead of %s"):format(name, actual_text, digits_of(wanted) or tostring(wanted))
-  if verdict == "rounded" then
-    native.warn(("%s: %s, because the server rounds it to its block size"):format(tostring(db), values))
-  elseif in_background then
-    native.warn(("%s: %s, because the server is still resizing the buffer pool%s"):format(tostring(db), values, reason))
+  if in_background then
+    native.log("info", ("%s: %s, because the server is still resizing the buffer pool%s"):format(tostring(db), values,
+      reason))
   else
     error(native.new_error("mysql.variable_differs", values .. reason
       .. "; choose a value within the variable's limits",
@@ -291,7 +291,7 @@ add_method { "set_global",
   effect = "change", repeatable = true, waits = true,
   raises = { "mysql.access", "mysql.unreachable", "mysql.statement", "mysql.variable_differs", "mysql.cannot_persist" },
   doc = "Set a global variable until the server restarts, or with `persist` permanently. It raises if the server "
-    .. "stores another value, such as its maximum. If the server only rounds the value to a block size, it warns. The "
+    .. "stores another value, such as its maximum. Rounding to the block size of the variable is accepted. The "
     .. "number of parallel appliers can also be set by the names of other servers, see variables()",
   run = function(db, name, value, options)
     if not name:match("^[%w_.]+$") then

@@ -72,6 +72,8 @@ guide("mysql", "7\n1\n1\n11\trow\t2\ttrue\nrunning\trunning\t3\n512\n", function
   local db, replica = site:at "mysql db1", site:at "mysql db2"
   db:on("query", t.like "^SELECT", { { id = 7 } })
   db:on("execute", t.like "^UPDATE", { affected = 1 })
+  db:on("execute", t.like "^SET SESSION", {})
+  db:on("execute", t.like "^ALTER TABLE", {})
   db:on("blockers", { { id = 11, lock = "row", blocks = 2, certain = true } })
   db:on("set_read_only", true, nil)
   replica:on("replica_status", { io = "running", applier = "running", lag = 3 })

@@ -2,6 +2,7 @@
 local native = ...
 
 local default_timeout = native.internal("default_timeout")
+local is_reverting = native.internal("mysql/is_reverting")
 local route = native.internal("mysql/route")
 
 local module = native.internal("declare").module("mysql", "MySQL and MariaDB: queries, changes, replication")
@@ -132,12 +133,12 @@ local function quoted(text) return "'" .. text:gsub("'", [['\'']]) .. "'" end
 local function script_of(db, call, options)
   local file, assignments = client_options(db, options.ca), {}
   if options.ca and not file:find("\nssl-ca=", 1, true) and file:find("\npassword=", 1, true) then
-    local text = "`ca` has no effect, because the connection has no `tls`"
-    if client_arguments(db)[1] ~= "--protocol=socket" then
-      client.fail(db, "usage.argument", text
-        .. "; the data would be sent unencrypted. Connect with `tls`, or remove `ca`")
+    local is_socket = client_arguments(db)[1] == "--protocol=socket"
+    if not (is_socket and is_reverting()) then
+      client.fail(db, "usage.argument", "`ca` has no effect, because the connection has no `tls`"
+        .. (is_socket and "; remove `ca`"
+          or "; the data would be sent unencrypted. Connect with `tls`, or remove `ca`"))
     end
-    native.warn(tostring(db) .. ": " .. text)
   end
   if file:find("\nloose-ssl-mode=REQUIRED", 1, true) then
     -- MariaDB's clients would continue unencrypted, and send the password in plain text if the server asks for it. The
@@ -264,9 +265,9 @@ end
 function client.write_file(db, call, options)
   local path = call.before[1]
   local ending = type(path) == "string" and path:lower():match("%.(%w+)$")
-  if UNWRITTEN_FORMATS[ending] then
-    native.warn(("%s: %s will be plain SQL text, although its name ends with .%s; to compress it, use .gz, .zst, .xz, "
-      .. ".bz2 or .lz4"):format(tostring(db), path, ending))
+  if UNWRITTEN_FORMATS[ending] and not is_reverting() then
+    client.fail(db, "usage.argument", ("%s would be plain SQL text, although its name ends with .%s; end it with .sql, "
+      .. "or for compression with .gz, .zst, .xz, .bz2 or .lz4"):format(path, ending))
   end
   return run_with_file(db, call, options, true)
 end

@@ -101,14 +101,14 @@ module.record("DumpResult", "A complete dump", {
   { "size", "integer", "bytes of the file", required = true },
   { "sha256", "string", "its checksum", required = true },
   { "position", "string", "with `position`: the GTIDs that the dump contains" },
-  { "warnings", "string[]", "the `losses`; what the account cannot see, so that the dump may lack it; tables that may "
-    .. "not match the position. They are also logged" },
+  { "warnings", "string[]", "the `losses`; tables that may not match the position; why the account's grants could "
+    .. "not be checked. They are also logged" },
   { "losses", "string[]", "the tables that a restore would not give back exactly, by cause; or why they are unknown" },
   { "duration", "duration", "how long it took", required = true },
 })
 
-module.error("mysql.dump", "mysqldump failed, and no file was left behind",
-  "fix the cause that mysqldump reports in the message", "ClientFailure")
+module.error("mysql.dump", "mysqldump failed, or its dump would be incomplete; no file was left behind",
+  "fix the cause that the message names", "ClientFailure")
 
 --- The options of mysqldump that `arguments` must not have, by the advice.
 local RESERVED = {
@@ -232,13 +232,13 @@ return module.fn { "dump",
   doc = "Dump databases or tables with mysqldump. Tables with transactions are consistent. If the "
     .. "connection has a `via`, the file is on that machine. Unlike mysqldump, it raises if the dump lacks a column's "
     .. "values or has values that the server would refuse, as happens with the client of another product or version. "
-    .. "It warns if the account cannot see all tables, triggers and routines, and names the tables that it cannot copy "
-    .. "exactly, such as those with FLOAT values of more than 6 digits",
+    .. "It refuses an account that cannot see all tables, triggers and routines. It names the tables that it cannot "
+    .. "copy exactly, such as those with FLOAT values of more than 6 digits",
   run = function(db, path, options)
     refuse_plain(db, "dump")
     local arguments, databases = dump_arguments(db, options)
     local history = options.position and check_position(db) or ""
-    local before = native.is_plan() and {} or losses.before(db, databases, options)
+    local before = losses.before(db, databases, options)
     local result = client.write_file(db, { program = "mysqldump",
       purpose = options.position and "with position" or nil, script = SCRIPT, before = { path },
       after = arguments, repeatable = true,

@@ -2,6 +2,7 @@
 local native = ...
 
 local client = native.internal("mysql/dump/client")
+local is_reverting = native.internal("mysql/is_reverting")
 local replication = native.internal("mysql/replication")
 
 local losses = {}
@@ -25,6 +26,7 @@ local losses = {}
 ---@field can_dump_versions boolean? true: --dump-history is needed, and the server could restore its result
 ---@field obstacle string? why not, if it is needed
 ---@field has_prepared boolean? an XA transaction was prepared
+---@field doubt string? why the dump may lack objects
 
 local SYSTEM = { mysql = true, sys = true, information_schema = true, performance_schema = true }
 -- The rows of these are in other tables or on other servers, and in no dump.
@@ -113,6 +115,24 @@ local function obstacle_to_versions(scope)
     :format(column.db, column.table_name)
 end
 
+--- Raises if mysqldump would leave out objects that the account cannot see.
+---@param db table
+---@param scope mysql.DumpScope
+---@param options table
+---@return string? doubt
+local function require_grants(db, scope, options)
+  local omissions, cure
+  local _, failure = attempt(function()
+    omissions, cure = native.internal("mysql/dump/grants")(scope.query, scope.databases, options)
+  end)
+  if not omissions then return failure and "the account's grants could not be checked: " .. failure end
+  local text = "the account cannot see " .. omissions
+  if is_reverting() then return text .. ", so the dump may lack them" end
+  client.fail(db, "mysql.dump", ("%s, so the dump could be incomplete; nothing was written. Run: %s To dump less, name "
+    .. '`tables`, or put "--skip-triggers" or "--skip-routines" into `arguments`'):format(text, cure),
+    { detail = { message = text } })
+end
+
 --- What has to be known before mysqldump starts. What cannot be read here, `after` reports as lost.
 ---@param db table
 ---@param databases string[]
@@ -120,6 +140,8 @@ end
 ---@return mysql.BeforeDump
 function losses.before(db, databases, options)
   local scope, before = scope_of(db, databases, options, math.min(options.timeout, 60)), {}
+  before.doubt = not replication.is_state_unknown() and require_grants(db, scope, options) or nil
+  if native.is_plan() then return before end
   local _, failure = attempt(function()
     local versioned = options.history and catalog(scope, TABLES .. "table_type = '" .. VERSIONED .. "'", "name")[1]
     if not versioned then return end
@@ -282,17 +304,7 @@ end
 function losses.after(db, databases, options, before, result)
   local timeout = native.internal("default_timeout").of_change(options)
   local scope = scope_of(db, databases, options, timeout - result.duration)
-  local omissions, failure = attempt(function()
-    return native.internal("mysql/dump/grants")(db, databases, options.tables, {})
-  end)
-  local warnings = { failure and "the account's grants could not be checked: " .. failure or nil }
-  if omissions and omissions[1] then
-    warnings[1] = "the dump lacks what the account cannot see, if it exists: " .. table.concat(omissions, ", ")
-  end
-  if options.position and options.tables[1] then
-    warnings[#warnings + 1] = "the position is that of the whole server, but the dump has only some tables; a replica"
-      .. " that is seeded from it lacks the others"
-  end
+  local warnings = { before.doubt }
   local is_locked = (" " .. table.concat(options.arguments or {}, " ")):find(" --lock-all-tables", 1, true)
   if options.position and not is_locked then warnings[#warnings + 1] = unstable_tables(db, scope) end
   if before.has_prepared then

@@ -2,9 +2,9 @@
 local native = ...
 
 local client = native.internal("mysql/dump/client")
+local is_reverting = native.internal("mysql/is_reverting")
 local replaced = native.internal("mysql/dump/replaced")
 local replication = native.internal("mysql/replication")
-local step_kind = native.internal("step_kind")
 
 local module = native.internal("declare").module("mysql", "MySQL and MariaDB: queries, changes, replication")
 local hidden = native.hidden("mysql")
@@ -15,7 +15,7 @@ local SCRIPT = native.internal("mysql/dump/large_values") .. native.internal("my
 
 module.record("RestoreOptions", "How to restore", {
   { "database", "string", "the only database to restore into; a dump that names another one (USE) is refused. Default: "
-    .. "those that the dump names, else the connection's" },
+    .. "the connection's, except for a seed. Without either, those that the dump names" },
   { "replace", "boolean", "true: drop each database that the dump creates before loading it, so that newer tables are "
     .. "removed too. Nothing is dropped until all checks have passed; only `sha256` finds all damage in a plain "
     .. "file. Needs a dump that was made with `databases` or `all_databases`. System databases such as `mysql` are "
@@ -23,7 +23,7 @@ module.record("RestoreOptions", "How to restore", {
   { "position", '"seed"|"ignore"|"keep"', "seed: make the server ready for replicate_from. The dump is loaded "
     .. "without the binary log and with its events disabled, and the server gets its GTID position. ignore: skip the "
     .. "dump's statements that set a position or switch the binary log off. keep: run these statements, although "
-    .. "replicas then do not get the data. Default: run them only on a server without connected replicas" },
+    .. "replicas then do not get the data. Default: refuse such a dump if the server has a binary log" },
   { "drop_definers", "boolean", "true: views, triggers, routines and events belong to the account that restores them, "
     .. "and run with its privileges", default = false },
   { "compact", "boolean", "true: the dump was made with --compact, so it has no last line that shows it to be "
@@ -56,12 +56,12 @@ module.error("mysql.incomplete_dump", "a dump is incomplete, or has another size
   "create or copy the dump again; for an SQL file that is not from mysqldump, use db:script")
 module.error("mysql.incompatible_dump", "the server would refuse a part of the dump; nothing was sent",
   "change the dump, the server's setting or the account, as the message says")
-module.error("mysql.other_database", "the dump changes another database than `database`; nothing was sent",
-  "dump from a connection with that `database` and without `databases`, so that the dump names none")
+module.error("mysql.other_database", "the dump changes another database than the selected one; nothing was sent",
+  "for a copy, dump without `databases`; to restore the databases that the dump names, connect without `database`")
 module.error("mysql.cannot_seed", "the dump has no position for this server, or the server is in use; nothing was sent",
   "dump with `position = true`; call reset_replica() first; pass `discard_history = true` to replace a server's GTIDs")
-module.error("mysql.has_replicas", "the dump bypasses the binary log of a server with replicas; nothing was sent",
-  'pass `position = "ignore"`, so that the replicas get the data')
+module.error("mysql.has_replicas", "the dump bypasses the binary log, so replicas would differ; nothing was sent",
+  'pass `position = "ignore"`, so that replicas get the data, or "keep" to restore on this server alone')
 module.error("mysql.dump_file", "a dump cannot be read", "check the path; with `via`, the file must be on that host")
 
 --- Refuses a server that takes part in replication, and returns the variables of the script in its dialect.
@@ -137,10 +137,12 @@ local REFUSALS = {
     return "mysql.cannot_seed", NO_POSITION[said(result, "product")],
       "Dump a server of the same product with `position = true`"
   end,
-  [75] = function(result, _, database)
+  [75] = function(result, options, database)
     local line, name = said(result, "foreign"):match("^(%d+) (.*)$")
     return "mysql.other_database", ("names the database %q in line %s, and would change it instead of %q")
-      :format(name, line, database), "Remove the name there; a dump without `databases` has no USE"
+      :format(name, line, database), ("For a copy, remove the name there; a dump without `databases` has no USE. To "
+      .. "change %q, %s"):format(name, options.database and "remove the option `database`"
+      or "connect without `database`")
   end,
   [76] = function(result)
     return "mysql.incompatible_dump", ("has a statement or value of %s bytes in line %s, and the server's "
@@ -170,13 +172,12 @@ local REFUSALS = {
       .. (said(result, "versions") or "the check failed"),
       "Restore on MariaDB 10.11 or later as an account that secure_timestamp allows, or dump with `history = false`"
   end,
-  [83] = function(result, options)
-    local replicas = said(result, "replicas")
-    return "mysql.has_replicas", "switches the binary log off or sets gtid_purged, which breaks replicas, and "
-      .. (replicas and "the server is the primary of " .. replicas:gsub(" ", ", ")
-        or "those of the server cannot be listed: " .. (said(result, "unlisted") or "the query failed")),
-      (options.position == "ignore" and "Put the dump's SET of sql_log_bin on a line of its own"
-        or 'Pass `position = "ignore"`') .. ', so that replicas get the data; "keep" restores on this server alone'
+  [83] = function(result)
+    return "mysql.has_replicas", "switches the binary log off or sets gtid_purged, so replicas and recoveries from the "
+      .. "binary log would lack its data", (said(result, "unlogged") == "inseparable"
+        and "Put the dump's SET of sql_log_bin on a line of its own, and pass" or "Pass")
+      .. ' `position = "ignore"`, so that replicas get the data; "seed" makes a new replica, and "keep" restores on '
+      .. "this server alone"
   end,
   [84] = function(result)
     return "mysql.incompatible_dump", ("marks the current rows of the system-versioned table %s with another row_end "
@@ -288,8 +289,8 @@ return module.fn { "restore",
     "mysql.cannot_seed", "mysql.has_replicas", "mysql.no_gtid", "mysql.dump_file", "mysql.no_client", "mysql.timeout" },
   doc = "Restore a dump with the mysql client, until the first error. It first reads the whole file, and refuses an "
     .. "incomplete dump, or one that needs a collation, an SQL mode, a packet size or a privilege that the server "
-    .. "would refuse, or that would not reach the server's replicas. Tables that the dump does not have stay, "
-    .. "unless `replace` is set",
+    .. "would refuse. It also refuses a dump that names another database than the connection's, or that bypasses the "
+    .. "binary log. Tables that the dump does not have stay, unless `replace` is set",
   run = function(db, path, options)
     refuse_plain(db, "restore")
     if not native.is_unknown(options.sha256) and options.sha256 == "" then
@@ -311,7 +312,8 @@ return module.fn { "restore",
     for _, name in ipairs { "check_only", "discard_history", "drop_definers", "compact", "replace" } do
       variables[name] = options[name] and "yes" or ""
     end
-    variables.only_database, variables.position = options.database or "", options.position or ""
+    variables.only_database = options.database or not (is_seed or is_reverting()) and database or ""
+    variables.position = options.position or is_reverting() and "ignore" or ""
     variables.database = selected
     local result = client.read_file(db, { program = "mysql", script = SCRIPT, variables = variables,
       purpose = purpose_of(options),
@@ -323,21 +325,6 @@ return module.fn { "restore",
       repeatable = options.repeatable or options.check_only or options.replace and not is_seed }, options)
     if native.is_plan() then return native.unknown("what was restored") end
     check_result(db, path, result, options, database)
-    -- A built-in library drops such tables itself.
-    local is_in_own_undo = step_kind.is_undo(native.step_path()) and not native.position():find("^scripts/")
-    if is_in_own_undo and not options.replace and not options.check_only then
-      native.warn(("%s: tables that are not in %s remain, such as those that a migration has created. To drop them,"
-        .. " give mysql.restore the option `replace = true`"):format(tostring(db), path))
-    end
-    local named = said(result, "database")
-    if named and database ~= "" and not ("\n" .. result.stdout):find("\ndatabase " .. database .. "\n", 1, true) then
-      native.warn(("%s: %s was restored into %q, which it names, not into the connection's %q. Pass `database` to "
-        .. "refuse such dumps"):format(tostring(db), path, named, database))
-    end
-    if said(result, "unreplicated") then
-      native.warn(("%s: %s switches the binary log off or sets gtid_purged. No replica is connected; one that connects "
-        .. "later has to be seeded again"):format(tostring(db), path))
-    end
     local size, log = said(result, "done"):match("^(%d+)(.*)$")
     return { size = tonumber(size), binary_log = log == "", duration = result.duration,
       replaced = options.replace and replaced.names(result) or nil,

@@ -100,15 +100,8 @@ $without_position"
   [ -n "$unreplicated" ] || log=
 esac
 case $position in seed | keep) unreplicated=; esac
-if [ -n "$unreplicated" ] && [ "$(ask 'SELECT @@log_bin' "$@")" != 0 ]; then
-  # Without the PROCESS privilege the process list hides the replicas, but the first query fails.
-  replicas=$(ask "SELECT COUNT(*) INTO @count FROM information_schema.innodb_trx;
-    SELECT host FROM information_schema.processlist WHERE command LIKE 'Binlog Dump%'" "$@" 2>&1) ||
-    refuse 83 "$(printf '%s\n' "$replicas" | sed -n 's/^ERROR [^:]*:/unlisted/p')"
-  replicas=$(printf '%s\n' "$replicas" | grep -v ' ' | paste -sd ' ' -)
-  [ -z "$replicas" ] || refuse 83 "replicas $replicas"
-  echo "unreplicated yes"
-fi
+[ -z "$unreplicated" ] || [ "$(ask 'SELECT @@log_bin' "$@")" = 0 ] ||
+  refuse 83 "unlogged $(fact inseparable | sed 's/yes/inseparable/')"
 if [ "$position" = seed ]; then
   gtids=$(fact position | head -n 1)
   [ "${gtids%% *}" = "$product" ] || refuse 74 "product ${gtids%% *}"
@@ -196,7 +189,6 @@ case $code:$answer in
     if [ -n "$stop_at" ]; then read_dump "$file" 2>/dev/null; fact reached | sed 's/^/reached /'; fi
     exit "$code"
 esac
-fact database | head -n 200 | sed 's/^/database /'
 list_replaced
 if [ "$position" = seed ]; then
   # A dump of the database mysql has the accounts, and the table in which the server keeps its GTIDs.

@@ -12,6 +12,7 @@ local function closing_quote(sql, first)
 end
 
 --- A comment becomes a blank. A quoted part becomes _, unless it may be a plain name: `get_lock` becomes get_lock.
+--- A blank separates it from the word before it.
 ---@param sql string
 ---@return string? code nil: a quote or comment is still open
 return function(sql)
@@ -21,7 +22,7 @@ return function(sql)
     if last then
       part = sql:sub(at, last)
     elseif sql:find("^['\"`]", at) then
-      last, part = closing_quote(sql, at), sql:match('^["`]([%w_]+)["`]', at) or "_"
+      last, part = closing_quote(sql, at), " " .. (sql:match('^["`]([%w_]+)["`]', at) or "_")
     elseif sql:find("^/%*", at) then
       last = select(2, sql:find("*/", at + 2, true))
     elseif sql:find("^#", at) or sql:find("^%-%-%f[%s%z]", at) then

@@ -102,7 +102,7 @@ test("a session whose connection is gone has ended: to go on is the script's cho
       .. "variables, locks, an open transaction); or rows of an earlier query in it were not read to their end",
       function() session:execute("DO 1") end)
   end)
-  t.equal(db:one("SELECT @kept AS kept").kept, nil)
+  t.equal(db:session(function(session) return session:one("SELECT @kept AS kept").kept end), nil)
 end)
 
 test("without MySQL's own programs there is no dump", function()

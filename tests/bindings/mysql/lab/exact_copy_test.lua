@@ -207,7 +207,7 @@ test("dumps made with --skip-comments or --compact are restored, unless they are
     ("the dump %q ends in the middle of a statement; nothing was sent"):format(path))
 end)
 
-test("a dump that bypasses the binary log is refused on a primary", function()
+test("a dump that bypasses the binary log is refused, also without connected replicas", function()
   pair.reset()
   local db = support.administrator("PRIMARY", { database = "states" })
   local function write(switch) machine.write_file(path, switch .. "\nINSERT INTO t VALUES (-5, 'sent');\n" .. END) end
@@ -215,9 +215,9 @@ test("a dump that bypasses the binary log is refused on a primary", function()
   for _, switch in ipairs { "SET @@SESSION.SQL_LOG_BIN= 0;", "set sql_log_bin=OFF;",
     "/*!40000 SET SESSION sql_log_bin = 0 */;", "SET @@GLOBAL.GTID_PURGED='';" } do
     write(switch)
-    t.equal((refused("mysql.has_replicas", db):gsub("primary of [^;]+", "primary of HOST")), ("the dump %q switches "
-      .. "the binary log off or sets gtid_purged, which breaks replicas, and the server is the primary of HOST; "
-      .. 'nothing was sent. Pass `position = "ignore"`, so that replicas get the data; "keep" restores on this server '
+    t.equal(refused("mysql.has_replicas", db), ("the dump %q switches the binary log off or sets gtid_purged, so "
+      .. "replicas and recoveries from the binary log would lack its data; nothing was sent. Pass `position = "
+      .. '"ignore"`, so that replicas get the data; "seed" makes a new replica, and "keep" restores on this server '
       .. "alone"):format(path))
     t.equal({ has("PRIMARY"), mysql.restore(db, path, { position = "ignore" }).binary_log }, { false, true })
     pair.write_applied()
@@ -225,11 +225,7 @@ test("a dump that bypasses the binary log is refused on a primary", function()
     sql("PRIMARY", "DELETE FROM states.t WHERE id = -5")
   end
   write("SET foreign_key_checks = 0, sql_log_bin = 0;")
-  refused("mysql.has_replicas", db, { position = "ignore" })
-  t.truthy(refused("mysql.has_replicas", support.connect()):find("cannot be listed: Access denied", 1, true))
-
-  machine.write_file(path, "SET sql_log_bin = 0;\n" .. END)
-  t.equal(support.eval(("mysql.restore(db, %q)"):format(path), { server = "REPLICA" }).stderr:match("No replica.*"),
-    "No replica is connected; one that connects later has to be seeded again\n")
+  t.truthy(refused("mysql.has_replicas", db, { position = "ignore" }):find("on a line of its own", 1, true))
+  refused("mysql.has_replicas", support.administrator("REPLICA"))
   sql("TLS", "DROP DATABASE copied")
 end)

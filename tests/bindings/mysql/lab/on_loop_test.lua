@@ -69,6 +69,13 @@ end
 -- The server sends more than its buffer holds, and then waits for the lock in the middle of a row.
 local STALLS = for_numbers("REPEAT('x', 50) AS text, IF(i = 700, GET_LOCK('on_loop', 60), 0) AS locked")
 
+-- The same for the pool, which refuses a GET_LOCK that it can see.
+local function stalls_in_function()
+  support.recreate(support.administrator(), "FUNCTION", "app.stall", "() RETURNS INT NO SQL "
+    .. "RETURN GET_LOCK('on_loop', 60)")
+  return (STALLS:gsub("GET_LOCK%b()", "stall()"))
+end
+
 local function beside(first, second)
   ops.each({ 1, 2 }, { parallel = 2 }, function(i) (i == 1 and first or second)() end)
 end
@@ -92,10 +99,10 @@ test("other fibers run while a query waits for its answer, or for the rest of it
 end)
 
 test("a connection that is lost between rows gives an error, and no part of the rows", function()
-  local db = support.connect()
+  local db, stalls = support.connect(), stalls_in_function()
   with_lock_held(function(until_waiting, holder)
     local id = db:one("SELECT CONNECTION_ID() AS id").id
-    beside(function() t.raises("mysql.lost", nil, function() db:query(STALLS) end) end, function()
+    beside(function() t.raises("mysql.lost", nil, function() db:query(stalls) end) end, function()
       until_waiting()
       holder:execute("KILL CONNECTION " .. id)
     end)
@@ -113,10 +120,10 @@ test("an error between rows is raised", function()
 end)
 
 test("a timeout between rows ends the statement on the server", function()
-  local db = support.connect()
+  local db, stalls = support.connect(), stalls_in_function()
   db:one("SELECT 1")  -- so that the time is not spent on connecting
   with_lock_held(function(_, holder)
-    t.raises("mysql.timeout", nil, function() db:query(STALLS, nil, { timeout = "500ms" }) end)
+    t.raises("mysql.timeout", nil, function() db:query(stalls, nil, { timeout = "500ms" }) end)
     support.wait_nothing_left(holder, "%IF(i = 700%")
   end)
   t.equal(db:one("SELECT 1 AS a").a, 1)

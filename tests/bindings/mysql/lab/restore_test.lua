@@ -33,7 +33,12 @@ test("a dump of one database does not reach it when another one is named", funct
   sql("PRIMARY", "INSERT INTO shop.t VALUES (3)")
   t.equal((refused("mysql.other_database", admin, { database = "stage" }):gsub("line %d+", "line N")),
     ('the dump %q names the database "shop" in line N, and would change it instead of "stage"; nothing was sent. '
-      .. "Remove the name there; a dump without `databases` has no USE"):format(path))
+      .. 'For a copy, remove the name there; a dump without `databases` has no USE. To change "shop", remove the '
+      .. "option `database`"):format(path))
+  local stage = support.administrator("PRIMARY", { database = "stage" })
+  t.truthy(refused("mysql.other_database", stage):find('To change "shop", connect without `database`$'))
+  mysql.dump(admin, path, { databases = { "stage", "shop" } })
+  refused("mysql.other_database", stage, { replace = true })
   for _, switch in ipairs { "use shop;", "  USE\t`shop`\r", "DO 1; Use shop; -- now", "USE\nshop;",
     "/*!40000 USE shop*/;", "USE`shop`;", "DO 'a'; USE shop;", "/*!40000 DROP DATABASE IF EXISTS `shop`*/;" } do
     machine.write_file(path, switch .. "\nDELETE FROM t;\n" .. END)
@@ -73,15 +78,23 @@ test("a restored table leaves the routines and events of its database alone", fu
   t.equal(sql("PRIMARY", "USE shop; SHOW EVENTS; INSERT INTO t VALUES (5); SELECT rate(), MAX(id) FROM t"), "2\t10")
 end)
 
-test("an account that cannot see everything gets a warning, and cannot restore the triggers of another", function()
+test("an account that cannot see everything cannot dump it, and cannot restore the triggers of another", function()
   local db = shop()
   sql("PRIMARY", "CREATE TRIGGER shop.doubled BEFORE INSERT ON shop.t FOR EACH ROW SET NEW.id = NEW.id * 2; "
     .. "DROP USER IF EXISTS backup@localhost; CREATE USER backup@localhost; "
     .. "GRANT SELECT, LOCK TABLES, SHOW VIEW, EVENT ON `sho_`.* TO backup@localhost")
   local backup = support.administrator("PRIMARY", { user = "backup", database = "shop" })
-  t.equal(mysql.dump(backup, path).warnings, { "the dump lacks what the account cannot see, if it exists: triggers of "
-    .. "shop (grant TRIGGER), routines of shop (grant "
-    .. ((is_mariadb or support.is_mysql57) and "SELECT on mysql.proc)" or "SHOW_ROUTINE)") })
+  local grants = ("GRANT TRIGGER ON `sho_`.* TO `backup`@`localhost`; GRANT %s TO `backup`@`localhost`;")
+    :format((is_mariadb or support.is_mysql57) and "SELECT ON mysql.proc" or "SHOW_ROUTINE ON *.*")
+  machine.write_file(path, "the last backup")
+  t.raises("mysql.dump", "the account cannot see the triggers of shop, the routines of shop, so the dump could be "
+    .. "incomplete; nothing was written. Run: " .. grants .. ' To dump less, name `tables`, or put "--skip-triggers" '
+    .. 'or "--skip-routines" into `arguments`', function() mysql.dump(backup, path) end)
+  t.raises("mysql.dump", nil, function() mysql.dump(backup, path, { tables = { "t" } }) end)
+  t.equal(machine.read_file(path), "the last backup")
+  t.equal(mysql.dump(backup, path, { arguments = { "--skip-triggers", "--routines=0" } }).warnings, {})
+  sql("PRIMARY", grants)
+  t.equal(mysql.dump(backup, path).warnings, {})
   sql("PRIMARY", "GRANT ALL ON `sho_`.* TO backup@localhost")
   t.equal({ mysql.dump(backup, path).warnings, mysql.dump(db, path).warnings }, { {}, {} })
   t.equal(refused("mysql.incompatible_dump", backup), ("the dump %q has views, triggers or routines of "
@@ -187,6 +200,15 @@ test("options without effect are refused", function()
     refused("usage.argument", support.connect(), options)
   end
   t.raises("usage.argument", nil, function() mysql.dump(db, path, { all_databases = true, tables = { "t" } }) end)
+  refused("usage.argument", support.administrator("PRIMARY", { password = "unused" }),
+    { ca = support.env("LAB_MYSQL_CA") })
+  t.raises("usage.argument", folder .. "/dump.gpg would be plain SQL text, although its name ends with .gpg; end it "
+    .. "with .sql, or for compression with .gz, .zst, .xz, .bz2 or .lz4",
+    function() mysql.dump(db, folder .. "/dump.gpg") end)
+  t.raises("usage.argument", nil, function() replica:stop_replica { discard_relay_log = true } end)
+  t.raises("usage.argument", nil, function()
+    db:transaction(function(tx) tx:execute("DELETE FROM t", nil, { repeatable = true }) end)
+  end)
   t.raises("mysql.dump", ("the dump %q cannot be written: %s is a directory"):format(folder, folder),
     function() mysql.dump(db, folder) end)
 end)
@@ -205,7 +227,9 @@ support.breaking_test("a restore onto a full disk says how far it got", function
   local failure = target:session(function(session)
     session:execute("DO GET_LOCK('filled', 10)")
     return require("ops").each({ function()
-      return t.raises("mysql.restore", nil, function() mysql.restore(target, path .. ".gz", { timeout = "2m" }) end)
+      return t.raises("mysql.restore", nil, function()
+        mysql.restore(target, path .. ".gz", { timeout = "2m", position = "keep" })
+      end)
     end, function()
       pair.wait("the restore", function() return sql("TLS", "SHOW PROCESSLIST"):find("'filled', 60") ~= nil end)
       support.lab("fill", "mysql-tls")
@@ -294,7 +318,8 @@ test("a dump of mysqldump itself with a position seeds a replica, or is restored
     -- As the manual says. The restore is in the replica's own binary log, with higher numbers than the position.
     mysql.restore(replica, path)
   else
-    t.truthy(t.raises("mysql.restore", nil, function() mysql.restore(replica, path) end).message
+    refused("mysql.has_replicas", replica)
+    t.truthy(t.raises("mysql.restore", nil, function() mysql.restore(replica, path, { position = "keep" }) end).message
       :find('before the first table. The dump sets a GTID position: pass `position = "ignore"`', 1, true))
     mysql.restore(replica, path, { position = "seed", discard_history = true })
   end

@@ -201,7 +201,7 @@ test("statements of the manuals: the server takes them, and does what was told",
       local changes = mysql.parse_changes(sql)
       local ok, failure = pcall(function()
         t.truthy(changes[1].verb ~= "unknown", changes[1].why)
-        db:execute(sql)
+        db:session(function(session) session:execute(sql) end)
         local change = changes[1]
         local is_defined = (change.verb == "ALTER" or change.verb == "CREATE") and change.object == "table"
         if is_defined and not sql:find("RENAME TO", 1, true) then compare(change) end

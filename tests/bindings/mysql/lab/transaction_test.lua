@@ -22,6 +22,18 @@ test("one fiber at a time works in a transaction", function()
     .. "for each" })
 end)
 
+test("a stored procedure leaves nothing on the connections of the pool", function()
+  with_table(db, "id INT", function(name)
+    support.recreate(db, "PROCEDURE", "leaves", "(commits INT) BEGIN SET foreign_key_checks = 0; START TRANSACTION; "
+      .. "INSERT INTO " .. name .. " VALUES (1); IF commits THEN COMMIT; END IF; END")
+    t.raises("mysql.needs_session", "the statement left a transaction open, which was rolled back. Call it inside "
+      .. "db:transaction, or add COMMIT to it. Statement: CALL leaves(0)", function() db:execute("CALL leaves(0)") end)
+    db:execute("CALL leaves(?)", { 1 })
+    t.equal({ count(name), db:execute("SELECT @@foreign_key_checks AS checks").results[1][1].checks }, { 1, 1 })
+    db:execute("DROP PROCEDURE leaves")
+  end)
+end)
+
 -- Two transactions that lock rows 1 and 2 in opposite order; `on_deadlock(tx)` is called in the one that is ended.
 local function deadlock(name, on_deadlock)
   local both = 0

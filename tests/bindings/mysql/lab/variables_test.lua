@@ -54,11 +54,9 @@ test("a value that another variable limits raises", function()
   end)
 end)
 
-test("rounding to the block size only warns", function()
+test("rounding to the block size is accepted", function()
   keeping("max_allowed_packet", function()
-    t.equal(log_of("max_allowed_packet", 20000000):match("<mysql root.*"), tostring(db) .. ": max_allowed_packet is "
-      .. "19999744 instead of 20000000, because the server rounds it to its block size\n")
-    t.equal(log_of("max_allowed_packet", 2 ^ 24), "")
+    t.equal({ log_of("max_allowed_packet", 20000000), value_of("max_allowed_packet") }, { "", "19999744" })
   end)
 end)
 
