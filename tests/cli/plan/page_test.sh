@@ -137,7 +137,7 @@ assert plan["changes"][0]["says"] == "run mysqldump shop", plan["changes"][0]
 END
 
 # A plain script, one that needs nothing, and one that fails.
-printf '%s\n' 'require("local").run { "sh", "-c", "for i in 1 2; do\n  echo $i\ndone" }' >script.lua
+printf '%s\n' 'assert(... == "word")' 'require("local").run { "sh", "-c", "for i in 1 2; do\n  echo $i\ndone" }' >script.lua
 run plan --page script.lua word
 # shellcheck disable=SC2016  # the script is text
 prints 'script.lua word

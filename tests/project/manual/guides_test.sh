@@ -17,6 +17,7 @@ end }
 LUA
 mkdir -p files/nginx
 echo "events {}" >files/nginx/nginx.conf
+touch shop.conf.j2
 cp "$OPSHOST_SOURCE/tests/project/manual/bindings.lua" bindings_test.lua
 same "the guides without stubs" "data local" "$(for file in *_guide.lua; do
   grep -q "^guide(\"${file%_guide.lua}\"" bindings_test.lua || echo "${file%_guide.lua}"
