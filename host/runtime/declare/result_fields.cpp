@@ -6,7 +6,11 @@
 
 #include "host/runtime/base/text/names.hpp"
 #include "host/runtime/declare/returned.hpp"
+#include "host/runtime/fiber/scheduler.hpp"
+#include "host/runtime/gate/scope.hpp"
+#include "host/runtime/journal/step_kind.hpp"
 #include "host/runtime/log/log.hpp"
+#include "host/runtime/lua/context.hpp"
 #include "host/runtime/lua/error_object.hpp"
 
 namespace opshost::lua {
@@ -30,31 +34,55 @@ bool has_field(const Type& record, std::string_view name) {
                      [&](const Field& field) { return field.name == name; });
 }
 
-// Called for fields that are missing in the table. Upvalues: the record's Type, the reported names.
+/// opshost's own Lua tests the fields of values of any type.
+bool is_read_by_script(lua_State* state) {
+  lua_Debug frame{};
+  return lua_getstack(state, 1, &frame) != 0 && lua_getinfo(state, "S", &frame) != 0 &&
+         !is_internal_chunk(frame.source);
+}
+
+bool is_in_undo_or_cleanup(lua_State* state) {
+  auto& scheduler = *context_of(state).scheduler;
+  const auto* scope = scheduler.current_scope();
+  if (scope != nullptr && scope->step && (scope->step->only_repeatable || journal::is_undo(scope->step->path)))
+    return true;
+  return scheduler.current() != nullptr && scheduler.current()->shielded > 0;
+}
+
+/// False: the field reads as nil.
+bool push_misspelt_field(lua_State* state, const Type& record, std::string_view name) {
+  if (!is_read_by_script(state)) return false;
+  const auto text = "a " + record.name + " has no field \"" + std::string(name) + "\"; did you mean \"" +
+                    meant_field(record, name).value_or("") + "\"?";
+  // An undo or a clean-up must reach its end.
+  if (is_in_undo_or_cleanup(state)) {
+    log(Level::warn, script_position(state) + ": " + text + " It reads as nil.");
+    return false;
+  }
+  push_error(state, Error("usage.unknown_name", text));
+  locate_error(state);
+  return true;
+}
+
+// Called for fields that are missing in the table. Upvalues: the record's Type, the names that are known to read as
+// nil.
 int missing_field(lua_State* state) {
-  lua_settop(state, 2);
-  lua_pushnil(state);
-  if (lua_type(state, 2) != LUA_TSTRING) return 1;
+  if (lua_type(state, 2) != LUA_TSTRING) return 0;
+  lua_pushvalue(state, 2);
+  lua_rawget(state, lua_upvalueindex(2));
+  if (lua_toboolean(state, -1) != 0) return 0;
   const auto& record = *static_cast<const Type*>(lua_touserdata(state, lua_upvalueindex(1)));
   std::size_t length = 0;
   const char* bytes = lua_tolstring(state, 2, &length);
   const std::string_view name(bytes, length);
-  if (has_field(record, name)) return 1;
-  lua_pushvalue(state, 2);
-  lua_rawget(state, lua_upvalueindex(2));
-  const bool is_told = lua_toboolean(state, -1) != 0;
-  lua_pop(state, 1);
-  if (is_told) return 1;
-  lua_pushvalue(state, 2);
-  lua_pushboolean(state, 1);
-  lua_rawset(state, lua_upvalueindex(2));
-  // No warning without a similar name: the script may test values of several types.
-  if (const auto meant = meant_field(record, name)) {
-    const auto at = script_position(state);
-    log(Level::warn, (at.empty() ? "" : at + ": ") + "a " + record.name + " has no field \"" + std::string(name) +
-                         "\", so it is nil; did you mean \"" + *meant + "\"?");
+  // The script may test values of several types, so a name that is not similar to a field is no mistake.
+  if (has_field(record, name) || !meant_field(record, name)) {
+    lua_pushvalue(state, 2);
+    lua_pushboolean(state, 1);
+    lua_rawset(state, lua_upvalueindex(2));
+    return 0;
   }
-  return 1;
+  return push_misspelt_field(state, record, name) ? lua_error(state) : 0;
 }
 
 }  // namespace

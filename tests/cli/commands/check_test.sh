@@ -150,23 +150,26 @@ says <<'END'
 HH:MM:SS warning: unsure.lua:2:32: "local" has no function "raed"; did you mean "read"?
 END
 
-# A field that only the run sees: it stays nil, and is told once.
+# A field that only the run sees. Other names are nil, because a script may test values of several types.
 cat >only_run.lua <<'LUA'
 local machine = require "local"
-local function code_of(result) return result.exitcode, result.exit_code, result.signal, result.columns end
-for _ = 1, 3 do print(code_of(machine.read { "true" })) end
+local function code_of(result) return result.exit_code, result.signal, result.columns end
+local function misspelt(result) return result.exitcode end
+print(code_of(machine.read { "true" }))
+require("ops").with({ close = function() print(misspelt(machine.read { "true" })) end }, function() end)
+print(misspelt(machine.read { "true" }))
 LUA
 run run only_run.lua
-exits 0 "a field that no check can see"
-prints $'nil\t0\tnil\tnil\nnil\t0\tnil\tnil\nnil\t0\tnil\tnil'
-says <<'END'
-HH:MM:SS warning: only_run.lua:2: a CommandResult has no field "exitcode", so it is nil; did you mean "exit_code"?
-END
+exits 1 "a field that no check can see"
+prints $'0\tnil\tnil\nnil'
+holds "a clean-up reaches its end" grep -qF \
+  'warning: only_run.lua:3: a CommandResult has no field "exitcode"; did you mean "exit_code"? It reads as nil.' "$TMPDIR/stderr"
+holds "other code fails" grep -qF \
+  'only_run.lua:3: a CommandResult has no field "exitcode"; did you mean "exit_code"? [usage.unknown_name]' "$TMPDIR/stderr"
 run eval 'require("local").read({ "false" }, { accept = "any" }).rc'
-exits 0 "the same in eval"
-says <<'END'
-HH:MM:SS warning: eval:1: a CommandResult has no field "rc", so it is nil; did you mean "exit_code"?
-END
+exits 1 "the same in eval"
+holds "with the name of other tools" grep -qF \
+  'has no field "rc"; did you mean "exit_code"?' "$TMPDIR/stderr"
 
 # The order of changes. A module has the version of its procedure.
 printf '%s\n' "$machine"'return function(ctx) ctx:step("s", function() machine.run { "true" } machine.run { "true" } end) end' >two.lua

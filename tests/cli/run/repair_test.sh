@@ -178,7 +178,7 @@ procedure 'ctx:group("both", function(group)
   group:spawn(function() ctx:step("one", { run = function() ctx:fail("broken") end }) end)
   group:spawn(function()
     ops.wait_until(function() return machine.exists("speak") ~= nil end, { every = "10ms" })
-    local _ = machine.read({ "true" })["std" .. "ot"]
+    ops.with({ close = function() local _ = machine.read({ "true" })["std" .. "ot"] end }, function() end)
     print("what another host prints")
   end)
 end)'
@@ -194,8 +194,8 @@ sees 'what another host prints'
 types '4'
 shows "messages and output go above what is typed" <<'END'
 HH:MM:SS warning: p.lua:8: a CommandResu
-lt has no field "stdot", so it is nil; d
-id you mean "stdout"?
+lt has no field "stdot"; did you mean "s
+tdout"? It reads as nil.
 what another host prints
 repair> "a line 数据库 that is longer th
 an the window" .. 41
