@@ -230,12 +230,22 @@ module.fn { "with",
 module.fn { "int64",
   params = { { "text", "string", "decimal digits" } },
   returns = "any",
-  returns_doc = "a value that can be compared and printed; nil if the text is not a 64-bit integer",
+  returns_doc = "the integer with all its digits; nil if the text is not a 64-bit integer",
   doc = "Convert a text to a 64-bit integer, which may be beyond the 2^53 of Lua numbers",
   example = [[
 local ops = require "ops"
 print(ops.int64("9007199254740993"))]],
   run = native.int64,
+}
+
+module.fn { "float",
+  params = { { "number", "number", "a Lua number or an ops.int64" } },
+  returns = "number",
+  doc = "The nearest Lua number, for calculations that may lose digits",
+  example = [[
+local ops = require "ops"
+print(ops.float(9223372036854775807) * 0.8)]],
+  run = native.float,
 }
 
 module.fn { "seconds",

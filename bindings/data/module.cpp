@@ -288,7 +288,7 @@ void declare_errors(Module& module) {
 void declare(Module& module) {
   module.subject(gate::kTouchesNothing);
   module.doc(
-      "Documents become tables. A null is `ops.null`, so that it is not lost; integers beyond 2^53 are `ops.int64`; "
+      "Documents become tables. A null is `ops.null`, so that it is not lost; integers from 10^14 are `ops.int64`; "
       "strings are kept byte for byte. Lists are marked as such, so that an empty one is written as `[]`; "
       "`data.list` marks one of your own.\n\n"
       "YAML is read by the core schema of YAML 1.2, so `yes` and `no` are strings, and so is a number with a leading "

@@ -219,7 +219,7 @@ void declare(Module& module) {
       "refused.\n\n"
       "Statements that depend on one connection, such as USE, BEGIN, LOCK TABLES and SET without GLOBAL, need "
       "`session()` or `transaction()`. Elsewhere they raise `mysql.needs_session`.\n\n"
-      "Integers are exact (beyond 2^53 they are `ops.int64`), BIT and YEAR too. DECIMAL, dates, times and JSON are the "
+      "Integers are exact (from 10^14 they are `ops.int64`), BIT and YEAR too. DECIMAL, dates, times and JSON are the "
       "server's text, BLOBs its bytes, FLOAT and DOUBLE numbers. NULL is nil: `row.columns` lists the names.");
   module.observe("connect", connect, {{"options", "the server and the login"}},
                  "Create a handle for a server; it connects on the first call", Raises{"mysql.defaults_file"},

@@ -1,97 +1,27 @@
--- LuaJIT cdata values: 64-bit integers that a Lua number cannot hold, and typed unknowns of a plan. Loaded on first
--- use.
-local native, ffi = ...
+-- LuaJIT cdata values: ops.int64 (host/runtime/lua/int64.cpp), and typed unknowns of a plan. Loaded on first use.
+local native, ffi, int64_methods = ...
 
--- A member of a struct hides the field of that name, so that of an unknown must not be one that a result could have.
+-- A member of a struct hides the field of that name, so it must not be one that a result could have. int64.cpp reads
+-- the first eight bytes of each cdata.
 ffi.cdef [[
-typedef struct { int64_t bits; bool is_unsigned; } opshost_int64;
-typedef struct { uint32_t opshost_unknown_id; } opshost_unknown;
+typedef struct { const uint64_t opshost_mark; const uint64_t opshost_bits; } opshost_int64;
+typedef struct { double opshost_unknown_id; } opshost_unknown;
 ]]
 
-local raw_error, tostring, tonumber, type = error, tostring, tonumber, type
-local unknown_type, int64_type
+local raw_error, tostring, type, is_int64 = error, tostring, type, native.is_int64
+local unknown_type
 
 -- 64-bit integers ---------------------------------------------------------------------------------------------------
 
-local function as_cdata(value)
-  if ffi.istype(int64_type, value) then
-    if value.is_unsigned then return ffi.cast("uint64_t", value.bits) end
-    return value.bits
-  end
-  return value
-end
-
-local function is_integer(value)
-  return ffi.istype(int64_type, value) or ffi.istype("int64_t", value) or ffi.istype("uint64_t", value)
-    or type(value) == "number"
-end
-
--- Compares by value also if one side is signed and the other unsigned.
-local function compare(one, other)
-  local a, b = as_cdata(one), as_cdata(other)
-  local a_negative, b_negative = not ffi.istype("uint64_t", a) and a < 0, not ffi.istype("uint64_t", b) and b < 0
-  if a_negative ~= b_negative then return a_negative and -1 or 1 end
-  if type(a) == "number" and a ~= math.floor(a) or type(b) == "number" and b ~= math.floor(b) then
-    a, b = tonumber(a), tonumber(b)
-  end
-  if a == b then return 0 end
-  return a < b and -1 or 1
-end
-
-local function digits(value)
-  return (tostring(as_cdata(value)):gsub("U?LL$", ""))
-end
-
-local function script_error(message)
-  raw_error(native.new_error("script.error", message), 0)
-end
-
-local function cannot_order(one, other)
-  script_error("attempt to compare an ops.int64 with " .. type(is_integer(one) and other or one))
-end
-
-local function ordered(one, other)
-  if not is_integer(one) or not is_integer(other) then cannot_order(one, other) end
-  return compare(one, other)
-end
-
-local function number_only()
-  script_error("an ops.int64 has no arithmetic, which would lose digits; it can be compared and printed")
-end
-
-int64_type = ffi.metatype("opshost_int64", {
-  __tostring = digits,
-  __concat = function(one, other)
-    if ffi.istype(int64_type, one) then one = digits(one) end
-    if ffi.istype(int64_type, other) then other = digits(other) end
-    return one .. other
-  end,
-  __eq = function(one, other)
-    return is_integer(one) and is_integer(other) and compare(one, other) == 0
-  end,
-  __lt = function(one, other) return ordered(one, other) < 0 end,
-  __le = function(one, other) return ordered(one, other) <= 0 end,
-  __add = number_only, __sub = number_only, __mul = number_only, __div = number_only, __mod = number_only,
-  __unm = number_only, __pow = number_only,
-})
-
-local function from_digits(text, is_unsigned)
-  local bits = ffi.new("int64_t[1]")
-  local value = ffi.cast(is_unsigned and "uint64_t" or "int64_t", 0)
-  local negative = text:sub(1, 1) == "-"
-  for digit in text:gmatch("%d") do value = value * 10 + tonumber(digit) end
-  if negative then value = -value end
-  bits[0] = ffi.cast("int64_t", value)
-  return ffi.new(int64_type, bits[0], is_unsigned)
-end
+local int64_type = ffi.metatype("opshost_int64", int64_methods)
 
 --- LuaJIT's own 64-bit integer for an ops.int64, or for a string of digits that a number would round; else the value.
 local function exact(value)
-  if type(value) ~= "string" or not value:find("^%-?[1-9]%d*$") or math.abs(tonumber(value)) < 2 ^ 53 then
-    return as_cdata(value)
+  if type(value) == "string" and value:find("^%-?[1-9]%d*$") and math.abs(tonumber(value)) >= 2 ^ 53 then
+    value = native.int64(value) or value
   end
-  local integer = from_digits(value, not value:find("^%-"))
-  return digits(integer) == value and as_cdata(integer) or value
+  if not is_int64(value) then return value end
+  return ffi.cast(value < 0 and "int64_t" or "uint64_t", value.opshost_bits)
 end
 
 local function format_arguments(format, ...)
@@ -101,8 +31,11 @@ local function format_arguments(format, ...)
     if conversion == "%" then return nil end
     position = position + 1
     local value = arguments[position]
-    if conversion:find("[aAeEfgG]") and ffi.istype(int64_type, value) then
-      arguments[position] = tonumber(as_cdata(value))
+    if conversion == "f" and flags:find("%.0?$") and is_int64(value) then
+      arguments[position] = exact(value)
+      return "%" .. flags:match("^[^.]*") .. (value < 2 ^ 63 and "d" or "u")
+    elseif conversion:find("[aAeEfgG]") then
+      arguments[position] = native.float(value)
     elseif conversion:find("[diuxXo]") then
       value = exact(value)
       arguments[position] = value
@@ -144,19 +77,12 @@ unknown_type = ffi.metatype("opshost_unknown", {
 local last = 0
 
 return {
-  int64 = function(bits, is_unsigned)
-    return ffi.new(int64_type, bits, is_unsigned)
-  end,
-  --- The decimal digits of an ops.int64 or 64-bit literal, and whether it is unsigned; nil for other values.
-  int64_digits = function(value)
-    if ffi.istype(int64_type, value) then return digits(value), value.is_unsigned end
-    if ffi.istype("int64_t", value) or ffi.istype("uint64_t", value) then
-      return digits(value), ffi.istype("uint64_t", value)
-    end
+  int64_type = int64_type,
+  --- The decimal digits of one of LuaJIT's own 64-bit integers; nil for other values.
+  literal_digits = function(value)
+    if ffi.istype("int64_t", value) or ffi.istype("uint64_t", value) then return tostring(value):match("^%-?%d+") end
     return nil
   end,
-  --- An ops.int64 from digits; nil if they are not a 64-bit integer.
-  int64_from_digits = from_digits,
   --- The arguments for LuaJIT's string.format and bit.tohex.
   format_arguments = format_arguments,
   tohex_arguments = function(value, ...) return exact(value), ... end,

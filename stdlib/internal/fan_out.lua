@@ -89,7 +89,7 @@ end
 
 --- The results with all fields, for printing.
 function fan_out.shown(results)
-  local list = {}
+  local list = native.returned_list {}
   for i, result in ipairs(results) do list[i] = overlooked.shown(result) end
   return list
 end
@@ -119,7 +119,7 @@ function fan_out.is_results(value)
 end
 
 local function new_results()
-  return setmetatable({ failed = {}, succeeded = {} }, results_metatable)
+  return setmetatable({ failed = native.returned_list {}, succeeded = native.returned_list {} }, results_metatable)
 end
 
 fan_out.new_results = new_results

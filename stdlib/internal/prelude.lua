@@ -3,6 +3,7 @@
 --   require, dofile, load*       written in Lua, so that a module's body can wait; text only, strict globals
 --   pairs                        honours __pairs, so that it works on read-only tables; has a fixed order
 --   os.time, os.date, math.random  are inputs of a step, which a resume repeats
+--   type, tonumber, math, table.concat  accept an ops.int64: see integers.lua
 -- Runs once, before any script. `native` has host functions that scripts do not see.
 local native, base = ...
 
@@ -234,8 +235,12 @@ function base.pairs(subject)
   return raw_next, subject, nil
 end
 
+local integers = native.internal("integers")
+
 --- The globals of scripts. opshost's own code needs no order, and keeps the faster `pairs`.
 native.script_globals = setmetatable({
+  type = integers.type,
+  tonumber = integers.tonumber,
   pairs = function(subject) return native.internal("ordered_pairs")(base.pairs(subject)) end,
 }, { __index = base })
 

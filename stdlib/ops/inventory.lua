@@ -61,8 +61,8 @@ module.fn { "hosts",
   doc = "The hosts of `--inventory FILE`, restricted by `--limit HOSTS`. A name in `selection` also gives a host "
     .. "outside of the limit. A procedure records them in its journal, so a resume uses the same hosts",
   run = function(selection)
-    if selection then return native.internal("inventory/selection").hosts(selection) end
-    return native.internal("inventory/chosen").hosts()
+    if selection then return native.returned_list(native.internal("inventory/selection").hosts(selection)) end
+    return native.returned_list(native.internal("inventory/chosen").hosts())
   end,
 }
 

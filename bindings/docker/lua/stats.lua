@@ -21,9 +21,7 @@ module.record("ContainerStats",
 ---@param ... string
 ---@return number?
 local function number_at(value, name, ...)
-  if not name then
-    return tonumber(type(value) == "cdata" and tostring(value):match("^%d+") or type(value) == "number" and value or "")
-  end
+  if not name then return (type(value) == "number" or native.is_int64(value)) and native.float(value) or nil end
   return type(value) == "table" and number_at(value[name], ...) or nil
 end
 

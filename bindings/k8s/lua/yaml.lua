@@ -24,7 +24,7 @@ local function based_integer(digits)
   if not text then return nil end
   local number = 0
   for digit in text:gmatch(".") do number = number * base + tonumber(digit, base) end
-  if number < 2 ^ 53 then return number end
+  if number < 2 ^ 53 then return native.canonical(number) end
   raw_error(native.new_error("data.number", digits .. " would lose digits; write it as a decimal number, or in quotes"),
     0)
 end

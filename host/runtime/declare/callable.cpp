@@ -14,6 +14,7 @@
 #include "host/runtime/gate/unfilled_text.hpp"
 #include "host/runtime/lua/error_object.hpp"
 #include "host/runtime/lua/protect.hpp"
+#include "host/runtime/lua/returned_lists.hpp"
 #include "host/runtime/lua/unknown.hpp"
 #include "host/runtime/lua/vm.hpp"
 
@@ -65,6 +66,8 @@ int enter(lua_State* state) {
     fiber::Scheduler::push_sentinel(state);
     return lua_yield(state, 1);
   }
+  if (result == 1 && !callable->waits && !is_native(*callable))
+    note_returned_lists(state, lua_gettop(state), *callable->result);
   return result;
 }
 
@@ -73,7 +76,7 @@ ValueList arguments_from(lua_State* state, const FunctionInfo& info) {
   const int first = info.owner.empty() ? 1 : 2;
   const int last = lua_gettop(state);
   arguments.reserve(static_cast<std::size_t>(std::max(last - first + 1, 0)));
-  for (int i = first; i <= last; ++i) arguments.push_back(value_from_lua(state, i));
+  for (int i = first; i <= last; ++i) arguments.push_back(argument_from_lua(state, i));
   return arguments;
 }
 

@@ -14,6 +14,7 @@
 #include "host/runtime/fiber/scheduler.hpp"
 #include "host/runtime/gate/scope.hpp"
 #include "host/runtime/lua/context.hpp"
+#include "host/runtime/lua/int64.hpp"
 #include "host/runtime/lua/markers.hpp"
 #include "host/runtime/lua/shell_line.hpp"
 #include "host/runtime/lua/unknown.hpp"
@@ -59,12 +60,12 @@ std::string without_value(const std::string& got) {
   for (const std::string type : {"string ", "number "}) {
     if (got.starts_with(type)) return type + "***";
   }
-  const bool is_int64 = !got.empty() && (got.front() == '-' || (got.front() >= '0' && got.front() <= '9'));
-  return is_int64 ? "integer ***" : got;
+  return got;
 }
 
 /// Registers a secret that was given as plain text, because the script may also print it or use it in commands.
 void blank_from_now_on(lua_State* state, int index) {
+  if (is_int64(state, index)) (void)Secret(int64_text(state, index), "the script");
   if (lua_type(state, index) != LUA_TSTRING && lua_type(state, index) != LUA_TNUMBER) return;
   lua_pushvalue(state, index);  // a copy, because lua_tolstring converts a number in place
   std::size_t length = 0;
@@ -76,9 +77,7 @@ void blank_from_now_on(lua_State* state, int index) {
 /// The value on top as an argument of a command. nullopt: it is no number, or Lua may have rounded it.
 std::optional<std::string> number_as_argument(lua_State* state) {
   constexpr double kLargestExact = 9007199254740992.0;
-  std::int64_t whole = 0;
-  if (Mismatch ignored; lua_type(state, -1) == kLuaCdata && read(state, lua_gettop(state), whole, ignored))
-    return std::to_string(whole);
+  if (auto digits = int64_text(state, lua_gettop(state)); !digits.empty()) return digits;
   const double number = lua_type(state, -1) == LUA_TNUMBER ? lua_tonumber(state, -1) : kLargestExact;
   if (std::isnan(number) || std::abs(number) >= kLargestExact) return std::nullopt;
   std::array<char, 64> digits{};
@@ -157,9 +156,8 @@ bool read_boolean(lua_State* state, int index, bool& out, Mismatch& mismatch) {
 }
 
 bool read_number(lua_State* state, int index, double& out, Mismatch& mismatch) {
-  if (lua_type(state, index) != LUA_TNUMBER) return wrong_type(state, index, "number", mismatch);
-  out = lua_tonumber(state, index);
-  return true;
+  if (to_exact_double(state, index, out)) return true;
+  return wrong_type(state, index, is_int64(state, index) ? "number below 2^53" : "number", mismatch);
 }
 
 bool read_integer(lua_State* state, int index, std::int64_t low, std::int64_t high, std::int64_t& out,

@@ -3,8 +3,10 @@
 #include <algorithm>
 
 #include "host/runtime/declare/handle.hpp"
+#include "host/runtime/lua/int64.hpp"
 #include "host/runtime/lua/mock_handle.hpp"
 #include "host/runtime/lua/protect.hpp"
+#include "host/runtime/lua/source/integer_literals.hpp"
 
 namespace opshost::lua {
 
@@ -28,6 +30,13 @@ bool push_through(lua_State* state, int index, Mismatch& mismatch) {
   T value{};
   if (!Convert<T>::read(state, index, value, mismatch)) return false;
   Convert<T>::push(state, value);
+  return true;
+}
+
+/// An ops.int64 stays one.
+bool push_number(lua_State* state, int index, Mismatch& mismatch) {
+  if (!is_int64(state, index)) return push_if_type(state, index, LUA_TNUMBER, "number", mismatch);
+  lua_pushvalue(state, index);
   return true;
 }
 
@@ -181,7 +190,7 @@ bool push_normalized(lua_State* state, int index, const Type& type, Mismatch& mi
     case Kind::integer:
       return push_through<std::int64_t>(state, index, mismatch);
     case Kind::number:
-      return push_if_type(state, index, LUA_TNUMBER, "number", mismatch);
+      return push_number(state, index, mismatch);
     case Kind::string:
       return push_if_type(state, index, LUA_TSTRING, "string", mismatch);
     case Kind::duration:
@@ -233,7 +242,7 @@ std::string literal_problem(lua_State* state, const Type& type, std::string_view
   (void)protect(
       state,
       [&](lua_State* inner) {
-        if (luaL_loadbuffer(inner, chunk.data(), chunk.size(), "=literal") != 0) return 0;
+        if (load_with_exact_literals(inner, chunk, "=literal", "t") != 0) return 0;
         lua_call(inner, 0, 1);
         fits = push_normalized(inner, lua_gettop(inner), type, mismatch);
         return 0;

@@ -13,6 +13,7 @@
 #include "host/runtime/journal/run_journal.hpp"
 #include "host/runtime/lua/error_object.hpp"
 #include "host/runtime/lua/protect.hpp"
+#include "host/runtime/lua/returned_lists.hpp"
 #include "host/runtime/lua/unknown.hpp"
 #include "host/runtime/plan/failed_read.hpp"
 
@@ -357,6 +358,7 @@ int Operation::push_outcome(lua_State* state) {
   if (planned_as_ != 0) return push_planned_unknown(state, "result of change " + std::to_string(planned_as_));
   lua_pushboolean(state, 1);
   const int count = push_results(state);
+  if (count > 0) note_returned_lists(state, lua_gettop(state), *info_.result);
   if (info_.differs_each_run && count > 0 && context_.gate->mode == gate::Mode::plan) {
     const auto value = value_from_lua(state, lua_gettop(state));
     if (const auto* text = value.get_if<std::string>()) context_.gate->plan.note_differing(*text);

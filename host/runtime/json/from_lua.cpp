@@ -10,7 +10,9 @@
 #include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/declare/callable.hpp"
 #include "host/runtime/json/text_writer.hpp"
+#include "host/runtime/lua/int64.hpp"
 #include "host/runtime/lua/markers.hpp"
+#include "host/runtime/lua/returned_lists.hpp"
 #include "host/runtime/lua/unknown.hpp"
 
 namespace opshost::json {
@@ -102,22 +104,16 @@ class Writer {
       json_ += "null";
       return;
     }
-    bool is_unsigned = false;
-    std::uint64_t bits = 0;
-    if (lua_type(state_, index) == lua::kLuaCdata) {
-      std::string label;
-      if (lua::is_unknown(state_, index, &label)) {
-        throw lua::PlanUnknown(label);
-      }
-      if (lua::to_int64(state_, index, is_unsigned, bits)) {
-        json_ += is_unsigned ? std::to_string(bits) : std::to_string(static_cast<std::int64_t>(bits));
-        return;
-      }
+    if (const auto digits = lua::int64_text(state_, index); !digits.empty()) {
+      json_ += digits;
+      return;
     }
-    if (options_.reveals_secrets) {
-      Secret secret;
-      lua::Mismatch ignored;
-      if (lua::read_secret(state_, index, secret, ignored)) return string(secret.reveal());
+    if (std::string label; lua::is_unknown(state_, index, &label)) throw lua::PlanUnknown(label);
+    Secret secret;
+    if (lua::Mismatch ignored; lua::read_secret(state_, index, secret, ignored)) {
+      if (options_.reveals_secrets) return string(secret.reveal());
+      refuse(
+          "JSON cannot represent a Secret; use the filter to_json of ops.template.render, which returns a secret text");
     }
     refuse("JSON cannot represent a " + lua::describe_value(state_, index));
   }
@@ -130,7 +126,7 @@ class Writer {
     const int top = lua_gettop(state_);
     const std::size_t first = fields_.size();
     const std::size_t others = collect_fields(index, count);
-    if (count > 0 || (others == 0 && lua::is_marked_list(state_, index))) {
+    if (count > 0 || (others == 0 && (lua::is_marked_list(state_, index) || lua::is_returned_list(state_, index)))) {
       if (others > 0) refuse_mixture(first);
       list(index, count);
     } else {

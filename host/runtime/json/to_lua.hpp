@@ -9,7 +9,7 @@
 
 namespace opshost::json {
 
-/// Pushes the document: objects and lists as tables (lists are marked), integers beyond 2^53 as ops.int64, strings byte
+/// Pushes the document: objects and lists as tables (lists are marked), integers from 10^14 as ops.int64, strings byte
 /// for byte. On an Error (document_error.hpp) nothing is pushed; `file` is for its message. May raise (memory).
 void push_json(lua_State* state, std::string_view text, const std::string& file, Nulls nulls);
 

@@ -1,10 +1,9 @@
 #include "host/runtime/lua/unknown.hpp"
 
-#include <cstdlib>
 #include <cstring>
 
 #include "host/runtime/lua/error_object.hpp"
-#include "host/runtime/lua/integer_formats.hpp"
+#include "host/runtime/lua/int64.hpp"
 #include "host/runtime/lua/protect.hpp"
 #include "host/runtime/lua/sandbox/sandbox.hpp"
 #include "host/runtime/lua/source/embedded.hpp"
@@ -15,8 +14,10 @@ namespace {
 
 char library_key;
 
-/// Pushes the result of stdlib/internal/cdata.lua. Loads it on first use, with ffi, which only this file gets.
-void push_library(lua_State* state) {
+}  // namespace
+
+// Loads it on first use, with ffi, which only this file gets.
+void push_cdata_library(lua_State* state) {
   lua_pushlightuserdata(state, &library_key);
   lua_rawget(state, LUA_REGISTRYINDEX);
   if (!lua_isnil(state, -1)) return;
@@ -26,15 +27,14 @@ void push_library(lua_State* state) {
   lua_pushcfunction(state, luaopen_ffi);
   lua_pushliteral(state, "ffi");
   lua_call(state, 1, 1);
-  lua_call(state, 2, 1);
+  push_int64_methods(state);
+  lua_call(state, 3, 1);
   lua_pushlightuserdata(state, &library_key);
   lua_pushvalue(state, -2);
   lua_rawset(state, LUA_REGISTRYINDEX);
 }
 
-/// Calls a function of the library with the value at `index` and pushes its two results. Protected, because callers
-/// must not raise: false on an error.
-bool ask_library(lua_State* state, const char* function, int index) {
+bool ask_cdata_library(lua_State* state, const char* function, int index) {
   if (index < 0) index = lua_gettop(state) + index + 1;
   lua_pushvalue(state, index);
   const int value = lua_gettop(state);
@@ -44,7 +44,7 @@ bool ask_library(lua_State* state, const char* function, int index) {
   const bool fine = protect(
       state,
       [function, reference](lua_State* inner) {
-        push_library(inner);
+        push_cdata_library(inner);
         lua_getfield(inner, -1, function);
         lua_rawgeti(inner, LUA_REGISTRYINDEX, reference);
         lua_call(inner, 1, 2);
@@ -57,8 +57,10 @@ bool ask_library(lua_State* state, const char* function, int index) {
   return false;
 }
 
+namespace {
+
 void push_label(lua_State* state, const Type& type, const std::string& label) {
-  push_library(state);
+  push_cdata_library(state);
   lua_getfield(state, -1, "unknown");
   // Only passed to native.unknown_field, which does not write.
   lua_pushlightuserdata(state, const_cast<Type*>(&type));
@@ -84,7 +86,7 @@ int call_with_exact_integers(lua_State* state) {
   const int count = lua_gettop(state);
   for (int i = 1; i <= count; ++i) {
     if (!may_be_int64(state, i)) continue;
-    push_library(state);
+    push_cdata_library(state);
     lua_getfield(state, -1, lua_tostring(state, lua_upvalueindex(2)));
     lua_insert(state, 1);
     lua_pop(state, 1);
@@ -116,7 +118,8 @@ void push_unknown(lua_State* state, const Type& type, const std::string& label) 
 }
 
 const Type* unknown_type(lua_State* state, int index, std::string* label) {
-  if (lua_type(state, index) != kLuaCdata || !ask_library(state, "unknown_label", index)) return nullptr;
+  if (lua_type(state, index) != kLuaCdata || is_int64(state, index)) return nullptr;
+  if (!ask_cdata_library(state, "unknown_label", index)) return nullptr;
   const bool unknown = lua_type(state, -2) == LUA_TSTRING;
   if (unknown && label != nullptr) *label = lua_tostring(state, -2);
   const auto* type = unknown ? static_cast<const Type*>(lua_touserdata(state, -1)) : nullptr;
@@ -140,7 +143,7 @@ std::vector<std::string> unknown_labels(lua_State* state) {
   const bool fine = protect(
       state,
       [](lua_State* inner) {
-        push_library(inner);
+        push_cdata_library(inner);
         lua_getfield(inner, -1, "labels");
         return 1;
       },
@@ -157,29 +160,6 @@ std::vector<std::string> unknown_labels(lua_State* state) {
   }
   lua_pop(state, 1);
   return labels;
-}
-
-bool to_int64(lua_State* state, int index, bool& is_unsigned, std::uint64_t& bits) {
-  if (lua_type(state, index) != kLuaCdata || !ask_library(state, "int64_digits", index)) return false;
-  const bool known = lua_type(state, -2) == LUA_TSTRING;
-  if (known) {
-    is_unsigned = lua_toboolean(state, -1) != 0;
-    const char* digits = lua_tostring(state, -2);
-    bits = is_unsigned ? std::strtoull(digits, nullptr, 10)
-                       : static_cast<std::uint64_t>(std::strtoll(digits, nullptr, 10));
-  }
-  lua_pop(state, 2);
-  return known;
-}
-
-void push_int64(lua_State* state, bool is_unsigned, std::uint64_t bits) {
-  push_library(state);
-  lua_getfield(state, -1, "int64_from_digits");
-  const std::string digits = is_unsigned ? std::to_string(bits) : std::to_string(static_cast<std::int64_t>(bits));
-  lua_pushlstring(state, digits.data(), digits.size());
-  lua_pushboolean(state, is_unsigned ? 1 : 0);
-  lua_call(state, 2, 1);
-  lua_remove(state, -2);
 }
 
 }  // namespace opshost::lua

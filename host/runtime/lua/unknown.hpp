@@ -26,12 +26,15 @@ bool is_unknown(lua_State* state, int index, std::string* label = nullptr);
 /// The labels of all unknowns so far. Their texts ("<stdout of change 1>") may be part of others.
 std::vector<std::string> unknown_labels(lua_State* state);
 
-// ops.int64 uses the same mechanism, for 64-bit integers that a Lua number cannot hold exactly.
+/// Pushes the result of stdlib/internal/cdata.lua, which also has the type of ops.int64. May raise (memory).
+void push_cdata_library(lua_State* state);
+/// Calls a function of that library with the value at `index` and pushes its two results. Protected, because callers
+/// must not raise: false on an error.
+bool ask_cdata_library(lua_State* state, const char* function, int index);
 
-/// True for ops.int64 and LuaJIT's own 64-bit literals; sets `is_unsigned` and `bits`.
-bool to_int64(lua_State* state, int index, bool& is_unsigned, std::uint64_t& bits);
-/// May raise (memory).
-void push_int64(lua_State* state, bool is_unsigned, std::uint64_t bits);
+/// Makes string.format and bit.tohex keep all digits of an ops.int64, and of a string that a Lua number would round.
+/// The libraries `string` and `bit` must be loaded.
+void install_integer_formats(lua_State* state);
 
 /// The type number of cdata, which lua.h does not define.
 inline constexpr int kLuaCdata = 10;

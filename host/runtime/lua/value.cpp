@@ -7,7 +7,9 @@
 
 #include "host/runtime/base/secrets/secret.hpp"
 #include "host/runtime/lua/handle_box.hpp"
+#include "host/runtime/lua/int64.hpp"
 #include "host/runtime/lua/markers.hpp"
+#include "host/runtime/lua/returned_lists.hpp"
 #include "host/runtime/lua/unknown.hpp"
 
 namespace opshost::lua {
@@ -25,6 +27,7 @@ struct Reading {
   std::vector<const void*> inside;  ///< the enclosing tables, outermost first
   std::size_t left = kMostValues;
   bool cut = false;
+  bool knows_returned_lists = true;
 };
 
 Value table_to_value(lua_State* state, int index, Reading& reading);
@@ -122,7 +125,8 @@ Value table_to_value(lua_State* state, int index, Reading& reading) {
   if (keys > reading.left) return cut(reading, "<too many values>");
   reading.left -= keys;
   inside.push_back(table);
-  const bool is_list = keys == count && (count > 0 || is_marked_list(state, index));
+  const bool is_list = keys == count && (count > 0 || is_marked_list(state, index) ||
+                                         (reading.knows_returned_lists && is_returned_list(state, index)));
   auto value = is_list ? list_to_value(state, index, count, reading) : map_to_value(state, index, reading);
   inside.pop_back();
   return value;
@@ -158,12 +162,14 @@ std::string describe_value(lua_State* state, int index) {
     case LUA_TSTRING:
       return "string " + describe(value_from_lua(state, index), 40);
     case LUA_TUSERDATA:
-      if (const auto* box = to_any_handle(state, index)) return box->handle_class->type.name;
+      if (const auto* box = to_any_handle(state, index))
+        return box->handle_class->is_secret ? "Secret" : box->handle_class->type.name;
       return "userdata";
     case kLuaCdata: {
       std::string label;
       if (is_unknown(state, index, &label)) return "<" + label + ">";
-      return describe(value_from_lua(state, index));
+      const auto digits = int64_text(state, index);
+      return digits.empty() ? "cdata" : "number " + digits;
     }
     default:
       return lua_typename(state, lua_type(state, index));
@@ -173,6 +179,12 @@ std::string describe_value(lua_State* state, int index) {
 Value value_from_lua(lua_State* state, int index) {
   if (index < 0 && index > LUA_REGISTRYINDEX) index = lua_gettop(state) + index + 1;
   Reading reading;
+  return to_value(state, index, reading);
+}
+
+Value argument_from_lua(lua_State* state, int index) {
+  Reading reading;
+  reading.knows_returned_lists = false;
   return to_value(state, index, reading);
 }
 
@@ -217,20 +229,8 @@ void push_value(lua_State* state, const Value& value) {
   std::visit(Push{state}, value.data());
 }
 
-void push_integer(lua_State* state, std::int64_t value) {
-  if (value >= -kExactNumber && value <= kExactNumber) {
-    lua_pushnumber(state, static_cast<lua_Number>(value));
-  } else {
-    push_int64(state, false, static_cast<std::uint64_t>(value));
-  }
-}
+void push_integer(lua_State* state, std::int64_t value) { push_int64(state, false, static_cast<std::uint64_t>(value)); }
 
-void push_unsigned(lua_State* state, std::uint64_t value) {
-  if (value <= static_cast<std::uint64_t>(kExactNumber)) {
-    lua_pushnumber(state, static_cast<lua_Number>(value));
-  } else {
-    push_int64(state, true, value);
-  }
-}
+void push_unsigned(lua_State* state, std::uint64_t value) { push_int64(state, true, value); }
 
 }  // namespace opshost::lua

@@ -7,13 +7,13 @@
 
 #include "host/runtime/base/digest.hpp"
 #include "host/runtime/lua/error_object.hpp"
-#include "host/runtime/lua/integer_formats.hpp"
 #include "host/runtime/lua/markers.hpp"
 #include "host/runtime/lua/protect.hpp"
 #include "host/runtime/lua/sandbox/sandbox.hpp"
 #include "host/runtime/lua/sandbox/string_functions.hpp"
 #include "host/runtime/lua/source/embedded.hpp"
 #include "host/runtime/lua/source/script_files.hpp"
+#include "host/runtime/lua/unknown.hpp"
 
 namespace opshost::lua {
 
@@ -90,6 +90,7 @@ void Vm::run_prelude(AddNatives add_natives) {
   lua_setfield(state_, natives, "globals");
   push_null(state_);
   lua_setfield(state_, natives, "null");
+  keep_natives(state_, natives);
 
   if (load_embedded(state_, embedded_file("internal/prelude.lua"), "=[opshost] prelude") != 0) lua_error(state_);
   lua_pushvalue(state_, natives);
@@ -99,7 +100,6 @@ void Vm::run_prelude(AddNatives add_natives) {
   lua_pushlightuserdata(state_, &waits_key);
   lua_getfield(state_, natives, "waits");
   lua_rawset(state_, LUA_REGISTRYINDEX);
-  keep_natives(state_, natives);
   seal_script_globals(state_, globals, options_.unsafe_lua);
 }
 

@@ -8,6 +8,7 @@
 #include "host/runtime/gate/words.hpp"
 #include "host/runtime/lua/error_object.hpp"
 #include "host/runtime/lua/mock_handle.hpp"
+#include "host/runtime/lua/returned_lists.hpp"
 #include "host/runtime/lua/sandbox/read_only.hpp"
 #include "host/runtime/lua/unknown.hpp"
 #include "host/runtime/lua/vm.hpp"
@@ -227,8 +228,7 @@ const Type& returned_type(const FunctionInfo& info) {
 
 /// True if the result has something to mark: see watch_result.
 bool is_watched(const Type& type) {
-  const bool is_record_list = type.kind == Kind::list && type.element->kind == Kind::record;
-  return type.kind == Kind::record || type.kind == Kind::function || is_record_list;
+  return type.kind == Kind::record || type.kind == Kind::function || has_lists(type);
 }
 
 /// Gives the tables of the list a metatable that names their record.
@@ -248,24 +248,39 @@ void note_elements(lua_State* state, int list, const Type& record) {
   lua_pop(state, 1);
 }
 
-// watch(...) -> the same values; the first one is now known as what the function declares. A record warns about
+// watch(...) -> the same values; the first one is now known as what the function declares. A record refuses
 // misspelt fields; a function is a stream, because no function of stdlib returns another one. Upvalue 1: the Type
 int watch_result(lua_State* state) {
   const auto& type = *static_cast<const Type*>(lua_touserdata(state, lua_upvalueindex(1)));
-  if (lua_type(state, 1) == LUA_TFUNCTION) {
+  note_returned_lists(state, 1, type);
+  if (lua_type(state, 1) == LUA_TFUNCTION && type.kind == Kind::function) {
     lua_pushvalue(state, 1);
     mark_stream(state);
     lua_pop(state, 1);
   } else if (lua_type(state, 1) == LUA_TTABLE && type.kind == Kind::list) {
-    note_elements(state, 1, *type.element);
-  } else if (lua_type(state, 1) == LUA_TTABLE && lua_getmetatable(state, 1) == 0) {
-    lua_pushvalue(state, 1);
-    watch_fields(state, type);
-    lua_pop(state, 1);
-  } else if (lua_type(state, 1) == LUA_TTABLE) {
+    if (type.element->kind == Kind::record) note_elements(state, 1, *type.element);
+  } else if (lua_type(state, 1) == LUA_TTABLE && type.kind != Kind::map) {
+    const bool has_metatable = lua_getmetatable(state, 1) != 0;
+    if (!has_metatable) {
+      lua_pushvalue(state, 1);
+      watch_fields(state, type);
+    }
     lua_pop(state, 1);
   }
   return lua_gettop(state);
+}
+
+// returned_list(list) -> the list, which is then known like one that a function has declared
+int returned_list(lua_State* state) {
+  lua_settop(state, 1);
+  note_returned_lists(state, 1, type_of<std::vector<Any>>());
+  return 1;
+}
+
+// is_returned_list(value) -> boolean
+int native_is_returned_list(lua_State* state) {
+  lua_pushboolean(state, is_returned_list(state, 1) ? 1 : 0);
+  return 1;
 }
 
 // words(...) -> what a call with these arguments does, self included; true if they have all of it. Upvalue 1: the
@@ -369,6 +384,8 @@ void add_declare_natives(lua_State* state) {
   set_native(state, "declare_handle", declare_handle);
   set_native(state, "new_lua_handle", new_lua_handle);
   set_native(state, "is_lua_handle", native_is_lua_handle);
+  set_native(state, "returned_list", returned_list);
+  set_native(state, "is_returned_list", native_is_returned_list);
   set_native(state, "declare_error", declare_error);
   set_native(state, "declare_function", declare_function);
   set_native(state, "declare_method", declare_method);

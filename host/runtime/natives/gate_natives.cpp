@@ -10,6 +10,7 @@
 #include "host/runtime/journal/history.hpp"
 #include "host/runtime/lua/error_object.hpp"
 #include "host/runtime/lua/markers.hpp"
+#include "host/runtime/lua/returned_lists.hpp"
 #include "host/runtime/natives/declared.hpp"
 #include "host/runtime/natives/natives.hpp"
 
@@ -164,7 +165,9 @@ std::string seen_in_error(const RawValue& value) {
 
 std::string seen_in_plan(const RawValue& value) { return describe_seen(value_from_lua(value.state, value.index), 600); }
 
-bool is_list(const RawValue& value) { return is_marked_list(value.state, value.index); }
+bool is_list(const RawValue& value) {
+  return is_marked_list(value.state, value.index) || is_returned_list(value.state, value.index);
+}
 
 }  // namespace
 

@@ -9,6 +9,7 @@
 #include "host/runtime/lua/sandbox/globals.hpp"
 #include "host/runtime/lua/sandbox/sandbox.hpp"
 #include "host/runtime/lua/source/embedded.hpp"
+#include "host/runtime/lua/source/integer_literals.hpp"
 #include "host/runtime/lua/source/script_files.hpp"
 #include "host/runtime/lua/source/syntax_help.hpp"
 #include "host/runtime/lua/vm.hpp"
@@ -25,7 +26,7 @@ int load_script(lua_State* state, std::string_view text, const char* chunk_name,
     const auto built_in = embedded_file(name.substr(1));
     if (built_in.text == text) return load_embedded(state, built_in, chunk_name);
   }
-  return luaL_loadbufferx(state, text.data(), text.size(), chunk_name, mode);
+  return load_with_exact_literals(state, text, chunk_name, mode);
 }
 
 /// Replaces the syntax error on top of the stack by one with a hint and without secrets.

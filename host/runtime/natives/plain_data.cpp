@@ -5,6 +5,7 @@
 #include "host/runtime/declare/callable.hpp"
 #include "host/runtime/declare/convert.hpp"
 #include "host/runtime/lua/error_object.hpp"
+#include "host/runtime/lua/int64.hpp"
 #include "host/runtime/lua/markers.hpp"
 #include "host/runtime/lua/unknown.hpp"
 

@@ -8,6 +8,7 @@
 #include "host/runtime/base/secrets/secret_patterns.hpp"
 #include "host/runtime/base/timestamp.hpp"
 #include "host/runtime/lua/error_object.hpp"
+#include "host/runtime/lua/int64.hpp"
 #include "host/runtime/lua/markers.hpp"
 #include "host/runtime/lua/unknown.hpp"
 #include "host/runtime/lua/value.hpp"
@@ -117,6 +118,8 @@ ShownValue ValueReader::read(int index, Unit unit) {
       return read_table(index);
     default: {
       if (is_null(state_, index)) return {.text = "-", .form = Form::nothing};
+      if (double number = 0; to_exact_double(state_, index, number))
+        return {.text = amount_text(number, unit), .form = Form::fixed};
       if (lua_type(state_, index) == LUA_TUSERDATA) {
         if (const auto text = own_text(state_, index)) return {.text = start_of(*text), .form = Form::text};
       }

@@ -1,11 +1,10 @@
-#include <algorithm>
-#include <cerrno>
-#include <cstdlib>
+#include <charconv>
 
 #include "host/runtime/base/text/names.hpp"
 #include "host/runtime/declare/callable.hpp"
 #include "host/runtime/declare/handle.hpp"
 #include "host/runtime/lua/error_object.hpp"
+#include "host/runtime/lua/int64.hpp"
 #include "host/runtime/lua/unknown.hpp"
 #include "host/runtime/lua/value.hpp"
 #include "host/runtime/natives/natives.hpp"
@@ -113,21 +112,38 @@ int type_of_unknown(lua_State* state) {
   });
 }
 
-// int64(text) -> ops.int64, or nil if the text is not a 64-bit integer
+// int64(text) -> the integer, or nil if the text is not a 64-bit integer
 int int64_from_text(lua_State* state) {
-  std::size_t length = 0;
-  const char* text = luaL_checklstring(state, 1, &length);
-  char* end = nullptr;
-  errno = 0;
-  const bool negative = text[0] == '-';
-  const bool digits_only = length > (negative ? 1U : 0U) && std::all_of(text + (negative ? 1 : 0), text + length,
-                                                                        [](char c) { return c >= '0' && c <= '9'; });
-  const auto bits = negative ? static_cast<std::uint64_t>(std::strtoll(text, &end, 10)) : std::strtoull(text, &end, 10);
-  if (!digits_only || errno == ERANGE) {
-    lua_pushnil(state);
-  } else {
-    push_int64(state, !negative && bits > static_cast<std::uint64_t>(INT64_MAX), bits);
-  }
+  const auto text = view_at(state, 1);
+  const auto push_as = [state, text](auto value) {
+    const auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), value);
+    failure == std::errc() && end == text.data() + text.size() ? push(state, value) : lua_pushnil(state);
+  };
+  text.starts_with('-') ? push_as(std::int64_t{}) : push_as(std::uint64_t{});
+  return 1;
+}
+
+// is_int64(value) -> boolean
+int native_is_int64(lua_State* state) {
+  lua_pushboolean(state, is_int64(state, 1) ? 1 : 0);
+  return 1;
+}
+
+// canonical(value) -> an ops.int64 for a whole Lua number from 10^14 to 2^53; any other value itself
+int native_canonical(lua_State* state) {
+  lua_settop(state, 1);
+  if (lua_type(state, 1) == LUA_TNUMBER) push_whole_as_int64(state, lua_tonumber(state, 1));
+  return 1;
+}
+
+// float(value) -> the nearest Lua number for an ops.int64; any other value itself
+int native_float(lua_State* state) {
+  lua_settop(state, 1);
+  bool is_unsigned = false;
+  std::uint64_t bits = 0;
+  if (is_int64(state, 1) && to_int64(state, 1, is_unsigned, bits))
+    lua_pushnumber(state,
+                   is_unsigned ? static_cast<double>(bits) : static_cast<double>(static_cast<std::int64_t>(bits)));
   return 1;
 }
 
@@ -139,6 +155,9 @@ void add_unknown_natives(lua_State* state) {
   set_native(state, "is_unknown", native_is_unknown);
   set_native(state, "type_of_unknown", type_of_unknown);
   set_native(state, "int64", int64_from_text);
+  set_native(state, "is_int64", native_is_int64);
+  set_native(state, "canonical", native_canonical);
+  set_native(state, "float", native_float);
 }
 
 }  // namespace opshost::lua

@@ -37,14 +37,27 @@ Defined.__index = Defined
 
 local ABSENT = native.internal("ensure/absent_value")
 
+--- An empty list that a function has returned equals the `{}` of a script.
+---@param value any
+---@param copies table<table, table?>
+---@return any
+local function without_returned_lists(value, copies)
+  if type(value) ~= "table" or getmetatable(value) then return value end
+  if copies[value] then return copies[value] end
+  local copy = {}
+  copies[value] = copy
+  for key, element in pairs(value) do copy[key] = without_returned_lists(element, copies) end
+  return copy
+end
+
 ---@param value any
 ---@return string?  nil: it is absent
 local function comparable(value)
   if value == nil or rawequal(value, ABSENT) then return nil end
   if type(value) == "number" and tonumber(tostring(value)) ~= value then return ("%.17g"):format(value) end
   if type(value) == "number" and value % 1 == 0 then return ("%.0f"):format(value) end
-  return native.reveal(value) or type(value) == "table" and native.globals.require("data").to_json(value)
-    or tostring(value)
+  if type(value) == "table" then return native.globals.require("data").to_json(without_returned_lists(value, {})) end
+  return native.reveal(value) or tostring(value)
 end
 
 ---@param state any

@@ -98,10 +98,12 @@ local function to_lua(value, origin)
   if kind == "dict" or values.is_list(value) then
     local result = kind == "dict" and {} or native.parse_json("[]")
     for index, item in ipairs(value) do result[index] = to_lua(item, origin) end
-    for _, key in ipairs(value.keys or {}) do result[key] = to_lua(values.get(value, key), origin) end
+    for _, key in ipairs(value.keys or {}) do result[native.canonical(key)] = to_lua(values.get(value, key), origin) end
     return result
   end
   if origin then return native.hidden_text(values.text(value), origin) end
+  if kind == "int64" then return native.int64(value.digits) end
+  if kind == "integer" then return native.canonical(value) end
   return kind == "string" and value or values.number(value) or values.expected("data", value)
 end
 

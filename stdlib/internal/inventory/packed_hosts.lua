@@ -39,6 +39,7 @@ local IS_SETTING = { port = true, user = true, key = true, known_hosts = true, v
 ---@return boolean
 local function is_inert(value)
   if type(value) == "string" then return not value:find("{", 1, true) and value ~= "(left out of the bundle)" end
+  if native.is_int64(value) then return true end
   if type(value) ~= "table" then return type(value) == "boolean" or type(value) == "number" end
   local is_list = getmetatable(value) == "list"
   for key, element in next, value do

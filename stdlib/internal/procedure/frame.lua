@@ -7,6 +7,8 @@ local step_kind = native.internal("step_kind")
 
 local raw_pcall, raw_error = native.pcall, error
 
+local LONG_INTEGER = ("%d"):rep(15)
+
 local frames = {}
 local by_id, last_id = {}, 0
 local has_begun = false
@@ -153,7 +155,11 @@ function frames.path(name)
   name = native.redact_as_stored(name)
   if run.checkout then name = run.checkout.recorded_name(name) end
   local prefix = native.step_path() or frames.current().path
-  return prefix == "" and name or prefix .. "/" .. name
+  if prefix ~= "" then prefix = prefix .. "/" end
+  if run.resuming and name:find(LONG_INTEGER) then
+    name = native.internal("procedure/past/rounded_names")(prefix, name)
+  end
+  return prefix .. name
 end
 
 --- The names of the groups and of the step in a path, for display. nil: no name has a "/", so the path says the same.

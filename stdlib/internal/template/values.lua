@@ -107,14 +107,14 @@ end
 ---@return table
 function values.float(number)
   if number - number ~= 0 then values.unsupported("a number that is not finite") end
-  return { kind = "float", number = number }
+  return { kind = "float", number = native.float(number) }
 end
 
 ---@param number number
 ---@return integer
 function values.integer(number)
   if math.abs(number) >= 2 ^ 53 then values.unsupported("arithmetic with integers from 2^53 on") end
-  return number == 0 and 0 or number
+  return number == 0 and 0 or native.float(number)
 end
 
 --- The Lua number of an integer, a float or a boolean; nil for other values.

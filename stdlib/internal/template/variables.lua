@@ -196,7 +196,9 @@ end
 ---@param prefix string  of the entries' names in messages
 function Variables:put_all(dict, source, prefix)
   local keys = keys_of(source)
-  for _, key in ipairs(keys) do
+  for position, key in ipairs(keys) do
+    if native.is_int64(key) then keys[position] = values.integer(key) end
+    key = keys[position]
     if type(key) ~= "string" and (type(key) ~= "number" or key % 1 ~= 0) then
       values.fail("value", "the key of %s%s is neither a string nor an integer", prefix, tostring(key))
     end
@@ -213,7 +215,8 @@ function Variables:put_all(dict, source, prefix)
   for _, key in ipairs(keys) do
     local boolean = self.owner and BOOLEAN_KEYS[tostring(key):lower()]
     if boolean then self.rendering.has_boolean_keys = true end
-    self:put(dict, self.rendering.converts_keys and boolean or key, prefix .. key, function() return source[key] end)
+    local own = rawget(source, native.canonical(key)) ~= nil and native.canonical(key) or key
+    self:put(dict, self.rendering.converts_keys and boolean or key, prefix .. own, function() return source[own] end)
   end
 end
 
@@ -222,7 +225,7 @@ end
 ---@return table
 function Variables:collection(source, path)
   local count = #keys_of(source)
-  local is_list = count > 0 or getmetatable(source) == "list"
+  local is_list = count > 0 or native.is_list(source)
   for i = 1, count do is_list = is_list and rawget(source, i) ~= nil end
   if is_list then
     local index = -1

@@ -189,6 +189,8 @@ test("what JSON cannot represent is refused where it stands", function()
   unwritable({ steps = { { run = print } } }, "steps[1].run: JSON cannot represent a function")
   unwritable({ 0 / 0 }, "[1]: JSON cannot represent nan")
   unwritable({ a = 1 / 0 }, "a: JSON cannot represent inf")
+  unwritable({ token = ops.secret.hide "example" }, "token: JSON cannot represent a Secret; use the filter to_json of "
+    .. "ops.template.render, which returns a secret text")
   unwritable({ ops.shell "ls" }, "[1]: JSON cannot represent a ShellLine")
   unwritable({ 1, nil, 3, nil, 5, nil, nil, 8 }, nil)
   unwritable({ [1.5] = 1 }, "the value: its key is the number 1.5; JSON's keys are strings, and a list begins at 1 and"
@@ -213,4 +215,18 @@ test("a document is read as editors save it", function()
   t.equal(data.from_json((text:gsub("\n", "\r\n"))).a, { 1, "x" })
   t.equal(data.from_json("\255\254" .. ('{"a": 1}'):gsub(".", "%0\0")), { a = 1 })
   refused('{\0"\0a\0"\0', "data.syntax", 1, 1, "the text is UTF-16 without a byte order mark; save it as UTF-8")
+end)
+
+test("a returned list is one also if it is empty", function()
+  local list, machine = require "ops.list", require "local"
+  machine.run { "mkdir", "empty" }
+  local emptied = list.map({ 1 }, tostring)
+  table.remove(emptied)
+  for _, empty in ipairs { machine.list("empty"), list.filter({ 1 }, function() end), require("ops.text").lines(""),
+    require("ops.table").keys {}, ops.each({ 1 }, function() end).failed, emptied } do
+    t.equal(data.to_json { empty } .. data.to_yaml { empty }, "[[]]- []\n")
+    t.equal(require("ops.template").render("{{ empty }}", { empty = empty }), "[]")
+    setmetatable(empty, {})
+  end
+  t.equal(data.to_json { {}, require("ops.table").merge({}, {}) }, "[{},{}]")
 end)

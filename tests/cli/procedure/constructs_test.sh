@@ -210,4 +210,31 @@ prints 9007199254740993
 run show --json last
 holds "with all its digits" grep -q '"params":{"id":9007199254740993}' "$TMPDIR/stdout"
 
+# The first process rounds the names of its steps. Both ids have the same rounded text.
+procedure_2 'local data, ids = require "data", { 1234567890123456, 1234567890123457 }
+local total, seen = 0, {}
+for _, id in ipairs(ids) do
+  ctx:step("add " .. ops.float(id), function()
+    total, seen[id] = total + id, true
+    machine.run { "sh", "-c", "echo $0 >>added", id }
+  end)
+end
+ctx:step("report", function()
+  local none, id = machine.list("nothing"), data.from_json(machine.read_file("id")).id
+  machine.run({ "sh", "-c", "echo $0 >>reported", data.to_json { none, seen[id], total } }, { env = none })
+  machine.run({ "test", "-e", "go on" }, { repeatable = true })
+end)'
+mkdir nothing
+echo '{"id": 1234567890123456}' >id
+run run p.lua
+holds "rounded names collide" grep -q procedure.path_used "$TMPDIR/stderr"
+sed -i 's/ops.float(id)/id/' p.lua
+run resume last --edited
+exits 2 "exact names continue the run"
+touch "go on"
+run resume last
+exits 0 "long ids and an empty list in the reads and variables of a resume"
+same "each id is added once" "1234567890123456 1234567890123457" "$(xargs <added)"
+same "the report is sent once" "[[],true,2469135780246913]" "$(cat reported)"
+
 finish

@@ -46,7 +46,7 @@ local function add(list, document)
     refuse("has an object without apiVersion or kind")
   end
   local metadata = type(document.metadata) == "table" and document.metadata or {}
-  if type(metadata.name) == "number" then
+  if type(metadata.name) == "number" or native.is_int64(metadata.name) then
     refuse(("has a %s whose name is the number %s; write it in quotes"):format(document.kind, metadata.name))
   end
   if type(metadata.name) ~= "string" and type(metadata.generateName) ~= "string" then

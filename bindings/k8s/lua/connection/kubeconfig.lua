@@ -29,6 +29,7 @@ local function text(document, name, where)
   local value = field(document, name)
   if value == nil or value == "" then return nil end
   if type(value) == "string" then return value end
+  if native.is_int64(value) then return tostring(value) end
   if type(value) == "number" then return native.describe(value) end
   fail("config", ("%s: %q is %s, not a text"):format(where, name, type(value)), where)
 end

@@ -8,6 +8,7 @@
 #include <cstring>
 #include <string_view>
 
+#include "host/runtime/lua/int64.hpp"
 #include "host/runtime/lua/interrupt.hpp"
 #include "host/runtime/lua/memory/c_stack.hpp"
 #include "host/runtime/lua/sandbox/pattern.hpp"
@@ -173,6 +174,10 @@ class Substitution {
     if (lua_toboolean(state_, -1) == 0) {
       lua_pop(state_, 1);
       luaL_addlstring(&result, begin, static_cast<std::size_t>(end - begin));
+    } else if (is_int64(state_, -1)) {
+      luaL_callmeta(state_, -1, "__tostring");
+      lua_replace(state_, -2);
+      luaL_addvalue(&result);
     } else if (lua_isstring(state_, -1) == 0) {
       luaL_error(state_, "invalid replacement value (a %s)", luaL_typename(state_, -1));
     } else {
@@ -187,6 +192,7 @@ class Substitution {
 };
 
 int string_gsub(lua_State* state) {
+  if (is_int64(state, 3) && luaL_callmeta(state, 3, "__tostring") != 0) lua_replace(state, 3);
   const std::string_view subject = check_text(state, 1);
   const char* pattern = luaL_checkstring(state, 2);
   const std::int64_t limit = lua_isnoneornil(state, 4) ? INT64_MAX : check_int(state, 4);

@@ -7,6 +7,7 @@
 #include "host/runtime/base/text/json_text.hpp"
 #include "host/runtime/journal/change_text.hpp"
 #include "host/runtime/journal/run_journal.hpp"
+#include "host/runtime/lua/returned_lists.hpp"
 #include "host/runtime/natives/declared.hpp"
 
 namespace opshost::lua {
@@ -81,7 +82,7 @@ std::vector<std::string> steps_with_open_commands(const std::string& prefix, con
 }
 
 std::string masked_arguments(const RawValue& given) {
-  auto arguments = value_from_lua(given.state, given.index);
+  auto arguments = argument_from_lua(given.state, given.index);
   if (auto* list = arguments.get_if<ValueList>()) {
     hide_bound_passwords(*list);
     *list = without_password_input(*list);

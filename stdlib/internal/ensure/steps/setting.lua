@@ -72,7 +72,7 @@ local function edit_of(target, path, key, given, options)
   if given == nil and not options.absent then reject("the value is nil; `absent = true` removes a setting") end
   check_texts(given)
   local value = secret or given
-  if ONLY_TEXT[format] and (type(value) == "number" or type(value) == "boolean") then
+  if ONLY_TEXT[format] and (type(value) == "number" or native.is_int64(value) or type(value) == "boolean") then
     value = native.globals.require("data").to_json(value)
   end
   if format == "key value" then return key_value_edit(path, key, given, options, reject) end

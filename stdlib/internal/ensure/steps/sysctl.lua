@@ -151,6 +151,7 @@ end
 ---@return table
 return function(target, given_name, given, options)
   resource.check_name(target, "kernel parameter", given_name)
+  if native.is_int64(given) then given = tostring(given) end
   if type(given) ~= "string" and (type(given) ~= "number" or given % 1 ~= 0 or math.abs(given) > 2 ^ 53) then
     target:fail("usage.argument", "set " .. given_name,
       "the value must be a text or an integer, got " .. native.describe(given))

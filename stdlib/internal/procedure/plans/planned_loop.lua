@@ -15,7 +15,7 @@ local DEEPEST, MOST_FIELDS = 3, 100
 ---@param depth integer
 ---@return string
 local function summary(value, depth)
-  local kind = type(value)
+  local kind = native.is_int64(value) and "number" or type(value)
   if kind == "function" or kind == "cdata" or kind == "thread" then return kind end
   if kind ~= "table" then return tostring(value) end
   local parts = {}

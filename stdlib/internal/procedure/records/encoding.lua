@@ -62,6 +62,8 @@ local function encode_table(self, value, depth)
   local metatable = get_metatable(value)
   if metatable == LIST or metatable == ERROR then
     put(self, metatable == LIST and "[" or "!")
+  elseif not metatable and native.is_returned_list(value) then
+    put(self, "<")
   elseif not metatable or only_checks_names(metatable) then
     put(self, "{")
   elseif native.internal("fan_out").is_results(value) and not rawget(value, "failed") then
@@ -108,7 +110,8 @@ function encode(self, value, depth)
     put(self, value)
     if not self.problem and #value > 3 and native.redact(value) ~= value then self.problem = "secret" end
   elseif kind == "number" then
-    put(self, ("n%.17g;"):format(value))
+    -- Digits alone would be read as an ops.int64, which is another table key.
+    put(self, (native.is_int64(native.canonical(value)) and "n%.1f;" or "n%.17g;"):format(value))
   elseif kind == "boolean" or kind == "nil" then
     put(self, kind == "nil" and "-" or value and "t" or "f")
   elseif kind == "cdata" then
@@ -158,12 +161,16 @@ function encoding.decode(text, position, object_at)
       position = position + length
       return text:sub(position - length, position - 1)
     end
-    if mark == "n" then return tonumber(word()) end
+    if mark == "n" then
+      local digits = word()
+      return digits:find(".", 1, true) and tonumber(digits) or native.canonical(tonumber(digits))
+    end
     if mark == "i" then return native.int64(word()) end
     if mark == "@" then return tables[tonumber(word())] end
     if mark == "&" then return assert(object_at)(decode()) end
-    if not mark:find("[[{(!*]") then return CONSTANTS[mark] end
-    local value = mark == "*" and native.internal("fan_out").new_results() or {}
+    if not mark:find("[[{(!*<]") then return CONSTANTS[mark] end
+    local value = mark == "*" and native.internal("fan_out").new_results()
+      or mark == "<" and native.returned_list {} or {}
     tables[#tables + 1] = value
     local metatable = mark == "(" and decode() or mark == "[" and LIST or mark == "!" and ERROR
     while text:sub(position, position) ~= "}" do

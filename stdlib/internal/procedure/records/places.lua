@@ -15,14 +15,21 @@ local places = {}
 ---@type table<table, string?>
 local first_digests = setmetatable({}, { __mode = "k" })
 
+--- An ops.int64 from 2^53 on is not part of the digests that journals have.
+---@param value any
+---@return boolean
+local function is_number(value)
+  return type(value) == "number" or native.is_int64(value) and math.abs(value) < 2 ^ 53
+end
+
 --- Leaves out the numbers in named fields, because sizes and times vary.
 ---@param content table
 ---@return string
 function places.digest(content)
   local kept = {}
   for key, value in next, content do
-    local is_plain = type(value) == "string" or type(value) == "number" and type(key) == "number"
-    if type(key) == "number" or type(key) == "string" and is_plain then kept[key] = is_plain and value end
+    local is_plain = type(value) == "string" or is_number(value) and is_number(key)
+    if is_number(key) or type(key) == "string" and is_plain then kept[key] = is_plain and value end
   end
   return digest.of(kept) or ""
 end
@@ -47,7 +54,7 @@ function places.of(snapshot, object)
   place[#place + 1] = key
   -- A write by another way must not come before the first digest.
   local first = snapshot.tables[object] and places.first_digest(object, snapshot.tables[object])
-  place.digests[#place] = type(key) == "number" and first or nil
+  place.digests[#place] = is_number(key) and first or nil
   return place
 end
 

@@ -8,6 +8,9 @@ local script_state = native.internal("procedure/records/script_state")
 local source_text = native.internal("procedure/records/source_text")
 local text = native.internal("front/text")
 
+-- A sum may be an ops.int64.
+local type = native.internal("integers").type
+
 local writes = {}
 
 --- A batch that says that `run` was called again, so that its writes so far no longer count.

@@ -30,7 +30,9 @@ end
 local function word_of(value)
   local host = native.internal("prompt/names/host").name_of[value]
   if host or type(value) == "string" then return host or value end
-  if type(value) == "number" or type(value) == "boolean" then return native.value_text(value) end
+  if type(value) == "number" or native.is_int64(value) or type(value) == "boolean" then
+    return native.value_text(value)
+  end
   if type(value) ~= "table" or not value[1] then
     text.fail("usage.argument", "%s cannot be passed on a command line; use a text, a number, a host or a list",
       native.value_text(value))

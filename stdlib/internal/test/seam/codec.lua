@@ -37,7 +37,10 @@ local function shape_of(value)
     count = count + 1
     has_names = has_names and type(key) == "string" and not key:find("^%$") and not key:find("[\128-\255]")
   end
-  if count == #value and (count > 0 or native.is_list(value)) then return "list" end
+  -- The form of a call does not depend on where an empty list came from. A result is a list by its declaration.
+  if count == #value and (count > 0 or native.is_list(value) and not native.is_returned_list(value)) then
+    return "list"
+  end
   return has_names and "map" or "pairs"
 end
 

@@ -97,6 +97,7 @@ end
 ---@return boolean
 local function has_type(value, declared)
   if declared.kind == "handle" then return getmetatable(value) == "Target" end
+  if native.is_int64(value) then return LUA_TYPES[declared.kind] == "number" end
   if type(value) ~= LUA_TYPES[declared.kind] then return declared.kind == "integer" and type(value) == "cdata" end
   if declared.kind == "integer" then return value % 1 == 0 end
   if declared.kind == "list" then return next(value) == nil or value[1] ~= nil end

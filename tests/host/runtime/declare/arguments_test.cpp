@@ -34,7 +34,7 @@ TEST_CASE("what was given as a secret, or in a place of a secret's name, is not 
   CHECK(test.run("bench.secret_length('abc')") == place + expected + "string *** [usage.argument]");
   CHECK(test.run("bench.secret_length(71364198)") == place + expected + "number *** [usage.argument]");
   CHECK(test.run("bench.secret_length(ops.int64 '9007199254740993')") ==
-        place + expected + "integer *** [usage.argument]");
+        place + expected + "number *** [usage.argument]");
   CHECK(test.run("bench.secret_length({})") == place + expected + "table [usage.argument]");
   CHECK(test.run("bench.secret_length()") == place + expected + "no value [usage.argument]");
   CHECK(opshost::redact("elsewhere: pw-as-text, 71364198") == "elsewhere: ***, ***");

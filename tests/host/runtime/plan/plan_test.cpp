@@ -147,11 +147,12 @@ TEST_CASE("what does not need the value of an unknown goes on") {
               "bench.say(table.concat({'a', o, 3}, ', '))\n"
               "local kept = {} table.insert(kept, o) kept[#kept + 1] = n rawset(kept, 'k', o)\n"
               "bench.say(#kept .. ' ' .. select('#', o, n) .. ' ' .. tostring(kept[1]))\n"
+              "bench.say(1234567890123456 .. o)\n"
               "bench.say(type(ops.int64('9007199254740993')) .. type(nil) .. math.max(1, 2) .. ('x'):rep(2))")
           .empty());
   CHECK(test.log() ==
         "string number table table string userdata; it has <count of change 1> of \"x\"; a, <output of change 1>, 3; "
-        "2 2 <output of change 1>; cdatanil2xx");
+        "2 2 <output of change 1>; 1234567890123456<output of change 1>; numbernil2xx");
   CHECK(plan_text(test) == "1. bench.put(\"/b\", \"x\")  (script.lua:1)\n1 change; the plan is exact\n");
 }
 
