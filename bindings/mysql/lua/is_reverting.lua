@@ -1,4 +1,4 @@
--- True in an undo or a clean-up. These put back what a step has changed, and must not stop at a precaution.
+-- True in an undo or a clean-up. These must not stop at a refusal that protects no data.
 local native = ...
 
 local step_kind = native.internal("step_kind")

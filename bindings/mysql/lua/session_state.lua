@@ -3,7 +3,6 @@
 local native = ...
 
 local code_of = native.internal("prompt/sql/code_of")
-local is_reverting = native.internal("mysql/is_reverting")
 local route = native.internal("mysql/route")
 
 local TRANSACTION = "a transaction"
@@ -137,7 +136,7 @@ local function check(db, sql)
   -- Whether a server runs an executable comment depends on its version.
   local as_code, comments = lower:gsub("/%*m?!%d*", " ")
   local state = state_of(as_code, is_plain) or comments > 0 and state_of(lower, is_plain)
-  if not state or is_reverting() then return end
+  if not state then return end
   error(native.new_error("mysql.needs_session", ("%s belongs to one connection, but each call may use another one of "
     .. "the pool; nothing was sent. %s"):format(state, is_plain and PLAIN_ADVICE or ADVICE[state] or USUAL_ADVICE),
     { target = tostring(db) }), 0)

@@ -128,7 +128,7 @@ function database.on_server(ctx, server, names, timeout)
     end,
     -- mysql.restore reads the whole dump before its first change.
     verify = nothing,
-    restore = function(_, path) mysql.restore(server, path, { replace = true }) end,
+    restore = function(name, path) mysql.restore(server, path, { replace = true, database = name }) end,
   }
 end
 

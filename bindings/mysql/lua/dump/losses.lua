@@ -2,7 +2,6 @@
 local native = ...
 
 local client = native.internal("mysql/dump/client")
-local is_reverting = native.internal("mysql/is_reverting")
 local replication = native.internal("mysql/replication")
 
 local losses = {}
@@ -127,7 +126,6 @@ local function require_grants(db, scope, options)
   end)
   if not omissions then return failure and "the account's grants could not be checked: " .. failure end
   local text = "the account cannot see " .. omissions
-  if is_reverting() then return text .. ", so the dump may lack them" end
   client.fail(db, "mysql.dump", ("%s, so the dump could be incomplete; nothing was written. Run: %s To dump less, name "
     .. '`tables`, or put "--skip-triggers" or "--skip-routines" into `arguments`'):format(text, cure),
     { detail = { message = text } })

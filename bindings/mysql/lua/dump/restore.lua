@@ -312,7 +312,7 @@ return module.fn { "restore",
     for _, name in ipairs { "check_only", "discard_history", "drop_definers", "compact", "replace" } do
       variables[name] = options[name] and "yes" or ""
     end
-    variables.only_database = options.database or not (is_seed or is_reverting()) and database or ""
+    variables.only_database = options.database or not is_seed and database or ""
     variables.position = options.position or is_reverting() and "ignore" or ""
     variables.database = selected
     local result = client.read_file(db, { program = "mysql", script = SCRIPT, variables = variables,

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # opshost: one version
-# A plan shows the refusals of the pool and of a dump. Neither these nor those of a restore stop an undo.
+# A plan shows the refusals of the pool and of a dump. These and that of a restore hold in an undo too, which
+# continues once the call is corrected. There, a dump that switches the binary log off needs no `position`.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 
@@ -20,6 +21,7 @@ local CALLS = {
   set = function() connect("root", "app"):execute "SET foreign_key_checks = 0" end,
   dump = function() mysql.dump(connect("reader", "undone"), "saved.sql") end,
   restore = function() mysql.restore(connect("root", "app"), "foreign.sql") end,
+  corrected = function() mysql.restore(connect("root"), "foreign.sql") end,
 }
 return procedure.define {
   api = 2, summary = "refused calls", uses = { mysql = "change" },
@@ -27,7 +29,7 @@ return procedure.define {
   run = function(ctx, p)
     if p.call == "restore" then
       ctx:step("first", { run = function() connect("root"):execute "DO 1" end,
-        undo = function() for _, name in ipairs { "set", "dump", "restore" } do CALLS[name]() end end })
+        undo = function() CALLS[os.getenv "UNDO"]() end, repeatable = true })
     end
     ctx:step("call", { run = CALLS[p.call], undo = function() end })
   end,
@@ -42,8 +44,12 @@ mentions "the account cannot see the triggers of undone"
 
 run run calls.lua --call restore
 mentions mysql.other_database
-run resume last --rollback
-exits 0 "the same calls in an undo"
-holds "the dump was written" test -s saved.sql
+for refusal in set:mysql.needs_session dump:"the account cannot see" restore:mysql.other_database; do
+  UNDO=${refusal%%:*} run resume last --rollback
+  exits 2 "$refusal in an undo"
+  mentions "${refusal#*:}"
+done
+UNDO=corrected run resume last --rollback
+exits 0 "the corrected undo"
 same "the restore went to the binary log" 1 "$(sql 'SELECT logged FROM undone.t')"
 finish
