@@ -88,10 +88,9 @@ exits() {
   printf 'ok      %s\n' "$what"
 }
 
-# Without the warnings that only say how slow this machine is just now; interrupt_spin_test.sh tests for those. Also
-# without the one about the unfinished runs that a test's earlier cases have left; locked_test.sh tests for it.
+# Without the warning about the unfinished runs that a test's earlier cases have left; locked_test.sh tests for it.
 seen_stderr() {
-  sed -E '/ has run for 100 ms without waiting;/d; / other runs are not finished: /d
+  sed -E '/ other runs are not finished: /d
     s/^[0-9]{2}:[0-9]{2}:[0-9]{2} /HH:MM:SS /' "$TMPDIR/stderr"
 }
 

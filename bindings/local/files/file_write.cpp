@@ -15,7 +15,6 @@
 #include "host/runtime/base/os/descriptor.hpp"
 #include "host/runtime/base/os/follow_links.hpp"
 #include "host/runtime/base/os/sync_folder.hpp"
-#include "host/runtime/log/log.hpp"
 
 namespace opshost::local {
 
@@ -74,11 +73,7 @@ class Replacement {
     const std::string whom = (other_user ? user_name(wanted.uid) : std::string()) +
                              (other_group ? ":" + group_name(wanted.gid) : std::string());
     if (error != EPERM) fail(error);
-    if (!other_user && !needs_group) {
-      log(Level::warn, quoted_path(target_) + " loses its group " + group_name(wanted.gid) +
-                           ", which has the same permissions as all others");
-      return;
-    }
+    if (!other_user && !needs_group) return;
     throw refusal("local.permission", "chown", target_, EPERM,
                   own_account() + " may not give " + quoted_path(target_) + " to " + whom +
                       ": only root can, so run opshost as root or write it as " + whom);

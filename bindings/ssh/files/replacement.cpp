@@ -9,7 +9,6 @@
 #include "bindings/ssh/files/leftovers.hpp"
 #include "host/runtime/base/os/fault_point.hpp"
 #include "host/runtime/declare/value_of.hpp"
-#include "host/runtime/log/log.hpp"
 
 namespace opshost::ssh {
 
@@ -128,7 +127,6 @@ Awaitable<void> Replacement::set_owner(Call& call, SftpClient::Ticket& fstat) {
           .on(client_->name())
           .with(error.detail());
     }
-    log(Level::warn, file + " loses " + group + ", which has the same permissions as all others");
     owner.gid.reset();
   }
 }

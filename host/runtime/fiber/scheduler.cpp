@@ -122,7 +122,6 @@ Fiber& Scheduler::spawn(Group* group, lua_State* from, int arguments) {
   }
   if (group != nullptr) group->add(*fiber);
   fibers_.insert(fiber.get());
-  heartbeat_.many_fibers.store(fibers_.size() > 1, std::memory_order_relaxed);
   ready_.push_back(fiber.get());
   return *fiber.release();
 }
@@ -131,7 +130,6 @@ void Scheduler::discard(Fiber& fiber) {
   luaL_unref(main_, LUA_REGISTRYINDEX, fiber.anchor);
   if (fiber.group != nullptr) fiber.group->remove(fiber);
   fibers_.erase(&fiber);
-  heartbeat_.many_fibers.store(fibers_.size() > 1, std::memory_order_relaxed);
   delete &fiber;
 }
 

@@ -20,7 +20,6 @@ struct Heartbeat {
   std::atomic<std::uint64_t> resumes{0};     ///< incremented at every resume of a fiber and every turn of the loop
   std::atomic<bool> in_script{false};        ///< Lua is running
   std::atomic<std::int64_t> deadline_ns{0};  ///< of the running fiber, steady clock; 0: none
-  std::atomic<bool> many_fibers{false};      ///< other fibers wait while this one runs
   std::atomic<bool> watchdog_sleeps{false};  ///< the watchdog does not check until `wake_watchdog` is called
   std::function<void()> wake_watchdog;
 

@@ -16,7 +16,6 @@ using namespace std::chrono_literals;
 
 /// Interval of the checks. A script may exceed its deadline by 100 ms at most.
 constexpr auto kTick = 25ms;
-constexpr auto kReportAfter = 100ms;
 constexpr auto kAnswerWithin = 1s;
 
 bool is_ignored(int number) {
@@ -173,12 +172,10 @@ void Watchdog::look_at_script() {
   auto& heartbeat = scheduler_.heartbeat();
   const auto resumes = heartbeat.resumes.load(std::memory_order_relaxed);
   const auto now = Clock::now();
-  // Not the time of day: on a busy machine every script would be reported.
   const auto used = time_of(loop_clock_);
   if (resumes != resumes_seen_ || !heartbeat.in_script.load(std::memory_order_acquire)) {
     resumes_seen_ = resumes;
     running_since_ = used;
-    reported_ = false;
     return;
   }
   // A script that only waits for the CPU is on its way to its clean-ups, which an interruption would skip.
@@ -186,10 +183,6 @@ void Watchdog::look_at_script() {
   if (signal_.load() != 0 && used - running_since_ >= kSpinning) lua::request_interrupt(StopReason::interrupted);
   const auto deadline = heartbeat.deadline_ns.load(std::memory_order_relaxed);
   if (deadline != 0 && now.time_since_epoch().count() >= deadline) lua::request_interrupt(StopReason::deadline);
-  if (!reported_ && used - running_since_ >= kReportAfter && heartbeat.many_fibers.load(std::memory_order_relaxed)) {
-    reported_ = true;
-    lua::request_report();
-  }
 }
 
 }  // namespace opshost::fiber

@@ -64,7 +64,6 @@ class Watchdog {
   std::uint64_t resumes_seen_ = 0;
   clockid_t loop_clock_ = CLOCK_MONOTONIC;  ///< CPU time of the loop's thread
   Duration running_since_{};                ///< by loop_clock_
-  bool reported_ = false;
   std::thread thread_;
 };
 

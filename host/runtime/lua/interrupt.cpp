@@ -6,7 +6,6 @@
 #include <atomic>
 #include <cerrno>
 
-#include "host/runtime/log/log.hpp"
 #include "host/runtime/lua/error_object.hpp"
 #include "host/runtime/lua/line_hook.hpp"
 #include "host/runtime/lua/script_runner.hpp"
@@ -20,7 +19,6 @@ namespace {
 constexpr int kSignal = SIGURG;
 
 std::atomic<StopReason> requested{StopReason::none};
-std::atomic<bool> report_requested{false};
 std::atomic<lua_State*> interrupted_vm{nullptr};
 const ScriptRunner* runner = nullptr;
 pthread_t lua_thread;
@@ -55,17 +53,9 @@ bool in_script_code(lua_State* state, lua_Debug* frame) {
   return !is_internal_chunk(frame->source);
 }
 
-void log_position(lua_State* state) {
-  const auto position = script_position(state);
-  if (!position.empty()) {
-    log(Level::warn, position + " has run for 100 ms without waiting; no other fiber can run meanwhile");
-  }
-}
-
 void hook(lua_State* state, lua_Debug* frame) {
   if (frame->event == LUA_HOOKLINE) return line_hook.load(std::memory_order_relaxed)(state, frame);
   Vm::of(state).collect_if_wanted(state);
-  if (report_requested.exchange(false, std::memory_order_relaxed)) log_position(state);
   if (!interrupt_pending()) return disarm(state);
   // The hook stays set: it skips opshost's own Lua, and raises again if a script's pcall caught the error.
   if (in_script_code(state, frame)) raise_interrupt(state);
@@ -90,7 +80,6 @@ void install_interrupt(lua_State* main, const ScriptRunner& running) {
   runner = &running;
   lua_thread = pthread_self();
   requested.store(StopReason::none);
-  report_requested.store(false);
   interrupted_vm.store(main);
   struct sigaction action{};
   action.sa_handler = on_arm_signal;
@@ -112,11 +101,6 @@ void request_interrupt(StopReason reason) noexcept {
   if (interrupted_vm.load() != nullptr) pthread_kill(lua_thread, kSignal);
 }
 
-void request_report() noexcept {
-  report_requested.store(true);
-  if (interrupted_vm.load() != nullptr) pthread_kill(lua_thread, kSignal);
-}
-
 void request_collection() noexcept {
   if (lua_State* state = interrupted_vm.load()) arm(state);
 }
@@ -135,9 +119,8 @@ void raise_interrupt(lua_State* state) {
 }
 
 void interrupt_served(lua_State* state) noexcept {
-  if (!is_requested() && !report_requested.load(std::memory_order_relaxed)) return;
+  if (!is_requested()) return;
   requested.store(StopReason::none);
-  report_requested.store(false);
   disarm(state);
 }
 

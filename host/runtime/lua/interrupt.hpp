@@ -18,9 +18,6 @@ void remove_interrupt();
 /// From any thread: requests that the running script stops for `reason`.
 void request_interrupt(StopReason reason) noexcept;
 
-/// From any thread: requests a log line with the position of the running script, which has not waited for a while.
-void request_report() noexcept;
-
 /// On the Lua thread, also inside the VM: requests a garbage collection before the script's next instruction.
 void request_collection() noexcept;
 

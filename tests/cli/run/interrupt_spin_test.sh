@@ -134,31 +134,4 @@ wait "$child" || status=$?
 exits 130 "Ctrl-C while the reader of stderr stands still"
 exec 8>&-
 
-# A fiber that keeps the loop from the others is told where.
-cat >busy.lua <<'END'
-local ops = require "ops"
-ops.group(function(group)
-  group:spawn(function()
-    local began = os.clock()
-    while os.clock() - began < 0.5 do end
-  end)
-  group:spawn(function() end)
-end)
-END
-run run busy.lua
-exits 0 "a fiber that computes for half a second"
-holds "the warning says where it is" grep -Eq '^[0-9:]{8} warning: busy.lua:5 has run for 100 ms without waiting; no other fiber can run meanwhile$' "$TMPDIR/stderr"
-
-# A busy machine lets the process stand still. That time is not the script's.
-sed 's/0[.]5/0.08/' busy.lua >short.lua
-"$OPSHOST" run short.lua 2>short.err &
-child=$!
-while kill -STOP "$child" 2>/dev/null; do
-  sleep 0.1
-  kill -CONT "$child" 2>/dev/null || true
-  sleep 0.03
-done
-holds "a fiber that computes for 80 ms, with pauses" wait "$child"
-same "its warnings" "" "$(cat short.err)"
-
 finish

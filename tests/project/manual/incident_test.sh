@@ -19,7 +19,7 @@ done >seen 2>&1
 first_difference() {
   python3 - <<'END'
 import re
-shown, seen = (re.sub(r".* has run for 100 ms without waiting;.*\n", "", open(name).read()).split("\n$ ") for name in ("shown", "seen"))
+shown, seen = (open(name).read().split("\n$ ") for name in ("shown", "seen"))
 for expected, actual in zip(shown, seen, strict=True):
     if not re.fullmatch(".*".join(map(re.escape, expected.split("..."))), actual, re.S):
         print(actual)

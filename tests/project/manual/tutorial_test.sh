@@ -21,8 +21,7 @@ for command in "${commands[@]}"; do
 done >seen 2>&1
 
 normalised() {
-  sed -E 's/[0-9]{8}-[0-9]{6}-[0-9]{3}/RUN/g; s|of .*/upgrade.lua succeeded .* ago|of FILE succeeded|; s/^.*[0-9] Killed .*/Killed/
-    / has run for 100 ms without waiting;/d' "$1"
+  sed -E 's/[0-9]{8}-[0-9]{6}-[0-9]{3}/RUN/g; s|of .*/upgrade.lua succeeded .* ago|of FILE succeeded|; s/^.*[0-9] Killed .*/Killed/' "$1"
 }
 same "the output" "$(normalised shown)" "$(normalised seen)"
 same "exit codes other than 0: the plan and the crash" "10 137" "${codes[*]}"
