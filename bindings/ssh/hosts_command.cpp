@@ -15,6 +15,7 @@
 #include "bindings/ssh/transport/library.hpp"
 #include "host/cli/run/run.hpp"
 #include "host/cli/session.hpp"
+#include "host/cli/stdout_damage.hpp"
 #include "host/runtime/base/error.hpp"
 #include "host/runtime/base/exit_codes.hpp"
 #include "host/runtime/base/text/json_text.hpp"
@@ -301,6 +302,7 @@ cli::Command hosts_command(const cli::Modules& modules) {
       {"--json", "", "read, run: the results as JSON", keep("json")},
       {"--yes", "", "run: do not ask in production", [options](const std::string&) { options->yes = true; }},
   };
+  for (auto& option : cli::mask_options()) command.options.push_back(std::move(option));
   command.run = [options, modules](const std::vector<std::string>& arguments) {
     if (arguments.front() == "read" || arguments.front() == "run") return run_on_hosts(arguments, *options, modules);
     if (arguments.front() != "scan") {

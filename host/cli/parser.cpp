@@ -6,6 +6,7 @@
 #include "host/cli/command.hpp"
 #include "host/cli/session.hpp"
 #include "host/cli/short_options.hpp"
+#include "host/cli/stdout_damage.hpp"
 #include "host/cli/usage.hpp"
 #include "host/runtime/base/error.hpp"
 #include "host/runtime/base/exit_codes.hpp"
@@ -287,7 +288,6 @@ int run_words(const std::vector<Command>& commands, int argc, const char* const*
     const int exit_code = name == "triage"
                               ? parse_and_run(triage_through(*find(commands, "run"), *command), words.subspan(2))
                               : parse_and_run(*command, words.subspan(2));
-    standard_output().flush();
     return exit_code;
   } catch (const Error& error) {
     if (error.code().starts_with("usage.")) return usage_error(error.message(), command->name);
@@ -306,9 +306,10 @@ std::string usage_of(const Command& command) {
 
 int run_command_line(const std::vector<Command>& commands, int argc, const char* const* argv) {
   constexpr int kSignalled = 128;
-  const int exit_code = run_words(commands, argc, argv);
+  standard_output().treat_as(OutputKind::report);
+  const int exit_code = finish_stdout(run_words(commands, argc, argv));
   // After an interruption, do not wait long for a slow reader. Otherwise wait until it has read everything.
-  if (exit_code > kSignalled) {
+  if (exit_code > kSignalled && exit_code != static_cast<int>(ExitCode::reader_left)) {
     standard_error().flush_within(kReaderPatience);
   } else {
     standard_error().flush();

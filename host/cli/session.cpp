@@ -325,7 +325,7 @@ void report_as(const std::optional<EndingText>& ending, const Outcome& outcome, 
               {{"code", error.code()}, {"at", outcome.at}, {"exit_code", std::to_string(outcome.exit_code)}});
   if (options.json) {
     document.emplace_back("error", error_document(outcome, advice));
-    standard_output().write(json_text(document) + "\n");
+    standard_output().write(redact(json_text(document)) + "\n");  // also under --unmasked
   }
   say(ending ? ending->text : error_text(outcome, advice, options.verbose));
 }

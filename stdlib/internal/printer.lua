@@ -112,8 +112,10 @@ local function chosen_fields(value, columns)
   return list
 end
 
+local function json_of(value, columns, to_json) return to_json(as_data(chosen_fields(value, columns), {})) end
+
 local function print_json(value, columns)
-  native.write(native.globals.require("data").to_json(as_data(chosen_fields(value, columns), {})) .. "\n")
+  native.write(native.for_stdout(json_of, value, columns, native.globals.require("data").to_json) .. "\n")
 end
 
 function printer.print(value, options)
@@ -123,8 +125,8 @@ function printer.print(value, options)
   if fan_out.is_results(value) and (options.columns or is_json) then value = fan_out.shown(value) end
   if is_json then return print_json(value, options.columns) end
   local terminal = native.screen()
-  if not terminal then return native.write(text_of(value, options.columns)) end
-  native.write(native.internal("screen").text(value,
+  if not terminal then return native.write(native.for_stdout(text_of, value, options.columns)) end
+  native.write(native.for_stdout(native.internal("screen").text, value,
     { width = terminal.width, color = terminal.color, columns = options.columns }))
 end
 

@@ -26,6 +26,8 @@ class PromptJournal final : public journal::Journal {
   [[nodiscard]] std::string key_of(journal::ChangeId /*change*/) const override { return {}; }
   Awaitable<void> outcome(journal::ChangeId change, journal::Outcome outcome) override;
 
+  [[nodiscard]] bool has_changes() const { return last_change_ > 0; }
+
   /// Records a `!` line. Most of them only read, so one begins the run only if `is_change`.
   void record_shell_line(const std::string& line, bool is_change);
   /// Makes all records durable. Call it outside of any fiber.

@@ -8,6 +8,7 @@
 #include "host/cli/repl/consent.hpp"
 #include "host/cli/repl/natives.hpp"
 #include "host/cli/repl/prompt_journal.hpp"
+#include "host/cli/stdout_damage.hpp"
 
 namespace opshost::cli {
 
@@ -28,6 +29,7 @@ int run_sql(const SessionOptions& session, const SqlOptions& options, const Modu
   const auto runtime = open_session(session, modules);
   if (const auto failed = read_inventory(session, *runtime)) return *failed;
   const auto journal = PromptJournal::attach(*runtime, "sql");
+  const ScriptOutput output(OutputKind::data, nullptr);
   const OneLinerConsent consent(session, *runtime, options.yes);
   const auto given = present_fields({{"json", session.json},
                                      {"csv", options.csv},
@@ -76,6 +78,7 @@ Command sql_command(const Modules& modules) {
   for (auto& option : session_options(session)) {
     if (std::ranges::find(kShared, option.name) != kShared.end()) command.options.push_back(std::move(option));
   }
+  for (auto& option : mask_options()) command.options.push_back(std::move(option));
   command.run = [session, options, modules](const std::vector<std::string>& arguments) {
     return run_sql(*session, *options, modules, arguments);
   };

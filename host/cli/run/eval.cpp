@@ -9,6 +9,7 @@
 #include "host/cli/repl/prompt_journal.hpp"
 #include "host/cli/run/overlooked.hpp"
 #include "host/cli/run/print_values.hpp"
+#include "host/cli/stdout_damage.hpp"
 #include "host/runtime/base/os/terminal.hpp"
 #include "host/runtime/natives/natives.hpp"
 
@@ -97,6 +98,7 @@ Command eval_command(const Modules& modules) {
                   .arguments_are_the_scripts = true,
                   .options = session_options(options)};
   command.options.push_back(json_option(options, "print results and errors as JSON, one per line"));
+  for (auto& option : mask_options()) command.options.push_back(std::move(option));
   const auto yes = std::make_shared<bool>(false);
   command.options.push_back(
       {"--yes", "", "do not ask before a change in production", [yes](const std::string&) { *yes = true; }});
@@ -105,6 +107,7 @@ Command eval_command(const Modules& modules) {
     if (const auto failed = read_inventory(*options, *runtime)) return *failed;
     const std::vector<std::string> its_own(arguments.begin() + 1, arguments.end());
     const auto journal = PromptJournal::attach(*runtime, "eval");
+    const ScriptOutput output(OutputKind::data, [&journal] { return !journal->has_changes(); });
     const OneLinerConsent consent(*options, *runtime, *yes);
     auto outcome = evaluate_and_print(*options, *runtime, arguments.front(), its_own);
     if (outcome.returned) outcome = overlooked_failures(*runtime).value_or(outcome);

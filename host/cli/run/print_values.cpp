@@ -60,7 +60,9 @@ void print_values(lua_State* thread, int count) {
   if (!is_terminal(STDOUT_FILENO) && !has_function(thread, count)) {
     const int first = lua_gettop(thread) - count + 1;
     for (int index = first; index < first + count; ++index) {
-      standard_output().write(text_for_programs(thread, index) + "\n");
+      std::string text;
+      standard_output().while_formatting([&] { text = text_for_programs(thread, index); });
+      standard_output().write(text + "\n");
     }
     return;
   }

@@ -17,6 +17,7 @@
 #include "host/cli/run/overlooked.hpp"
 #include "host/cli/run/run_screen.hpp"
 #include "host/cli/short_options.hpp"
+#include "host/cli/stdout_damage.hpp"
 #include "host/runtime/base/exit_codes.hpp"
 #include "host/runtime/base/os/terminal.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
@@ -442,6 +443,7 @@ Value about_procedure(Runtime& runtime, const ProcedureSlot& procedure, const st
 
 int run_procedure(Runtime& runtime, const ProcedureSlot& procedure, ValueMap request, const RunOptions& options,
                   const SessionOptions& session) {
+  treat_stdout_as_log();
   request.emplace_back("options", options_value(options));
   auto* run = runtime.vm().context().run;
   const auto records_before = run == nullptr ? 0 : run->history().last_number();

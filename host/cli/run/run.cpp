@@ -1,6 +1,4 @@
 // opshost run SCRIPT [ARGUMENT...]: a procedure, or a plain script.
-#include <unistd.h>
-
 #include "host/cli/check/script_check.hpp"
 #include "host/cli/check/script_kind.hpp"
 #include "host/cli/commands.hpp"
@@ -15,13 +13,13 @@
 #include "host/cli/run/procedure_run.hpp"
 #include "host/cli/run/script_options.hpp"
 #include "host/cli/scripts/describe.hpp"
+#include "host/cli/stdout_damage.hpp"
 #include "host/runtime/base/exit_code_of.hpp"
 #include "host/runtime/base/virtual_clock.hpp"
 #include "host/runtime/declare/procedure.hpp"
 #include "host/runtime/journal/script_journal.hpp"
 #include "host/runtime/log/log.hpp"
 #include "host/runtime/lua/protect.hpp"
-#include "host/runtime/terminal/output.hpp"
 
 namespace opshost::cli {
 
@@ -95,10 +93,6 @@ int run_script(SessionOptions& session, RunOptions& options, const Modules& modu
   ScriptOptions late_options(name, script, arguments, session, *runtime);
   if (const auto ended = late_options.follow(ours, options)) return *ended;
   if (const auto refused = refuse_mistakes(script, name, session, *runtime)) return *refused;
-  // A person sees the mask; a file or a pipe would get changed data in silence.
-  if (!script.built_in && kind_of(script.text) == ScriptKind::script && isatty(STDOUT_FILENO) == 0) {
-    standard_output().warn_of_next_mask();
-  }
   add_history_natives(*runtime);
   const auto at_first_change = [&vm = runtime->vm()] { return lua::files_of(vm); };
   const auto journal = std::make_shared<journal::ScriptJournal>(runtime->scheduler().io(), lasting_script_name(name),
@@ -122,6 +116,10 @@ int run_script(SessionOptions& session, RunOptions& options, const Modules& modu
   const auto chunk_name = name == "shared.hosts" ? "=[opshost] hosts" : script.chunk_name;
   const bool is_hosts_run = name == "shared.hosts" && arguments.size() > 1 && arguments[1] == "run";
   const OneLinerConsent consent(session, *runtime, options.yes || !is_hosts_run);
+  // The other built-in scripts print reports, whose masks are intended.
+  const bool prints_data = !script.built_in || name == "shared.hosts";
+  const ScriptOutput output(prints_data ? OutputKind::data : OutputKind::report,
+                            [&journal] { return !journal->sent_any_change(); });
   const auto outcome = late_options.run(chunk_name, procedure);
   // Code of a procedure's file outside of `run` may have made changes, too.
   const bool is_over = outcome.returned && !procedure.is_procedure();
@@ -133,6 +131,7 @@ int run_script(SessionOptions& session, RunOptions& options, const Modules& modu
     return loaded;
   }
   runtime->gate().journal = nullptr;
+  standard_output().treat_as(OutputKind::report);
   take_options_behind(arguments, ours, session, *runtime, procedure, name);
   hold_to_plan(options, *runtime);
   if (asks_for_help(*runtime, procedure, name, arguments))
@@ -163,6 +162,7 @@ Command run_command(const Modules& modules) {
   command.options.push_back(journal_copy_option(*options));
   for (auto& option : fleet_options(*options)) command.options.push_back(std::move(option));
   command.options.push_back(unchecked_option(session));
+  for (auto& option : mask_options()) command.options.push_back(std::move(option));
   command.options.push_back(json_option(session, "also print the result and errors as JSON on stdout"));
   command.run = [session, options, modules, ours = command.options](const std::vector<std::string>& arguments) {
     bool has_run = false;

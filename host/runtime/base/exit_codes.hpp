@@ -18,6 +18,7 @@ enum class ExitCode : int {
   deadline = 124,
   hung_up = 129,
   interrupted = 130,
+  reader_left = 141,
   terminated = 143,
 };
 
@@ -44,6 +45,9 @@ inline constexpr std::array kExitCodes{
     ExitCodeInfo{ExitCode::deadline, "the run's deadline was reached", "resume the run, with more time"},
     ExitCodeInfo{ExitCode::hung_up, "interrupted because the terminal was closed (SIGHUP)", "resume the run"},
     ExitCodeInfo{ExitCode::interrupted, "interrupted by Ctrl-C (SIGINT)", "resume the run"},
+    ExitCodeInfo{ExitCode::reader_left,
+                 "a script that had changed nothing was ended, because the reader of stdout left",
+                 "nothing after `| head`; otherwise check the reader"},
     ExitCodeInfo{ExitCode::terminated, "interrupted by SIGTERM", "resume the run"},
 };
 

@@ -1,6 +1,7 @@
 // Output and log for stdlib: print, io.write, ops.print, log.
 #include <array>
 
+#include "host/runtime/base/exit_codes.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
 #include "host/runtime/base/text/json_parse.hpp"
 #include "host/runtime/base/text/text.hpp"
@@ -9,7 +10,10 @@
 #include "host/runtime/log/error_output.hpp"
 #include "host/runtime/log/log.hpp"
 #include "host/runtime/lua/context.hpp"
+#include "host/runtime/lua/cut_stdout.hpp"
+#include "host/runtime/lua/error_object.hpp"
 #include "host/runtime/natives/natives.hpp"
+#include "host/runtime/terminal/output.hpp"
 #include "host/runtime/terminal/output_format.hpp"
 
 namespace opshost::lua {
@@ -24,12 +28,22 @@ bool may_wait(lua_State* state, Scheduler& scheduler) {
   return fiber != nullptr && !fiber->must_stop() && lua_isyieldable(state) != 0;
 }
 
+int push_end_without_reader(lua_State* state) {
+  const Error end = Error("exit", "the reader of stdout has left")
+                        .with(ValueMap{{"exit_code", static_cast<std::int64_t>(ExitCode::reader_left)}});
+  lua_pushboolean(state, 0);
+  push_stop(state, end, 0);
+  return 2;
+}
+
 // write(text): writes to stdout. Waits only if the buffer for a slow reader is full.
 int write(lua_State* state) {
   const auto text = view_at(state, 1);
   auto& drain = *static_cast<OutputDrain*>(lua_touserdata(state, lua_upvalueindex(1)));
   auto& scheduler = *context_of(state).scheduler;
-  if (context_of(state).is_muted || drain.offer(text) || !may_wait(state, scheduler)) {
+  const bool is_taken = context_of(state).is_muted || drain.offer(text);
+  if (standard_output().ends_script()) return push_end_without_reader(state);
+  if (is_taken || !may_wait(state, scheduler)) {
     lua_pushboolean(state, 1);
     return 1;
   }
@@ -39,6 +53,20 @@ int write(lua_State* state) {
     scheduler.park(waiter);
     return kPark;
   });
+}
+
+// for_stdout(format, ...) -> the text that `format(...)` returns, which must not wait. See Output::while_formatting
+int for_stdout(lua_State* state) {
+  int status = 0;
+  standard_output().while_formatting([&] { status = lua_pcall(state, lua_gettop(state) - 1, 1, 0); });
+  return status == 0 ? 1 : lua_error(state);
+}
+
+// guard_cut_stdout(value) -> the value; for a command's result from a journal or a test
+int native_guard_cut_stdout(lua_State* state) {
+  lua_settop(state, 1);
+  guard_cut_stdout(state);
+  return 1;
 }
 
 // divert_from_json(text) -> true if the text went to stderr: with --json, stdout has only JSON documents
@@ -85,6 +113,8 @@ void add_output_natives(lua_State* state) {
   push_object<OutputDrain>(state, "opshost.output", *context_of(state).scheduler, standard_output());
   lua_pushcclosure(state, write, 1);
   lua_setfield(state, -2, "write");
+  set_native(state, "for_stdout", for_stdout);
+  set_native(state, "guard_cut_stdout", native_guard_cut_stdout);
   set_native(state, "divert_from_json", divert_from_json);
   set_native(state, "write_stderr", write_stderr);
   set_native(state, "warn", warn);

@@ -7,6 +7,7 @@
 #include "host/runtime/base/digest.hpp"
 #include "host/runtime/base/secrets/account_passwords.hpp"
 #include "host/runtime/base/secrets/credentials.hpp"
+#include "host/runtime/base/secrets/mask_watch.hpp"
 #include "host/runtime/base/secrets/private_keys.hpp"
 #include "host/runtime/base/secrets/redacted_ranges.hpp"
 #include "host/runtime/base/secrets/revealed.hpp"
@@ -94,7 +95,7 @@ std::int64_t secrecy_level(const RawString& name) { return static_cast<std::int6
 bool names_secret(const RawString& name) { return is_secret_name(name.text); }
 
 bool holds_secret(const RawString& name, const RawValue& value) {
-  return is_secret_field(name.text, value_from_lua(value.state, value.index));
+  return is_secret_field(name.text, value_from_lua(value.state, value.index)) && MaskWatch::allows_mask();
 }
 
 }  // namespace

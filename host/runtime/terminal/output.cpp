@@ -1,6 +1,7 @@
 #include "host/runtime/terminal/output.hpp"
 
 #include <poll.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -8,6 +9,7 @@
 
 #include "host/runtime/base/error.hpp"
 #include "host/runtime/base/os/write_all.hpp"
+#include "host/runtime/base/secrets/mask_watch.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
 #include "host/runtime/base/secrets/secret_registry.hpp"
 #include "host/runtime/base/text/utf8.hpp"
@@ -19,11 +21,11 @@ namespace opshost {
 
 namespace {
 
-/// EIO: the terminal hung up. EBADF: the caller closed the descriptor (`>&-`).
-bool means_closed(int error) { return error == EPIPE || error == EIO || error == EBADF || error == ECONNRESET; }
-
-std::string observed(const std::string& name, int error) {
-  return means_closed(error) ? name + " was closed" : name + " cannot be written (" + errno_text(error) + ")";
+/// A terminal that has hung up gives EIO, but so does a broken disk.
+bool means_reader_left(int descriptor, int error) {
+  struct stat file = {};
+  return error == EPIPE || error == ECONNRESET ||
+         (error == EIO && fstat(descriptor, &file) == 0 && S_ISCHR(file.st_mode));
 }
 
 bool is_taken_within(int descriptor, Duration patience) {
@@ -94,20 +96,59 @@ std::string Output::take_unfinished(std::size_t size) {
   unfinished_.erase(0, size);
   std::string safe = redact(text);
   transcribe(safe);
+  if (is_unmasked_ || safe == text) return text;
   // Bytes of an archive may look like "pw=x" by chance, and a mask would corrupt it.
-  const bool is_binary = safe != text && text.find('\0') != std::string::npos && find_ill_formed(text) < text.size();
+  const bool is_binary = text.find('\0') != std::string::npos && find_ill_formed(text) < text.size();
   if (is_binary && !has_secrets()) return text;
-  if (is_binary) log(Level::warn, "binary data on " + name_ + " was changed by the mask of secrets; use write_file");
-  if (!is_binary && warns_of_mask_ && safe != text) {
-    warns_of_mask_ = false;
-    log(Level::warn, name_ + " has *** in place of text that looks like a secret; local.write_file keeps every byte");
-  }
+  was_masked_ = true;
   return safe;
 }
 
-void Output::warn_of_next_mask() {
+void Output::treat_as(OutputKind kind) {
   const std::lock_guard lock(mutex_);
-  warns_of_mask_ = true;
+  kind_ = kind;
+}
+
+OutputKind Output::kind() {
+  const std::lock_guard lock(mutex_);
+  return kind_;
+}
+
+void Output::unmask() {
+  const std::lock_guard lock(mutex_);
+  is_unmasked_ = true;
+}
+
+bool Output::is_unmasked() {
+  const std::lock_guard lock(mutex_);
+  return is_unmasked_;
+}
+
+void Output::while_formatting(const std::function<void()>& format) {
+  const MaskWatch watch(is_unmasked());
+  format();
+  const std::lock_guard lock(mutex_);
+  was_masked_ = was_masked_ || watch.has_masked();
+}
+
+bool Output::was_masked() {
+  const std::lock_guard lock(mutex_);
+  return was_masked_;
+}
+
+int Output::write_error() {
+  const std::lock_guard lock(mutex_);
+  return write_error_;
+}
+
+void Output::end_script_without_reader(std::function<bool()> is_harmless) {
+  const std::lock_guard lock(mutex_);
+  may_end_script_ = std::move(is_harmless);
+}
+
+bool Output::ends_script() {
+  const std::lock_guard lock(mutex_);
+  return has_reader_left_ && may_end_script_ && may_end_script_();
 }
 
 void Output::keep_on() {
@@ -165,7 +206,13 @@ void Output::handle(int error) {
   dropped_ = true;
   unfinished_.clear();
   kept_.clear();
-  log(Level::warn, observed(name_, error) + "; further output is dropped, and the run continues");
+  has_reader_left_ = means_reader_left(descriptor_, error);
+  write_error_ = has_reader_left_ ? 0 : error;
+  if (kind_ != OutputKind::log) return;
+  // EBADF: the caller closed the descriptor (`>&-`).
+  const bool is_closed = has_reader_left_ || error == EBADF;
+  const std::string seen = is_closed ? " was closed" : " cannot be written (" + errno_text(error) + ")";
+  log(Level::warn, name_ + seen + "; further output is dropped, and the run continues");
 }
 
 const UnblockedDescriptor& Output::unblocked() {

@@ -1,6 +1,7 @@
 #pragma once
-// Writes to stdout. The run continues if the reader goes away (`opshost run ... | head`), and the loop continues if the
-// reader is slow or paused (Ctrl-S).
+// Writes to stdout. A failed write interrupts no change, and the loop continues if the reader is slow or paused
+// (Ctrl-S).
+#include <functional>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -12,13 +13,20 @@
 
 namespace opshost {
 
+/// What an output is for its reader, and so what counts as damage (host/cli/stdout_damage.hpp).
+enum class OutputKind {
+  log,     ///< nothing does; a failed write gets a warning
+  report,  ///< a failed write does
+  data,    ///< a mask does too
+};
+
 class Output {
  public:
   /// `name` is for the warning about a failed write.
   Output(int descriptor, std::string name);
 
   /// Writes the text with secrets blanked, after all buffered text, and waits for a slow reader. After the first
-  /// failure all output is dropped, with one warning in the log.
+  /// failure all output is dropped.
   void write(std::string_view text);
   /// The same without blanking, for opshost's own texts, which contain no secrets.
   void write_verbatim(std::string_view text);
@@ -43,8 +51,20 @@ class Output {
   /// From now on, `drawing` gets the text: this is the terminal on which it draws. nullptr: nothing is drawn any more.
   void draw_below(TextAbove* drawing);
 
-  /// The next text that is blanked gets a warning in the log: the reader may take it for data.
-  void warn_of_next_mask();
+  void treat_as(OutputKind kind);
+  [[nodiscard]] OutputKind kind();
+  /// From now on nothing is blanked.
+  void unmask();
+  [[nodiscard]] bool is_unmasked();
+  /// Calls `format`, which makes a text for this output. Its masks count as this output's own.
+  void while_formatting(const std::function<void()>& format);
+  /// True if a mask has changed a text.
+  [[nodiscard]] bool was_masked();
+  /// The errno of the write that failed, unless the reader has only left; 0: none.
+  [[nodiscard]] int write_error();
+  /// While `is_harmless` returns true, a script ends when the reader has left. nullptr: it continues.
+  void end_script_without_reader(std::function<bool()> is_harmless);
+  [[nodiscard]] bool ends_script();
 
   /// Number of buffered bytes.
   [[nodiscard]] std::size_t kept();
@@ -67,7 +87,12 @@ class Output {
   const std::string name_;
   std::mutex mutex_;
   bool dropped_ = false;
-  bool warns_of_mask_ = false;
+  OutputKind kind_ = OutputKind::log;
+  bool is_unmasked_ = false;
+  bool was_masked_ = false;
+  bool has_reader_left_ = false;
+  int write_error_ = 0;
+  std::function<bool()> may_end_script_;
   std::string unfinished_;  ///< secrets are not blanked yet
   std::string kept_;
   std::optional<UnblockedDescriptor> unblocked_;

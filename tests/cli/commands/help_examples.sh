@@ -88,7 +88,7 @@ run_line_on_terminal() {
 run_lua() {
   take "$1" "$2"
   printf '%s\n' "${BEFORE:-}" "$example" "${3:-}" >example.lua
-  run run example.lua
+  run run --masked example.lua
   exits 0 "help $1: the program with $2"
 }
 

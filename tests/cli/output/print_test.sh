@@ -6,12 +6,12 @@ source "$OPSHOST_SOURCE/tests/support/cli.sh"
 show() { run eval "${@:2}" "local ops = require 'ops' ops.print($1)"; }
 # printed VALUE TEXT JSON: both ways.
 printed() {
-  show "$1"
+  show "$1" --masked
   exits 0 "$1"
   prints "$2"
   says_nothing
   printf 'local ops = require "ops" ops.print(%s)' "$1" >print.lua
-  run run --json print.lua
+  run run --masked --json print.lua
   exits 0 "$1 as JSON"
   prints "$3"
 }

@@ -63,14 +63,10 @@ done
 TOKEN=hunter2-example run eval 'require("ops").print_stderr("token", require("ops").secret.env("TOKEN"), nil, "hunter2-example")'
 prints ""
 says <<<$'token\t<***>\tnil\t***'
-run run lines.lua <<<$'password=hunter22\ntoken=abcdefgh'
-says <<<'HH:MM:SS warning: stdout has *** in place of text that looks like a secret; local.write_file keeps every byte'
-run run lines.lua <<<'user=app'
-says_nothing
 binary='io.write("\0\255 pw_=abcdef token=abcdef")'
 same "binary data keeps its bytes" " token=abcdef" "$("$OPSHOST" eval "$binary return" | tail -c 13)"
 TOKEN=hunter2-example run eval "require('ops').secret.env('TOKEN') $binary return"
-holds "unless the script has a secret" grep -qF "was changed by the mask of secrets" "$TMPDIR/stderr"
+refused 2 "unless the script has a secret" "the output is not exact"
 same "a slow reader of stderr loses nothing" 3000001 \
   "$("$OPSHOST" eval 'require("ops").print_stderr(("x"):rep(3e6))' 2>&1 | dd bs=64 status=none | wc -c)"
 finish

@@ -74,7 +74,7 @@ status_of_refusal=1 refused "no path" 'ops.secret.file: argument 1 "path": "" is
 # stays out of the output.
 (umask 077 && printf '\357\273\277not-for-eyes\r\n' >marked && echo not-for-eyes | iconv -t UTF-16 >wide)
 for file in marked wide; do
-  run eval "require('ops').secret.file('$file') print('not-' .. 'for-eyes')"
+  run eval --masked "require('ops').secret.file('$file') print('not-' .. 'for-eyes')"
   exits 0 "the secret of the file $file"
   prints '***'
 done

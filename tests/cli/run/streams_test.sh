@@ -1,21 +1,7 @@
 #!/usr/bin/env bash
-# stdin, stdout, stderr closed or full; with a terminal and without; no HOME. The run goes on and says so once.
+# stdin, stdout, stderr closed or full; with a terminal and without; no HOME. stdout_damage_test.sh has more on stdout.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
-
-cat >chatty.lua <<'END'
-for i = 1, 20000 do print("line " .. i) end
-require("local").write_file("done", "")
-END
-status=0
-{ timeout 60 "$OPSHOST" run chatty.lua 2>"$TMPDIR/stderr" || echo $? >failed; } | head -n 1 >first
-exits 0 "stdout closed by head: the pipe ends"
-holds "the run went on to its end" test -e "done"
-holds "and succeeded" test ! -e failed
-holds "head saw its line" test "$(cat first)" = "line 1"
-says <<'END'
-HH:MM:SS warning: stdout was closed; further output is dropped, and the run continues
-END
 
 # A reader that stands still: the script's other fibers go on, and it gets everything once it reads.
 cat >two_fibers.lua <<'END'
@@ -56,19 +42,10 @@ echo 'print "x"' >short.lua
 for arguments in "run short.lua" "help" "help local" "version --libs" "eval 1" "check short.lua" "plan short.lua" "scripts" "--help" "types stubs"; do
   # shellcheck disable=SC2086 # the words are the arguments
   to_closed_stdout $arguments
-  exits 0 "$arguments: stdout closed before the start"
-  says <<'END'
-HH:MM:SS warning: stdout was closed; further output is dropped, and the run continues
-END
+  exits 2 "$arguments: stdout closed before the start"
+  holds "it says why" grep -qF 'stdout could not be written (Bad file descriptor)' "$TMPDIR/stderr"
 done
 holds "types has written its files" test -e stubs/types/local.lua
-
-status=0
-timeout 60 "$OPSHOST" run chatty.lua 2>"$TMPDIR/stderr" >/dev/full || status=$?
-exits 0 "stdout on a full disk"
-says <<'END'
-HH:MM:SS warning: stdout cannot be written (No space left on device); further output is dropped, and the run continues
-END
 
 status=0
 timeout 60 "$OPSHOST" eval 'error("boom")' 2>&- >"$TMPDIR/stdout" || status=$?
@@ -150,7 +127,8 @@ escapes() { grep -q $'\e' "$1"; }
 on_terminal() { TERM=$1 script -qec "$2" /dev/null; }
 
 # A terminal as stderr, and the warning that stdout is full.
-warn="$OPSHOST eval 1 >/dev/full"
+echo 'return require("ops.procedure").define { summary = "x", uses = {}, api = 2, run = function() print "x" end }' >logs.lua
+warn="$OPSHOST run logs.lua >/dev/full"
 on_terminal xterm "$warn" >with_color
 holds "a terminal: a warning is coloured" escapes with_color
 NO_COLOR=1 on_terminal xterm "$warn" >no_color

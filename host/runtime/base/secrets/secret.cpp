@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "host/runtime/base/secrets/command_patterns.hpp"
+#include "host/runtime/base/secrets/mask_watch.hpp"
 #include "host/runtime/base/secrets/redacted_ranges.hpp"
 #include "host/runtime/base/secrets/secret_index.hpp"
 #include "host/runtime/base/secrets/secret_patterns.hpp"
@@ -90,7 +91,9 @@ std::vector<TextRange> redacted_ranges(std::string_view text) { return registry(
 
 std::string redact(std::string_view text, TextKind kind) {
   auto found = registry().find(text, kind);
-  return found.empty() ? std::string(text) : blank(text, std::move(found));
+  if (found.empty()) return std::string(text);
+  auto safe = blank(text, std::move(found));
+  return safe != text && MaskWatch::allows_mask() ? safe : std::string(text);
 }
 
 }  // namespace opshost

@@ -4,9 +4,14 @@ local native = ...
 local Sessions = native.internal("prompt/sql/sessions")
 local object = native.internal("object")
 local text = native.internal("front/text")
-local value_of = native.internal("prompt/sql/rows_text").value
+local rows_text = native.internal("prompt/sql/rows_text")
 
 local FAILED, UNREACHABLE = 2, 4
+
+---@param row table
+---@param column string
+---@return string?
+local function value_of(row, column) return native.for_stdout(rows_text.value, row, column) end
 
 ---@param options { escape_formulas: boolean, keep_formulas: boolean }
 ---@return fun(host: string, row: table)

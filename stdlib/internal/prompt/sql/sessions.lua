@@ -254,7 +254,7 @@ function Sessions:show(results, statement)
     return
   end
   local rows_of = self.options.diff and native.internal("prompt/sql/differences") or rows_text.of_results
-  output.page(rows_of(results, statement.is_vertical) .. about)
+  output.page(native.for_stdout(rows_of, results, statement.is_vertical) .. about)
 end
 
 ---@param selected prompt.Host[]
