@@ -2,6 +2,7 @@
 // Commands, the same wherever programs run: on this machine, on a host, in a container. A binding adds what only its
 // place has with OPSHOST_DERIVED_RECORD.
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -13,6 +14,8 @@
 
 namespace opshost::place {
 
+class StdoutFile;
+
 struct RunOptions {
   net::SecretText input{};
   std::optional<std::string> cwd{};
@@ -21,8 +24,10 @@ struct RunOptions {
   Duration grace = std::chrono::seconds(2);
   Size max_output = 16_MiB;
   Callback<std::string, std::string> on_line{};
+  std::optional<std::string> stdout_file{};
   bool repeatable = false;
-  bool shows_last_line = false;  ///< not an option of scripts: the live progress wants a LastLine
+  std::shared_ptr<StdoutFile> opened_file{};  ///< not an option of scripts: `stdout_file`, while the command runs
+  bool shows_last_line = false;               ///< not an option of scripts: the live progress wants a LastLine
 };
 OPSHOST_RECORD(
     RunOptions, "Options for running a program",
@@ -31,7 +36,10 @@ OPSHOST_RECORD(
     (as_user, "user to run it as; on this machine only root can do this, on a host it needs sudo"),
     (accept, "exit codes that count as success, or \"any\""),
     (grace, "time between SIGTERM and SIGKILL when it must be stopped"),
-    (max_output, "limit for each output, in bytes; the end of a longer output is kept"),
+    (max_output, "limit for each output, in bytes; of a longer stdout, only `stdout_tail` can be read"),
+    (stdout_file,
+     "for `run`: a file of this machine that gets its stdout, of any size. It is replaced only after success; a new "
+     "one has the mode 0600"),
     (on_line, "called with each line and \"stdout\" or \"stderr\" while it runs; lines over 1MiB come in pieces"),
     (repeatable, "for `run`: true if the command is idempotent, so that a resume may run it again"))
 
@@ -41,8 +49,11 @@ struct CommandOutput {
   std::uint64_t output_dropped = 0;
   std::uint64_t errors_dropped = 0;
   Duration duration{};
+  std::optional<std::string> stdout_tail{};  ///< set only in Lua (host/runtime/lua/cut_stdout.hpp)
 };
-OPSHOST_RECORD(CommandOutput, "The output of a program", (output, "its stdout, or the end of it", named("stdout")),
+OPSHOST_RECORD(CommandOutput, "The output of a program",
+               (output, "its stdout; reading it raises command.output_cut if it exceeded max_output", named("stdout")),
+               (stdout_tail, "the end of a stdout that exceeded max_output; otherwise nil"),
                (errors, "its stderr, or the end of it", named("stderr")),
                (output_dropped, "number of bytes missing at the start of stdout, because it exceeded max_output",
                 named("stdout_dropped")),

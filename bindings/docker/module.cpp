@@ -188,8 +188,10 @@ void declare_container(Module& module) {
                Returns{"its result"}, Reach::anything)
       .change("run", &Container::run, {{"command", "the program and its arguments"}, {"options", "options of the run"}},
               "Run a program that makes changes in the container; a plan only shows it",
-              Says{"run {command} in the container {self}[ as {as_user}][ in {cwd}]"}, kRuns, kNamed, kReaches,
-              Returns{"its result"}, Reach::anything, Checks{&check_command})
+              Says{"run {command} in the container {self}[ as {as_user}][ in {cwd}]"
+                   "[, saving its stdout in {stdout_file} on this machine]"},
+              kRuns, kNamed, kReaches, Raises{"command.stdout_file"}, Returns{"its result"}, Reach::anything,
+              Checks{&check_command})
       .observe("read_file", &Container::read_file, {{"path", "the file"}, {"options", "size limit"}},
                "Read a whole file in it. Unlike `docker cp`, it reads a file in a bind mount with `cat` in the running "
                "container, which keeps its old file or directory if the source is replaced on the host",

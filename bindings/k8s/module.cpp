@@ -195,7 +195,9 @@ void declare_requests(HandleBuilder<Object> object) {
       .observe("ask", run_program, {{"command"}, {"options"}}, "Run a program that only reads", Hidden{},
                Reach::anything)
       .change("run", run_program, {{"command"}, {"options"}}, "Run a program",
-              Says{"run {command} in the {kind} {self}[ in its container {container}]"}, Hidden{}, Reach::anything)
+              Says{"run {command} in the {kind} {self}[ in its container {container}]"
+                   "[, saving its stdout in {stdout_file} on this machine]"},
+              Hidden{}, Reach::anything, Checks{&check_program})
       // Its journal keeps a shard from doing anything twice.
       .change("serve", serve_shard, {{"shard"}, {"options"}}, "Run a shard of a fleet",
               Says{"run a shard in the {kind} {self}"}, Hidden{}, Repeatable{}, Reach::anything);

@@ -7,6 +7,7 @@
 
 #include "bindings/common/last_output.hpp"
 #include "bindings/common/refusal_to_start.hpp"
+#include "bindings/common/stdout_file.hpp"
 #include "bindings/k8s/exec_channels.hpp"
 #include "bindings/k8s/refusal.hpp"
 #include "bindings/net/http/message.hpp"
@@ -88,11 +89,17 @@ std::string target_of(const Object& pod, const Command& command, const ProgramOp
 /// One output of the program.
 class Output {
  public:
-  Output(const char* name, const ProgramOptions& options)
-      : name_(name), tail_(static_cast<std::size_t>(options.max_output.bytes)) {}
+  Output(const char* name, const ProgramOptions& options, place::StdoutFile* file)
+      : name_(name), file_(file), tail_(static_cast<std::size_t>(options.max_output.bytes)) {}
 
   void feed(std::string_view bytes, bool has_reader) {
-    tail_.feed(bytes);
+    constexpr std::size_t kBeginning = 1000;
+    beginning_.append(bytes.substr(0, kBeginning - beginning_.size()));
+    if (file_ != nullptr) {
+      file_->feed(bytes);
+    } else {
+      tail_.feed(bytes);
+    }
     if (has_reader) lines_.feed(bytes);
   }
   void finish() { lines_.finish(); }
@@ -104,22 +111,28 @@ class Output {
     }
   }
   TailBuffer& tail() { return tail_; }
+  /// Where a node reports a program that it cannot start.
+  [[nodiscard]] const std::string& beginning() const { return beginning_; }
 
  private:
   std::string name_;
+  place::StdoutFile* file_;
+  std::string beginning_;
   TailBuffer tail_;
   LineSplitter lines_;
 };
 
 class Run {
  public:
-  Run(Call& call, std::shared_ptr<Object> pod, const Command& command, const ProgramOptions& options)
+  Run(Call& call, std::shared_ptr<Object> pod, const Command& command, const ProgramOptions& options,
+      place::StdoutFile* file)
       : call_(call),
         pod_(std::move(pod)),
         command_(command),
         options_(options),
-        output_("stdout", options),
-        errors_("stderr", options),
+        file_(file),
+        output_("stdout", options, file),
+        errors_("stderr", options, nullptr),
         last_line_(call, options.shows_last_line) {}
 
   Awaitable<ProgramResult> run() {
@@ -174,7 +187,9 @@ class Run {
       const auto text = std::string_view(*message).substr(1);
       if (channel == Channel::output) output_.feed(text, static_cast<bool>(options_.on_line));
       if (channel == Channel::errors) errors_.feed(text, static_cast<bool>(options_.on_line));
-      if (channel == Channel::output || channel == Channel::errors) last_line_.feed(text, channel == Channel::errors);
+      const bool is_shown = channel == Channel::errors || (channel == Channel::output && file_ == nullptr);
+      if (is_shown) last_line_.feed(text, channel == Channel::errors);
+      if (file_ != nullptr && file_->is_full()) co_await file_->write(call_);
       const bool is_over = channel == Channel::status && !text.empty();
       if (options_.on_line) {
         if (is_over) output_.finish();
@@ -239,12 +254,12 @@ class Run {
     const auto code = exit_code_of(said);
     if (!code && never_began(said.message)) throw cannot_start(said.message);
     if (!code) throw lost("the node failed (" + one_line(said.message, 500) + ")");
-    if (result.output_dropped == 0 && result.errors.empty() &&
-        place::looks_like_refusal_to_start(*code, result.output)) {
+    const std::string& beginning = output_.beginning();
+    if (result.errors.empty() && place::looks_like_refusal_to_start(*code, beginning)) {
       // Our program may have run `docker exec` and passed on that refusal. A node tells no pid that would show it, so
       // the change is in doubt unless the refusal names our program.
-      const bool names_program = result.output.find('"' + command_.argv.front() + '"') != std::string::npos;
-      throw cannot_start(result.output).maybe_applied(!names_program);
+      const bool names_program = beginning.find('"' + command_.argv.front() + '"') != std::string::npos;
+      throw cannot_start(beginning).maybe_applied(!names_program);
     }
     result.exit_code = *code;
     if (accepts(options_.accept, *code)) return;
@@ -258,6 +273,7 @@ class Run {
   std::shared_ptr<Object> pod_;
   const Command& command_;
   const ProgramOptions& options_;
+  place::StdoutFile* file_;
   Output output_;
   Output errors_;
   LastLine last_line_;
@@ -265,9 +281,17 @@ class Run {
 
 }  // namespace
 
+void check_program(const Command&, const ProgramOptions& options) {
+  place::check_stdout_file(options.stdout_file, options.accept, false);
+}
+
 Awaitable<ProgramResult> run_program(Call& call, std::shared_ptr<Object> pod, Command command, ProgramOptions options) {
-  Run run(call, std::move(pod), command, options);
+  check_program(command, options);
+  std::shared_ptr<place::StdoutFile> file;
+  if (options.stdout_file) file = co_await place::StdoutFile::open(call, *options.stdout_file);
+  Run run(call, std::move(pod), command, options, file.get());
   auto result = co_await run.run();
+  if (file) co_await file->put_in_place(call, false);
   co_return result;
 }
 

@@ -67,7 +67,8 @@ void declare_commands(Module& module) {
                  "Run a program that gives credentials", kRunRaises, Hidden{}, Reach::nothing);
   module.change("run", run_process, {{"command", "the program and its arguments"}, {"options", "how to run it"}},
                 "Run a program that changes something; a plan only shows it",
-                Says{"run {command}[ as {as_user}][ in {cwd}]"}, kRunRaises, Returns{"its result"},
+                Says{"run {command}[ as {as_user}][ in {cwd}][, saving its stdout in {stdout_file}]"}, kRunRaises,
+                Raises{"command.stdout_file"}, Returns{"its result"},
                 Example{"local machine = require \"local\"\n"
                         "local folder = machine.temp()\n"
                         "machine.run({\"touch\", folder .. \"/ready\"})\n"

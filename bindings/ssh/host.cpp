@@ -6,7 +6,6 @@
 #include "bindings/net/failure.hpp"
 #include "bindings/net/named_error.hpp"
 #include "bindings/ssh/transport/channel_stream.hpp"
-#include "host/runtime/log/log.hpp"
 
 namespace opshost::ssh {
 
@@ -68,11 +67,8 @@ Awaitable<bool> is_alive(Call& call, std::shared_ptr<Connection> connection) {
     co_await second->session(call);
     second->close();
   } catch (const Error& error) {
-    if (error.code() != "ssh.unreachable") throw;
-    // A silent jump host says nothing about this host. Log it only once, because the check is repeated.
-    if (error.target() != connection->name() && !std::exchange(connection->told_of_way, true)) {
-      log(Level::warn, connection->name() + " was not probed, because the route to it is down: " + error.message());
-    }
+    // A silent jump host says nothing about this host.
+    if (error.code() != "ssh.unreachable" || error.target() != connection->name()) throw;
     co_return false;
   }
   co_return true;

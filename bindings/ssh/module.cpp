@@ -4,6 +4,7 @@
 #include "bindings/ssh/errors.hpp"
 #include "bindings/ssh/exec/command_line.hpp"
 #include "bindings/ssh/exec/job_answer.hpp"
+#include "bindings/ssh/exec/sudo_dialog.hpp"
 #include "bindings/ssh/exec/tracked.hpp"
 #include "bindings/ssh/files/file_commands.hpp"
 #include "bindings/ssh/files/files.hpp"
@@ -201,8 +202,9 @@ void declare_host(Module& module) {
       .also(&Host::connection)
       .closes(&Host::close)
       .observe("alive", is_alive, {},
-               "Connect; false if the host refuses the connection, is unreachable or does not answer", kConnecting,
-               Reach::servers)
+               "Connect; false if the host refuses the connection, is unreachable or does not answer. Raises if its "
+               "jump host is unreachable",
+               kConnecting, Reach::servers)
       .observe("read", read_for_script,
                {{"command", "the program and its arguments"}, {"options", "options of the command"}},
                "Run a command that only reads; a plan runs it too", kConnecting, kRunning, Returns{"its result"},
@@ -210,9 +212,11 @@ void declare_host(Module& module) {
       .change("run", run_for_script,
               {{"command", "the program and its arguments"}, {"options", "options of the command"}},
               "Run a command that changes something; a plan only shows it",
-              Says{"run {command}[ as {as_user}][ in {cwd}]"}, kConnecting, kRunning, Returns{"its result"},
-              Reach::anything, Checks{[](const Command& command, const RunOptions& options) {
+              Says{"run {command}[ as {as_user}][ in {cwd}][, saving its stdout in {stdout_file} on this machine]"},
+              kConnecting, kRunning, Raises{"command.stdout_file"}, Returns{"its result"}, Reach::anything,
+              Checks{[](const Command& command, const RunOptions& options) {
                 check_command(command, options);
+                refuse_unused_password(options.as_user, options.as_user_password);
                 (void)command_line(command, options, CommandToken());
               }});
   host.change("open_terminal", open_terminal, {}, "Open an interactive shell at this terminal",

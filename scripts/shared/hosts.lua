@@ -47,7 +47,8 @@ local function collect()
     if failure and (failure.code:find("^usage%.") or failure.code == "gate.not_confirmed") then
       error(failure, 0)
     end
-    entries[index] = { host = result.item, exit_code = value.exit_code, stdout = value.stdout, stderr = value.stderr,
+    entries[index] = { host = result.item, exit_code = value.exit_code, stderr = value.stderr,
+      stdout = value.stdout_tail or value.stdout,
       truncated = result.ok and value.stdout_dropped + value.stderr_dropped > 0 or nil,
       error = failure and { code = failure.code, message = failure.message, maybe_applied = failure.maybe_applied } }
   end
@@ -68,7 +69,7 @@ if options.json and options.diff then error("--diff is for text output; leave ou
 local entries, exit_code = collect(), 0
 io.write(options.json and data.to_json(entries, { bytes = "raw" }) .. "\n" or folded(entries))
 for _, entry in ipairs(entries) do
-  if entry.exit_code ~= 0 then
+  if entry.exit_code ~= 0 or entry.truncated and verb == "read" then
     exit_code = exit_code ~= 2 and entry.error and entry.error.code == "ssh.unreachable" and 4 or 2
   end
 end

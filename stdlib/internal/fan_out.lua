@@ -25,7 +25,8 @@ local function text_of(result)
   if result.skipped then return "skipped" end
   if not result.ok then return tostring(result.error and result.error.message or result.error) end
   local value = result.value
-  local stdout = type(value) == "table" and rawget(value, "stdout")
+  local stdout = type(value) == "table" and (rawget(value, "stdout") or rawget(value, "stdout_tail")
+    and ("[the first %s bytes are missing]\n"):format(value.stdout_dropped) .. value.stdout_tail)
   if stdout then return tostring(stdout) .. tostring(rawget(value, "stderr") or "") end
   return type(value) == "table" and not is_object(value) and native.describe(value) or tostring(value)
 end

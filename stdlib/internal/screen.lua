@@ -166,7 +166,7 @@ end
 -- Output --------------------------------------------------------------------------------------------------------------
 
 local function is_answer(value)
-  return type(rawget(value, "stdout")) == "string"
+  return type(rawget(value, "stdout") or rawget(value, "stdout_tail")) == "string"
 end
 
 --- How a command ended, as far as it matters.
@@ -187,7 +187,7 @@ end
 local function answer_text(answer, view)
   local parts = {}
   for _, field in ipairs { "stdout", "stderr" } do
-    local text, dropped = rawget(answer, field), rawget(answer, field .. "_dropped")
+    local text, dropped = rawget(answer, field) or rawget(answer, field .. "_tail"), rawget(answer, field .. "_dropped")
     if type(text) == "string" and text ~= "" then
       if field == "stderr" then parts[#parts + 1] = styled("stderr:\n", "faint", view) end
       if dropped and dropped ~= 0 then

@@ -5,9 +5,9 @@
 #include <random>
 #include <utility>
 
-#include "bindings/common/cut_output.hpp"
 #include "bindings/common/last_output.hpp"
 #include "bindings/common/refusal_to_start.hpp"
+#include "bindings/common/stdout_file.hpp"
 #include "bindings/docker/errors.hpp"
 #include "bindings/docker/exec/ending.hpp"
 #include "bindings/docker/exec/multiplex.hpp"
@@ -64,6 +64,7 @@ class Outputs {
  public:
   Outputs(const Call& call, const RunOptions& options)
       : on_line_(options.on_line),
+        file_(options.opened_file.get()),
         demultiplexer_(options.pty),
         outputs_{Kept(options), Kept(options)},
         last_line_(call, options.shows_last_line) {}
@@ -71,8 +72,12 @@ class Outputs {
   void feed(std::string_view bytes) {
     demultiplexer_.feed(bytes, [this](Output output, std::string_view piece) {
       Kept& kept = output == Output::standard ? this->output() : errors();
-      kept.tail.feed(piece);
-      last_line_.feed(piece, output == Output::errors);
+      if (file_ != nullptr && output == Output::standard) {
+        file_->feed(piece);
+      } else {
+        kept.tail.feed(piece);
+        last_line_.feed(piece, output == Output::errors);
+      }
       kept.beginning.append(piece.substr(0, kBeginning - std::min(kBeginning, kept.beginning.size())));
       if (!on_line_) return;
       kept.lines.feed(piece);
@@ -110,6 +115,7 @@ class Outputs {
   }
 
   const Callback<std::string, std::string>& on_line_;
+  place::StdoutFile* file_;
   Demultiplexer demultiplexer_;
   std::array<Kept, 2> outputs_;
   LastLine last_line_;
@@ -134,8 +140,10 @@ class Run {
   Awaitable<CommandResult> run() {
     co_await create();
     // Written before the program starts, so that a resume can ask the engine about it.
-    Value note = tracked_note(*container_, id_, options_.accept);
-    const std::string key(kTrackedNote);
+    const auto& file = options_.opened_file;
+    Value note =
+        file ? Value(std::string(place::kStdoutFileIsUntracked)) : tracked_note(*container_, id_, options_.accept);
+    const std::string key(file ? kUntrackedNote : kTrackedNote);
     co_await call_.note_durably(key, std::move(note));
     began_ = Clock::now();
     std::exception_ptr failure;
@@ -147,7 +155,7 @@ class Run {
       failure = std::current_exception();
     }
     if (connection_) connection_->close();
-    if (started_ && call_.stop().stopped()) co_await end_and_throw(failure);
+    if (started_ && (call_.stop().stopped() || (file && file->has_failed()))) co_await end_and_throw(failure);
     std::rethrow_exception(failure);
   }
 
@@ -182,6 +190,7 @@ class Run {
       connection_->consume(connection_->unread().size());
       if (!more) outputs_.end();
       co_await outputs_.hand_out_lines(call_);
+      if (options_.opened_file && options_.opened_file->is_full()) co_await options_.opened_file->write(call_);
       if (call_.stop().stopped()) throw Error("cancelled", "stopped while it ran").maybe_applied();
     }
     connection_->close();
@@ -307,6 +316,7 @@ class Run {
 
   Awaitable<void> end_and_throw(std::exception_ptr failure) {
     const auto ending = co_await end_exec(call_, container_, mark_, id_, options_.grace);
+    if (!call_.stop().stopped()) std::rethrow_exception(failure);
     StoppedCommand stopped;
     stopped.exec_id = id_;
     stopped.ended = ending.ended;
@@ -364,15 +374,16 @@ void check_command(const Command& command, const RunOptions& options) {
     if (has_nul(net::reveal(value))) refuse("env." + name + " has a NUL byte, which cannot be passed to a program");
     if (!is_utf8(net::reveal(value))) refuse("env." + name + " is not UTF-8, and Docker would change it; use stdin");
   }
+  place::check_stdout_file(options.stdout_file, options.accept, options.pty || options.tty);
 }
 
 Awaitable<CommandResult> Container::run(Call& call, Command command, RunOptions options) {
   check_command(command, options);
   options.pty = options.pty || options.tty;
+  if (options.stdout_file) options.opened_file = co_await place::StdoutFile::open(call, *options.stdout_file);
   Run run(call, shared_from_this(), command, options);
   auto result = co_await run.run();
-  place::warn_of_cut_output("container " + name(), command, result, options.max_output,
-                            static_cast<bool>(options.on_line));
+  if (options.opened_file) co_await options.opened_file->put_in_place(call, false);
   co_return result;
 }
 

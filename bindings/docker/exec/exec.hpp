@@ -24,8 +24,8 @@ OPSHOST_DERIVED_RECORD(
     (pty, "allocate a terminal; both outputs then arrive as stdout, and the end of stdin is sent as Ctrl-D"),
     (tty, "the same as pty", replaced_by("pty")),
     (timeout,
-     "timeout; the program is then killed with all its child processes, which needs sh and grep in the container. A "
-     "step's `timeout` raises the default, and with `api = 2` it is 1h for `run` in a step"))
+     "timeout; the program is then killed with all its child processes, which needs sh and grep in the container. "
+     "The default is 1h for `run`, and a step's `timeout` raises it"))
 
 struct CommandResult : place::CommandOutput {
   std::int64_t exit_code = 0;

@@ -35,6 +35,7 @@ OPSHOST_RECORD(TrackedNote, "What is needed to ask an engine about a program in 
 
 /// Key of the journal's note for resumes.
 inline constexpr std::string_view kTrackedNote = "tracked";
+inline constexpr std::string_view kUntrackedNote = "untracked";
 
 Value tracked_note(const Container& container, const std::string& exec_id, const AcceptedCodes& accept);
 

@@ -82,6 +82,7 @@ Child::Child(Call& call, Spawned spawned, Options options)
       errors_(executor_, "stderr", options.keep),
       change_(executor_, kNoDeadline),
       last_line_(call, options.shows_last_line),
+      file_(std::move(options.file)),
       input_(std::move(options.input)),
       cuts_lines_(options.cuts_lines) {
   if (spawned.stdin_pipe) stdin_.assign(spawned.stdin_pipe.release());
@@ -161,6 +162,7 @@ void Child::signal_group(int signal) const {
 
 void Child::abandon() {
   last_line_.hide();
+  file_.reset();              // pending reads keep this object alive
   if (reap_on_exit_) return;  // note_exit reaps it later
   close();
   if (reaped_) return;
@@ -219,8 +221,8 @@ void Child::read_turn(Output& output) {
     if (size == 0) break;
     total += size;
   }
-  if (cuts_lines_ && output.lines.has_line()) {
-    wake();  // read_on continues when the lines were taken
+  if ((cuts_lines_ && output.lines.has_line()) || (file_ && file_->is_full())) {
+    wake();  // read_on continues
   } else {
     arm_read(output);
   }
@@ -234,8 +236,12 @@ std::size_t Child::read_once(Output& output) {
   }
   if (size > 0) {
     const std::string_view bytes(buffer.data(), static_cast<std::size_t>(size));
-    output.kept.feed(bytes);
-    last_line_.feed(bytes, &output == &errors_);
+    if (file_ && &output == &output_) {
+      file_->feed(bytes);
+    } else {
+      output.kept.feed(bytes);
+      last_line_.feed(bytes, &output == &errors_);
+    }
     if (cuts_lines_) output.lines.feed(bytes);
     return bytes.size();
   }
@@ -271,8 +277,9 @@ bool Child::read_what_is_there() {
   return total > 0;
 }
 
-void Child::stop_cutting_lines() {
+void Child::stop_pausing() {
   cuts_lines_ = false;
+  if (file_) file_->discard();
   read_on();
 }
 

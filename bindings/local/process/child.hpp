@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "bindings/common/stdout_file.hpp"
 #include "bindings/local/process/process_tree.hpp"
 #include "bindings/local/process/spawn.hpp"
 #include "host/runtime/base/text/output.hpp"
@@ -23,6 +24,7 @@ class Child : public std::enable_shared_from_this<Child> {
     std::size_t keep = 0;     ///< limit for the bytes kept of each output
     bool cuts_lines = false;  ///< lines wait for next_line; reading pauses until they were taken
     bool shows_last_line = false;
+    std::shared_ptr<place::StdoutFile> file{};  ///< gets its stdout; reading pauses while that is full
   };
   struct Line {
     std::string text;
@@ -48,12 +50,12 @@ class Child : public std::enable_shared_from_this<Child> {
   void wake();
 
   std::optional<Line> next_line();
-  /// Resumes reading after lines were taken.
+  /// Resumes reading after lines were taken, or the file was written.
   void read_on();
   /// Reads what is available on the open outputs. False: nothing was.
   bool read_what_is_there();
-  /// From now on reading does not pause for lines.
-  void stop_cutting_lines();
+  /// From now on reading does not pause, for lines or for the file.
+  void stop_pausing();
 
   /// Signals the process group, or only the process while it has no group yet.
   void signal_group(int signal) const;
@@ -100,6 +102,7 @@ class Child : public std::enable_shared_from_this<Child> {
   Output errors_;
   asio::steady_timer change_;
   LastLine last_line_;
+  std::shared_ptr<place::StdoutFile> file_;
   std::string input_;
   std::size_t written_ = 0;
   bool cuts_lines_;

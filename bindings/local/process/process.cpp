@@ -8,7 +8,7 @@
 #include <string_view>
 #include <utility>
 
-#include "bindings/common/cut_output.hpp"
+#include "bindings/common/stdout_file.hpp"
 #include "bindings/local/process/child.hpp"
 #include "bindings/local/process/process_errors.hpp"
 
@@ -91,12 +91,13 @@ Awaitable<std::optional<Account>> account_for(Call& call, const RunOptions& opti
 /// Reads the output of a running child until it has ended, or the call is stopped.
 class Conversation {
  public:
-  Conversation(Call& call, Child& child, const Callback<std::string, std::string>& on_line)
-      : call_(call), child_(child), on_line_(on_line) {}
+  Conversation(Call& call, Child& child, const RunOptions& options)
+      : call_(call), child_(child), on_line_(options.on_line), file_(options.opened_file.get()) {}
 
   Awaitable<void> hold() {
     while (!call_.stop().stopped()) {
       co_await hand_out_lines();
+      if (file_ != nullptr && file_->is_full()) co_await file_->write(call_);
       if (call_.stop().stopped() || is_over()) co_return;
       child_.read_on();
       co_await child_.changed(child_.exited() ? drained_by() : kNoDeadline);
@@ -134,6 +135,7 @@ class Conversation {
   Call& call_;
   Child& child_;
   const Callback<std::string, std::string>& on_line_;
+  place::StdoutFile* file_;
   int drain_turns_ = 0;
   bool output_open_ = false;
   bool complete_ = false;
@@ -236,11 +238,13 @@ void check_command(const Command& command, const RunOptions& options) {
   if (options.as_user && (options.as_user->empty() || has_nul(*options.as_user))) {
     refuse_argument("as_user is " + describe(Value(*options.as_user)) + ", which is not a valid user name");
   }
+  place::check_stdout_file(options.stdout_file, options.accept, false);
 }
 
 Awaitable<CommandResult> run_process(Call& call, Command command, RunOptions options) {
   check_command(command, options);
   auto account = co_await account_for(call, options);
+  if (options.stdout_file) options.opened_file = co_await place::StdoutFile::open(call, *options.stdout_file);
   if (call.stop().stopped()) throw Error("cancelled", "stopped before " + shown(command) + " was started");
 
   const SpawnRequest request = request_for(command, options, std::move(account));
@@ -250,14 +254,15 @@ Awaitable<CommandResult> run_process(Call& call, Command command, RunOptions opt
       .input = plain_input != nullptr ? std::move(*plain_input) : std::string(net::reveal(options.input)),
       .keep = static_cast<std::size_t>(options.max_output.bytes),
       .cuts_lines = static_cast<bool>(options.on_line),
-      .shows_last_line = options.shows_last_line};
+      .shows_last_line = options.shows_last_line,
+      .file = options.opened_file};
   auto child = std::make_shared<Child>(call, spawn(request), std::move(child_options));
   const Abandon abandon(child);
   child->start();
   call.note("pid", std::int64_t{child->pid()});
   if (!call.change_key().empty()) note_tracked(call, command, child->pid());
 
-  Conversation conversation(call, *child, options.on_line);
+  Conversation conversation(call, *child, options);
   std::exception_ptr failure;
   {
     const auto reaction = call.stop().on_stop([&child] { child->wake(); });
@@ -282,7 +287,7 @@ Awaitable<CommandResult> run_process(Call& call, Command command, RunOptions opt
     throw error;
   }
   throw_unless_accepted(command, options.accept, result);
-  place::warn_of_cut_output("this machine", command, result, options.max_output, static_cast<bool>(options.on_line));
+  if (options.opened_file) co_await options.opened_file->put_in_place(call, child->output().open);
   co_return result;
 }
 

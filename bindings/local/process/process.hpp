@@ -17,8 +17,8 @@ struct RunOptions : place::RunOptions {
 OPSHOST_DERIVED_RECORD(RunOptions, place::RunOptions, "Options for running a program",
                        (env, "environment variables to add to opshost's own"),
                        (timeout,
-                        "timeout; the program is then killed with all its child processes. A step's `timeout` raises "
-                        "the default, and with `api = 2` it is 1h for `run` in a step"))
+                        "timeout; the program is then killed with all its child processes. The default is 1h for "
+                        "`run`, and a step's `timeout` raises it"))
 
 struct CommandResult : place::CommandResult {
   bool left_behind = false;

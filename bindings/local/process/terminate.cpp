@@ -68,7 +68,7 @@ Awaitable<void> wait_for_family(Call& call, Family& family, TimePoint until, int
 }  // namespace
 
 Awaitable<std::vector<ProcessEntry>> terminate(Call& call, std::shared_ptr<Child> child, Duration grace) {
-  child->stop_cutting_lines();
+  child->stop_pausing();
   // Before the first signal: descendants in other sessions are only found while their parents live.
   Family family(call, child->pid());
   co_await family.look();

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "bindings/common/last_output.hpp"
+#include "bindings/common/stdout_file.hpp"
 #include "bindings/net/background_call.hpp"
 #include "bindings/ssh/exec/job_answer.hpp"
 #include "bindings/ssh/exec/kept_shell.hpp"
@@ -254,7 +255,8 @@ Awaitable<void> run_to_end(Call& call, std::shared_ptr<Connection> connection, c
   } catch (const std::exception&) {
     failure = std::current_exception();
   }
-  if (!remote.complete() && remote.was_sent() && call.stop().stopped()) {
+  const bool must_end = call.stop().stopped() || (options.opened_file && options.opened_file->has_failed());
+  if (!remote.complete() && remote.was_sent() && must_end) {
     const StopReason reason = call.stop().reason();
     StoppedCommand stopped = remote.stopped();
     if (!job.name.empty() && reason == StopReason::interrupted) {

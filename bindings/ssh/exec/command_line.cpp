@@ -6,6 +6,7 @@
 #include <array>
 #include <cctype>
 
+#include "bindings/common/stdout_file.hpp"
 #include "bindings/ssh/exec/secret_variables.hpp"
 #include "host/runtime/base/error.hpp"
 
@@ -214,8 +215,12 @@ void check_command(const Command& command, const RunOptions& options) {
       refuse("env." + name + " is a secret, which a terminal would echo; omit `pty`");
   }
   const auto* is_tracked = options.tracked ? std::get_if<bool>(&*options.tracked) : nullptr;
-  if (options.pty && options.tracked && (is_tracked == nullptr || *is_tracked))
-    refuse("a tracked command writes to files on the host, and cannot have a terminal; omit `pty` or `tracked`");
+  if (options.tracked && (is_tracked == nullptr || *is_tracked)) {
+    const std::string why = "a tracked command writes to files on the host, and cannot have ";
+    if (options.pty) refuse(why + "a terminal; omit `pty` or `tracked`");
+    if (options.stdout_file) refuse(why + "a `stdout_file`; omit one of the two options");
+  }
+  place::check_stdout_file(options.stdout_file, options.accept, options.pty);
   if (options.cwd && (options.cwd->empty() || has_nul(*options.cwd))) {
     refuse("cwd is " + describe(Value(*options.cwd)) + ", which is not a valid path");
   }

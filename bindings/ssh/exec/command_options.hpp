@@ -28,13 +28,13 @@ OPSHOST_DERIVED_RECORD(
     (as_user_password, "password for sudo, su or doas, an ops.secret; sent over stdin"),
     (pty, "allocate a terminal; stderr then arrives as stdout"),
     (timeout,
-     "timeout; the command is then killed with all its child processes. Default is the connection's, or 60s plus "
-     "`grace`. With `api = 2` it is the connection's, or 1h, for `run` in a step. A step's `timeout` raises the "
-     "default"),
+     "timeout; the command is then killed with all its child processes. Default is the connection's, or else 1h "
+     "for `run` and 60s plus `grace` for `read`. A step's `timeout` raises the default"),
     (tracked,
      "for `run`: the host keeps pid, output and exit code, so the command survives a lost connection, and a resume can "
      "read its result. A name instead of true: a second run with the same name returns the result of the first. "
-     "Default is true in a step of a procedure, if the host has setsid and a writable directory, and without `pty`. "
+     "Default is true in a step of a procedure, if the host has setsid and a writable directory, and without `pty` "
+     "or `stdout_file`. "
      "The output stays on the host's disk until the result is recorded"))
 
 using place::CommandResult;

@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "bindings/common/cut_output.hpp"
 #include "bindings/common/last_output.hpp"
 #include "bindings/ssh/exec/command.hpp"
 #include "bindings/ssh/exec/command_line.hpp"
@@ -81,7 +80,6 @@ Awaitable<CommandResult> Job::wait_exited(Call& call, JobWaitOptions options) {
   JobResult job = result_of(*connection, question, std::move(answer), options.max_output);
   const Command shown{{"job " + name}, "job " + name, place::is_in_sensitive_step(call)};
   throw_unless_accepted(*connection, shown, options.accept, job.result);
-  place::warn_of_cut_output(connection->name(), shown, job.result, options.max_output, false);
   co_return std::move(job.result);
 }
 
@@ -192,7 +190,7 @@ Awaitable<std::shared_ptr<Job>> start_job(Call& call, std::shared_ptr<Connection
                                           Command command, JobOptions options) {
   RunOptions how = run_options_of(options);
   check_command(command, how);
-  warn_of_unused_password(*connection, how.as_user, how.as_user_password);
+  refuse_unused_password(how.as_user, how.as_user_password);
   const JobQuestion question("start", name, begin_arguments(command, how));
   if (!call.change_key().empty()) {
     Value note = tracked_note(*connection, "job", name, how);

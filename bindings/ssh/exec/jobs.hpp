@@ -58,7 +58,7 @@ struct JobWaitOptions {
 };
 OPSHOST_RECORD(JobWaitOptions, "Options for waiting for a job", (timeout, "timeout; the job continues after it"),
                (every, "time between two polls"), (accept, "exit codes that count as success, or \"any\""),
-               (max_output, "limit for each output, in bytes; the end of a longer output is kept"))
+               (max_output, "limit for each output, in bytes; of a longer stdout, only `stdout_tail` can be read"))
 
 struct FollowOptions {
   Duration timeout = std::chrono::seconds(60);

@@ -3,6 +3,7 @@
 #include <array>
 #include <utility>
 
+#include "bindings/common/stdout_file.hpp"
 #include "bindings/ssh/errors.hpp"
 #include "bindings/ssh/exec/secret_variables.hpp"
 #include "host/runtime/base/text/output_text.hpp"
@@ -153,6 +154,7 @@ Awaitable<bool> RemoteCommand::exchange() {
   moved = write() || moved;
   look_for_end();
   co_await hand_out_lines();
+  if (options_.opened_file && options_.opened_file->is_full()) co_await options_.opened_file->write(call_);
   co_return moved;
 }
 
@@ -192,6 +194,7 @@ CommandResult RemoteCommand::finish_at_end_mark() {
 
 Awaitable<bool> RemoteCommand::ends(Call& other) {
   if (!channel_) co_return false;
+  if (options_.opened_file) options_.opened_file->discard();
   Session& session = channel_.session();
   try {
     while (!complete_ && !other.stop().stopped()) {
@@ -230,9 +233,10 @@ void RemoteCommand::take(Stream& stream, std::string_view bytes) {
     bytes = *after_sudo;
   }
   bytes = stream.noise.skip(bytes);
+  if (options_.on_line) stream.lines.feed(bytes);
+  if (options_.opened_file && &stream == &output_) return options_.opened_file->feed(bytes);
   stream.kept.feed(bytes);
   last_line_.feed(bytes.substr(0, mark_.empty() ? bytes.size() : bytes.find(mark_)), &stream == &errors_);
-  if (options_.on_line) stream.lines.feed(bytes);
 }
 
 bool RemoteCommand::write() {

@@ -5,7 +5,6 @@
 
 #include "host/runtime/base/text/output_text.hpp"
 #include "host/runtime/base/text/text.hpp"
-#include "host/runtime/log/log.hpp"
 
 namespace opshost::ssh {
 
@@ -30,13 +29,10 @@ UserSwitch switch_of_method(const std::string& method) {
 
 }  // namespace
 
-void warn_of_unused_password(Connection& connection, const std::optional<std::string>& as_user,
-                             const Secret& password) {
-  if (as_user || password.empty() || connection.told_of_password) return;
-  connection.told_of_password = true;
-  log(Level::warn, connection.name() +
-                       ": `as_user_password` has no effect without `as_user`, so the call runs as the login; add "
-                       "as_user = \"root\"");
+void refuse_unused_password(const std::optional<std::string>& as_user, const Secret& password) {
+  if (as_user || password.empty()) return;
+  throw Error("usage.argument",
+              "`as_user_password` has no effect without `as_user`; add as_user = \"root\", or omit the password");
 }
 
 std::optional<std::string> method_text(const ConnectOptions& options) {

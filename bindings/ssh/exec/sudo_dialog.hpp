@@ -75,7 +75,7 @@ class TerminalRetry {
   std::map<std::string, std::size_t> su_forms_;
 };
 
-/// Warns once for a connection if a call has a password for sudo, but does not use sudo.
-void warn_of_unused_password(Connection& connection, const std::optional<std::string>& as_user, const Secret& password);
+/// Throws Error("usage.argument") if a call has a password for sudo, but does not use sudo.
+void refuse_unused_password(const std::optional<std::string>& as_user, const Secret& password);
 
 }  // namespace opshost::ssh

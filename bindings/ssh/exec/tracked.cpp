@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "bindings/common/cut_output.hpp"
+#include "bindings/common/stdout_file.hpp"
 #include "bindings/net/background_call.hpp"
 #include "bindings/ssh/exec/command.hpp"
 #include "bindings/ssh/exec/command_line.hpp"
@@ -108,7 +108,7 @@ std::optional<Tracking> tracking_of(const Call& call, const RunOptions& options)
     if (!std::get<bool>(*options.tracked)) return std::nullopt;
   }
   const bool in_step = !call.change_key().empty();
-  if (!options.tracked && (!in_step || options.pty)) return std::nullopt;
+  if (!options.tracked && (!in_step || options.pty || options.stdout_file)) return std::nullopt;
   std::string name = "opshost." + (in_step ? call.change_key() : random_token());
   return Tracking{.name = std::move(name), .by_default = !options.tracked, .forget = true};
 }
@@ -204,10 +204,11 @@ namespace {
 
 Awaitable<CommandResult> run_tracked_or_not(Call& call, std::shared_ptr<Connection> connection, Command command,
                                             RunOptions options) {
-  warn_of_unused_password(*connection, options.as_user, options.as_user_password);
+  refuse_unused_password(options.as_user, options.as_user_password);
   if (!options.timeout) options.timeout = connection->default_timeout().value_or(kTimeout) + options.grace;
   auto tracking = tracking_of(call, options);
   std::string why = options.pty ? "it has a terminal" : "tracked = false";
+  if (options.stdout_file) why = place::kStdoutFileIsUntracked;
   if (tracking && tracking->by_default && connection->cannot_track) {
     why = *connection->cannot_track;
   } else if (tracking) {
@@ -218,16 +219,23 @@ Awaitable<CommandResult> run_tracked_or_not(Call& call, std::shared_ptr<Connecti
   return run_untracked(call, std::move(connection), std::move(command), std::move(options), std::move(why));
 }
 
+Awaitable<CommandResult> run_into_file(Call& call, std::shared_ptr<Connection> connection, Command command,
+                                       RunOptions options) {
+  check_command(command, options);
+  const auto file = co_await place::StdoutFile::open(call, *options.stdout_file);
+  options.opened_file = file;
+  auto running = run_tracked_or_not(call, std::move(connection), std::move(command), std::move(options));
+  CommandResult result = co_await std::move(running);
+  co_await file->put_in_place(call, result.output_open);
+  co_return result;
+}
+
 }  // namespace
 
 Awaitable<CommandResult> run_for_script(Call& call, std::shared_ptr<Connection> connection, Command command,
                                         RunOptions options) {
-  const Size max_output = options.max_output;
-  const bool has_on_line = static_cast<bool>(options.on_line);
-  auto running = run_tracked_or_not(call, connection, command, std::move(options));
-  CommandResult result = co_await std::move(running);
-  place::warn_of_cut_output(connection->name(), command, result, max_output, has_on_line);
-  co_return result;
+  const auto run = options.stdout_file ? run_into_file : run_tracked_or_not;
+  return run(call, std::move(connection), std::move(command), std::move(options));
 }
 
 Awaitable<CommandResult> read_for_script(Call& call, std::shared_ptr<Connection> connection, Command command,

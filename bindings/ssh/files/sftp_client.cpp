@@ -144,7 +144,7 @@ std::string sftp::Reply::message() const {
 }
 
 Awaitable<std::shared_ptr<SftpClient>> SftpClient::of(Call& call, Connection& connection, AccessOptions access) {
-  warn_of_unused_password(connection, access.as_user, access.as_user_password);
+  refuse_unused_password(access.as_user, access.as_user_password);
   auto client = co_await ready(call, connection, access);
   // The deletion may have been given up with requests in flight.
   if (co_await delete_expected_leftovers(call, connection, client)) client = co_await ready(call, connection, access);

@@ -80,6 +80,16 @@ for verb, on_error in pairs(VERBS) do
   end
 end
 
+local run_on_each = Hosts.run
+
+function Hosts:run(command, options)
+  if self.names[2] and type(options) == "table" and options.stdout_file ~= nil then
+    error(native.new_error("usage.argument", "all hosts would write the same stdout_file; give each its own: "
+      .. 'hosts:each(function(host, name) host:run(COMMAND, { stdout_file = name .. ".txt" }) end)'), 0)
+  end
+  return run_on_each(self, command, options)
+end
+
 function Hosts:get(from, to, options)
   return each(self, "collect", native.internal("ssh/host_downloads").getter(self.names, from, to, options))
 end

@@ -92,8 +92,6 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::shared_ptr<KeptShell> kept_shell;
   /// A kept shell does not work on this host.
   bool keeps_no_shell = false;
-  /// A warning about a silent jump host was logged already.
-  bool told_of_way = false;
   /// Why the host cannot track commands; nullopt: it can, or was not tried.
   std::optional<std::string> cannot_track;
   /// Users for whom sudo on the host allows only single programs and no shell.
@@ -110,8 +108,6 @@ class Connection : public std::enable_shared_from_this<Connection> {
   bool told_of_checksums = false;
   /// A warning that the attributes of files cannot be kept was logged already.
   bool told_of_attributes = false;
-  /// The warning about an as_user_password without as_user was logged.
-  bool told_of_password = false;
 
   struct FailedLogin {
     Error error;

@@ -79,7 +79,9 @@ std::string stream_of(const Change& change, const char* name, const char* old_na
   if (text == nullptr) return {};
   return text->size() > kMost ? "..." + text->substr(text->size() - kMost) : *text;
 }
-std::string stdout_of(const Change& change) { return stream_of(change, "stdout", "output"); }
+std::string stdout_of(const Change& change) {
+  return stream_of(change, "stdout", "output") + stream_of(change, "stdout_tail", "stdout_tail");
+}
 std::string stderr_of(const Change& change) { return stream_of(change, "stderr", "errors"); }
 
 ValueList undone(const History& history) {

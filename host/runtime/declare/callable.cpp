@@ -4,6 +4,7 @@
 #include <new>
 
 #include "host/runtime/base/secrets/command_patterns.hpp"
+#include "host/runtime/base/shell_command.hpp"
 #include "host/runtime/declare/interception.hpp"
 #include "host/runtime/declare/returned.hpp"
 #include "host/runtime/declare/seam.hpp"
@@ -322,6 +323,16 @@ void fill_intent(journal::Intent& intent, lua_State* state, const Callable& call
   if (checks.mode == gate::Mode::plan && has_repeatable_option(callable, intent.arguments)) repeatable = true;
   intent.repeatable = scope == nullptr ? repeatable : scope->may_repeat(repeatable);
   if (scope != nullptr) intent.diff = scope->diff;
+}
+
+void check_pipelines_of(Command& command) {
+  if (!command.shell_line.empty()) command.argv = shell_argv(command.shell_line, Pipelines::checked);
+}
+
+void refuse_stdout_file_of_read(Effect effect, const std::optional<std::string>& stdout_file) {
+  if (effect != Effect::observe || !stdout_file) return;
+  throw Error("usage.argument",
+              "stdout_file replaces a file of this machine, which is a change; use `run`, not `read`");
 }
 
 bool is_only_planned(lua_State* state, const Callable& callable, const journal::Intent& intent) {

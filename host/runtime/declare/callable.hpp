@@ -60,6 +60,13 @@ int answer_with_unknown_argument(lua_State* state, const Callable& callable);
 /// and arguments, for messages. `repeatable`: from the declaration or the call's options.
 void fill_intent(journal::Intent& intent, lua_State* state, const Callable& callable, bool repeatable);
 
+/// Makes the line of ops.shell fail after a failure inside a pipeline. Other parameters stay as they are.
+void check_pipelines_of(Command& command);
+template <class Other>
+void check_pipelines_of(Other& /*parameter*/) {}
+/// Throws Error("usage.argument") if a call that only reads has this option.
+void refuse_stdout_file_of_read(Effect effect, const std::optional<std::string>& stdout_file);
+
 /// The timeout of a command whose options are at this stack index. `usual`: its timeout outside of a step.
 /// `has_connection_default`: the script has given its connection a timeout.
 Duration timeout_of_command(lua_State* state, int options, Effect effect, Duration usual, bool has_connection_default);
@@ -338,7 +345,8 @@ class WaitingCallable final : public Callable {
   int call(lua_State* state) override {
     const auto operation = std::make_shared<TypedOperation<F>>(context_of(state), *this, function_);
     const bool known = operation->target().read(state, *this);
-    const auto& params = operation->target().params;
+    auto& params = operation->target().params;
+    if (effect != Effect::observe) std::apply([](auto&... each) { (check_pipelines_of(each), ...); }, params);
     const auto reserved = call_options_of(params, typename Target<F>::Indexes());
     fill_intent(operation->intent(), state, *this, repeatable || reserved.repeatable);
     if (is_only_planned(state, *this, operation->intent())) {
@@ -351,7 +359,8 @@ class WaitingCallable final : public Callable {
     auto limit = reserved.limit(*this, handles);
     // The intent keeps the options as the script gave them.
     if constexpr (kRunsCommand<typename Signature<F>::Params>) {
-      auto& options = std::get<1>(operation->target().params);
+      auto& options = std::get<1>(params);
+      refuse_stdout_file_of_read(effect, options.stdout_file);
       // A timeout that is not optional has a default of its own, which hides that of the connection.
       const bool of_connection = handles && !std::is_same_v<decltype(options.timeout), Duration>;
       limit =

@@ -29,7 +29,7 @@ bool has_explicit_timeout(lua_State* state, int options) {
 }  // namespace
 
 Duration default_command_timeout(const gate::Scope* scope, Duration usual, bool is_plain_change) {
-  if (scope == nullptr || !scope->step) return usual;
+  if (scope == nullptr || !scope->step) return is_plain_change ? std::max(usual, kTimeoutOfChange) : usual;
   const Duration of_step = std::max(usual, scope->step->command_timeout);
   if (!is_plain_change || !is_in_step_of_api_2(scope)) return of_step;
   const Duration of_procedure = scope->step->default_timeout;

@@ -1,5 +1,5 @@
 #pragma once
-// The default timeout of a command depends on its step.
+// The default timeout of a command depends on its step, and on whether it is a change.
 #include "host/runtime/base/time.hpp"
 #include "host/runtime/gate/scope.hpp"
 

@@ -11,6 +11,7 @@
 #include "host/runtime/journal/step_kind.hpp"
 #include "host/runtime/log/log.hpp"
 #include "host/runtime/lua/context.hpp"
+#include "host/runtime/lua/cut_stdout.hpp"
 #include "host/runtime/lua/error_object.hpp"
 
 namespace opshost::lua {
@@ -117,6 +118,7 @@ void watch_fields(lua_State* state, const Type& record) {
     lua_rawset(state, LUA_REGISTRYINDEX);
   }
   lua_setmetatable(state, -2);
+  guard_cut_stdout(state);
 }
 
 }  // namespace opshost::lua

@@ -8,7 +8,7 @@
 namespace opshost::journal {
 
 void SensitiveOutput::add(const Error& error) {
-  const auto output = text_field(error.detail(), "stdout");
+  const auto output = text_field(error.detail(), "stdout") + text_field(error.detail(), "stdout_tail");
   const auto errors = text_field(error.detail(), "stderr");
   for (const auto& quote : {what_it_wrote(output, errors), what_it_wrote_to_both(output, errors)}) {
     if (quote == what_it_wrote("", "")) return;

@@ -3,6 +3,7 @@
 #include <cstring>
 
 #include "host/runtime/lua/context.hpp"
+#include "host/runtime/lua/cut_stdout.hpp"
 #include "host/runtime/lua/script_runner.hpp"
 #include "host/runtime/lua/value.hpp"
 
@@ -69,6 +70,7 @@ void push_fields(lua_State* state, const Error& error, void* metatable) {
   if (!error.detail().is_null()) {
     lua_pushliteral(state, "detail");
     push_value(state, error.detail());
+    guard_cut_stdout(state);
     lua_rawset(state, -3);
   }
   if (error.cause()) {

@@ -3,7 +3,7 @@
 
 namespace opshost::lua {
 
-/// The result of ops.shell: a line for /bin/sh, accepted wherever a command is.
+/// The result of ops.shell: a line for a shell, accepted wherever a command is.
 struct ShellLine {
   std::string line;
   [[nodiscard]] std::string subject() const { return "ops.shell " + line; }

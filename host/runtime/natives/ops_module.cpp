@@ -15,12 +15,19 @@ void declare_ops(Module& module) {
   module.subject(gate::kTouchesNothing);
   module.type<ShellLine>("ShellLine", "A shell command line, accepted wherever a command is", &ShellLine::subject);
   module.type<Secret>("Secret", "A value that only bindings can read; printed and logged as ***", &Secret::shown);
-  module.observe("shell", shell, {{"line", "the line as typed in a shell; /bin/sh -c runs it"}},
-                 "A command that needs a shell: pipes, globs, redirections",
+  module.observe("shell", shell, {{"line", "the line as typed in a shell: bash, or else /bin/sh"}},
+                 "A command that needs a shell: pipes, globs, redirections. With `run`, a failure inside a pipeline "
+                 "ends the line",
                  Returns{"use it in the place of a command's arguments"},
                  Example{"local local_ = require \"local\"\n"
                          "local ops = require \"ops\"\n"
                          "print(local_.read(ops.shell \"printf 'b\\\\na\\\\n' | sort\").stdout)"});
+  module.error(
+      "command.output_cut", "a script read a `stdout` that was longer than `max_output`",
+      "save the output with `stdout_file`, take its lines with `on_line`, or raise `max_output`; if its end is "
+      "enough, read `stdout_tail`");
+  module.error("command.stdout_file", "the `stdout_file` of a command was not written",
+               "check the directory of the file and its free space, then run the command again");
   module.error("closed", "the handle was closed by this script", "open it again, or close it later");
   module.error("cancelled", "another fiber of the group failed, or the group ended",
                "read the first error of the group");

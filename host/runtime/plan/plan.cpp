@@ -173,6 +173,8 @@ std::size_t Plan::first_change_concerning(const Place& read) const {
 bool Plan::may_alter_file(const std::string& file) const {
   const auto place = place_of(FunctionInfo(), std::string(kThisMachine), file);
   return std::any_of(changes_.begin(), changes_.end(), [&place](const Change& change) {
+    const auto saved = change.arguments.empty() ? "" : text_field(change.arguments.back(), "stdout_file");
+    if (!saved.empty() && concerns(place_of(FunctionInfo(), std::string(kThisMachine), saved), place)) return true;
     return change.subject.starts_with(kThisMachine) && concerns(change.place, place);
   });
 }

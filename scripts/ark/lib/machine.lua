@@ -91,7 +91,7 @@ end
 function M.processes(machine)
   local command = { "ps", "-eo", "pid,args", "-ww" }
   local result = machine.ssh:read(command, { as_user = site.docker.as_user })
-  if result.stdout:find("\n%s*1%s.*\n$") and (result.stdout_dropped or 0) == 0 then return result.stdout end
+  if not result.stdout_tail and result.stdout:find("\n%s*1%s.*\n$") then return result.stdout end
   return nil, ("the processes of %s are unknown: %s"):format(machine.name, answers.unexpected(command, result))
 end
 

@@ -64,7 +64,7 @@ function Host:evidence(command)
   local result, failure = ops.try(function()
     return ops.deadline(settings.timeout * 0.4, self.read, self, command)
   end, { "deadline.exceeded", "ssh.*", "local.*" })
-  if result then return result.stdout end
+  if result then return result.stdout_tail or result.stdout end
   return "", "no further details: " .. (failure.code == "deadline.exceeded" and "timeout" or failure.message)
 end
 

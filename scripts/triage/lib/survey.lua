@@ -105,7 +105,7 @@ local function with_local_sudo(host, report, own)
       return state
     end
     reason = result and (result.stderr:match("[^\n]+") or "no error message") or failure.message
-    if not result or result.stdout == "" then break end -- sudo has refused
+    if not result or result.stdout_tail or result.stdout == "" then break end -- sudo has refused
   end
   host.as_user, host.sudo_remedy = nil, "run opshost as root, or allow sudo without a password"
   report_failed_sudo(host, report, reason)

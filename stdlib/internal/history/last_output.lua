@@ -29,7 +29,7 @@ return function(change, quoted)
     return result
   end
   for _, name in ipairs { "stdout", "stderr" } do
-    local lines = last_lines(detail[name])
+    local lines = last_lines(detail[name .. "_tail"] or detail[name])
     local is_missing = text.map(lines, function(line) return not quoted:find(line, 1, true) or nil end)[1]
     for _, line in ipairs(is_missing and lines or {}) do result[#result + 1] = name .. ": " .. line end
   end

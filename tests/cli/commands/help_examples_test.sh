@@ -50,6 +50,9 @@ echo ready >>app.log
 BEFORE=$machine run_lua commands accept
 prints ready
 
+BEFORE=$machine run_lua commands stdout_file
+holds "the archive" tar -tzf logs.tar.gz app.log
+
 run_lua deadlines ops.deadline
 says_nothing
 # The body of the example is a comment, so it runs once more with a call in that place, and with a short deadline.

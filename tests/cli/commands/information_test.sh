@@ -189,8 +189,8 @@ exits 5 "version --check of a script for a newer one"
 same "what it lacks" 'opshost V lacks what needs/newer.lua uses:
   needs/newer.lua:1:79: unknown module "cloud"
   needs/newer.lua:2:9: "local" has no function "teleport"
-  needs/newer.lua:3:39: unknown field "hurry" of RunOptions; it has stdin, cwd, as_user, accept, grace, max_output, on_line, repeatable, env, timeout
-  needs/newer.lua:4:45: perhaps a mistake: a CommandResult has no field "mood"; it has stdout, stderr, stdout_dropped, stderr_dropped, duration, exit_code, signal, output_open
+  needs/newer.lua:3:39: unknown field "hurry" of RunOptions; it has stdin, cwd, as_user, accept, grace, max_output, stdout_file, on_line, repeatable, env, timeout
+  needs/newer.lua:4:45: perhaps a mistake: a CommandResult has no field "mood"; it has stdout, stdout_tail, stderr, stdout_dropped, stderr_dropped, duration, exit_code, signal, output_open
   needs/lib/helper.lua:1:23: "ssh" has no function "beam"
 A newer opshost may have it, if the name is not misspelt.
 opshost V has every name that was found in good.lua' "$(sed -E 's/^opshost [^ ]+( \([^)]*\))?/opshost V/' "$TMPDIR/stdout")"
@@ -212,10 +212,10 @@ holds "are the built-in ones" test -z "$(grep -vE '^[a-z0-9_.]+  +built in(  |$)
 holds "procedures say what they do" grep -qE '^ark\.maintenance\.stop +built in +Stop one host of an Ark site for maintenance$' "$TMPDIR/stdout"
 
 echo 'for i = 1, 20000 do print(i) end' >chatty.lua
-timeout 60 "$OPSHOST" run --log log.json chatty.lua >/dev/full 2>&1
+timeout 60 "$OPSHOST" run --log log.json chatty.lua >/dev/full 2>&1 || (($? == 2))
 holds "the log is nobody else's to read" test "$(stat -c %a log.json)" = 600
-holds "a line of it is JSON" grep -qE '^\{"time":"[0-9T:.-]+Z","level":"warning","message":"stdout cannot be written \(No space left on device\); further output is dropped, and the run continues","pid":[0-9]+\}$' log.json
-timeout 60 "$OPSHOST" run --log log.json chatty.lua >/dev/full 2>&1
+holds "a line of it is JSON" grep -qE '^\{"time":"[0-9T:.-]+Z","level":"error","message":"stdout could not be written \(No space left on device\), so the output is incomplete\.","pid":[0-9]+\}$' log.json
+timeout 60 "$OPSHOST" run --log log.json chatty.lua >/dev/full 2>&1 || (($? == 2))
 holds "it is appended to" test "$(wc -l <log.json)" = 2
 
 finish

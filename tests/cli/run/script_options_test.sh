@@ -127,9 +127,4 @@ opshost: the inventory empty.ini has no hosts [inventory.limit]
 What to do: add hosts to it, or name another inventory with --inventory.
 END
 
-run eval 'require("local").read { "head", "-c", "16777220", "/dev/zero" } return'
-holds "a cut output gets a warning" \
-  grep -q 'its stdout is longer than 16MiB, so the first 4 bytes are missing; raise `max_output`' "$TMPDIR/stderr"
-run eval 'require("local").read({ "echo", "long" }, { max_output = 2 }) return'
-says </dev/null
 finish

@@ -14,17 +14,21 @@ module.record("RunOptions", "Options for running a program", {
   { "container", "string", "default: the only one, or the one that the pod names as its default" },
   { "stdin", "any", "text for its stdin, or an ops.secret; needs `sh` and `head` in the container" },
   { "accept", "any", "exit codes that count as success, or \"any\"; default: { 0 }" },
-  { "max_output", "size", "limit for each output; the end of a longer output is kept", default = "16MiB" },
+  { "max_output", "size", "limit for each output; of a longer stdout, only `stdout_tail` can be read",
+    default = "16MiB" },
+  { "stdout_file", "string", "for `run`: a file of this machine that gets its stdout, of any size. It is replaced only "
+    .. "after success; a new one has the mode 0600" },
   { "on_line", "function", "called with each line and \"stdout\" or \"stderr\" while it runs" },
   { "repeatable", "boolean", "for `run`: true if the command is idempotent, so that a resume may run it again",
     default = false },
   { "timeout", "duration",
-    "timeout; Kubernetes does not kill the program then, so it may keep running. A step's `timeout` raises the "
-    .. "default, and with `api = 2` it is 1h for `run` in a step", default = "60s" },
+    "timeout; Kubernetes does not kill the program then, so it may keep running. The default is 1h for `run`, and "
+    .. "a step's `timeout` raises it", default = "60s" },
 })
 module.record("ProgramResult", "The result of a program", {
   { "exit_code", "integer", "its exit code", required = true },
-  { "stdout", "string", "its stdout, or the end of it", required = true },
+  { "stdout", "string", "its stdout; reading it raises command.output_cut if it exceeded max_output", required = true },
+  { "stdout_tail", "string", "the end of a stdout that exceeded max_output; otherwise nil" },
   { "stderr", "string", "its stderr, or the end of it", required = true },
   { "stdout_dropped", "integer", "number of bytes missing at the start of stdout", required = true },
   { "stderr_dropped", "integer", "number of bytes missing at the start of stderr", required = true },
@@ -36,8 +40,6 @@ module.error("k8s.cannot_start", "a program cannot be started in a container",
   "check that the container runs and has the program; shell lines need ops.shell")
 
 local program = {}
-
-local DEFAULT_OUTPUT = 16 * 2 ^ 20
 
 --- A program in the container that is meant, of this pod and no other one of its name. `name`: "run" or "ask", see
 --- bindings/k8s/module.cpp.
@@ -61,20 +63,6 @@ function program.run(self, name, command, options)
     { target = failure.target, op = failure.op, detail = failure.detail, retryable = true }), 0)
 end
 
---- The same warning as that of bindings/common/cut_output.cpp.
-local function run_and_warn(self, name, command, options)
-  local result = program.run(self, name, command, options)
-  if native.is_unknown(result) or options.on_line or options.max_output ~= DEFAULT_OUTPUT then return result end
-  for _, stream in ipairs { "stdout", "stderr" } do
-    local dropped = result[stream .. "_dropped"] or 0
-    if dropped > 0 then
-      native.warn(("a program in %s: its %s is longer than 16MiB, so the first %d bytes are missing; raise "
-        .. "`max_output`"):format(handles.name_of(handles.state_of(self)), stream, dropped))
-    end
-  end
-  return result
-end
-
 local PARAMS = { { "command", "command", "the program and its arguments" },
   { "options", "RunOptions?", "stdin, accepted exit codes, timeout" } }
 
@@ -86,7 +74,7 @@ module.method("Pod", { "read",
   raises = module.raises("k8s.exit", "k8s.cannot_start", "k8s.not_running", "k8s.not_found",
     "k8s.invalid"),
   doc = "Run a program that only reads; a plan runs it too",
-  run = function(self, command, options) return run_and_warn(self, "ask", command, options) end,
+  run = function(self, command, options) return program.run(self, "ask", command, options) end,
 })
 module.method("Pod", { "run",
   params = PARAMS,
@@ -95,10 +83,10 @@ module.method("Pod", { "run",
   waits = true,
   runs_commands = true,
   raises = module.raises("k8s.exit", "k8s.cannot_start", "k8s.not_running", "k8s.not_found", "k8s.invalid",
-    "k8s.no_context", "k8s.no_namespace", "k8s.other_cluster"),
+    "k8s.no_context", "k8s.no_namespace", "k8s.other_cluster", "command.stdout_file"),
   doc = "Run a program that changes something. If the connection is lost, the error reports that it may still be "
     .. "running",
-  run = function(self, command, options) return run_and_warn(self, "run", command, options) end,
+  run = function(self, command, options) return program.run(self, "run", command, options) end,
 })
 
 return program

@@ -64,7 +64,7 @@ local function read(host, listener)
   local result = host:read({ "sh", "-c", PSQL, "opshost-triage", folder, port, tostring(listener.pid or 0) },
     { stdin = QUERIES })
   local server = { name = port == "5432" and "PostgreSQL" or "PostgreSQL on port " .. port, port = port,
-    folder = folder, owner = result.stdout:match("^owner (%S+)") or "postgres",
+    folder = folder, owner = (result.stdout_tail or result.stdout):match("^owner (%S+)") or "postgres",
     subjects = { "port:" .. port, "socket:" .. listener.socket, listener.unit and "unit:" .. listener.unit } }
   server.rows = result.stdout_dropped == 0 and rows_of(result.stdout) or nil
   if not server.rows then

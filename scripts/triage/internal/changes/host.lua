@@ -88,12 +88,12 @@ local function without_effects(changed, periods, causes)
 end
 
 --- Interprets the result of changes/script.lua.
----@param result { stdout: string, stderr: string, stdout_dropped: integer }
+---@param result { stdout: string, stdout_tail: string?, stderr: string, stdout_dropped: integer }
 ---@param survey triage.Survey
 ---@return triage.Change[]  with the times of the host's clock; some are older than the period
 ---@return string[] unseen
 function host_changes.parse(result, survey)
-  local lines = script.lines(result.stdout)
+  local lines = script.lines(result.stdout_tail or result.stdout)
   if lines.lacks[1] then return {}, { ("its changes, because it has no %s"):format(lines.lacks[1]) } end
   local unseen = gaps(lines, result.stderr, survey.has.systemd)
   if not lines["end"][1] or result.stdout_dropped > 0 then

@@ -151,7 +151,7 @@ end
 ---@return nil
 function host_logs.check(host, report)
   local result = read(host, settings.logs.repeats)
-  if not result.stdout:find("end\n$") or result.stdout_dropped > 0 then
+  if result.stdout_tail or not result.stdout:find("end\n$") then
     return report:unknown { text = "the logs cannot be read; that needs sh, awk, cut, dd, grep, ls, stat and tr",
       evidence = { result.stderr:match("[^\n]+") or "no error message" } }
   end

@@ -107,7 +107,7 @@ end
 function servers.read(host)
   local result = host:read(script(PROCESSES, math.ceil(settings.timeout * 0.25)))
   local found, is_complete = {}, false
-  for line in result.stdout:gmatch("[^\n]+") do
+  for line in (result.stdout_tail or result.stdout):gmatch("[^\n]+") do
     local words, last = {}, found[#found]
     for word in (line:gsub("\t+$", "") .. "\t"):gmatch("([^\t]*)\t") do words[#words + 1] = word end
     is_complete = words[1] == "end" and result.stdout_dropped == 0

@@ -124,6 +124,7 @@ end
 ---@return procedure.Outcome
 local function replayed(watch, read, recorded)
   read.number, watch.has_replayed_error = watch.count + 1, watch.has_replayed_error or not recorded[1]
+  native.guard_cut_stdout(recorded[2])
   if watch.memory then watch.memory:add_read(read, recorded) end
   return recorded
 end

@@ -62,7 +62,7 @@ local function state_of(kind, outcome)
     if not (is_command and failure.code:find("%.exit$")) then return failure.code, failure end
     value = failure.detail
   end
-  if is_command then return value.exit_code .. " " .. native.sha256(value.stdout or "") end
+  if is_command then return value.exit_code .. " " .. native.sha256(value.stdout_tail or value.stdout or "") end
   if not value then return ABSENT end
   if kind == "existence" then return EXISTS end
   if kind == "content" then return native.sha256(type(value) == "table" and value.data or value) end

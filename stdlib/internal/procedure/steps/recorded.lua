@@ -20,7 +20,7 @@ end
 --- The error that a record has as `fields`, for a replay: the script may branch on any of them.
 function recorded.error(fields)
   return native.new_error(fields.code, recorded.message(fields), { op = fields.op, target = fields.target,
-    retryable = fields.retryable, maybe_applied = fields.maybe_applied, detail = fields.detail })
+    retryable = fields.retryable, maybe_applied = fields.maybe_applied, detail = native.guard_cut_stdout(fields.detail) })
 end
 
 local function seen_text(seen)
@@ -57,7 +57,7 @@ function recorded.fact(name, fn, options)
   if not in_step then frames.claim("fact", path) end
   if record then
     frames.restore_variables(path .. " (fact)", { done = fn })
-    return record.value
+    return native.guard_cut_stdout(record.value)
   end
   if options.if_unrecorded ~= nil and replay.skips(path) then return options.if_unrecorded end
   if frames.replaying_for_cleanup() then frames.unwind(path) end
@@ -65,7 +65,7 @@ function recorded.fact(name, fn, options)
   local value = frames.tracked(frames.current(), path .. " (fact)", { done = fn }, function()
     return (frames.reading(fn))
   end)
-  return native.record_value("fact", { path = path }, value)
+  return native.guard_cut_stdout(native.record_value("fact", { path = path }, value))
 end
 
 local function boolean_answer(what, name, reached, seen)

@@ -42,6 +42,7 @@ local result_metatable = {
 }
 
 local function new_result(path, changed, seen, value)
+  native.guard_cut_stdout(value)
   return setmetatable({ path = path, changed = changed, seen = seen, value = value }, result_metatable)
 end
 steps.new_result = new_result

@@ -50,7 +50,9 @@ end
 ---@param options table
 local function add_note(state, info, options)
   if not TRACKED[info.qualified] then return end
-  if options.tracked == false or options.pty and not options.tracked then
+  if options.stdout_file then
+    state.untracked = "its stdout goes to a file of this machine"
+  elseif options.tracked == false or options.pty and not options.tracked then
     state.untracked = options.pty and "it has a terminal" or "tracked = false"
   else
     -- A mocked command has no process that could survive its timeout.
@@ -84,6 +86,7 @@ local function prepare(info, self, arguments, call)
     if reply.pauses then native.pause_request = function() return "the test" end end
     state.delay = not reply.hangs and math.max(reply.took or 0, SHORTEST_CALL) or nil
     state.error = reply.error and codec.decode_error(reply.error, other)
+    if state.error then native.guard_cut_stdout(state.error.detail) end
     state.stopped = state.error and state.error.code:find("%.timeout$") and state.error or stop_error(info, timeout)
   end
   state.receive = function()
@@ -95,7 +98,7 @@ local function prepare(info, self, arguments, call)
       native.mock_handle(info.module, info.owner, reply.self.name, self)
       for name, value in pairs(reply.self) do describe.handles[self][name] = value end
     end
-    state.result = codec.decode(reply.result, other)
+    state.result = native.guard_cut_stdout(codec.decode(reply.result, other))
   end
   return state
 end

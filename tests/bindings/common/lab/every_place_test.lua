@@ -36,7 +36,55 @@ test("a program gets its input, variables and directory, and tells what it wrote
     t.equal({ result.stdout_dropped, result.stderr_dropped, lines }, { 0, 0, { "in", "a b", folder } })
     t.truthy(result.duration > 0, result.duration)
     result = place.run({ "echo", "hello" }, { max_output = 3, repeatable = true })
-    t.equal({ result.stdout, result.stdout_dropped }, { "lo\n", 3 })
+    t.equal({ result.stdout_tail, result.stdout_dropped }, { "lo\n", 3 })
+    t.raises("command.output_cut", function() return result.stdout end)
+  end)
+end)
+
+test("stdout_file gets every byte, and only after success", function()
+  local here = machine.temp()
+  local path, lines = here .. "/numbers", ops.shell "seq 1 700000; echo done >&2"
+  local expected = machine.read(lines).stdout
+  everywhere(function(place, _, binding)
+    local result = place.run(lines, { stdout_file = path, max_output = 10 })
+    t.equal({ result.stdout, result.stderr, result.stdout_dropped }, { "", "done\n", 0 })
+    t.truthy(machine.read_file(path) == expected, binding .. ": the same bytes")
+    machine.write_file(path, "old")
+    t.raises(binding .. ".exit", function() place.run(ops.shell "seq 1 700000; exit 3", { stdout_file = path }) end)
+    t.raises(binding .. ".timeout", function()
+      place.run(ops.shell "echo half; sleep 1000", { stdout_file = path, timeout = "1s" })
+    end)
+    t.raises("usage.argument", function() place.read(lines, { stdout_file = path }) end)
+    t.equal({ machine.read_file(path), #machine.list(here) }, { "old", 1 })
+  end)
+end)
+
+test("a full disk ends the command that writes a stdout_file", function()
+  local here = machine.temp()
+  machine.run { "mount", "-t", "tmpfs", "-o", "size=1m", "small", here }
+  local ok, problem = pcall(everywhere, function(place, folder)
+    local endless = { "sh", "-c", "trap '' PIPE; echo $$ >pid; while :; do seq 1 100000; done 2>/dev/null" }
+    local failure = t.raises("command.stdout_file", function()
+      place.run(endless, { stdout_file = here .. "/endless", cwd = folder })
+    end)
+    t.equal({ failure.message, failure.maybe_applied, #machine.list(here) },
+      { ('cannot write "%s/endless" on this machine: No space left on device; the file is unchanged'):format(here),
+        true, 0 })
+    t.equal(place.read(ops.shell "cat /proc/$(cat pid)/cmdline", { cwd = folder, accept = "any" }).stdout, "")
+  end)
+  machine.run { "umount", here }
+  assert(ok, problem)
+end)
+
+test("a failure in a pipeline fails `run`, with bash or BusyBox; SIGPIPE does not", function()
+  everywhere(function(place, folder, binding)
+    local options = { cwd = folder }
+    t.raises(binding .. ".exit", function() place.run(ops.shell "cat missing | gzip >new && touch moved", options) end)
+    t.equal(place.exists(folder .. "/moved"), nil)
+    t.raises(binding .. ".exit", function() place.run(ops.shell "cat missing | gzip >new", options) end)
+    t.equal(place.read(ops.shell "cat missing | wc -c", options).stdout:match("%d+"), "0")
+    t.equal(place.run(ops.shell "yes | head -n 1").stdout, "y\n")
+    t.equal(place.run(ops.shell "if yes | grep -q y; then echo found; else echo flipped; fi").stdout, "found\n")
   end)
 end)
 

@@ -54,8 +54,8 @@ end)
 
 in_container("of much output the end is kept", function(container)
   local result = container:read(ops.shell "seq 1 200000", { max_output = "1KiB" })
-  t.equal({ #result.stdout, result.stdout_dropped }, { 1024, 1288895 - 1024 })
-  t.truthy(result.stdout:find("199999\n200000\n$"), "the end")
+  t.equal({ #result.stdout_tail, result.stdout_dropped }, { 1024, 1288895 - 1024 })
+  t.truthy(result.stdout_tail:find("199999\n200000\n$"), "the end")
 end)
 
 in_container("an exit code that is not accepted raises with the result", function(container)

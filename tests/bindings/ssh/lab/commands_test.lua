@@ -73,8 +73,8 @@ end)
 
 test("of a flood the end is kept, and how much is gone", function()
   local result = host:read(ops.shell "head -c 100000000 /dev/zero; echo; echo the end", { max_output = "64KiB" })
-  t.equal(#result.stdout, 65536)
-  t.equal(result.stdout:sub(-9), "\nthe end\n")
+  t.equal(#result.stdout_tail, 65536)
+  t.equal(result.stdout_tail:sub(-9), "\nthe end\n")
   t.equal(result.stdout_dropped, 100000000 + 9 - 65536)
 end)
 

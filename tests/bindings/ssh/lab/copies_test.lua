@@ -43,16 +43,23 @@ test("get keeps the group of the file that it replaces", function()
   t.equal(machine.read({ "stat", "-c", "%a %g", here .. "/grouped" }).stdout, "640 4242\n")
 end)
 
-test("warnings: a file that a private original closes, and a password without as_user", function()
+test("a private original closes the file that it replaces, with a warning", function()
   machine.write_file(here .. "/key", "new", { mode = "0600" })
   host:write_file(folder .. "/key", "old", { mode = "0644" })
-  local said = stderr_of(([[host:put(%q, %q)
-    for _ = 1, 2 do host:run({ "true" }, { as_user_password = require("ops").secret.env "LAB_SSH_KEY_USER" }) end]])
-    :format(here .. "/key", folder .. "/key"))
+  local said = stderr_of(("host:put(%q, %q)"):format(here .. "/key", folder .. "/key"))
   t.truthy(said:find('/key" gets the mode 0600 instead of 0644, because the original has 0600; set `mode` to choose '
     .. "another\n", 1, true), said)
-  t.equal(select(2, said:gsub('`as_user_password` has no effect without `as_user`, so the call runs as the login; add '
-    .. 'as_user = "root"\n', "")), 1)
+end)
+
+test("a password without as_user is refused before the change", function()
+  local options = { as_user_password = require("ops").secret.env "LAB_SSH_KEY_USER" }
+  local path = folder .. "/without-user"
+  local failure = t.raises("usage.argument", function() host:run({ "touch", path }, options) end)
+  t.equal(failure.message, '`as_user_password` has no effect without `as_user`; add as_user = "root", or omit the '
+    .. "password")
+  t.raises("usage.argument", function() host:write_file(path, "", options) end)
+  t.raises("usage.argument", function() host:start_job("without-user", { "touch", path }, options) end)
+  t.equal(host:exists(path), nil)
 end)
 
 test("get of a log that grows gives its start; one that is rewritten is refused", function()

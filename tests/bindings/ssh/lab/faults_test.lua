@@ -21,6 +21,10 @@ test("refused", function()
     function() lab.connect { port = 1 }:read({ "true" }) end)
   t.equal({ failure.retryable, failure.maybe_applied, failure.detail.stage }, { true, false, "connect" })
   t.equal(lab.connect { port = 1 }:alive(), false)
+  t.equal(lab.connect { port = 1, via = lab.connect() }:alive(), false)
+  -- A jump host that is down says nothing about the host behind it.
+  failure = t.raises("ssh.unreachable", nil, function() lab.connect { via = lab.connect { port = 1 } }:alive() end)
+  t.equal({ failure.target, failure.retryable }, { "keyonly@127.9.0.1:1", true })
 end)
 
 test("silent: connect_timeout ends it", function()
@@ -450,7 +454,7 @@ test("a flood of 1 GB: memory stays flat, the end is kept", function()
   local before = lab.memory()
   local result = lab.connect():read(ops.shell "head -c 1000000000 /dev/zero; echo; echo the end",
     { max_output = "64KiB", timeout = "100s" })
-  t.equal({ result.stdout:sub(-9), result.stdout_dropped }, { "\nthe end\n", 1000000000 + 9 - 65536 })
+  t.equal({ result.stdout_tail:sub(-9), result.stdout_dropped }, { "\nthe end\n", 1000000000 + 9 - 65536 })
   local peak = lab.peak_memory() - before
   t.truthy(peak < 64 * 1024, peak .. " KiB more at the peak than before")
 end)

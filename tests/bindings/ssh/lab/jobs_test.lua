@@ -85,8 +85,8 @@ test("a tracked command's directory, signal and lost output are told as any comm
   local line = ops.shell "seq 1 200000; seq 1 3 >&2"
   for _, on_line in ipairs { false, true } do
     local result = host:run(line, { tracked = true, max_output = "64KiB", on_line = on_line and function() end or nil })
-    t.equal({ #result.stdout, result.stdout_dropped, result.stdout:sub(-7), result.stderr, result.stderr_dropped },
-      { 65536, 1288895 - 65536, "200000\n", "1\n2\n3\n", 0 })
+    t.equal({ #result.stdout_tail, result.stdout_dropped, result.stdout_tail:sub(-7), result.stderr,
+      result.stderr_dropped }, { 65536, 1288895 - 65536, "200000\n", "1\n2\n3\n", 0 })
   end
 end)
 

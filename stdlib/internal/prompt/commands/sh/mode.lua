@@ -137,12 +137,13 @@ end
 ---@return string
 local function describe(results)
   local is_silent = not text.map(results, function(result)
-    return result.error or result.value.stdout .. (result.value.stderr or "") ~= "" or result.value.exit_code ~= 0
+    local answer = result.value
+    return result.error or answer.stdout_tail or answer.stdout .. (answer.stderr or "") ~= "" or answer.exit_code ~= 0
   end)[1]
   if is_silent then return "" end
   local answer = not results[2] and results[1].value
   if not answer then return sending.grouped(results) end
-  local streams = text.map({ answer.stdout, answer.stderr }, function(stream)
+  local streams = text.map({ answer.stdout_tail or answer.stdout, answer.stderr }, function(stream)
     return stream ~= "" and native.safe_lines(stream, 0).text
   end)
   return table.concat(streams) .. sending.ending(answer)

@@ -55,6 +55,30 @@ run resume last
 exits 0 "and the next resume finds its end"
 holds "once in all" effects 1
 
+# Its output goes to a file, so its exit code does not finish the step -------------------------------------------------
+
+fresh
+cat >dump.lua <<END
+return require("ops.procedure").define { summary = "dump", api = 2, uses = { docker = "change" }, run = function(ctx)
+  ctx:step("dump", function()
+    require("docker").connect():container("$container"):run(require("ops").shell "$slow; echo rows", { stdout_file = "dump" })
+  end)
+end }
+END
+"$OPSHOST" run dump.lua 2>"$TMPDIR/stderr" &
+wait_until effects 1
+kill -KILL $!
+wait $! 2>/dev/null || true
+go
+wait_until has_ended
+run resume last
+exits 3 "a resume asks"
+holds "and sends nothing" effects 1
+holds "there is no file" test ! -e dump
+run resume last --answer dump@1=retry
+exits 0 "retry"
+same "the file, and no part of it" "rows dump" "$(cat dump) $(find . -maxdepth 1 -name '*dump*' ! -name '*.lua' -printf %f)"
+
 # It ended while nobody listened ---------------------------------------------------------------------------------------
 
 fresh

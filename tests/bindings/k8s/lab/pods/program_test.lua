@@ -33,6 +33,21 @@ test("outputs, exit codes, words as they are", function()
   end)
 end)
 
+test("stdout_file gets every byte, and only after success; a cut stdout cannot be read", function()
+  with_pod(function(pod)
+    local machine = require "local"
+    local path, lines = machine.temp() .. "/numbers", { "seq", "1", "700000" }
+    pod:run(lines, { stdout_file = path })
+    t.raises("k8s.exit", nil, function() pod:run(ops.shell "echo half; exit 3", { stdout_file = path }) end)
+    t.raises("k8s.cannot_start", nil, function() pod:run({ "no-such-program" }, { stdout_file = path }) end)
+    t.raises("usage.argument", nil, function() pod:read(lines, { stdout_file = path }) end)
+    t.truthy(machine.read_file(path) == machine.read(lines).stdout, "the same bytes")
+    local result = pod:read(lines, { max_output = 7 })
+    t.equal(result.stdout_tail, "700000\n")
+    t.raises("command.output_cut", nil, function() return result.stdout end)
+  end)
+end)
+
 test("stdin of any size and bytes, and lines as they come", function()
   with_pod(function(pod)
     local bytes = {}
@@ -54,7 +69,7 @@ test("stdin of any size and bytes, and lines as they come", function()
     })
     t.equal(lines, { "stdout 1", "stderr 2", "stdout 3" })
     local large = pod:read({ "sh", "-c", "head -c 3000000 /dev/zero | tr '\\0' x; echo end" }, { max_output = "1KiB" })
-    t.equal({ #large.stdout, large.stdout:sub(-5), large.stdout_dropped }, { 1024, "xend\n", 3000004 - 1024 })
+    t.equal({ #large.stdout_tail, large.stdout_tail:sub(-5), large.stdout_dropped }, { 1024, "xend\n", 3000004 - 1024 })
   end)
 end)
 
