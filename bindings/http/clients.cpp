@@ -38,10 +38,7 @@ class Opener : public std::enable_shared_from_this<Opener> {
   static Awaitable<std::unique_ptr<net::ByteStream>> open(std::shared_ptr<Opener> self, Call& call) {
     auto stream = co_await self->connect(call);
     if (!self->url_.secure) co_return stream;
-    if (!self->tls_) {
-      self->tls_ = co_await net::TlsContext::load(call, self->files_);
-      if (!self->files_.verify) net::warn_unverified(self->url_.origin());
-    }
+    if (!self->tls_) self->tls_ = co_await net::TlsContext::load(call, self->files_);
     auto secured = co_await net::start_tls(call, std::move(stream), self->tls_, self->url_.host);
     co_return secured;
   }

@@ -18,7 +18,6 @@
 #include "host/runtime/base/text/output_text.hpp"
 #include "host/runtime/base/text/text.hpp"
 #include "host/runtime/declare/value_of.hpp"
-#include "host/runtime/log/log.hpp"
 
 namespace opshost::http {
 
@@ -86,17 +85,18 @@ bool is_archive(const Url& url, const net::HttpHead& head) {
   return has_name || type.find("gzip") != std::string::npos;
 }
 
-void warn_of_ignored(const Url& url, const RequestOptions& options) {
-  const auto warn = [&url](const std::string& option, const char* why) {
-    log(Level::warn, url.origin() + ": `" + option + "` has no effect, because " + why);
+void refuse_ignored(const Url& url, const RequestOptions& options) {
+  const auto refuse = [&url](const std::string& option, const char* why) {
+    throw Error("usage.argument", "`" + option + "` has no effect, because " + why).on(url.origin());
   };
-  if (!url.secure && options.ca_file) warn("ca_file", "http:// is not encrypted; use https://");
-  if (!url.secure && options.cert_file) warn("cert_file", "http:// is not encrypted; use https://");
-  if (url.secure && options.ca_file && !options.verify) warn("ca_file", "verify = false accepts every certificate");
-  if (options.key_file && !options.cert_file) warn("key_file", "cert_file is not given");
+  if (!url.secure && options.ca_file) refuse("ca_file", "http:// is not encrypted; use https://");
+  if (!url.secure && options.cert_file) refuse("cert_file", "http:// is not encrypted; use https://");
+  if (options.ca_file && !options.verify)
+    refuse("ca_file", "verify = false accepts every certificate; omit one of them");
+  if (options.key_file && !options.cert_file) refuse("key_file", "cert_file is not given; give both");
   const auto is_login = [](const auto& header) { return lower_case(header.first) == "authorization"; };
   if ((options.token || options.user) && std::any_of(options.headers.begin(), options.headers.end(), is_login))
-    warn(options.token ? "token" : "user", "`headers` has Authorization");
+    refuse(options.token ? "token" : "user", "`headers` has Authorization; omit one of them");
 }
 
 bool is_redirect(unsigned status) {
@@ -166,7 +166,7 @@ class Exchange {
         first_(url_),
         cookies_(cookies_of(options)) {
     check(options_);
-    if (!request_.observes) warn_of_ignored(url_, options_);
+    refuse_ignored(url_, options_);
   }
 
   [[nodiscard]] const Url& url() const { return url_; }
@@ -370,7 +370,7 @@ Awaitable<std::optional<std::string>> next_chunk(Call& call, std::shared_ptr<Bod
 void check_request(const net::SecretText& url, const RequestOptions& options) {
   const auto address = parsed(with_query(url, options.query));
   check(options);
-  warn_of_ignored(address, options);
+  refuse_ignored(address, options);
   proxy_for(address, options);
   net::request_head(
       {.method = "POST", .target = address.target, .headers = headers_of(options, address, true, cookies_of(options))},

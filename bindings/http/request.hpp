@@ -79,8 +79,8 @@ OPSHOST_RECORD(
     (ca_file, "PEM file of trusted CA certificates; default is the system's"),
     (cert_file, "PEM file of the client certificate"), (key_file, "PEM file of its key"),
     (verify,
-     "false: skip certificate verification, which allows a man-in-the-middle attack. The log has a warning, "
-     "and the journal marks every change sent this way"),
+     "false: skip certificate verification, which allows a man-in-the-middle attack. The journal "
+     "marks every change sent this way"),
     (timeout, "timeout for the whole response; for `chunks`, for each chunk"),
     (connect_timeout, "timeout for one attempt to connect"),
     (repeatable, "for a change: true if the request is idempotent, so that a resume may send it again"))
@@ -106,7 +106,7 @@ struct Request {
   bool observes;
 };
 
-/// Throws Error("usage.argument") for what `ask` refuses before it connects. Warns of options without an effect.
+/// Throws Error("usage.argument") for what `ask` refuses before it connects.
 void check_request(const net::SecretText& url, const RequestOptions& options);
 
 /// Throws Error with code http.status (detail: Response), http.unreachable, http.connection_lost, http.tls,

@@ -99,7 +99,6 @@ Awaitable<std::unique_ptr<net::ByteStream>> Connection::open(Call& call) {
     tls = co_await net::load_tls_texts(call, texts_);
     // With a new certificate there is a new client.
     if (client == client_) tls_ = tls;
-    if (!server_.verify) net::warn_unverified(server_.cluster);
   }
   auto secured = co_await net::start_tls(call, std::move(stream), tls, server_.tls_name);
   co_return secured;

@@ -107,10 +107,7 @@ Awaitable<std::unique_ptr<net::ByteStream>> Connection::open(Call& call) {
     auto stream = co_await route_->open_unix(call, endpoint_.path, carrier);
     co_return stream;
   }
-  if (endpoint_.tls && !tls_) {
-    tls_ = co_await net::TlsContext::load(call, *endpoint_.tls);
-    if (!endpoint_.tls->verify) net::warn_unverified(name_);
-  }
+  if (endpoint_.tls && !tls_) tls_ = co_await net::TlsContext::load(call, *endpoint_.tls);
   auto stream = co_await route_->open_tcp(call, endpoint_.host, endpoint_.port, connect_timeout_);
   if (!tls_) co_return stream;
   auto secured = co_await net::start_tls(call, std::move(stream), tls_, endpoint_.host);

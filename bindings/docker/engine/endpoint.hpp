@@ -28,8 +28,8 @@ OPSHOST_RECORD(ConnectOptions, "Options for connecting to an engine",
                (cert_file, "PEM file of the client certificate"),
                (key_file, "PEM file of its key, without a passphrase"),
                (verify,
-                "false: skip certificate verification, which allows a man-in-the-middle attack. The log has a warning, "
-                "and the journal marks every change sent this way"),
+                "false: skip certificate verification, which allows a man-in-the-middle attack. The journal "
+                "marks every change sent this way"),
                (via, "an ssh connection to tunnel through"),
                (api_version, "API version: \"1.40\"; default is the newest that both sides support"),
                (connect_timeout, "timeout for one attempt to connect"),

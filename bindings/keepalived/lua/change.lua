@@ -284,8 +284,10 @@ for _, verb in ipairs {
     raises = verb[3],
     doc = verb[2],
     run = function(state, options)
-      if verb[1] == "stop" and options.accept_changes then
-        native.warn(state.target .. ": `accept_changes` has no effect on stop, which reads no configuration")
+      local reverts = native.internal("step_kind").reverts(native.step_path() or "")
+      if verb[1] == "stop" and options.accept_changes and not reverts then
+        error(native.new_error("usage.argument", "`accept_changes` has no effect on stop, which reads no "
+          .. "configuration; leave it out", { target = state.target }), 0)
       end
       return change[verb[1]](state, options)
     end,

@@ -16,7 +16,6 @@
 #include "bindings/net/tls/texts.hpp"
 #include "host/runtime/base/os/home.hpp"
 #include "host/runtime/fiber/blocking.hpp"
-#include "host/runtime/log/log.hpp"
 
 namespace opshost::net {
 
@@ -209,11 +208,6 @@ ErrorCode take_openssl_error() {
   const unsigned long code = ERR_get_error();
   ERR_clear_error();
   return {static_cast<int>(code), asio::error::get_ssl_category()};
-}
-
-void warn_unverified(const std::string& target) {
-  log(Level::warn,
-      target + ": its certificate is not verified (verify = false); a man-in-the-middle attack is possible");
 }
 
 }  // namespace opshost::net

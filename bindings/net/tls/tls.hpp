@@ -58,9 +58,6 @@ class TlsContext {
   std::shared_ptr<Native> native_;
 };
 
-/// Logs a warning that the server at `target` is not verified (`verify = false`).
-void warn_unverified(const std::string& target);
-
 /// Starts TLS over `stream`. `host`, a name or an address, has to match the certificate. Throws TlsFailure, or
 /// Failure(Obstacle::cut).
 Awaitable<std::unique_ptr<ByteStream>> start_tls(Call& call, std::unique_ptr<ByteStream> stream,

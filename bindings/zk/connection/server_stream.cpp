@@ -1,7 +1,6 @@
 #include "bindings/zk/connection/server_stream.hpp"
 
 #include <array>
-#include <set>
 #include <string_view>
 
 #include "bindings/net/call_with_timeout.hpp"
@@ -44,8 +43,6 @@ Awaitable<TlsSettings> load_tls(Call& call, std::optional<Tls> tls, std::string 
   const auto options = tls_options_of(tls);
   TlsSettings settings;
   if (!options) co_return settings;
-  static std::set<std::string> warned;
-  if (!options->verify && warned.insert(target).second) net::warn_unverified(target);
   net::TlsFiles files;
   files.ca = options->ca.value_or("");
   files.certificate = options->cert.value_or("");

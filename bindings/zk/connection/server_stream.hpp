@@ -19,7 +19,7 @@ struct TlsSettings {
 /// nullopt for `false`, too.
 std::optional<TlsOptions> tls_options_of(const std::optional<Tls>& tls);
 
-/// Reads the files. Warns once for each `target` that is not verified. Throws zk.tls.
+/// Reads the files. Throws zk.tls.
 Awaitable<TlsSettings> load_tls(Call& call, std::optional<Tls> tls, std::string target);
 
 class ServerStream final : public net::ByteStream {

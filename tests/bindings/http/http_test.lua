@@ -320,20 +320,18 @@ server_test("truncated or damaged gzip is an error, and so is JSON with another 
     function() http.get_json(base .. "/gzip?zeros=1&encoding=br") end)
 end)
 
-server_test("a change warns of options without an effect", function(base)
-  local own = machine.read(ops.shell "readlink /proc/$PPID/exe").stdout:gsub("\n", "")
-  local function warnings(options)
-    local code = ('require("http").post(%q, { proxy = "none", %s }); return nil'):format(base .. "/echo", options)
-    local found = {}
-    for line in machine.read({ own, "eval", code }).stderr:gmatch("`[^\n]+") do found[#found + 1] = line end
-    return found
+server_test("options without an effect are refused, for changes and reads", function(base)
+  local function refuses(message, url, options)
+    t.raises("usage.argument", message, function() http.post(url .. "/echo", options) end)
+    t.raises("usage.argument", message, function() http.get(url .. "/echo", options) end)
   end
-  t.equal(warnings 'user = "anna"', {})
-  t.equal(warnings 'ca_file = "ca.pem", key_file = "key.pem", user = "anna", headers = { authorization = "x" }', {
-    "`ca_file` has no effect, because http:// is not encrypted; use https://",
-    "`key_file` has no effect, because cert_file is not given",
-    "`user` has no effect, because `headers` has Authorization",
-  })
+  refuses("`ca_file` has no effect, because http:// is not encrypted; use https://", base, { ca_file = "ca.pem" })
+  refuses(nil, base, { cert_file = "cert.pem", key_file = "key.pem" })
+  refuses("`ca_file` has no effect, because verify = false accepts every certificate; omit one of them",
+    base:gsub("^http", "https"), { ca_file = "ca.pem", verify = false })
+  refuses("`key_file` has no effect, because cert_file is not given; give both", base, { key_file = "key.pem" })
+  refuses("`user` has no effect, because `headers` has Authorization; omit one of them", base,
+    { user = "anna", headers = { authorization = "x" } })
 end)
 
 server_test("query and form are encoded, and a secret in a query stays out of messages", function(base)
