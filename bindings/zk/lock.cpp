@@ -48,7 +48,7 @@ double seconds_since_1970() {
 }
 
 Awaitable<std::shared_ptr<LockPlace>> take_place(Call& call, SessionPtr session, std::string lock, std::string tagged,
-                                                 std::string owner, Acl acl) {
+                                                 std::string owner, std::optional<Acl> acl) {
   CreateOptions options;
   options.ephemeral = options.sequential = options.tagged = options.makepath = true;
   options.acl = std::move(acl);
@@ -242,7 +242,7 @@ Awaitable<void> LockPlace::leave(Call& call) {
 }
 
 Awaitable<std::shared_ptr<LockPlace>> enter_lock(Call& call, SessionPtr session, std::string lock, std::string owner,
-                                                 Acl acl) {
+                                                 std::optional<Acl> acl) {
   check_path(lock);
   // Our own tag instead of create_node's: we then know the name even if the request fails.
   const auto tagged = join(lock, new_tag() + std::string(kPlace));

@@ -91,7 +91,7 @@ std::string default_owner();
 /// Joins the end of the queue. Creates the lock's node if it is missing. Throws zk.lock_left if a place may have been
 /// created whose full name is unknown; otherwise like create_node.
 Awaitable<std::shared_ptr<LockPlace>> enter_lock(Call& call, SessionPtr session, std::string lock, std::string owner,
-                                                 Acl acl);
+                                                 std::optional<Acl> acl);
 /// Holder first. Empty if the lock's node does not exist.
 Awaitable<std::vector<Contender>> contenders_of(Call& call, SessionPtr session, std::string lock);
 

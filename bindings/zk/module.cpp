@@ -26,8 +26,8 @@ Awaitable<std::string> create(Call& call, SessionPtr session, std::string path, 
                               CreateOptions options) {
   return create_node(call, std::move(session), std::move(path), std::move(data).value_or(""), std::move(options));
 }
-Awaitable<void> ensure_open_path(Call& call, SessionPtr session, std::string path) {
-  return ensure_path(call, std::move(session), std::move(path), AclPreset::open);
+Awaitable<void> ensure_path_as_asked(Call& call, SessionPtr session, std::string path, PathOptions options) {
+  return ensure_path(call, std::move(session), std::move(path), std::move(options.acl));
 }
 Awaitable<void> sync_path(Call& call, SessionPtr session, std::optional<std::string> path) {
   return sync(call, std::move(session), std::move(path).value_or("/"));
@@ -42,7 +42,7 @@ void check_set_acl(const std::string& path, const Acl& acl, const SetOptions&) {
 
 void check_create(const std::string& path, const std::optional<std::string>&, const CreateOptions& options) {
   check_path(path, options.sequential);
-  const LibraryAcl checks_entries(options.acl);
+  const LibraryAcl checks_entries(options.acl.value_or(AclPreset::open));
 }
 
 void declare_reading(HandleBuilder<Session>& client) {
@@ -82,7 +82,7 @@ void declare_writing(HandleBuilder<Session>& client) {
               Raises{"zk.exists", "zk.ephemeral_parent", "zk.invalid_acl", "zk.too_large"}, kAnyRaises,
               Returns{"its path; for a sequential node with the digits that the server appended"}, TouchesPath{1},
               Checks{&check_create})
-      .change("ensure_path", ensure_open_path, {{"path", "the node"}},
+      .change("ensure_path", ensure_path_as_asked, {{"path", "the node"}, {"options", "the permissions"}},
               "Create a node and its missing parents, all of them empty",
               Says{"create the node {path} and those above it, if missing"}, Repeatable{}, kWrites, kAnyRaises,
               TouchesPath{1}, kChecksPath)

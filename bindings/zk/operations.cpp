@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "bindings/zk/default_acl.hpp"
 #include "bindings/zk/path.hpp"
 #include "bindings/zk/permissions.hpp"
 #include "bindings/zk/tag.hpp"
@@ -238,12 +239,13 @@ Awaitable<std::string> create_node(Call& call, SessionPtr session, std::string p
   if (options.tagged && tag_of(name_of(path)).empty()) path = join(parent_of(path), new_tag() + name_of(path));
   const Asked asked{"create", path};
   check_data(*session, asked, data);
+  if (!options.acl) co_await check_may_be_open(call, session, path, !options.sequential);
+  const Acl acl = options.acl.value_or(AclPreset::open);
   bool parents_made = false;
   while (true) {
     std::optional<Error> failed;
     try {
-      const auto reply =
-          co_await ask_create(call, session, asked, data, create_mode(options), options.acl, options.sequential);
+      const auto reply = co_await ask_create(call, session, asked, data, create_mode(options), acl, options.sequential);
       if (reply->code == ZOK) co_return without_chroot(*session, reply->text);
       if (reply->code != ZNONODE || !options.makepath || parents_made) {
         failed = co_await explain_create(call, session, reply->code, asked);
@@ -252,7 +254,7 @@ Awaitable<std::string> create_node(Call& call, SessionPtr session, std::string p
       failed = error;
     }
     if (!failed) {
-      co_await ensure_path(call, session, parent_of(path), options.acl);
+      co_await ensure_path(call, session, parent_of(path), acl);
       parents_made = true;
       continue;
     }
@@ -279,15 +281,17 @@ Awaitable<bool> delete_node(Call& call, SessionPtr session, std::string path, st
 }
 
 // Bottom up: mostly the node or its parent exists already.
-Awaitable<void> ensure_path(Call& call, SessionPtr session, std::string path, Acl acl) {
+Awaitable<void> ensure_path(Call& call, SessionPtr session, std::string path, std::optional<Acl> acl) {
   check_path(path);
+  if (!acl && path != "/") co_await check_may_be_open(call, session, path, true);
+  const Acl chosen = acl.value_or(AclPreset::open);
   std::vector<std::string> missing{path};
   bool some_made = false;
   while (!missing.empty() && missing.back() != "/") {
     const Asked asked{"create", missing.back()};
     std::optional<Error> failed;
     try {
-      const auto reply = co_await ask_create(call, session, asked, {}, ZOO_PERSISTENT, acl, false);
+      const auto reply = co_await ask_create(call, session, asked, {}, ZOO_PERSISTENT, chosen, false);
       some_made = some_made || reply->code == ZOK;
       if (reply->code == ZOK || reply->code == ZNODEEXISTS) {
         missing.pop_back();

@@ -12,7 +12,7 @@ namespace opshost::zk {
 using SessionPtr = std::shared_ptr<Session>;
 
 // All of these functions throw Error with one of these codes, and with those named at the function:
-//   usage.argument       invalid path or access list
+//   usage.argument       invalid path or access list; a new node lacks one (see default_acl.hpp)
 //   zk.not_found         the node or its parent does not exist; the message names the nearest existing node
 //   zk.no_auth           the node's access list does not allow the request
 //   zk.unreachable       no server accepted us
@@ -38,7 +38,7 @@ Awaitable<std::string> create_node(Call& call, SessionPtr session, std::string p
 /// False if the node did not exist. Also throws zk.not_empty, zk.bad_version.
 Awaitable<bool> delete_node(Call& call, SessionPtr session, std::string path, std::optional<std::int32_t> version);
 /// Creates the missing nodes of the path, all empty.
-Awaitable<void> ensure_path(Call& call, SessionPtr session, std::string path, Acl acl);
+Awaitable<void> ensure_path(Call& call, SessionPtr session, std::string path, std::optional<Acl> acl);
 /// Later reads from our server are at least as new as this call.
 Awaitable<void> sync(Call& call, SessionPtr session, std::string path);
 

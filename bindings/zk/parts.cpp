@@ -54,14 +54,11 @@ bool follow_fresh(const std::shared_ptr<Follower>& follower) { return follower->
 
 Awaitable<void> lock_prepare(Call& call, const SessionPtr& session, std::string lock, std::optional<Acl> acl,
                              StepOptions /*options*/) {
-  return part_of("Client:lock", session,
-                 ensure_path(call, session, std::move(lock), std::move(acl).value_or(AclPreset::open)));
+  return part_of("Client:lock", session, ensure_path(call, session, std::move(lock), std::move(acl)));
 }
 Awaitable<std::shared_ptr<LockPlace>> lock_enter(Call& call, const SessionPtr& session, std::string lock,
                                                  std::string owner, std::optional<Acl> acl, StepOptions /*options*/) {
-  return part_of(
-      "Client:lock", session,
-      enter_lock(call, session, std::move(lock), std::move(owner), std::move(acl).value_or(AclPreset::open)));
+  return part_of("Client:lock", session, enter_lock(call, session, std::move(lock), std::move(owner), std::move(acl)));
 }
 Awaitable<void> lock_wait(Call& call, const std::shared_ptr<LockPlace>& place, StepOptions /*options*/) {
   return part_of("Client:lock", place, place->wait_turn(call));

@@ -1,5 +1,6 @@
 #include "bindings/zk/permissions.hpp"
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -48,6 +49,12 @@ std::string permission_letters(int permissions) {
     if ((permissions & bit) != 0) letters += letter;
   }
   return letters;
+}
+
+bool is_readable_by_all(const Acl& acl) {
+  return std::ranges::any_of(entries_of(acl), [](const AclEntry& entry) {
+    return entry.scheme == "world" && entry.permissions.find('r') != std::string::npos;
+  });
 }
 
 LibraryAcl::LibraryAcl(const Acl& acl) : entries_(entries_of(acl)) {

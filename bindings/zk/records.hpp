@@ -125,17 +125,13 @@ OPSHOST_RECORD(AclEntry, "One entry of an access list", (scheme, "\"world\", \"a
                 "permissions: letters of \"rwcda\" (read, write, create children, delete children, admin)"))
 
 using Acl = std::variant<AclPreset, std::vector<AclEntry>>;
-inline std::string default_text(const Acl& acl) {
-  const auto* preset = std::get_if<AclPreset>(&acl);
-  return preset == nullptr ? std::string() : opshost::default_text(*preset);
-}
 
 struct CreateOptions {
   bool ephemeral = false;
   bool sequential = false;
   bool makepath = false;
   bool tagged = false;
-  Acl acl = AclPreset::open;
+  std::optional<Acl> acl{};
   Duration timeout = 60s;
 };
 OPSHOST_RECORD(CreateOptions, "The kind of node to create", (ephemeral, "delete it when our session ends"),
@@ -146,7 +142,14 @@ OPSHOST_RECORD(CreateOptions, "The kind of node to create", (ephemeral, "delete 
                 "call finds the node by its tag instead of raising maybe_applied"),
                (acl,
                 "\"open\": full access for all; \"creator\": access only for this login; \"read\": read-only for all"
-                "; or a list of entries"),
+                "; or a list of entries. Required unless everybody may read the parent; then the default is \"open\""),
+               (timeout, "timeout for the answer"))
+
+struct PathOptions {
+  std::optional<Acl> acl{};
+  Duration timeout = 60s;
+};
+OPSHOST_RECORD(PathOptions, "Options for creating a path", (acl, "the permissions of the new nodes, as in `create`"),
                (timeout, "timeout for the answer"))
 
 struct SetOptions {

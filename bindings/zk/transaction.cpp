@@ -1,11 +1,12 @@
 #include "bindings/zk/transaction.hpp"
 
 #include <deque>
+#include <map>
 
+#include "bindings/zk/default_acl.hpp"
 #include "bindings/zk/path.hpp"
 #include "bindings/zk/permissions.hpp"
 #include "host/runtime/declare/value_of.hpp"
-#include "host/runtime/log/log.hpp"
 
 namespace opshost::zk {
 
@@ -42,7 +43,7 @@ class LibrarySteps {
       case StepKind::create: {
         constexpr std::size_t kDigits = 11;  // ten digits and the NUL
         auto& answer = answers_->paths.emplace_back(path.size() + kDigits);
-        const auto& acl = acls_.emplace_back(step.acl);
+        const auto& acl = acls_.emplace_back(step.acl.value_or(AclPreset::open));
         const int mode = (step.ephemeral ? ZOO_EPHEMERAL : 0) | (step.sequential ? ZOO_SEQUENCE : 0);
         zoo_create_op_init(&operation, path.c_str(), data, length, acl.get(), mode, answer.data(),
                            static_cast<int>(answer.size()));
@@ -78,26 +79,37 @@ void check_steps(const Session& session, const std::vector<TransactionStep>& ste
   check_size(session, {"carry out a transaction at", steps.front().path}, bytes);
 }
 
-/// Refuses a field that the step would ignore if the script may rely on it as a condition or a protection. Warns of
-/// the other ignored fields.
+/// Refuses a field that the step would ignore.
 void check_fields(const TransactionStep& step, std::size_t number) {
-  const auto ignored = [&](const char* field, bool is_harmful, const char* advice) {
-    const auto text = "step " + std::to_string(number) + " of the transaction: `" + field + "` has no effect on a " +
-                      name_of_kind(step.op) + " of " + describe(Value(step.path), 200) + "; " + advice;
-    if (is_harmful) throw Error("usage.argument", text);
-    log(Level::warn, text);
+  const auto refuse = [&](const char* field, const char* advice) {
+    throw Error("usage.argument", "step " + std::to_string(number) + " of the transaction: `" + field +
+                                      "` has no effect on a " + name_of_kind(step.op) + " of " +
+                                      describe(Value(step.path), 200) + "; " + advice);
   };
-  if (step.null.value_or(false) && !step.data.empty()) ignored("data", true, "give either `data` or `null`");
+  if (step.null.value_or(false) && !step.data.empty()) refuse("data", "give either `data` or `null`");
   if (step.op == StepKind::create) {
-    if (step.version) ignored("version", false, "leave it out");
+    if (step.version) refuse("version", "leave it out");
     return;
   }
-  const bool sets = step.op == StepKind::set;
-  const auto* preset = std::get_if<AclPreset>(&step.acl);
-  if (!sets && !step.data.empty()) ignored("data", true, "read the node, and require its `version`");
-  if (preset == nullptr || *preset != AclPreset::open) ignored("acl", sets, "use set_acl to change an access list");
-  if (step.ephemeral) ignored("ephemeral", sets, "only a create can make a node ephemeral");
-  if (step.sequential) ignored("sequential", sets, "only a create can make a node sequential");
+  if (step.op != StepKind::set && !step.data.empty()) refuse("data", "read the node, and require its `version`");
+  if (step.acl) refuse("acl", "use set_acl to change an access list");
+  if (step.ephemeral) refuse("ephemeral", "only a create can make a node ephemeral");
+  if (step.sequential) refuse("sequential", "only a create can make a node sequential");
+}
+
+/// Applies the rule of default_acl.hpp. A parent may come from an earlier step.
+Awaitable<void> check_open_nodes(Call& call, SessionPtr session, const std::vector<TransactionStep>& steps) {
+  std::map<std::string, bool> allows_open;
+  for (const auto& step : steps) {
+    if (step.op != StepKind::create) continue;
+    if (!step.acl) {
+      const auto parent = parent_of(step.path);
+      const auto [known, is_new] = allows_open.try_emplace(parent, true);
+      if (!known->second) refuse_open_node(call, *session, step.path, parent);
+      if (is_new) co_await check_may_be_open(call, session, step.path, false);
+    }
+    if (!step.sequential) allows_open[step.path] = !step.acl || is_readable_by_all(*step.acl);
+  }
 }
 
 /// Finds the step that failed: the servers mark all others as not executed.
@@ -126,13 +138,14 @@ void check_transaction(const std::vector<TransactionStep>& steps) {
   for (const auto& step : steps) {
     check_path(step.path, step.op == StepKind::create && step.sequential);
     check_fields(step, ++number);
-    if (step.op == StepKind::create) (void)LibraryAcl(step.acl);
+    if (step.acl) (void)LibraryAcl(*step.acl);
   }
 }
 
 Awaitable<std::vector<StepResult>> run_transaction(Call& call, SessionPtr session, std::vector<TransactionStep> steps,
                                                    TransactionOptions /*options*/) {
   check_steps(*session, steps);
+  co_await check_open_nodes(call, session, steps);
   const LibrarySteps library(*session, steps);
   const auto& answers = library.answers();
   const Asked asked("carry out a transaction at", steps.front().path);

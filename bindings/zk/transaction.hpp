@@ -19,7 +19,7 @@ struct TransactionStep {
   std::optional<std::int32_t> version{};
   bool ephemeral = false;
   bool sequential = false;
-  Acl acl = AclPreset::open;
+  std::optional<Acl> acl{};
   std::optional<bool> null{};
 };
 OPSHOST_RECORD(TransactionStep, "One step of a transaction",

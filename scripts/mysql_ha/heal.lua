@@ -91,7 +91,7 @@ end
 local function heal_under_lock()
   if not settings.zookeeper then return heal() end
   local found, busy = ops.try(function()
-    return zk.connect { hosts = settings.zookeeper }:lock(settings.lock, { timeout = "2s" }, heal)
+    return zk.connect { hosts = settings.zookeeper }:lock(settings.lock, { timeout = "2s", acl = "open" }, heal)
   end, { "zk.lock_busy" })
   return found or { refusal = "another run has the lock: " .. busy.message }
 end

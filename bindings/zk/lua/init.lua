@@ -129,7 +129,7 @@ module.error("zk.lock_left", "a lock could not be released",
 module.record("LockOptions", "How to take a lock", {
   { "timeout", "duration", "how long to wait for the lock", default = "60s" },
   { "owner", "string", "the holder's name for others; default: user, host and process" },
-  { "acl", "any", "permissions of the lock's nodes, like `acl` of `create`; default: \"open\"" },
+  { "acl", "any", "permissions of the lock's nodes, like `acl` of `create`" },
 })
 
 module.method("Client", { "lock",

@@ -189,7 +189,8 @@ function Group:command(words) return "opshost run mysql_ha." .. words .. self:se
 ---@return any
 function Group:locked(fn)
   if not settings.zookeeper then return fn() end
-  return zk.connect { hosts = settings.zookeeper }:lock(settings.lock, { timeout = "2m" }, fn)
+  -- Without `acl`, a protected parent would refuse the lock, and so block a failover.
+  return zk.connect { hosts = settings.zookeeper }:lock(settings.lock, { timeout = "2m", acl = "open" }, fn)
 end
 
 --- The name of the server whose address a replica's status has; nil: it is none of the group.

@@ -40,6 +40,44 @@ test("a script logs in with a secret, and is logged in again after a broken conn
   end)
 end)
 
+test("a new node below a protected one needs `acl`", function()
+  support.with_root({}, function(_, root)
+    local z = support.connect({ auth = login("operator", "tiger-lily") })
+    local top = root .. "/mine"
+    z:sync(root)
+    z:create(top, "", { acl = "creator" })
+    t.raises("usage.argument", ('"%s/a" would be readable and writable for everybody, although "%s" is protected; give '
+      .. '`acl`: "creator", a list of entries, or "open"'):format(top, top), function() z:create(top .. "/a") end)
+    for _, call in ipairs {
+      function() z:create(top .. "/a/b", "", { makepath = true }) end,
+      function() z:create(top .. "/", "", { sequential = true }) end,
+      function() z:ensure_path(top .. "/a/b") end,
+      function() z:transaction { { op = "create", path = top .. "/a" } } end,
+      function()
+        z:transaction { { op = "create", path = root .. "/new", acl = "creator" },
+          { op = "create", path = root .. "/new/a" } }
+      end,
+      function() z:lock(top .. "/lock", function() end) end,
+      function() z:lock(top, function() end) end,
+    } do
+      t.raises("usage.argument", nil, call)
+    end
+    t.equal({ z:children(root), z:children(top) }, { { "mine" }, {} })
+    z:ensure_path(top .. "/a/b", { acl = "creator" })
+    t.equal(z:acl(top .. "/a"), z:acl(top))
+    z:ensure_path(top .. "/a/b")
+    t.raises("zk.exists", nil, function() z:create(top .. "/a") end)
+    t.equal(z:lock(top .. "/lock", { acl = "creator" }, function() return "held" end), "held")
+    local readable = { { scheme = "auth", id = "" }, { permissions = "r" } }
+    z:transaction { { op = "create", path = top .. "/public", acl = readable },
+      { op = "create", path = top .. "/public/a" } }
+    z:create(top .. "/public/b")
+    t.equal(z:acl(top .. "/public/b"), z:acl(root))
+    z:delete(top, { recursive = true })
+    z:close()
+  end)
+end)
+
 test("access lists by digest and by address", function()
   support.with_root({}, function(plain, root)
     -- ZooKeeper 3.4 takes single addresses alone.

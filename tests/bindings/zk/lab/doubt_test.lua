@@ -42,7 +42,7 @@ test("a tagged create whose answer was lost is found again, once", function()
     local made
     ops.group(function(group)
       group:spawn(function()
-        made = z:create(root .. "/t-", "", { sequential = true, tagged = true, timeout = "40s" })
+        made = z:create(root .. "/t-", "", { sequential = true, tagged = true, acl = "open", timeout = "40s" })
       end)
       group:spawn(function()
         support.wait_state(z, "suspended")
@@ -59,7 +59,7 @@ test("a tagged create that cannot be looked for is in doubt, and names its tag",
     local server = z:session().server
     tell "after t-"
     local failure = t.raises("zk.timeout", nil, function()
-      z:create(root .. "/t-", "", { sequential = true, tagged = true, timeout = "2s" })
+      z:create(root .. "/t-", "", { sequential = true, tagged = true, acl = "open", timeout = "2s" })
     end)
     t.equal(failure.maybe_applied, true)
     local found = nodes_named(plain, root, "^_c_%x+%-t%-")

@@ -69,7 +69,9 @@ test("a change whose answer is lost says that it may have been applied", functio
     support.lab("freeze", server)
     local failure
     ops.group(function(group)
-      group:spawn(function() failure = select(2, pcall(z.create, z, root .. "/s-", "", { sequential = true })) end)
+      -- With `acl`, the creation is the first request.
+      local options = { sequential = true, acl = "open" }
+      group:spawn(function() failure = select(2, pcall(z.create, z, root .. "/s-", "", options)) end)
       group:spawn(function()
         -- The request is in the frozen server's socket by then, or it is not: both must be doubt.
         support.lab("kill", server)
@@ -86,7 +88,7 @@ test("a change whose answer is lost says that it may have been applied", functio
     local made
     ops.group(function(group)
       group:spawn(function()
-        made = z:create(root .. "/t-", "", { sequential = true, tagged = true, timeout = "55s" })
+        made = z:create(root .. "/t-", "", { sequential = true, tagged = true, acl = "open", timeout = "55s" })
       end)
       group:spawn(function() support.lab("kill", server) end)
     end)

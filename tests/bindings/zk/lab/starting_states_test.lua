@@ -197,7 +197,7 @@ test("a session follows a name to its new address", function()
   if not ok then error(failure, 0) end
 end)
 
-test("a transaction refuses a condition or protection that its step would ignore", function()
+test("a transaction refuses a field that its step would ignore", function()
   support.with_root({}, function(z, root)
     z:create(root .. "/a", "1")
     t.raises("usage.argument", ('step 2 of the transaction: `data` has no effect on a check of "%s/a"; read the node, '
@@ -205,13 +205,11 @@ test("a transaction refuses a condition or protection that its step would ignore
       z:transaction { { op = "set", path = root, data = "x" }, { op = "check", path = root .. "/a", data = "2" } }
     end)
     for _, step in ipairs { { op = "delete", data = "2" }, { op = "set", acl = "read" },
-      { op = "set", ephemeral = true }, { op = "set", sequential = true } } do
+      { op = "set", ephemeral = true }, { op = "set", sequential = true }, { op = "create", version = 3 },
+      { op = "delete", acl = "read" } } do
       step.path = root .. "/a"
       t.raises("usage.argument", nil, function() z:transaction { step } end)
     end
     t.equal({ z:get(root).data, z:get(root .. "/a").data }, { "", "1" })
-    z:transaction { { op = "create", path = root .. "/b", version = 3 },
-      { op = "delete", path = root .. "/a", acl = "read" } }
-    t.equal(z:children(root), { "b" })
   end)
 end)
