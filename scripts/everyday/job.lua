@@ -65,7 +65,9 @@ local function state_of(cluster, document)
     return (document.metadata.annotations or {})[SUSPENDED] and "failed" or "running"
   end
   if ((document.status or {}).succeeded or 0) > 0 then return "running" end
-  local where = { namespace = document.metadata.namespace, labels = document.spec.selector.matchLabels }
+  local selector = document.spec.selector
+  local where = { namespace = document.metadata.namespace,
+    labels = selector.matchExpressions and selector or selector.matchLabels }
   for _, pod in ipairs(cluster:pods(where)) do
     local problem = pod.problem or ""
     local cannot_start = problem:find("^%S+: %a*Image") or problem:find("^%S+: CreateContainer")

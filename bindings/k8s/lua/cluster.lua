@@ -144,6 +144,7 @@ method { "objects",
   raises = raises("k8s.not_found", "k8s.no_kind", "k8s.too_many", "k8s.expired"),
   doc = "List objects",
   run = function(cluster, name, options)
+    objects.check_selectors(options)
     local kind = kinds.named(cluster, name)
     local list = objects.list(cluster, kind, options)
     if #list == 0 then objects.check_namespace(cluster, kind, options) end
@@ -157,6 +158,7 @@ method { "walk",
   raises = raises("k8s.not_found", "k8s.no_kind", "k8s.expired"),
   doc = "Iterate over any number of objects, in constant memory",
   run = function(cluster, name, options)
+    objects.check_selectors(options)
     local kind = kinds.named(cluster, name)
     local iterator, is_begun = objects.walk(cluster, kind, options), false
     local function next_document()
@@ -227,6 +229,7 @@ end)
 
 --- One record for each object of a kind. The documents are not kept.
 local function summarize(cluster, kind, options, summary, list)
+  objects.check_selectors(options)
   local before, of_kind = #list, kinds.named(cluster, kind)
   objects.collect(cluster, of_kind, options, function()
     for i = #list, before + 1, -1 do list[i] = nil end

@@ -4,6 +4,7 @@ local native = ...
 local kinds = native.internal("k8s/kinds")
 local module = native.internal("k8s/records")
 local objects = native.internal("k8s/objects")
+local past_time = native.internal("k8s/past_time")
 local requests = native.internal("k8s/connection/requests")
 local calendar = native.internal("calendar")
 local waiting = native.internal("waiting")
@@ -12,7 +13,7 @@ local events = {}
 
 module.record("EventOptions", "Options for reading events", {
   { "about", "string", "the object that they are about: \"pod/web-1\", \"deployment/web\"" },
-  { "since", "duration", "only those of the last \"10m\"" },
+  { "since", "duration", "only those of the last \"10m\", or from a time on, in seconds since 1970" },
   { "namespace", "string", "default: the connection's, else \"default\"" },
   { "all_namespaces", "boolean", "true: those of all namespaces", default = false },
   { "timeout", "duration", "timeout of one request; default: the connection's" },
@@ -68,7 +69,9 @@ end
 function events.of(cluster, options)
   local list
   local kind, place = kinds.named(cluster, "events"), where(cluster, options)
-  local first = options.since and native.globals.os.time() - options.since or 0
+  -- The times of events are whole seconds.
+  local first = past_time.is_time(options.since) and math.floor(options.since)
+    or options.since and native.globals.os.time() - options.since or 0
   objects.collect(cluster, kind, place, function() list = {} end,
     function(document)
       local event = event_of(document)

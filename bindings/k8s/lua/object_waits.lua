@@ -22,7 +22,8 @@ local raw_pcall, raw_error = native.pcall, error
 module.record("WatchOptions", "Options for watching objects", {
   { "namespace", "string", "default: the connection's, else \"default\"" },
   { "all_namespaces", "boolean", "true: those of all namespaces", default = false },
-  { "labels", "any", "\"app=web,tier!=db\", or a table { app = \"web\" }" },
+  { "labels", "any", "\"app=web,tier!=db\", a table { app = \"web\" }, or the `spec.selector` of a workload. An "
+    .. "empty selector is refused" },
   { "fields", "string", "field selector: \"metadata.name=web\"; the server supports only a few fields" },
   { "timeout", "duration", "how long to wait for the next event", default = "60s" },
 })
@@ -38,6 +39,7 @@ module.method("Cluster", { "watch",
   raises = module.raises("k8s.no_kind", "k8s.timeout"),
   doc = "Watch objects: first the existing ones, then each change, also when the server restarts",
   run = function(self, name, options)
+    objects.check_selectors(options)
     local cluster = handles.state_of(self)
     local reader = watch.open(cluster, kinds.named(cluster, name), options)
     local function next_event()

@@ -4,6 +4,7 @@ local native = ...
 local documents = native.internal("k8s/documents")
 local handles = native.internal("k8s/handles")
 local kinds = native.internal("k8s/kinds")
+local label_selectors = native.internal("k8s/labels")
 local requests = native.internal("k8s/connection/requests")
 local waiting = native.internal("waiting")
 
@@ -23,6 +24,9 @@ local ONLY_NAMES = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;
 
 function objects.selector(labels)
   if type(labels) ~= "table" then return labels end
+  if type(labels.matchLabels) == "table" or type(labels.matchExpressions) == "table" then
+    return label_selectors.query(labels)
+  end
   local parts = {}
   for name, value in pairs(labels) do
     local text = tostring(value)
@@ -35,6 +39,17 @@ function objects.selector(labels)
   end
   table.sort(parts)
   return table.concat(parts, ",")
+end
+
+--- Refuses an empty selector of a script, for which the server would return all objects.
+function objects.check_selectors(options)
+  for _, name in ipairs { "labels", "fields" } do
+    local selector = objects.selector(options[name])
+    if selector == native.null or selector == false or type(selector) == "string" and selector:find("^[%s,]*$") then
+      raw_error(native.new_error("usage.argument", ("`%s` is empty, so it would select everything. Check where its "
+        .. "values come from, or omit it to select everything"):format(name)), 0)
+    end
+  end
 end
 
 --- The namespace for a read. The second result: nobody named it.

@@ -114,7 +114,8 @@ end
 module.record("ListOptions", "Options for listing objects", {
   { "namespace", "string", "default: the connection's, else \"default\"" },
   { "all_namespaces", "boolean", "true: those of all namespaces", default = false },
-  { "labels", "any", "\"app=web,tier!=db\", or a table { app = \"web\" }" },
+  { "labels", "any", "\"app=web,tier!=db\", a table { app = \"web\" }, or the `spec.selector` of a workload. An "
+    .. "empty selector is refused" },
   { "fields", "string", "field selector: \"status.phase=Running\"; the server supports only a few fields" },
   { "timeout", "duration", "timeout of one request; default: the connection's" },
 })

@@ -1,7 +1,6 @@
 -- Cluster:apply and diff.
 local native = ...
 
-local autoscaler = native.internal("k8s/changes/autoscaler")
 local change = native.internal("k8s/changes/change")
 local conditions = native.internal("k8s/conditions")
 local documents = native.internal("k8s/documents")
@@ -87,13 +86,27 @@ local function dry_run(item, options)
   return { before = before, after = after, reason = reason, pending = pending, more = more }
 end
 
+--- The server resets `replicas` to 1 if the manifest drops it while `apply` is its only owner. So this puts the current
+--- count into the item, until an autoscaler or `scale` becomes the owner. It never keeps a count of 0, which no
+--- autoscaler would raise. True: the item has changed.
+local function keep_count(item, states)
+  local given = item.document.spec
+  if not states.before or not states.after or native.is_unknown(given) then return false end
+  local function count_of(spec) return (type(spec) == "table" and spec or {}).replicas end
+  local count = count_of(states.before.spec)
+  local is_reset = type(count_of(given)) == "nil" and count ~= count_of(states.after.spec)
+  if not is_reset or type(count) ~= "number" or count == 0 then return false end
+  item.document.spec = type(given) == "table" and given or {}
+  item.document.spec.replicas = count
+  item.body = manifests.prepare(item.cluster, item.document, {}, { item.kind }).body
+  return true
+end
+
 --- Returns the record for the script, the options of the change, and the result of dry_run.
 local function judge(item, options)
   local object = handles.state_of(item.handle)
   local states = preview.of_one_version(function() return dry_run(item, options) end)
-  local is_kept, warning = autoscaler.keep_count(item, states.before, states.after)
-  if is_kept then states = preview.of_one_version(function() return dry_run(item, options) end) end
-  item.warning = warning or item.warning
+  if keep_count(item, states) then states = preview.of_one_version(function() return dry_run(item, options) end) end
   local before, after, pending, more = states.before, states.after, states.pending, states.more
   local diff = after and documents.difference(before, after, handles.name_of(object), item.document) or ""
   -- Also the same values under another owner are a change.
@@ -150,7 +163,6 @@ local function apply_one(item, options)
   await_end(item)
   local age = preview.age(object)
   local result, more, states = judge_as_only_owner(item, options)
-  if item.warning then native.warn(item.warning) end
   if result.action == "unchanged" and not preview.is_planned(object) then return result end
   hand_over.warn_of_leftovers(item, states.before, options)
   local note = undo_note.add(item, options.manager, states)
@@ -168,10 +180,9 @@ end
 
 --- Calls fn(item) for each object of the manifest, with the kinds that the ones before it bring.
 local function each(cluster, manifest, options, fn)
-  local results, namespaces, has_namespaced = {}, {}, false
+  local results, namespaces = {}, {}
   local coming = documents.copy(cluster.planned_kinds)
   local all = manifests.read(manifest)
-  local autoscalers = autoscaler.with_coming(cluster.planned_autoscalers, all, options.namespace or cluster.namespace)
   for i, document in ipairs(all) do
     if not document.metadata.name then
       raw_error(native.new_error("usage.argument", "apply needs a name, and the manifest has a " .. document.kind
@@ -181,18 +192,15 @@ local function each(cluster, manifest, options, fn)
     local item = manifests.prepare(cluster, document, options, coming)
     if saved.is_restored(item) then
       item = manifests.prepare(cluster, saved.detached(document), options, coming)
-      saved.warn_of_lost_owners(item)
+      saved.check_owners(item, #all > 1)
     end
-    item.autoscalers = autoscalers
-    has_namespaced = has_namespaced or item.kind.namespaced
     item.may_be_early = namespaces[item.namespace] or false
     for _, kind in ipairs(coming) do item.may_be_early = item.may_be_early or kind == item.kind end
     results[i] = fn(item)
     for _, kind in ipairs(manifests.kinds_of(document)) do coming[#coming + 1] = kind end
     if item.kind.name == "namespaces" then namespaces[item.name] = true end
   end
-  if not has_namespaced then manifests.warn_of_unused_namespace(options) end
-  return results, coming, autoscalers
+  return results, coming
 end
 
 local MANIFEST = { "manifest", "any", "YAML with one or several documents, a table, or a list of tables" }
@@ -207,17 +215,17 @@ module.method("Cluster", { "apply",
   raises = module.raises("k8s.no_kind", "k8s.invalid", "k8s.conflict", "k8s.no_context", "k8s.no_namespace",
     "k8s.other_cluster"),
   doc = "Apply a manifest (server-side apply). Fields dropped from it since the last apply are removed; those of "
-    .. "other owners stay, and so does `replicas` of an object with an autoscaler. Sends only objects that differ",
+    .. "other owners stay, and so does a count of `replicas` above 0. Sends only objects that differ",
   run = function(self, manifest, options)
     local cluster = handles.state_of(self)
-    local results, coming, autoscalers = each(cluster, manifest, options, function(item)
+    local results, coming = each(cluster, manifest, options, function(item)
       local result = apply_one(item, options)
       if item.kind.name == "customresourcedefinitions" and not native.is_plan() then
         await_kind(item, result.action ~= "unchanged")
       end
       return result
     end)
-    if native.is_plan() then cluster.planned_kinds, cluster.planned_autoscalers = coming, autoscalers end
+    if native.is_plan() then cluster.planned_kinds = coming end
     return results
   end,
 })

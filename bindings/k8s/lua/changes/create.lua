@@ -71,15 +71,10 @@ local function raise_refusal(item, failure)
     { target = item.cluster.name, detail = failure.detail, cause = failure }), 0)
 end
 
-local function warn_of_surprises(item, is_saved, options)
-  if not item.kind.namespaced then manifests.warn_of_unused_namespace(options) end
-  if is_saved and item.handle then saved.warn_of_lost_owners(item) end
-end
-
 --- In a plan nobody knows the name that `generateName` leads to.
 local function plan(cluster, document, is_saved, options)
   local item = manifests.prepare(cluster, document, options, cluster.planned_kinds)
-  warn_of_surprises(item, is_saved, options)
+  if is_saved and item.handle then saved.check_owners(item, false) end
   local name = item.name or document.metadata.generateName .. "*"
   if not item.name then native.plan_differs(name) end
   send(item, item.handle and handles.state_of(item.handle)
@@ -111,7 +106,7 @@ local function create(self, manifest, options)
   local object = handles.state_of(item.handle)
   change.admit(object)
   if is_old and is_made(item, begun, path) then return item.handle end
-  warn_of_surprises(item, is_saved, options)
+  if is_saved and item.handle then saved.check_owners(item, false) end
   local written, failure = waiting.try(function() return send(item, object, item.name) end, { "k8s.invalid" })
   if failure then raise_refusal(item, failure) end
   handles.identify(item.handle, written.uid)

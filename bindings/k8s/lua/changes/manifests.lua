@@ -184,11 +184,4 @@ function manifests.prepare(cluster, given, options, coming)
   }
 end
 
---- For a manifest whose objects are all cluster-scoped.
-function manifests.warn_of_unused_namespace(options)
-  if not options.namespace then return end
-  native.warn(("namespace = %q has no effect: all objects of the manifest are cluster-scoped")
-    :format(options.namespace))
-end
-
 return manifests

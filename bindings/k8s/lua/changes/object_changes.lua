@@ -8,6 +8,8 @@ local module = native.internal("k8s/records")
 local nulls = native.internal("k8s/changes/nulls")
 local objects = native.internal("k8s/objects")
 local preview = native.internal("k8s/changes/preview")
+local set_lists = native.internal("k8s/changes/set_lists")
+local step_kind = native.internal("step_kind")
 local waiting = native.internal("waiting")
 
 local raw_pcall, raw_error = native.pcall, error
@@ -18,8 +20,8 @@ local object_changes = {}
 
 module.record("SetOptions", "Options for setting fields", {
   { "lists", '"replace"|"merge"',
-    "replace: the given list replaces the old one; merge: strategic merge by key, such as the `name` of containers, "
-      .. "only for built-in kinds. Default: replace, with a warning for a list that `kubectl patch` would merge" },
+    "replace: a given list replaces the old one; merge: strategic merge by key, such as the `name` of containers, only "
+      .. "for built-in kinds. Default: merge; for a custom resource replace, unless a list would lose named entries" },
   { "timeout", "duration", "default: the connection's" },
 })
 
@@ -31,34 +33,25 @@ function object_changes.set(self, fields, options)
   change.send(self, "set", documents.for_server(fields, object.kind, object.name), more)
 end
 
---- The path of the first list whose entries have a merge key, such as containers, variables, volumes and ports.
----@param value any
----@param path string
----@return string?
-local function keyed_list_in(value, path)
-  if native.is_unknown(value) or type(value) ~= "table" then return nil end
-  local first = value[1]
-  if not native.is_unknown(first) and type(first) == "table" then
-    return (rawget(first, "name") or path:find("%.ports$")) and path:sub(2) or nil
-  end
-  for _, key in ipairs(native.internal("front/text").keys(value)) do
-    local found = type(key) == "string" and keyed_list_in(value[key], path .. "." .. key)
-    if found then return found end
-  end
-  return nil
-end
-
 local function set(self, fields, options)
   local object = handles.state_of(self)
-  -- `kubectl patch` cannot merge the lists of custom resources either.
-  local is_built_in = not documents.has_nulls(object.kind) or object.kind.group == "admissionregistration.k8s.io"
-  local list = not options.lists and is_built_in and keyed_list_in(fields, "")
-  if list then
-    native.warn(("set replaces the whole list %s of %s, so the entries and fields that it does not name are deleted. "
-      .. 'Give lists = "merge" to keep them, as `kubectl patch` does, or lists = "replace"'):format(list,
-      handles.name_of(object)))
+  change.admit(object)
+  fields = documents.with_deleted_keys(fields, object.kind)
+  local has_lists = set_lists.are_in(fields)
+  if has_lists then set_lists.note(self) end
+  if options.lists or not has_lists or not set_lists.should_merge(self, fields) then
+    return object_changes.set(self, fields, options)
   end
-  object_changes.set(self, documents.with_deleted_keys(fields, object.kind), options)
+  local body = documents.for_server(fields, object.kind, object.name)
+  local more = { lists = "merge", timeout = options.timeout }
+  if not native.is_plan() then
+    native.internal("procedure/frame").scoped({ filled = { "lists" } }, change.send, self, "set", body, more)
+    return
+  end
+  -- A plan has the call without `lists`, because a value that only the run knows may be a list.
+  local diff = preview.text(self, "set", body, more)
+  change.transmit(self, "set", body, options.timeout and { timeout = options.timeout })
+  native.plan_diff(diff)
 end
 
 module.record("PatchOptions", "How long to wait", {
@@ -67,6 +60,7 @@ module.record("PatchOptions", "How long to wait", {
 
 local function patch(self, operations, options)
   local object = handles.state_of(self)
+  set_lists.note(self)
   change.send(self, "patch", documents.operations_for_server(operations, object.kind, object.name),
     options.timeout and { timeout = options.timeout } or nil)
 end
@@ -109,6 +103,7 @@ end
 local function edit(self, fn)
   local object = handles.state_of(self)
   change.admit(object)
+  set_lists.note(self)
   for attempt = 1, EDITS do
     local document = edited(self, fn)
     if not document then return { changed = false } end
@@ -143,19 +138,20 @@ local ORPHANING = { ["batch/jobs"] = true, ["batch/cronjobs"] = true, ["/replica
 -- In seconds, for a pod without terminationGracePeriodSeconds.
 local DEFAULT_GRACE = 30
 
---- The server passes `grace` on to no dependents. Refuses if their pods would be killed earlier than it says.
+--- The server passes `grace` on to no dependents. An undo or a clean-up deletes the object all the same.
 local function check_grace(self, options)
   local object = handles.state_of(self)
   if not options.grace or object.kind.group == "" and object.kind.name == "pods" then return end
+  if step_kind.reverts(native.step_path() or "") then return end
   local text = "`grace` has no effect on " .. handles.name_of(object)
   local has_pods = (object.kind.group == "apps" or object.kind.group == "batch") and options.dependents ~= "keep"
   local spec = has_pods and (preview.current(self, "show") or {}).spec or {}
   local template = (spec.jobTemplate and spec.jobTemplate.spec or spec).template
   local own = template and (template.spec.terminationGracePeriodSeconds or DEFAULT_GRACE)
-  if not own or own >= options.grace then return native.warn(text .. ": only pods have a grace period") end
-  raw_error(native.new_error("usage.argument", ("%s: its pods would be killed after their own %s. Delete it with "
-    .. 'dependents = "keep", then delete its pods with `grace`'):format(text, native.duration_text(own)),
-    { target = object.cluster.name }), 0)
+  local reason = (not own or own >= options.grace) and "only pods have a grace period; leave it out"
+    or ('its pods would be killed after their own %s. Delete it with dependents = "keep", then delete its pods with '
+      .. "`grace`"):format(native.duration_text(own))
+  raw_error(native.new_error("usage.argument", text .. ": " .. reason, { target = object.cluster.name }), 0)
 end
 
 --- Deletes what the handle was made for. An object that is gone, or has another one in its place, needs no change.
@@ -194,8 +190,8 @@ for _, type_name in ipairs { "Object", "Workload", "Pod", "Node" } do
       { "options", "SetOptions?", "what happens to lists" } },
     effect = "change",
     repeatable = true,
-    doc = "Set some of its fields, and keep the others. A list, such as `containers`, is replaced as a whole, unless "
-      .. 'you give lists = "merge"',
+    doc = "Set some of its fields, and keep the others. Like `kubectl patch`, it merges lists such as `containers` and "
+      .. '`env` by their keys; give lists = "replace" to remove entries',
     run = set,
   }
   method { "patch",

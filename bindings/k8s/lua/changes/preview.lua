@@ -36,16 +36,17 @@ local function is_for_another(handle, verb, failure)
   return now ~= nil and now.metadata.uid ~= uid
 end
 
--- How servers refuse an object in place of a list: for built-in kinds, for `apply`, and for custom resources.
+-- How servers refuse an object in place of a list: for built-in kinds, for `apply`, for custom resources, and
+-- for a merge.
 local NOT_A_LIST = { "cannot unmarshal object into .* of type %[%]", "expect %[ or n, but found {",
-  "expected list, got &{map%[%]}", 'must be of type array: "object"' }
+  "expected list, got &{map%[%]}", 'must be of type array: "object"', "cannot restore slice from map" }
 
 --- Lua has one form for an empty list and an empty map.
 local function with_list_advice(failure)
   local said = failure.message .. tostring(failure.detail and failure.detail.message)
   for _, pattern in ipairs(NOT_A_LIST) do
     if said:find(pattern) then
-      return native.new_error(failure.code, failure.message .. "; Lua's {} is sent as a map: write data.list() for "
+      return native.new_error(failure.code, failure.message .. "; Lua's {} is sent as a map: write data.list {} for "
         .. "an empty list", { target = failure.target, op = failure.op, detail = failure.detail })
     end
   end

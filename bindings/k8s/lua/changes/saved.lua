@@ -6,6 +6,8 @@ local handles = native.internal("k8s/handles")
 local job = native.internal("k8s/workloads/job")
 local kinds = native.internal("k8s/kinds")
 local preview = native.internal("k8s/changes/preview")
+local step_kind = native.internal("step_kind")
+local text = native.internal("front/text")
 local waiting = native.internal("waiting")
 
 local saved = {}
@@ -79,17 +81,22 @@ local function may_exist(item, owner)
   end, { "k8s.*" }) ~= false
 end
 
---- Warns if all owners of a restored object are gone. That is intended for the pods in the dump of a namespace.
+--- Refuses a restored object whose owners are all gone. In the dump of a namespace that is normal for pods and others
+--- that a controller creates again, so those only get a warning.
 ---@param item table
-function saved.warn_of_lost_owners(item)
+---@param is_in_dump boolean  the manifest has several objects
+function saved.check_owners(item, is_in_dump)
   local owners = table_at(item.document, "metadata", "ownerReferences")
   for _, owner in ipairs(owners) do
     if may_exist(item, owner) then return end
   end
   if #owners == 0 then return end
-  native.warn(("the garbage collector will delete the restored %s at once: its owner %s %s (uid %s) is gone. To keep "
+  local message = ("the garbage collector deletes the restored %s at once: its owner %s %s (uid %s) is gone. To keep "
     .. "it, remove metadata.ownerReferences from the manifest"):format(handles.name_of(handles.state_of(item.handle)),
-    owners[1].kind:lower(), owners[1].name, owners[1].uid))
+    owners[1].kind:lower(), owners[1].name, owners[1].uid)
+  local has_controller = text.map(owners, function(owner) return owner.controller == true end)[1]
+  if is_in_dump and has_controller or step_kind.reverts(native.step_path() or "") then return native.warn(message) end
+  error(native.new_error("usage.argument", message, { target = item.cluster.name }), 0)
 end
 
 return saved

@@ -193,8 +193,15 @@ local function open(access, options)
     fail("config", ("the server %q of %s %s"):format(without_login(access.server), access.name, problem), access.name)
   end
   local user = access.user
+  for _, name in ipairs(server.scheme == "http" and { "token", "ca_file", "cert_file" } or {}) do
+    if options[name] then
+      error(native.new_error("usage.argument", ("`%s` has no effect, because http:// is not encrypted; use https://")
+        :format(name), { target = access.name }), 0)
+    end
+  end
+  -- Like kubectl, which also works through `kubectl proxy` with the user of the kubeconfig.
   if server.scheme == "http" and (user.token or user.token_file or user.plugin or user.oidc or user.certificate) then
-    native.warn(access.name .. ": the connection does not use TLS, so no credentials are sent")
+    native.log("info", access.name .. ": the connection does not use TLS, so no credentials are sent")
     user = { where = user.where, headers = user.headers }
   end
   local cluster = {
@@ -202,7 +209,7 @@ local function open(access, options)
     is_named = options.context ~= nil or options.server ~= nil or options.uid ~= nil,
     namespace = options.namespace or access.namespace, wanted_uid = options.uid, warned = {},
     timeout = options.timeout, kubeconfig = options.kubeconfig, unshared = unshared(access, options),
-    seen_namespaces = {}, planned = {}, planned_kinds = {}, planned_autoscalers = {}, planned_taints = {},
+    seen_namespaces = {}, planned = {}, planned_kinds = {}, planned_taints = {},
     file = access.file, name_in_run = name_in_run(access),
     name_in_file = access.name .. (access.file and " of " .. absolute(access.file) or ""),
   }

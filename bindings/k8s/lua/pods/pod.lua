@@ -5,6 +5,7 @@ local change = native.internal("k8s/changes/change")
 local handles = native.internal("k8s/handles")
 local kinds = native.internal("k8s/kinds")
 local module = native.internal("k8s/records")
+local past_time = native.internal("k8s/past_time")
 local preview = native.internal("k8s/changes/preview")
 local requests = native.internal("k8s/connection/requests")
 local waiting = native.internal("waiting")
@@ -96,7 +97,7 @@ module.record("LogOptions", "Options for reading logs", {
   { "previous", "boolean", "true: read the log of the container before its last restart; if the node has deleted"
     .. " that log because the container has ended again, read the newer one", default = false },
   { "follow", "boolean", "true: follow new lines until the container ends", default = false },
-  { "since", "duration", "only lines of the last \"10m\"" },
+  { "since", "duration", "only lines of the last \"10m\", or from a time on, in seconds since 1970" },
   { "tail", "integer", "at most this number of lines, from the end" },
   { "timeout", "duration", "timeout for the next line", default = "60s" },
 })
@@ -130,10 +131,11 @@ end
 
 --- `since`: the time of the last line that is known.
 local function log_path(object, options, container, since)
+  local start = since or past_time.is_time(options.since) and os.date("!%Y-%m-%dT%H:%M:%SZ", options.since) or nil
   return object.path .. "/log" .. requests.query {
     container = container, previous = options.previous or nil, follow = options.follow or nil,
-    sinceSeconds = not since and options.since and math.ceil(options.since) or nil,
-    sinceTime = since, tailLines = not since and options.tail or nil, timestamps = "true",
+    sinceSeconds = not start and options.since and math.ceil(options.since) or nil,
+    sinceTime = start, tailLines = not since and options.tail or nil, timestamps = "true",
   }
 end
 

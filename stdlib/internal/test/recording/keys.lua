@@ -55,6 +55,9 @@ function keys.arguments(call)
   return arguments
 end
 
+local FILLED = { ["Container:recreate"] = '"keep_old":true', ["Object:set"] = '"lists":"merge"',
+  ["Object:preview"] = '"lists":"merge"' }
+
 local DAY = 86400
 --- In seconds: how far the clock of a replay may be from that of its recording.
 local DRIFT = 600
@@ -84,6 +87,9 @@ function keys.of(call, arguments, epoch)
     :gsub("%f[%d](%d%d%d%d%d%d%d%d%d%d)%f[%D]%.?%d*", function(number) return take(tonumber(number)) end)
     :gsub('"[^"]*/opshost%-download%-%w+/', '"<download>/')
     :gsub("( change )%d+>", "%1>")
+  -- The bindings fill these options in, and older recordings lack them.
+  local filled = FILLED[call.call]
+  if filled then key = key:gsub("," .. filled, ""):gsub(filled .. ",?", ""):gsub(",?{}%]$", "]") end
   -- bindings/keepalived/lua/look.lua passes the program's path once it has seen it, so not at the start of a resume.
   if key:find('"sh","-s"', 1, true)
     and (arguments[2] or {}).stdin == native.internal("keepalived/look_script").TEXT then

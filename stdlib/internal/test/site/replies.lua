@@ -52,13 +52,16 @@ local function is_added_check(call)
   return false
 end
 
---- True for a read of `k8s` that older recordings and stubs lack: autoscalers, the events of one object, the taints
---- of a node before `uncordon`, and the Jobs of ensure.manifests. "Not found" passes it.
+local CHANGES_LISTS = { set = true, patch = true, edit = true }
+
+--- True for a read of `k8s` that older recordings and stubs lack: the lists before a change, the events of one
+--- object, the taints of a node before `uncordon`, and the Jobs of ensure.manifests. "Not found" passes it.
 ---@param call test.Call
 ---@return boolean
 local function is_added_k8s_read(call)
   local path = call.call == "Object:show" and tostring(call.args[1]) or ""
-  return (path:find("/horizontalpodautoscalers$") or path:find("/events%?fieldSelector=involvedObject%.uid")) ~= nil
+  return path:find("/events%?fieldSelector=involvedObject%.uid") ~= nil
+    or path ~= "" and CHANGES_LISTS[(call.outer or call).call:match("%w+$")] == true
     or path:find("^/api/v1/nodes/") ~= nil and (call.outer or call).call == "Node:uncordon"
     or call.outer ~= nil and call.outer.call == "Cluster:find_object" and call.outer.args[1] == "jobs.batch"
 end

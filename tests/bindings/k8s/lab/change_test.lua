@@ -1,11 +1,13 @@
 -- set, patch, edit and delete.
+local data = require "data"
+local machine = require "local"
 local ops = require "ops"
 local support = require "bindings.k8s.lab.support"
 local t = require "testing"
 local test = t.test
 
-test("set merges fields: lists as a whole, or by the keys of their elements", function()
-  support.in_namespace(function(cluster)
+test("set merges fields: lists by the keys of their elements, or as a whole", function()
+  support.in_namespace(function(cluster, namespace)
     local manifest = support.workload("Deployment", "web")
     manifest.spec.template.spec.containers[2] = { name = "side", image = "side:1" }
     cluster:create(manifest)
@@ -18,9 +20,18 @@ test("set merges fields: lists as a whole, or by the keys of their elements", fu
     local function set(containers, options)
       web:set({ spec = { template = { spec = { containers = containers } } } }, options)
     end
+    set { { name = "web", env = { { name = "A", value = "1" } } } }
     set({ { name = "side", image = "side:2" } }, { lists = "merge" })
-    t.equal(images(), { "web:1", "side:2" })
-    set { { name = "only", image = "one:1" } }
+    set { { name = "web", image = "web:2" } }
+    t.equal(images(), { "web:2", "side:2" })
+    t.raises("usage.argument", ("set merges the list spec.template.spec.containers[name=web].env of deployment web in "
+      .. '%s, so an empty list has no effect. Write ops.null to delete its entries, or give lists = "merge" to keep '
+      .. "them"):format(namespace), function() set { { name = "web", env = data.list {} } } end)
+    set { { name = "web", args = { "-v" } } }
+    set { { name = "web", args = data.list {} } }
+    local first = web:inspect().spec.template.spec.containers[1]
+    t.equal({ first.env, first.args }, { { { name = "A", value = "1" } } })
+    set({ { name = "only", image = "one:1" } }, { lists = "replace" })
     t.equal(images(), { "one:1" })
     web:set { metadata = { labels = { a = "b" } } }
     web:set { metadata = { labels = ops.null } }
@@ -29,16 +40,94 @@ test("set merges fields: lists as a whole, or by the keys of their elements", fu
   end)
 end)
 
-test("set warns before it replaces a list that kubectl would merge, unless `lists` is given", function()
+test("set refuses to drop named entries of a custom resource, or their fields", function()
   support.in_namespace(function(cluster, namespace)
-    cluster:create(support.workload("Deployment", "web"))
-    local function warning(options)
-      return support.script(namespace, ([[cluster:object("deploy", "web"):set(
-        { spec = { template = { spec = { containers = { { name = "web", image = "web:2" } } } } } }, %s)]])
-        :format(options)).stderr
+    local blob = cluster:create(support.free_form(cluster, "b")
+      .. "spec: {tags: [a, b], users: [{name: anna, role: admin}, {name: ben}]}")
+    t.raises("usage.argument", ("set would delete spec.users[name=ben] of blob b in %s, because the lists of a custom "
+      .. 'resource cannot be merged. Use `edit` to change single entries, or give lists = "replace"'):format(namespace),
+      function() blob:set { spec = { users = { { name = "anna", role = "guest" } } } } end)
+    for _, users in ipairs { { { name = "anna" }, { name = "ben" } }, data.list {} } do
+      t.raises("usage.argument", nil, function() blob:set { spec = { users = users } } end)
     end
-    t.truthy(warning("nil"):find("set replaces the whole list spec.template.spec.containers of", 1, true), "no warning")
-    t.equal(warning '{ lists = "replace" }' .. warning '{ lists = "merge" }', "")
+    local spec = { tags = { "c" }, users = { { name = "cem" }, { name = "ben" }, { name = "anna", role = "guest" } } }
+    blob:set { spec = spec }
+    t.equal(blob:inspect().spec, spec)
+    blob:set({ spec = { users = { { name = "ben" } } } }, { lists = "replace" })
+    t.equal(blob:inspect().spec.users, { { name = "ben" } })
+  end)
+end)
+
+test("set in a procedure: the plan shows the merge, and an undo restores a whole list or merges a part", function()
+  support.in_namespace(function(cluster, namespace)
+    local manifest = support.workload("Deployment", "web", { replicas = 0 })
+    manifest.spec.template.spec.containers[2] = { name = "side", image = "side:1" }
+    manifest.spec.template.spec.volumes = { { name = "cache", emptyDir = { medium = "Memory" } } }
+    local web = cluster:create(manifest)
+    local blob = cluster:create(support.free_form(cluster, "b") .. "spec: {users: [{name: anna}]}")
+    local before, folder = web:inspect().spec.template, machine.temp()
+    machine.write_file(folder .. "/p.lua", ([[
+      return require("ops.procedure").define { summary = "set", api = 2, uses = { k8s = "change" },
+        run = function(ctx)
+          local cluster = require("k8s").connect { kubeconfig = %q, context = "admin", namespace = %q }
+          local web, blob = cluster:workload("deploy/web"), cluster:object("blob", "b")
+          local function set(container) web:set { spec = { template = { spec = { containers = { container } } } } } end
+          ctx:step("image", { run = function() set { name = "side", image = "side:2" } end,
+            undo = function() set { name = "side", image = "side:1" } end })
+          local old = ctx:fact("old", function() return web:inspect().spec.template end)
+          ctx:step("variable", { run = function() set { name = "web", env = { { name = "A", value = "1" } } } end,
+            undo = function() web:set { spec = { template = old } } end })
+          ctx:step("user", { run = function() blob:set { spec = { users = { { name = "anna" }, { name = "b" } } } } end,
+            undo = function() blob:set { spec = { users = { { name = "anna" } } } } end })
+        end }]]):format(support.kubeconfig, namespace))
+    local plan = support.opshost { "plan", "--save", folder .. "/plan.json", folder .. "/p.lua" }
+    t.truthy(plan.stdout:find("%+[^\n]*side:2") and not plan.stdout:find("\n *%- +name: web"), plan.stdout)
+    local function succeeds(arguments)
+      local result = support.opshost(arguments)
+      t.truthy(result.exit_code == 0, result.stdout .. result.stderr)
+    end
+    succeeds { "run", "--yes", "--as-planned", folder .. "/plan.json", folder .. "/p.lua" }
+    local containers = web:inspect().spec.template.spec.containers
+    t.equal({ containers[1].env[1].name, containers[2].image }, { "A", "side:2" })
+    succeeds { "resume", "--yes", "--rollback", "last" }
+    t.equal({ web:inspect().spec.template, blob:inspect().spec.users }, { before, { { name = "anna" } } })
+  end)
+end)
+
+test("apply keeps the count of replicas that a manifest drops, unless it is 0", function()
+  support.in_namespace(function(cluster)
+    local manifest = support.workload("Deployment", "web")
+    local function count_after(replicas)
+      manifest.spec.replicas = replicas
+      local action = cluster:apply(manifest)[1].action
+      return { cluster:workload("deploy/web"):inspect().spec.replicas, action }
+    end
+    t.equal(count_after(3), { 3, "created" })
+    t.equal(count_after(nil), { 3, "unchanged" })
+    t.equal(count_after(0), { 0, "configured" })
+    t.equal(count_after(nil), { 1, "configured" })
+  end)
+end)
+
+test("an empty selector is refused, and the selector of a workload is accepted", function()
+  support.in_namespace(function(cluster)
+    t.raises("usage.argument", "`labels` is empty, so it would select everything. Check where its values come from, "
+      .. "or omit it to select everything", function() cluster:pods { labels = {} } end)
+    for _, options in ipairs { { labels = "" }, { labels = { "" } }, { labels = ops.null }, { fields = " " },
+      { labels = { matchLabels = {} } } } do
+      for _, name in ipairs { "objects", "walk", "watch" } do
+        t.raises("usage.argument", nil, function() cluster[name](cluster, "pods", options) end)
+      end
+      for _, name in ipairs { "pods", "nodes", "workloads", "budgets" } do
+        t.raises("usage.argument", nil, function() cluster[name](cluster, options) end)
+      end
+    end
+    for _, name in ipairs { "a", "b" } do
+      cluster:create { apiVersion = "v1", kind = "ConfigMap", metadata = { name = name, labels = { app = name } } }
+    end
+    local found = cluster:objects("configmaps",
+      { labels = { matchExpressions = { { key = "app", operator = "In", values = { "b", "c" } } } } })
+    t.equal({ #found, found[1].metadata.name }, { 1, "b" })
   end)
 end)
 
@@ -53,7 +142,7 @@ test("set: a null in stringData deletes the key, and the error for {} names data
     manifest.spec.template.spec.tolerations, manifest.metadata.name = {}, "other"
     local function advises(send)
       local _, failure = pcall(send)
-      t.truthy(tostring(failure):find("write data.list() for an empty list", 1, true), tostring(failure))
+      t.truthy(tostring(failure):find("write data.list {} for an empty list", 1, true), tostring(failure))
     end
     advises(function() web:set { spec = manifest.spec } end)
     advises(function() cluster:create(manifest) end)

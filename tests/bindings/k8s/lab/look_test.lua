@@ -95,6 +95,8 @@ test("workloads, pods and nodes in a few words, and what events say", function()
     t.equal({ node.ready, node.cordoned, node.version, node.pressure, node.problem }, { true, false, "v1.20.2", {} })
     -- Controllers send their events later, from a queue.
     ops.wait_until(function() return cluster:events { about = "deployment/web" }() ~= nil end, { every = "100ms" })
+    t.truthy(cluster:events { since = os.time() - 3600 }(), "an event since an hour ago")
+    t.equal(cluster:events { since = os.time() + 3600 }(), nil)
     local reasons = {}
     for event in cluster:events { about = "deployment/web" } do reasons[#reasons + 1] = event.reason end
     t.equal(reasons, { "ScalingReplicaSet" })

@@ -38,19 +38,21 @@ test("a Job is restored without the selector of its old uid, but does not run ag
   end)
 end)
 
-test("a restore warns if the garbage collector will delete the object", function()
+test("a restore is refused if the garbage collector would delete the object, except in a dump", function()
   support.in_namespace(function(cluster, namespace)
     local owner = cluster:create(support.config_map("owner", { a = "1" }))
     local owned = support.config_map("owned", { a = "1" })
     local uid = owner:inspect().metadata.uid
     owned.metadata.ownerReferences = { { apiVersion = "v1", kind = "ConfigMap", name = "owner", uid = uid } }
     cluster:create(owned)
-    local code = ("cluster:apply(%q)"):format(save_and_delete(namespace, "configmap", "owned"))
-    local function warning() return support.script(namespace, code).stderr:match("the garbage collector[^\n]*") end
-    t.equal(warning(), nil)
+    local saved = save_and_delete(namespace, "configmap", "owned")
+    t.equal(cluster:apply(saved)[1].action, "created")
     support.kubectl(namespace, { "delete", "configmap", "owned", "owner" })
-    t.equal(warning(), ("the garbage collector will delete the restored configmap owned in %s at once: its owner "
+    t.raises("usage.argument", ("the garbage collector deletes the restored configmap owned in %s at once: its owner "
       .. "configmap owner (uid %s) is gone. To keep it, remove metadata.ownerReferences from the manifest")
-      :format(namespace, uid))
+      :format(namespace, uid), function() cluster:apply(saved) end)
+    t.raises("usage.argument", nil, function() cluster:create(saved) end)
+    owned.metadata.uid, owned.metadata.ownerReferences[1].controller = uid, true
+    t.equal(cluster:apply({ owned, support.config_map("other", { a = "1" }) })[2].action, "created")
   end)
 end)

@@ -183,20 +183,14 @@ test("a StatefulSet is rolled out only after minReadySeconds", function()
   end)
 end)
 
-test("options without an effect warn, and a grace period that pods would not get is refused", function()
+test("a grace period that pods would not get is refused", function()
   support.in_namespace(function(cluster, namespace)
     cluster:create(support.workload("StatefulSet", "db", { replicas = 0 }))
     t.raises("usage.argument", ("`grace` has no effect on statefulset db in %s: its pods would be killed after their "
       .. 'own 30s. Delete it with dependents = "keep", then delete its pods with `grace`'):format(namespace),
       function() cluster:workload("statefulset/db"):delete { grace = "10m" } end)
+    t.raises("usage.argument", ("`grace` has no effect on statefulset db in %s: only pods have a grace period; leave "
+      .. "it out"):format(namespace), function() cluster:workload("statefulset/db"):delete { grace = "1s" } end)
     t.truthy(support.stored(namespace, "statefulset", "db"), "it is still there")
-    local result = support.script(namespace, ([[cluster:workload("statefulset/db"):delete { grace = "1s" }
-      cluster:diff({ apiVersion = "v1", kind = "Namespace", metadata = { name = %q } }, { namespace = "a" })]])
-      :format(namespace))
-    for _, warning in ipairs { ": only pods have a grace period\n",
-      'namespace = "a" has no effect: all objects of the manifest are cluster-scoped\n' } do
-      t.truthy(result.stderr:find(warning, 1, true), result.stderr)
-    end
-    t.equal(support.stored(namespace, "statefulset", "db"), nil)
   end)
 end)

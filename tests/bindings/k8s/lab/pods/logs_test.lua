@@ -94,6 +94,8 @@ test("a workload is followed over all its pods: new ones join, ended ones leave"
     t.raises("deadline.exceeded", nil, function() ops.deadline("300ms", lines) end)
     support.remove_pod(namespace, "web-0")
     t.equal(next_line(), "web-0: hello web-0")
+    t.truthy(web:logs { since = os.time() - 3600 }(), "a line since an hour ago")
+    t.equal(web:logs { since = os.time() + 3600 }(), nil)
     t.raises("k8s.timeout", nil, web:logs { follow = true, since = "1s", timeout = "300ms", tail = 0 })
     -- The logs end with the containers, however long their pods stay.
     local staying = cluster:pod "web-1"

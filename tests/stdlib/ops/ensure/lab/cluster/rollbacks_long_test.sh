@@ -68,9 +68,9 @@ AUTOSCALER='{apiVersion: autoscaling/v1, kind: HorizontalPodAutoscaler, metadata
   spec: {minReplicas: 3, maxReplicas: 9, scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}}}'
 web web:1 "$A" "replicas: 3" | starts_as "${as_opshost[@]}"
 before=$(picture)
-web web:1 "$A" "" >m.yaml
+web web:2 "$A" "" >m.yaml
 long run p.lua
-mentions "deployment web in steps goes from 3 replicas to 1, because the manifest no longer has \`replicas\`"
+same "the count without an autoscaler" 3 "$(replicas)"
 rolls_back "a count without an autoscaler"
 { web web:2 "$A" ""; echo "$AUTOSCALER"; } >m.yaml
 run plan --save plan.json p.lua
