@@ -1,5 +1,6 @@
 #include "bindings/common/argument_checks.hpp"
 #include "bindings/common/new_file_mode.hpp"
+#include "bindings/docker/container/changed_paths.hpp"
 #include "bindings/docker/container/create.hpp"
 #include "bindings/docker/container/dependents.hpp"
 #include "bindings/docker/container/list.hpp"
@@ -133,6 +134,8 @@ void declare_container(Module& module) {
       .observe("read_changes", changed_paths, {}, "List the paths that differ from its image", kNamed, kReaches,
                Hidden{})
       .observe("read_dependents", running_dependents, {}, "List the containers that refer to it", kReaches, Hidden{})
+      .observe("read_stopped_dependents", stopped_dependents, {}, "The same for those that do not run", kReaches,
+               Hidden{})
       .observe("status", &Container::status, {}, "Read its state", kNamed, kReaches)
       .change("start", &Container::start, {}, "Start the container, unless it is running",
               Says{"start the container {self}"}, Repeatable{}, kNamed, Raises{"docker.conflict"}, kReaches,
@@ -164,10 +167,9 @@ void declare_container(Module& module) {
                Raises{"docker.conflict"}, kReaches, Reach::servers)
       .destroy("recreate", &Container::recreate, {{"options", "the differences from the old one"}},
                "Replace it by a new container with the same settings. If that fails, the old one is restored, and the "
-               "error describes its state. A warning names containers that link to it or share its network: they have "
-               "to be recreated too, which connects them to the new one. For that the new one gets the label "
-               "opshost.dependents. Files outside of mounts are lost, and a warning names them. It refuses a "
-               "container of Swarm or Kubernetes, and one of Compose with `keep_old` or with inline configs or secrets",
+               "error describes its state. The old one is kept if it has files outside of mounts. It refuses a "
+               "container that others link to or share a namespace with, one of Swarm or Kubernetes, and one of "
+               "Compose with `keep_old`, with files outside of mounts, or with inline configs or secrets",
                Says{"replace the container {self} by a new one[ of the image {image}][ ({grace} to exit)]"}, kNamed,
                Raises{"docker.conflict", "docker.recreate", "docker.timeout"}, kReaches, Returns{"the new container"},
                Reach::servers)
@@ -208,7 +210,8 @@ void declare_container(Module& module) {
               Says{"write {path} in the container {self}"}, Repeatable{}, kFiles, kOwned, kNamed,
               Raises{"docker.conflict"}, kReaches, TouchesPath{1}, place::checks_path_and_mode(check_path))
       .change("mkdir", &Container::mkdir, {{"path", "the directory"}, {"options", "mode, owner, group, parents"}},
-              "Create a directory in it; one that exists stays as it is",
+              "Create a directory in it. An existing one is not changed, and is an error if it has another mode, owner "
+              "or group than the given ones",
               Says{"create the directory {path} in the container {self}"}, Repeatable{}, kFiles, kOwned, kNamed,
               kReaches, TouchesPath{1}, place::checks_path_and_mode(check_path))
       .observe("list", &Container::list, {{"path", "the directory"}, {"options", "what to list"}},
@@ -387,6 +390,7 @@ void declare(Module& module) {
                  "Read the result of a program whose end was missed", Hidden{});
   const Touches nothing{gate::kTouchesNothing};
   module.observe("registry_of", registry_of, {{"name"}}, "The registry of an image", Hidden{}, nothing)
+      .observe("check_create", check_create, {{"options"}}, "Refuse wrong options of `create`", Hidden{}, nothing)
       .observe("use_login", use_login, {{"registry"}, {"login"}}, "Set the default login", Hidden{}, nothing)
       .observe("from_base64", from_base64, {{"text"}}, "The bytes, or nil if it is not base64", Hidden{}, nothing);
   declare_errors(module);

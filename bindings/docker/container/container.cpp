@@ -148,7 +148,6 @@ Awaitable<void> Container::update(Call& call, UpdateOptions options) {
   if (options.pids) body.emplace_back("PidsLimit", *options.pids);
   const auto answer = co_await act(call, "/update", json_text(Value(std::move(body))));
   log_engine_warnings(answer, name_);
-  warn_of_ignored(options, name_);
 }
 
 Awaitable<void> Container::delete_container(Call& call, DeleteOptions options) {

@@ -126,8 +126,7 @@ Awaitable<std::shared_ptr<Container>> create_container(Call& call, std::shared_p
   const int version = co_await engine->version(call);
   const auto id = co_await create_from(call, engine, Value(config_of(options, version)), options.name);
   call.note("container_id", id);
-  warn_of_ignored(options);
-  co_await warn_of_unknown_fields(call, *engine, id, options);
+  co_await refuse_unknown_fields(call, *engine, id, options);
   if (options.name) co_return std::make_shared<Container>(engine, id, *options.name);
   // The engine has generated a name. The container exists even if reading that name fails.
   std::shared_ptr<Container> made;

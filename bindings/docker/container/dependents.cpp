@@ -9,7 +9,6 @@
 #include "bindings/docker/parsed.hpp"
 #include "bindings/docker/short_id.hpp"
 #include "host/runtime/json/record.hpp"
-#include "host/runtime/log/log.hpp"
 
 namespace opshost::docker {
 
@@ -77,22 +76,12 @@ std::set<std::string> dependents_of(const Neighbours& all, const Neighbour& cont
 
 void record_dependents(const Neighbours& all, const Neighbour& container, ValueMap& config) {
   std::string label;
-  std::string who;
-  for (const auto& entry : dependents_of(all, container)) {
-    const auto colon = entry.find(':');
-    label += (label.empty() ? "" : " ") + entry;
-    who += (who.empty() ? "" : ", ") + own_name(*find_neighbour(all, entry.substr(0, colon))) +
-           (colon == std::string::npos ? " uses its network" : " links to it");
-  }
+  for (const auto& entry : dependents_of(all, container)) label += (label.empty() ? "" : " ") + entry;
   if (label.empty() && !container.labels.contains(kDependentsLabel)) return;
   auto labels = map_at(Value(config), {"Labels"});
   std::erase_if(labels, [](const auto& entry) { return entry.first == kDependentsLabel; });
   if (!label.empty()) labels.emplace_back(kDependentsLabel, label);
   set_field(config, "Labels", std::move(labels));
-  if (who.empty()) return;
-  log(Level::warn, "container " + own_name(container) +
-                       " is being recreated, but others refer to the old one by its id: " + who +
-                       "; recreate them too, or they will not start again");
 }
 
 /// The engine reports a link as "/db:/web/alias".
@@ -149,16 +138,14 @@ void check_shared_namespaces(const Neighbours& all, const Container& container, 
   }
 }
 
-}  // namespace
-
-Awaitable<std::vector<Dependent>> running_dependents(Call& call, std::shared_ptr<Container> container) {
+Awaitable<std::vector<Dependent>> find_dependents(Call& call, std::shared_ptr<Container> container, bool running) {
   auto& engine = *container->engine();
   const auto listed = co_await engine.get(call, "/containers/json?all=1");
   const auto all = parsed(engine.name(), [&] { return json::read<Neighbours>(listed); });
   const Neighbour* itself = find_neighbour(all, container->id());
   std::vector<Dependent> dependents;
   for (const auto& one : all) {
-    if (itself == nullptr || &one == itself || one.state != "running") continue;
+    if (itself == nullptr || &one == itself || (one.state == "running") != running) continue;
     std::string text;
     try {
       text = co_await engine.get(call, "/containers/" + one.id + "/json");
@@ -180,6 +167,16 @@ Awaitable<std::vector<Dependent>> running_dependents(Call& call, std::shared_ptr
     if (!dependent.shares.empty() || !dependent.aliases.empty()) dependents.push_back(std::move(dependent));
   }
   co_return dependents;
+}
+
+}  // namespace
+
+Awaitable<std::vector<Dependent>> running_dependents(Call& call, std::shared_ptr<Container> container) {
+  return find_dependents(call, std::move(container), true);
+}
+
+Awaitable<std::vector<Dependent>> stopped_dependents(Call& call, std::shared_ptr<Container> container) {
+  return find_dependents(call, std::move(container), false);
 }
 
 Awaitable<void> keep_dependencies(Call& call, Container& container, const Value& inspected, ValueMap& config) {

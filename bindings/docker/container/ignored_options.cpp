@@ -1,6 +1,7 @@
 #include "bindings/docker/container/ignored_options.hpp"
 
 #include <algorithm>
+#include <array>
 #include <initializer_list>
 
 #include "bindings/docker/container/blueprint.hpp"
@@ -14,6 +15,9 @@ namespace opshost::docker {
 namespace {
 
 constexpr std::size_t kGeneratedNameLength = 64;
+/// Fields that engines report in another place, or that they discard with a warning of their own.
+constexpr std::array<std::string_view, 5> kUnreported{"hostconfig", "networkingconfig", "links", "macaddress",
+                                                      "kernelmemory"};
 
 /// An option of `create`, and the field of the request that it sets.
 struct Overlap {
@@ -37,36 +41,23 @@ bool is_zero(const Value& value) {
          value == Value(ValueList()) || value == Value(ValueMap());
 }
 
-void warn_of_missing(const Any& given, const ValueMap& stored, const std::string& option) {
+/// The first given field that the engine has not stored; empty: none.
+std::string missing_field(const Any& given, const ValueMap& stored) {
   const auto* fields = given.get_if<ValueMap>();
-  if (fields == nullptr) return;
+  if (fields == nullptr) return {};
   for (const auto& [name, value] : *fields) {
-    // The engine ignores the case of names, and reports these in other places.
+    // The engine ignores the case of names.
     const std::string lower = lower_case(name);
-    if (is_zero(value) || lower == "hostconfig" || lower == "networkingconfig" || lower == "links") continue;
-    if (std::ranges::any_of(stored, [&](const auto& entry) { return lower_case(entry.first) == lower; })) continue;
-    log(Level::warn, "the engine has ignored the field " + describe(Value(name)) + " of " + option +
-                         "; check its spelling, and that the engine's version has it there");
+    if (is_zero(value) || std::ranges::count(kUnreported, lower) > 0) continue;
+    if (std::ranges::none_of(stored, [&](const auto& entry) { return lower_case(entry.first) == lower; })) return name;
   }
+  return {};
 }
 
-}  // namespace
-
-void refuse_ignored(const CreateOptions& options) {
-  if (!options.volumes.empty() && replaces_host_field(options, "Binds")) {
-    throw Error("usage.argument",
-                "host_config.Binds or config.HostConfig would replace `volumes`; list all mounts in one place");
-  }
-  if (options.ip && has_no_own_network(options)) {
-    throw Error("usage.argument", "a container with the network " + describe(Value(options.network.value_or(""))) +
-                                      " has no address of its own; leave out `ip`, or name a network");
-  }
-}
-
-void warn_of_ignored(const CreateOptions& options) {
-  const auto warn = [](const Overlap& overlap, const char* by) {
-    log(Level::warn, std::string("`") + overlap.option + "` has no effect, because `" + by + "` replaces the field " +
-                         overlap.field + "; set it in one place");
+void refuse_overlaps(const CreateOptions& options) {
+  const auto refuse = [](const Overlap& overlap, const char* by) {
+    throw Error("usage.argument", std::string("`") + overlap.option + "` has no effect, because `" + by +
+                                      "` replaces the field " + overlap.field + "; set it in one place");
   };
   for (const auto& overlap :
        std::initializer_list<Overlap>{{"command", options.command.has_value(), "Cmd"},
@@ -79,46 +70,57 @@ void warn_of_ignored(const CreateOptions& options) {
                                       {"ip", options.ip.has_value(), "NetworkingConfig"},
                                       {"ports", !options.ports.empty(), "ExposedPorts"},
                                       {"tty", options.tty, "Tty"}}) {
-    if (overlap.is_given && options.config.field(overlap.field) != nullptr) warn(overlap, "config");
+    if (overlap.is_given && options.config.field(overlap.field) != nullptr) refuse(overlap, "config");
   }
-  for (const auto& overlap : std::initializer_list<Overlap>{{"network", options.network.has_value(), "NetworkMode"},
+  for (const auto& overlap : std::initializer_list<Overlap>{{"volumes", !options.volumes.empty(), "Binds"},
+                                                            {"network", options.network.has_value(), "NetworkMode"},
                                                             {"ports", !options.ports.empty(), "PortBindings"},
                                                             {"restart", options.restart != "no", "RestartPolicy"},
                                                             {"memory", options.memory.has_value(), "Memory"},
                                                             {"cpus", options.cpus.has_value(), "NanoCpus"},
                                                             {"init", options.init, "Init"}}) {
     if (overlap.is_given && replaces_host_field(options, overlap.field))
-      warn(overlap, options.config.field("HostConfig") != nullptr ? "config" : "host_config");
+      refuse(overlap, options.config.field("HostConfig") != nullptr ? "config" : "host_config");
   }
-  // For the network "host" the engine warns.
-  if (!options.ports.empty() && options.network == "none")
-    log(Level::warn, "`ports` has no effect with the network \"none\"; name a network to publish them");
 }
 
-void warn_of_ignored(const UpdateOptions& options, const std::string& container) {
-  const auto warn_if = [&](bool is_empty, const char* option) {
-    if (!is_empty) return;
-    log(Level::warn, "container " + container + " keeps its `" + option +
-                         "`: the engine ignores 0 and \"\" in an update. Set a higher limit, or create the container "
-                         "without one");
-  };
-  warn_if(options.memory && options.memory->bytes == 0, "memory");
-  warn_if(options.memory_swap && options.memory_swap->bytes == 0, "memory_swap");
-  warn_if(options.cpus == 0.0, "cpus");
-  warn_if(options.cpu_shares == 0, "cpu_shares");
-  warn_if(options.cpuset && options.cpuset->empty(), "cpuset");
+}  // namespace
+
+void refuse_ignored(const CreateOptions& options) {
+  refuse_overlaps(options);
+  if (has_no_own_network(options) && (options.ip || !options.ports.empty())) {
+    throw Error("usage.argument", "a container with the network " + describe(Value(options.network.value_or(""))) +
+                                      " has no address of its own; leave out `" + (options.ip ? "ip" : "ports") +
+                                      "`, or name a network");
+  }
 }
 
-Awaitable<void> warn_of_unknown_fields(Call& call, Connection& engine, std::string id, const CreateOptions& options) {
+Awaitable<void> refuse_unknown_fields(Call& call, Connection& engine, std::string id, const CreateOptions& options) {
   if (is_zero(options.config) && is_zero(options.host_config)) co_return;
+  const std::string path = "/containers/" + net::percent_encoded(id);
+  std::string field;
+  std::string option = "config";
   try {
-    const auto text = co_await engine.get(call, "/containers/" + net::percent_encoded(id) + "/json");
+    const auto text = co_await engine.get(call, path + "/json");
     const auto inspected = json::read<Value>(text);
-    warn_of_missing(options.config, map_at(inspected, {"Config"}), "config");
-    warn_of_missing(options.host_config, map_at(inspected, {"HostConfig"}), "host_config");
+    field = missing_field(options.config, map_at(inspected, {"Config"}));
+    if (field.empty()) {
+      option = "host_config";
+      field = missing_field(options.host_config, map_at(inspected, {"HostConfig"}));
+    }
+    if (field.empty()) co_return;
+    // Podman applies fields that it does not report.
+    const auto product = co_await engine.get(call, "/version");
+    if (product.find("Podman Engine") != std::string::npos) co_return;
+    net::HttpRequest deletion{.method = "DELETE", .target = path + "?v=1", .observes = false};
+    co_await engine.ask(call, std::move(deletion));
   } catch (const Error& error) {
-    log(Level::warn, "the fields of config and host_config were not checked: " + error.message());
+    throw Error(error).maybe_applied();
   }
+  throw Error("usage.argument", "the engine ignores the field " + describe(Value(field)) + " of " + option +
+                                    ", so the new container was deleted again; check the field's spelling, and that "
+                                    "the engine's version has it there")
+      .on(engine.name());
 }
 
 void warn_of_kept_volumes(const Value& inspected, const std::string& container) {

@@ -1,19 +1,17 @@
 #pragma once
-// Options that the engine accepts and then ignores. They are refused if that does harm, and otherwise logged.
+// Options that the engine accepts and then ignores.
 #include <string>
 
 #include "bindings/docker/container/create.hpp"
 
 namespace opshost::docker {
 
-/// Throws Error("usage.argument") if the container would lack its volumes or its address.
+/// Throws Error("usage.argument") for an option that another one replaces, or that the network makes useless.
 void refuse_ignored(const CreateOptions& options);
-void warn_of_ignored(const CreateOptions& options);
-void warn_of_ignored(const UpdateOptions& options, const std::string& container);
 
-/// Warns of fields in `config` and `host_config` that the new container `id` lacks: misspelt ones, and those of newer
-/// engines. Never throws, because the container exists.
-Awaitable<void> warn_of_unknown_fields(Call& call, Connection& engine, std::string id, const CreateOptions& options);
+/// Deletes the new container `id` and throws Error("usage.argument") if it lacks a field of `config` or `host_config`:
+/// a misspelt one, or one of a newer engine. An engine shows that only after the creation.
+Awaitable<void> refuse_unknown_fields(Call& call, Connection& engine, std::string id, const CreateOptions& options);
 
 /// For `delete { volumes = true }`: the engine keeps an anonymous volume that is mounted by its name.
 void warn_of_kept_volumes(const Value& inspected, const std::string& container);

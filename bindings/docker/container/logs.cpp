@@ -1,12 +1,12 @@
 #include "bindings/docker/container/logs.hpp"
 
 #include <array>
-#include <chrono>
 #include <deque>
 
 #include "bindings/docker/container/log_lines.hpp"
 #include "bindings/docker/exec/multiplex.hpp"
 #include "bindings/docker/parsed.hpp"
+#include "bindings/docker/past_time.hpp"
 #include "host/runtime/json/record.hpp"
 
 namespace opshost::docker {
@@ -23,15 +23,6 @@ struct WithTerminal {
 OPSHOST_RECORD(WithTerminal, "An inspected container", (config, ""))
 
 constexpr int kUntilSince = 1035;
-
-/// A time in the past, in the engine's format: seconds with nine decimals.
-std::string ago(Duration duration) {
-  const auto time = std::chrono::system_clock::now().time_since_epoch() - duration;
-  const auto nanoseconds = std::chrono::duration_cast<std::chrono::nanoseconds>(time).count();
-  std::string fraction = std::to_string(nanoseconds % 1'000'000'000);
-  fraction.insert(0, 9 - std::min<std::size_t>(fraction.size(), 9), '0');
-  return std::to_string(nanoseconds / 1'000'000'000) + "." + fraction;
-}
 
 class LogReader {
  public:
@@ -118,8 +109,8 @@ Awaitable<Stream<LogLine>> Container::logs(Call& call, LogOptions options) {
   const auto flag = [](bool yes) { return yes ? "1" : "0"; };
   request.target += std::string("?stdout=") + flag(options.with_stdout) + "&stderr=" + flag(options.with_stderr) +
                     "&follow=" + flag(options.follow) + "&timestamps=" + flag(options.timestamps);
-  if (options.since) request.target += "&since=" + ago(*options.since);
-  if (options.before) request.target += "&until=" + ago(*options.before);
+  if (options.since) request.target += "&since=" + time_parameter(past_time("since", *options.since));
+  if (options.before) request.target += "&until=" + time_parameter(past_time("before", *options.before));
   if (options.tail) request.target += "&tail=" + std::to_string(*options.tail);
   auto answer = co_await engine->send(call, std::move(request));
   auto reader = std::make_shared<LogReader>(engine, std::move(answer), terminal, options.timestamps);

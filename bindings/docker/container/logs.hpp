@@ -22,9 +22,9 @@ struct LogOptions {
 OPSHOST_RECORD(LogOptions, "Which lines to read, and the timeout",
                (follow, "continue with new lines; ends with the container"),
                (since,
-                "only lines of the last \"10m\". Counted by this machine's clock: add the difference if the engine's "
-                "clock is behind"),
-               (before, "only lines older than \"5m\", by this machine's clock"),
+                "only lines of the last \"10m\", or from a time on, in seconds since 1970. An age is counted by this "
+                "machine's clock: add the difference if the engine's clock is behind"),
+               (before, "only lines older than \"5m\", or before a time; like `since`"),
                (tail, "at most this number of lines, from the end"), (timestamps, "return the time of each line"),
                (with_stdout, "include stdout", named("stdout")), (with_stderr, "include stderr", named("stderr")),
                (timeout, "timeout for the next line"))

@@ -1,6 +1,9 @@
 #include "bindings/docker/container/recreate.hpp"
 
+#include <set>
+
 #include "bindings/docker/container/blueprint.hpp"
+#include "bindings/docker/container/changed_paths.hpp"
 #include "bindings/docker/container/create.hpp"
 #include "bindings/docker/container/dependents.hpp"
 #include "bindings/docker/engine/images.hpp"
@@ -60,7 +63,8 @@ class Recreation {
     }
     if (failure && !may_have_changed(*failure)) throw Error(*failure);
     if (failure) co_await put_back(*failure);
-    if (!options_.keep_old) co_await delete_old();
+    const bool keeps_old = co_await is_old_needed();
+    if (!keeps_old) co_await delete_old();
     co_return made;
   }
 
@@ -122,6 +126,25 @@ class Recreation {
     const int version = co_await engine().version(call_);
     warn_of_state(inspected, version);
     if (version >= kMacPerNetworkSince) join_at_creation(blueprint_);
+    if (!options_.keep_old && was_running_) paths_before_stop_ = co_await written_paths(call_, *old_);
+  }
+
+  /// A program may write its data only when it is stopped, as Redis does.
+  Awaitable<bool> is_old_needed() {
+    if (!paths_before_stop_) co_return options_.keep_old.value_or(false);
+    std::string reason;
+    try {
+      const auto paths = co_await written_paths(call_, *old_);
+      for (const auto& path : paths) {
+        if (!paths_before_stop_->contains(path))
+          reason = "it has written " + describe(Value(path), 300) + " during its stop";
+      }
+    } catch (const Error& error) {
+      if (error.code() != "docker.not_found") reason = "its files could not be listed: " + error.message();
+    }
+    if (!reason.empty())
+      log(Level::warn, "container " + name_ + ": the old one is kept as " + aside_ + ", because " + reason);
+    co_return !reason.empty();
   }
 
   [[nodiscard]] bool starts() const { return options_.start.value_or(was_running_); }
@@ -140,7 +163,7 @@ class Recreation {
   void warn_of_state(const Value& inspected, int version) const {
     const std::string status = text_at(inspected, {"State", "Status"});
     if (!options_.start && !was_running_ && status != "created") {
-      log(Level::warn, "container " + name_ + " is not running, so the new one is not started; set `start` to choose");
+      log(Level::info, "container " + name_ + " is not running, so the new one is not started; set `start` to choose");
     }
     if (version < kMacPerNetworkSince || (status != "exited" && status != "restarting")) return;
     for (const auto& [network, endpoint] : blueprint_.more_networks) {
@@ -163,7 +186,7 @@ class Recreation {
       return;
     }
     if (options_.keep_settings) {
-      log(Level::warn, gone + "; the new container keeps these settings, although its image has others: " + names);
+      log(Level::info, gone + "; the new container keeps these settings, although its image has others: " + names);
       return;
     }
     throw Error("docker.conflict",
@@ -253,7 +276,7 @@ class Recreation {
       const bool is_refusal = error.detail().field("status") != nullptr;
       if (is_refusal) policy_sent_ = false;
       // Older Podman has no such request. A container that is deleted next can do without.
-      if (options_.keep_old || !is_refusal) throw;
+      if (options_.keep_old.value_or(false) || !is_refusal) throw;
     }
   }
 
@@ -374,6 +397,7 @@ class Recreation {
   Blueprint blueprint_;
   std::string new_id_;
   ValueMap policy_;
+  std::optional<std::set<std::string>> paths_before_stop_;
   bool was_running_ = false;
   bool was_paused_ = false;
   bool unpaused_ = false;
@@ -386,12 +410,6 @@ class Recreation {
 };
 
 }  // namespace
-
-Awaitable<json::Document> changed_paths(Call& call, std::shared_ptr<Container> container) {
-  auto text = co_await container->engine()->get(call, container->path() + "/changes");
-  co_return json::Document{
-      .text = std::move(text), .error_code = "docker.protocol", .target = container->engine()->name()};
-}
 
 Awaitable<std::shared_ptr<Container>> Container::recreate(Call& call, RecreateOptions options) {
   Recreation recreation(call, shared_from_this(), options);

@@ -7,6 +7,7 @@
 
 #include "bindings/docker/engine/filters.hpp"
 #include "bindings/docker/parsed.hpp"
+#include "bindings/docker/past_time.hpp"
 #include "host/runtime/base/text/output.hpp"
 #include "host/runtime/fiber/event.hpp"
 #include "host/runtime/json/record.hpp"
@@ -41,12 +42,6 @@ std::int64_t now_nano() {
 
 double seconds_of(std::int64_t nanoseconds) { return static_cast<double>(nanoseconds) / 1e9; }
 
-std::string seconds_text(std::int64_t nanoseconds) {
-  std::string fraction = std::to_string(nanoseconds % 1'000'000'000);
-  fraction.insert(0, 9 - std::min<std::size_t>(fraction.size(), 9), '0');
-  return std::to_string(nanoseconds / 1'000'000'000) + "." + fraction;
-}
-
 /// Remembers recent events, because the engine sends some of them again after a reconnect.
 class HeardEvents {
  public:
@@ -76,9 +71,9 @@ class HeardEvents {
 class EventReader {
  public:
   EventReader(std::shared_ptr<Connection> engine, EventOptions options)
-      : engine_(std::move(engine)), options_(std::move(options)) {
-    since_ = now_nano() - options_.since.value_or(Duration{}).count();
-  }
+      : engine_(std::move(engine)),
+        options_(std::move(options)),
+        since_(past_time("since", options_.since.value_or(Duration{}))) {}
 
   Awaitable<std::optional<Event>> next(Call& call) {
     while (ready_.empty()) {
@@ -102,7 +97,7 @@ class EventReader {
 
  private:
   Awaitable<void> open(Call& call) {
-    net::HttpRequest request{.target = "/events?since=" + seconds_text(since_), .lasts = true};
+    net::HttpRequest request{.target = "/events?since=" + time_parameter(since_), .lasts = true};
     const auto filters = filters_text({{"type", options_.type},
                                        {"container", options_.container},
                                        {"event", options_.event},

@@ -20,15 +20,14 @@ struct EventOptions {
   std::optional<FilterValues> label{};
   std::optional<Duration> timeout{};
 };
-OPSHOST_RECORD(EventOptions, "Which events to read, and the timeout",
-               (since,
-                "start with the events of the last \"10m\", of which the engine keeps at most 256. Counted by this "
-                "machine's clock: add the difference if the engine's clock is behind"),
-               (type, "\"container\", \"image\", \"network\", \"volume\", \"daemon\""),
-               (container, "name or id of the container concerned"),
-               (event, "\"start\", \"die\", \"health_status\", ..."),
-               (label, "\"role\" or \"role=broker\"; of a list, all have to match"),
-               (timeout, "timeout for the next event"))
+OPSHOST_RECORD(
+    EventOptions, "Which events to read, and the timeout",
+    (since,
+     "start with the events of the last \"10m\", or from a time on, in seconds since 1970. The engine keeps at most "
+     "256. An age is counted by this machine's clock: add the difference if the engine's clock is behind"),
+    (type, "\"container\", \"image\", \"network\", \"volume\", \"daemon\""),
+    (container, "name or id of the container concerned"), (event, "\"start\", \"die\", \"health_status\", ..."),
+    (label, "\"role\" or \"role=broker\"; of a list, all have to match"), (timeout, "timeout for the next event"))
 
 struct EventGap {
   double from = 0;

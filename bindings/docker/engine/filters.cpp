@@ -12,9 +12,11 @@ namespace opshost::docker {
 namespace {
 
 std::vector<std::string> texts_of_filter(const std::string& name, const FilterValues& values) {
-  if (const auto* one = std::get_if<std::string>(&values)) return {*one};
-  const auto& all = std::get<std::vector<std::string>>(values);
+  const auto* one = std::get_if<std::string>(&values);
+  auto all = one != nullptr ? std::vector<std::string>{*one} : std::get<std::vector<std::string>>(values);
   if (all.empty()) throw Error("usage.argument", "`" + name + "` is an empty list; omit it to select everything");
+  if (std::ranges::count(all, "") > 0)
+    throw Error("usage.argument", "`" + name + "` is an empty text; omit it to select everything");
   return all;
 }
 
@@ -38,8 +40,8 @@ bool has_labels(const std::map<std::string, std::string>& labels, const std::opt
   });
 }
 
-void check_labels(const std::optional<FilterValues>& wanted) {
-  if (wanted) texts_of_filter("label", *wanted);
+void check_filter(const std::string& name, const std::optional<FilterValues>& wanted) {
+  if (wanted) texts_of_filter(name, *wanted);
 }
 
 }  // namespace opshost::docker

@@ -4,7 +4,6 @@
 
 #include "bindings/docker/parsed.hpp"
 #include "host/runtime/json/record.hpp"
-#include "host/runtime/log/log.hpp"
 
 namespace opshost::docker {
 
@@ -27,7 +26,8 @@ Awaitable<void> require_volume(Call& call, std::shared_ptr<Connection> engine, s
 
 Awaitable<std::vector<VolumeSummary>> list_volumes(Call& call, std::shared_ptr<Connection> engine,
                                                    VolumeListOptions options) {
-  check_labels(options.label);
+  check_filter("name", options.name);
+  check_filter("label", options.label);
   // Old engines have only this filter.
   const auto dangling =
       options.dangling ? std::optional<std::string>(*options.dangling ? "true" : "false") : std::nullopt;
@@ -35,8 +35,12 @@ Awaitable<std::vector<VolumeSummary>> list_volumes(Call& call, std::shared_ptr<C
   std::string target = filters.empty() ? "/volumes" : "/volumes?filters=" + filters;
   const auto body = co_await engine->get(call, std::move(target));
   auto listed = parsed(engine->name(), [&] { return json::read<ListedVolumes>(body); });
-  for (const auto& warning : listed.warnings)
-    log(Level::warn, engine->name() + ": the list of volumes may be incomplete: " + warning);
+  // The warnings are about volume plugins. The local driver is part of the engine.
+  if (!listed.warnings.empty() && options.driver != "local") {
+    throw Error("docker.server", "the list of volumes is incomplete: " + listed.warnings.front() +
+                                     "; repair that volume plugin, or list only the volumes with driver = \"local\"")
+        .on(engine->name());
+  }
   std::erase_if(listed.volumes, [&options](const VolumeSummary& volume) {
     return volume.name.find(options.name.value_or("")) == std::string::npos ||
            volume.driver != options.driver.value_or(volume.driver) || !has_labels(volume.labels, options.label);

@@ -419,16 +419,20 @@ Awaitable<void> Container::mkdir(Call& call, std::string path, MkdirOptions opti
   if (found.stat && type_of_mode(found.stat->mode) != FileType::directory) {
     throw wrong_type(*this, path, "an existing file, not a directory");
   }
-  // Released so: mode and owner are those of a new directory.
-  if (found.stat) {
-    const bool other_mode = options.mode && permissions_of(found.stat->mode) != entry.mode;
-    if (other_mode || options.owner || options.group || options.uid || options.gid) {
-      log(Level::warn, shown_path(path) + " exists in container " + name_ +
-                           ", so mkdir does not set its mode, owner or group; use chmod, or run chown");
-    }
-    co_return;
-  }
   const auto wanted = co_await wanted_owner(call, shared_from_this(), options);
+  if (found.stat) {
+    bool differs = options.mode && permissions_of(found.stat->mode) != entry.mode;
+    if (!differs && (wanted.uid || wanted.gid)) {
+      const auto now = co_await replaced_by(call, *this, found.path);
+      const auto kept = co_await owner_to_write(call, *this, found.path, now.owner, std::nullopt, std::nullopt);
+      const auto given = co_await owner_to_write(call, *this, found.path, now.owner, wanted.uid, wanted.gid);
+      differs = kept.uid != given.uid || kept.gid != given.gid;
+    }
+    if (!differs) co_return;
+    throw Error("docker.conflict", shown_path(path) + " exists in container " + name_ +
+                                       " with another mode, owner or group; use chmod, or run chown")
+        .on(engine_->name());
+  }
   const auto owner = co_await owner_to_write(call, *this, found.path, std::nullopt, wanted.uid, wanted.gid);
   entry.uid = owner.uid;
   entry.gid = owner.gid;

@@ -47,30 +47,52 @@ local function after_filling(ok, ...)
   return ...
 end
 
-local function leaves_grace(method)
+--- Calls a method with the options that `fill` returns, in addition to those of the script. A plan shows none of them.
+local function filling(method, fill)
   return function(self, options, ...)
-    local says_none = options == nil or type(options) == "table" and options.grace == nil
-    local grace = says_none and not native.is_plan() and own_grace(self) or nil
-    if not grace then return method(self, options, ...) end
-    local all = { grace = grace }
+    if options ~= nil and type(options) ~= "table" then return method(self, options, ...) end
+    local all, names = {}, {}
     for name, value in pairs(options or {}) do all[name] = value end
-    native.push_scope { filled = { "grace" } }
+    local added = fill and fill(self, all) or {}
+    if native.is_plan() then added = {} elseif all.grace == nil then added.grace = own_grace(self) end
+    for name, value in pairs(added) do all[name], names[#names + 1] = value, name end
+    if not names[1] then return method(self, options and all, ...) end
+    native.push_scope { filled = names }
     return after_filling(native.pcall(method, self, all, ...))
   end
 end
 
-local recreate = containers.recreate
-function containers.recreate(self, options, ...)
-  if options == nil or type(options) == "table" then
-    native.internal("docker/replacement").before_recreate(self, options or {})
-  end
-  return recreate(self, options, ...)
+local FILL = {}
+function FILL.recreate(self, options)
+  local is_needed = native.internal("docker/replacement").before_recreate(self, options)
+  -- It changes no request. Without it, the call of ensure.container matches older plans and recordings.
+  if options.ignore_dependents == true then options.ignore_dependents = nil end
+  return { keep_old = is_needed }
 end
 
 -- For a step each is one call, whose probes are not reads of the script.
 for _, name in ipairs { "stop", "restart", "recreate" } do
-  containers[name] = native.interceptable(leaves_grace(containers[name]), "Container:" .. name, "change", "object", nil,
-    true)
+  containers[name] = native.interceptable(filling(containers[name], FILL[name]), "Container:" .. name, "change",
+    "object", nil, true)
+end
+
+-- The engine ignores 0 and "" in an update, so a limit cannot be removed. An undo restores the other settings.
+local LIMITS = { "memory", "memory_swap", "cpus", "cpu_shares", "cpuset" }
+local update = containers.update
+function containers.update(self, options, ...)
+  for _, name in ipairs(type(options) == "table" and LIMITS or {}) do
+    local value = options[name]
+    local is_empty = not native.is_unknown(value)
+      and (value == 0 or type(value) == "string" and value:find(name == "cpuset" and "^$" or "^[0.]+%s*%a*$"))
+    local reason = 'the engine ignores 0 and "" in an update. Set a higher limit, or create the container without one'
+    if is_empty and native.internal("step_kind").reverts(native.step_path() or "") then
+      native.internal("procedure/rollback/obstacles").cannot_restore(("`%s` of container %s"):format(name, self:name()),
+        reason)
+    elseif is_empty then
+      error(native.new_error("usage.argument", ("`%s` has no effect: %s"):format(name, reason)), 0)
+    end
+  end
+  return update(self, options, ...)
 end
 
 -- Like the docker command, it continues without a login that cannot be read: the image may be public. Returns the

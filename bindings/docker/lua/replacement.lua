@@ -2,6 +2,7 @@
 -- owner, its files outside of mounts, and the containers that depend on it.
 local native = ...
 
+local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
 local timestamp = native.internal("calendar").seconds
 local waiting = native.internal("waiting")
@@ -22,6 +23,7 @@ local MOST_EXAMINED, MOST_SHOWN = 40, 5
 local LISTING_TIMEOUT = 20
 -- In seconds: Compose may run on a machine with another time than the engine's.
 local CLOCK_SKEW = 300
+local IGNORE_OWNER = ", or set ignore_owner = true"
 local NAMESPACES = { NetworkMode = "network", IpcMode = "IPC namespace", PidMode = "PID namespace" }
 
 ---@param value any
@@ -136,37 +138,53 @@ local function own_files(container, inspected, is_compose)
   return lost, injected
 end
 
---- Warns of what the new container lacks, and of what the owner will do.
+--- A refusal must not block an undo or a clean-up.
+---@return boolean
+local function is_reverting() return step_kind.reverts(native.step_path() or "") end
+
+--- Decides about the old container, and warns of what the new one lacks and of what the owner will do.
 ---@param container any
 ---@param inspected table
 ---@param options { keep_old: boolean?, ignore_owner: boolean?, has_changes: boolean? }
 ---@return string?  why it must not be replaced; then there are no warnings
+---@return boolean?  true: it has to be kept, although `keep_old` does not say so
 function replacement.review(container, inspected, options)
   local name, owner = inspected.Name:gsub("^/", ""), replacement.owner(inspected)
   local function warn(message) native.warn(("container %s: %s"):format(name, message)) end
   local conflict = replacement.conflict(owner, options.keep_old)
-  if owner and conflict and not options.ignore_owner then return conflict .. ". " .. owner.remedy end
+  if owner and conflict and not options.ignore_owner then return conflict .. ". " .. owner.remedy .. IGNORE_OWNER end
   local in_time, lost, injected = waiting.try(function()
     return waiting.bounded(LISTING_TIMEOUT, own_files, container, inspected, owner and owner.is_compose)
   end, { "docker.*" })
-  if not in_time then
-    warn(("its files outside of mounts are lost, and could not be listed (%s)"):format(
-      lost and lost.message or "no answer within " .. native.duration_text(LISTING_TIMEOUT)))
-    lost, injected = {}, {}
-  end
+  local unlisted = not in_time and ("its files outside of mounts could not be listed (%s)"):format(
+    lost and lost.message or "no answer within " .. native.duration_text(LISTING_TIMEOUT))
+  if unlisted then lost, injected = {}, {} end
   if owner and injected[1] and not options.ignore_owner then
-    return ("it belongs to %s, and a new one would lack the configs or secrets that were copied into it: %s. %s")
-      :format(owner.title, shown(injected), owner.remedy)
+    return ("it belongs to %s, and a new one would lack the configs or secrets that were copied into it: %s. %s%s")
+      :format(owner.title, shown(injected), owner.remedy, IGNORE_OWNER)
+  end
+  local is_needed = options.keep_old == nil and (unlisted or lost[1]) and true or nil
+  if is_needed and owner and owner.is_compose and not is_reverting() then
+    local reason = unlisted or "it has the only copy of these files, which are outside of mounts: " .. shown(lost)
+    return ("%s. It belongs to %s, so it cannot be kept. Copy the files that you need, and set keep_old = false")
+      :format(reason, owner.title)
   end
   text.append(injected, lost)
-  if injected[1] then warn("the new one lacks these files, which are outside of mounts: " .. shown(injected)) end
+  local missing = unlisted
+    or injected[1] and "the new one lacks these files, which are outside of mounts: " .. shown(injected)
+  if missing and options.keep_old == false then
+    native.log("info", ("container %s: %s"):format(name, missing))
+  elseif missing then
+    warn(missing .. (is_needed and ("; the old one is kept as %s.old-%s"):format(name, inspected.Id:sub(1, 12)) or ""))
+  end
+  conflict = replacement.conflict(owner, options.keep_old or is_needed)
   if conflict then
     warn(conflict .. (owner and owner.is_compose and ". Delete the old one before you use Compose again" or ""))
   elseif owner and options.has_changes then
     warn(("it belongs to %s; change the Compose file too, or Compose reverts this when it recreates the container")
       :format(owner.title))
   end
-  return nil
+  return nil, is_needed
 end
 
 --- The running containers that use its namespaces or link to it.
@@ -174,21 +192,26 @@ end
 ---@return { id: string, name: string, shares: string[], aliases: string[] }[]
 function replacement.dependents(container) return hidden["Container:read_dependents"](container) end
 
---- The same warning as that of keep_dependencies in container/dependents.cpp.
+---@param dependents table[]
+---@return string
+local function describe(dependents)
+  return "others refer to the old one by its id: " .. table.concat(text.map(dependents, function(dependent)
+    return dependent.name .. (dependent.shares[1] and " uses its " .. NAMESPACES[dependent.shares[1]] or " links to it")
+  end), ", ")
+end
+
 ---@param name string
 ---@param dependents table[]
 function replacement.warn_of_dependents(name, dependents)
-  local who = text.map(dependents, function(dependent)
-    return dependent.name .. (dependent.shares[1] and " uses its " .. NAMESPACES[dependent.shares[1]] or " links to it")
-  end)
-  if not who[1] then return end
-  native.warn(("container %s is being recreated, but others refer to the old one by its id: %s; recreate them too, or"
-    .. " they will not start again"):format(name, table.concat(who, ", ")))
+  if not dependents[1] then return end
+  native.warn(("container %s is being recreated, but %s; recreate them too, or they will not start again"):format(name,
+    describe(dependents)))
 end
 
 --- Raises if Container:recreate must not replace the container.
 ---@param container any
 ---@param options table  RecreateOptions
+---@return boolean?  true: the old one has to be kept
 function replacement.before_recreate(container, options)
   local ok, inspected = native.pcall(hidden["Container:read_settings"], container)
   if not ok then
@@ -201,16 +224,24 @@ function replacement.before_recreate(container, options)
   -- A test may have no answer for this read.
   if native.is_unknown(inspected) or not inspected.Name then return end
   local name = inspected.Name:gsub("^/", "")
-  local refusal = replacement.review(container, inspected, { keep_old = options.keep_old,
-    ignore_owner = options.ignore_owner, has_changes = options.image ~= nil or options.env ~= nil })
-  if refusal then
-    error(native.new_error("docker.conflict", ("container %s was not recreated: %s, or set ignore_owner = true")
-      :format(name, refusal), { target = tostring(container):match("engine (%S+)") }), 0)
+  local function refuse(reason)
+    error(native.new_error("docker.conflict", ("container %s was not recreated: %s"):format(name, reason),
+      { target = tostring(container):match("engine (%S+)") }), 0)
   end
-  -- Container:recreate itself names those that use the network or have a link.
-  replacement.warn_of_dependents(name, text.map(replacement.dependents(container), function(dependent)
-    return dependent.shares[1] ~= "NetworkMode" and not dependent.aliases[1] and dependent
-  end))
+  local dependents = replacement.dependents(container)
+  for _, stopped in ipairs(hidden["Container:read_stopped_dependents"](container)) do
+    -- One that was kept when it was replaced need not start again.
+    if not stopped.name:find("%.old%-%x+$") then dependents[#dependents + 1] = stopped end
+  end
+  if dependents[1] and not options.ignore_dependents and not is_reverting() then
+    refuse(describe(dependents) .. ". They would not start again; set ignore_dependents = true, and recreate them"
+      .. " afterwards")
+  end
+  local refusal, is_needed = replacement.review(container, inspected, { keep_old = options.keep_old,
+    ignore_owner = options.ignore_owner, has_changes = options.image ~= nil or options.env ~= nil })
+  if refusal then refuse(refusal) end
+  replacement.warn_of_dependents(name, dependents)
+  return is_needed
 end
 
 return replacement

@@ -221,6 +221,8 @@ function Container:create(step, old)
   for i = last_made(step), 1, -1 do text.append(volumes, step:recall("volumes " .. i) or {}) end
   local create = settings.for_create(self.name, self.options, volumes)
   if not old then return self.engine:create(create) end
+  -- A refusal has to come while the old container still runs.
+  if not native.is_plan() then native.hidden("docker").check_create(create) end
   replacement.review(old.handle, old.inspected, { keep_old = true, ignore_owner = true })
   dependents.hand_over(old, self.name, create.labels)
   if is_running(old) then old.handle:stop { grace = self.options.grace } end
@@ -283,7 +285,7 @@ function Container:make(step, before)
     step:remember("recreates", true)
     handle = now.handle:recreate { image = options.image, env = options.env, start = true, keep_old = true,
       grace = options.grace, empty_volumes = options.empty_volumes or nil, keep_settings = options.keep_settings or nil,
-      ignore_owner = replacement.owner(now.inspected) and true }
+      ignore_owner = replacement.owner(now.inspected) and true, ignore_dependents = true }
   else
     handle = self:create(step, old)
   end

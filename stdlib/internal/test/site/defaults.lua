@@ -52,7 +52,7 @@ defaults["Host:job"] = function(call) return handle("Job", "job " .. call.args[1
 defaults["Container:name"] = function(call) return call.on:match("%S+$") end
 -- The checks before a container is replaced, which older recordings and stubs do not know.
 for _, name in ipairs { "Container:read_settings", "Container:read_changes", "Container:read_dependents",
-  "Engine:read_clock" } do
+  "Container:read_stopped_dependents", "Engine:read_clock" } do
   defaults[name] = function() return {} end
 end
 defaults["Database:open_session"] = function(call) return handle("Session", call.on) end

@@ -41,7 +41,7 @@ test("containers that use the network of a recreated one, or link to it, are con
     docker { "run", "-d", "--name", side, "--network", "container:" .. main, "--ipc", "container:" .. main, lab.image,
       "sleep", "1000" }
     docker { "run", "-d", "--name", web, "--link", main .. ":db", lab.image, "sleep", "1000" }
-    engine:container(main):recreate { grace = 0 }
+    engine:container(main):recreate { grace = 0, ignore_dependents = true }
     local kept = engine:container(main)
     kept:recreate { grace = 0, keep_old = true }
     engine:container(side):recreate { grace = 0 }

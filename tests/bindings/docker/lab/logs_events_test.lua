@@ -25,6 +25,14 @@ test("logs in order of each output, the tail, one output, with times", function(
     t.truthy(first.time:find("^%d%d%d%d%-%d%d%-%d%dT"), first.time)
     t.equal(texts(container:logs({ before = "1h" })), {})
     t.equal(#texts(container:logs({ since = "1h" })), 5)
+    local now = os.time()
+    t.equal({ texts(container:logs { since = now + 1 }), texts(container:logs { before = now - 600 }) }, { {}, {} })
+    t.equal(#texts(container:logs { since = now - 600, before = now + 1 }), 5)
+    t.raises("usage.argument", '`since` is a time more than a day in the future; give an age such as "10m", or '
+      .. "seconds since 1970", function() container:logs { since = "36500d" } end)
+    local function event_since(time) return lab.engine():events { since = time, container = container:id() }() end
+    local created = event_since(now - 600)
+    t.equal({ created.action, event_since(created.time + 1e-4).time > created.time }, { "create", true })
     t.raises("usage.argument", "logs: stdout and stderr are both false, so there is nothing to read",
       function() container:logs({ stdout = false, stderr = false }) end)
   end)

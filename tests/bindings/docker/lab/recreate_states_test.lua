@@ -42,15 +42,15 @@ test("the same with the answers of Docker 1.11", function()
   end)
 end)
 
-test("`start` decides, whatever the state; without it, a stopped container gives a warning", function()
+test("`start` decides, whatever the state; without it, a stopped container is not started", function()
   differential.with_names(function(name)
     local web = name "web"
     states.make(web, "exited")
     engine:container(web):recreate { start = true }
     t.equal(states.named(web), { web .. " running" })
     docker { "stop", web }
-    t.truthy(states.warnings_of(("engine:container(%q):recreate()"):format(web))
-      :find("container " .. web .. " is not running, so the new one is not started; set `start` to choose", 1, true))
+    engine:container(web):recreate()
+    t.equal(states.named(web), { web .. " created" })
     engine:container(web):recreate { start = true }
     t.equal(states.named(web), { web .. " running" })
     engine:container(web):recreate { start = false }

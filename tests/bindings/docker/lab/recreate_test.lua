@@ -156,6 +156,36 @@ test("keep_old keeps it, stopped, under another name", function()
   end)
 end)
 
+test("the old one is kept if it has files outside of mounts, also if it writes them only during its stop", function()
+  local function is_kept(script, options)
+    local kept
+    lab.with_container({ command = { "sh", "-c", script .. "; touch /tmp/up; sleep 900 & wait" } }, function(container)
+      ops.wait_until(function() return container:exists("/tmp/up") ~= nil end, { every = "20ms" })
+      container:recreate(options):delete { force = true }
+      kept = engine:find_container(container:id()) and container:read_file("/shop.db") or false
+    end)
+    return kept
+  end
+  t.equal(is_kept("echo orders >/shop.db", { grace = 0 }), "orders\n")
+  t.equal(is_kept("trap 'echo saved >/shop.db; exit' TERM"), "saved\n")
+  t.equal(is_kept("trap 'rm /tmp/up; exit' TERM"), false)
+  t.equal(is_kept("echo orders >/shop.db", { grace = 0, keep_old = false }), false)
+end)
+
+test("a container of Compose with files outside of mounts needs keep_old = false", function()
+  local labels = { ["com.docker.compose.config-hash"] = "1", ["com.docker.compose.service"] = "db",
+    ["com.docker.compose.project"] = "shop" }
+  lab.with_container({ labels = labels }, function(container)
+    container:run(ops.shell "echo orders >/shop.db")
+    t.raises("docker.conflict", "container " .. container:name() .. " was not recreated: it has the only copy of these "
+      .. 'files, which are outside of mounts: "/shop.db". It belongs to the Compose service "db" of the project '
+      .. '"shop", so it cannot be kept. Copy the files that you need, and set keep_old = false',
+      function() container:recreate { grace = 0 } end)
+    container:recreate({ grace = 0, keep_old = false }):delete { force = true }
+    t.equal(engine:find_container(container:id()), nil)
+  end)
+end)
+
 --- fn(name of a new image): lab/busybox:1 with that ENTRYPOINT and CMD, as a Dockerfile writes them.
 local function with_image(entrypoint, command, fn)
   local name = "test/" .. lab.name("command") .. ":1"

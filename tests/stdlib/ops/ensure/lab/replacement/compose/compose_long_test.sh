@@ -56,9 +56,10 @@ has_data "ignore_owner"
 rolls_back "ignore_owner"
 
 recreate rep-db-1 "image = 'rep:2'"
-exits 0 "recreate without keep_old"
+mentions 'it has the only copy of these files, which are outside of mounts: "/etc/own"'
+recreate rep-db-1 "image = 'rep:2', keep_old = false"
+exits 0 "keep_old = false"
 mentions "change the Compose file too, or Compose reverts this when it recreates the container"
-mentions 'which are outside of mounts: "/etc/own"'
 has_data "recreate"
 compose restart db
 sed -i '/db:/s/rep:1/rep:2/' compose.yml
