@@ -16,7 +16,7 @@ struct st_mysql_res;
 namespace opshost::mysql {
 
 enum class ValueForm : std::uint8_t {
-  integer,  ///< a Lua number up to 2^53, ops.int64 beyond
+  integer,  ///< a Lua number below 10^14, otherwise an ops.int64
   unsigned_integer,
   bits,    ///< BIT: an unsigned integer, most significant byte first
   number,  ///< FLOAT and DOUBLE

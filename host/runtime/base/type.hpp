@@ -23,7 +23,7 @@ enum class Kind : std::uint8_t {
   nothing,  ///< no value: a call that returns nothing
   any,      ///< any Lua value, passed on unchanged
   boolean,
-  integer,  ///< 64 bits; beyond 2^53 Lua sees ops.int64
+  integer,  ///< 64 bits; from 10^14 on Lua sees ops.int64
   number,
   string,  ///< bytes, NUL included
   duration,

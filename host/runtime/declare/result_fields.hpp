@@ -1,5 +1,5 @@
 #pragma once
-// Warns once when a script reads a misspelt field of a result. The field still reads as nil.
+// Raises an error when a script reads a misspelt field of a result.
 #include <lua.hpp>
 #include <optional>
 #include <string>
@@ -12,7 +12,7 @@ namespace opshost::lua {
 /// The field that was probably meant: the nearest name, or the one that other tools call so ("rc").
 std::optional<std::string> meant_field(const Type& record, std::string_view name);
 
-/// Adds this warning to the table on top of the stack. May raise (memory).
+/// Adds this check to the table on top of the stack. May raise (memory).
 void watch_fields(lua_State* state, const Type& record);
 
 }  // namespace opshost::lua

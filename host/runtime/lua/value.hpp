@@ -18,7 +18,7 @@ void push_value(lua_State* state, const Value& value);
 /// The same as value_from_lua; returns false if the value was cut.
 bool whole_value_from_lua(lua_State* state, int index, Value& out);
 
-/// Pushes a Lua number up to 2^53, beyond that an ops.int64. May raise (memory).
+/// Pushes a Lua number below 10^14, from there on an ops.int64. May raise (memory).
 void push_integer(lua_State* state, std::int64_t value);
 void push_unsigned(lua_State* state, std::uint64_t value);
 
