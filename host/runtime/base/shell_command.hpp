@@ -11,6 +11,7 @@ enum class Pipelines : bool {
 };
 
 /// The argv that runs the line. Journals, plans and recordings have only the line, so this may change freely.
+/// Throws Error("usage.argument") for a pipeline that cannot be checked.
 std::vector<std::string> shell_argv(const std::string& line, Pipelines pipelines);
 
 }  // namespace opshost

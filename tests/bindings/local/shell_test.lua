@@ -35,8 +35,9 @@ test("a POSIX line has the result that /bin/sh gives it", function()
     "if yes | grep -q y; then echo found; else echo flipped; fi", "! echo a | grep -q b && echo negated",
     "true | false; echo $?", "echo a | (exit 3)", "false | false || echo handled", "echo a | cat; exit 4",
     "trap 'echo cleaned' EXIT; echo a | cat", "cat <<END | cat\none $((1 + 1))\nEND", "echo a | cat # comment",
+    "touch .a; echo .*", "echo 'a | b &' \\| \"| &\" | cat 2>&1; sleep 0 & wait",
     "# only | a comment", "f() { echo a | cat; return 3; }; f; echo $?", "v=$(echo a | cat; exit 5); echo $v $?",
-    "printf 'a\\nb\\n' | while read -r l; do echo \"<$l>\"; done", "echo a | cat & wait", "exec echo 'a|b'", "",
+    "printf 'a\\nb\\n' | while read -r l; do echo \"<$l>\"; done", "{ echo a | cat; } & wait", "exec echo 'a|b'", "",
   } do
     local expected = outcome("read", { "/bin/sh", "-c", line })
     for _, verb in ipairs { "read", "run" } do
@@ -67,11 +68,14 @@ test("`run` ends the line where a pipeline hides a failure", function()
     ["trap : EXIT; false | true"] = 125,
     ["set -eu; false | true; touch next"] = 125,
     ["(false | true); touch next"] = "SIGUSR1",
+    ["for i in 1; do { false | true; } & done; wait; touch next"] = "SIGUSR1",
     ["touch next$(false | true)"] = "SIGUSR1",
     ["(v=$(false | true); touch next)"] = "SIGUSR1",
   } do
     local folder = machine.temp()
-    t.equal({ line, outcome("run", ops.shell(line), folder)[2], #machine.list(folder) }, { line, ending, 0 })
+    local result = machine.run(ops.shell(line), { cwd = folder, accept = "any" })
+    t.equal({ line, result.exit_code or result.signal, #machine.list(folder) }, { line, ending, 0 })
+    t.truthy(result.stderr:find("a command in a pipeline failed", 1, true), line .. ": " .. result.stderr)
     t.equal({ line, outcome("read", ops.shell(line))[2] }, { line, 0 })
   end
 end)
@@ -81,8 +85,20 @@ test("the message says how to allow it, and the line's own clean-up runs", funct
     machine.run(ops.shell "trap 'echo cleaned' EXIT; (exit 2) | cat", { accept = { 0, 2 } })
   end)
   t.equal({ failure.detail.stdout, failure.detail.stderr }, { "cleaned\n", "opshost: a command in a pipeline failed "
-    .. "(exit codes 2 0), so the line was ended. To allow that, write { COMMAND || true; } | ...\n" })
+    .. "(exit codes 2 0), so opshost ended the line. To allow that, write { COMMAND || true; } | ...\n" })
   t.equal(machine.run(ops.shell "{ grep x /dev/null || true; } | wc -l").stdout, "0\n")
+end)
+
+test("waiting for a pipeline in the background is refused, because its failures cannot be seen", function()
+  local folder = machine.temp()
+  for _, line in ipairs { "false | gzip >new 2>&1 & wait $! && touch next", "false |\n gzip >$(echo new) &\nwait",
+    "for d in a b; do false | gzip >${d}.gz & done; wait" } do
+    t.raises("usage.argument", "the line waits for a pipeline in the background, whose first commands could fail "
+      .. "unnoticed; put the pipeline into braces: { A | B; } &", function()
+      machine.run(ops.shell(line), { cwd = folder })
+    end)
+  end
+  t.equal(#machine.list(folder), 0)
 end)
 
 test("a loop that outlives the line is not checked", function()

@@ -81,7 +81,10 @@ test("a failure in a pipeline fails `run`, with bash or BusyBox; SIGPIPE does no
     local options = { cwd = folder }
     t.raises(binding .. ".exit", function() place.run(ops.shell "cat missing | gzip >new && touch moved", options) end)
     t.equal(place.exists(folder .. "/moved"), nil)
-    t.raises(binding .. ".exit", function() place.run(ops.shell "cat missing | gzip >new", options) end)
+    for _, line in ipairs { "cat missing | gzip >new", "set -eu; cd .; cat missing | gzip >new && touch moved",
+      "cat 'a || b' | awk '{ if ($1) print }'" } do
+      t.raises(binding .. ".exit", function() place.run(ops.shell(line), options) end)
+    end
     t.equal(place.read(ops.shell "cat missing | wc -c", options).stdout:match("%d+"), "0")
     t.equal(place.run(ops.shell "yes | head -n 1").stdout, "y\n")
     t.equal(place.run(ops.shell "if yes | grep -q y; then echo found; else echo flipped; fi").stdout, "found\n")
@@ -196,7 +199,8 @@ test("a directory keeps its content and its mode", function()
     place.write_file(folder .. "/d/e/file", "x")
     place.mkdir(folder .. "/d/e")
     t.equal({ place.stat(folder .. "/d").mode, place.stat(folder .. "/d/e").mode }, { "0755", "0700" })
-    place.mkdir(folder .. "/d/e", { mode = "0711" })
+    local _, failure = ops.try(function() place.mkdir(folder .. "/d/e", { mode = "0711" }) end, { "docker.conflict" })
+    t.equal(failure ~= nil, binding == "docker")
     t.equal({ place.stat(folder .. "/d/e").mode, place.read_file(folder .. "/d/e/file") },
       { binding == "docker" and "0700" or "0711", "x" })
   end)
