@@ -27,8 +27,8 @@ function M.open(host, options)
   }, Machine)
 end
 
---- Whether the machine answers over ssh.
-function Machine:answers() return self.ssh:alive() end
+--- Whether the machine answers over ssh, from here: not if its jump host is down.
+function Machine:answers() return ops.try(function() return self.ssh:alive() end, { "ssh.unreachable" }) or false end
 
 --- The state of a systemd unit ("running", "stopped", "failed", "changing"); nil if it does not exist; "unreachable" if
 --- the machine may be down and does not answer.

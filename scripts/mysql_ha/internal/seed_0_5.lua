@@ -41,7 +41,7 @@ function M.cancel(job)
   end
   end_job(job.target)
   -- A lost donor must not prevent the rollback. Its job ends when its connection breaks.
-  if job.donor:host():alive() then end_job(job.donor) end
+  if ops.try(function() return job.donor:host():alive() end, { "ssh.unreachable" }) then end_job(job.donor) end
 end
 
 ---@param job mysql_ha.Rebuild

@@ -63,7 +63,8 @@ function Machine:containers() return M.containers(self:read({ "ps", "-eo", "stat
 
 --- Whether it answers by ssh. Returns a boolean and what was seen.
 function Machine:answers()
-  local answers = self.ssh:alive()
+  local answers, failure = ops.try(function() return self.ssh:alive() end, { "ssh.unreachable" })
+  if failure then return false, ("%s cannot be reached: %s"):format(self.name, failure.message) end
   return answers, self.name .. (answers and " answers" or " does not answer")
 end
 

@@ -1,5 +1,6 @@
 -- Seeds a replica with mariadb-backup. The files go directly from the donor's host to the target's, over TLS with a key
 -- that only this copy uses. The target need not run.
+local ops = require "ops"
 local data, files = require "mysql_ha.lib.seed.data", require "mysql_ha.lib.seed.files"
 local seed_0_5, transfer = require "mysql_ha.internal.seed_0_5", require "mysql_ha.internal.backups.transfer"
 local copy_methods, released = require "mysql_ha.internal.copy_methods", require "mysql_ha.internal.released"
@@ -48,7 +49,8 @@ function M.cancel(job)
   local on_donor, on_target = names_of(job)
   transfer.cancel(job.target, on_target)
   -- A lost donor must not prevent the rollback. Its script ends when its connection breaks.
-  if job.donor:host():alive() then transfer.cancel(job.donor, on_donor) end
+  local answers = ops.try(function() return job.donor:host():alive() end, { "ssh.unreachable" })
+  if answers then transfer.cancel(job.donor, on_donor) end
 end
 
 ---@param job mysql_ha.Rebuild
