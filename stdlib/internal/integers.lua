@@ -24,7 +24,7 @@ end
 ---@param radix any  an integer or nil
 ---@return number?
 function base.tonumber(value, radix)
-  if type(value) == "cdata" and is_int64(value) then return value end
+  if type(value) == "cdata" and is_int64(value) then return radix and raw_tonumber(tostring(value), radix) or value end
   return raw_tonumber(value, radix)
 end
 

@@ -61,6 +61,8 @@ echo "${example/\"2m\"/\"20ms\"}" >example.lua
 run run example.lua
 holds "the deadline ends a call in its body" grep -qF '[deadline.exceeded]' "$TMPDIR/stderr"
 
+run_lua integers from_json
+prints $'/items/1234567890123457\tfirst\tnumber'
 run_lua integers ops.int64
 prints 8e9e05c52164694d
 

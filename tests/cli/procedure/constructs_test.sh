@@ -237,4 +237,15 @@ exits 0 "long ids and an empty list in the reads and variables of a resume"
 same "each id is added once" "1234567890123456 1234567890123457" "$(xargs <added)"
 same "the report is sent once" "[[],true,2469135780246913]" "$(cat reported)"
 
+procedure_2 'ctx:step("move 1.2345678901235e+15 to 2234567890123456 at 1.2345678901235e+18", function()
+  machine.run { "sh", "-c", "echo x >>moved" }
+end)
+ctx:require("allowed", function() return machine.exists("allowed") ~= nil end)'
+run run p.lua
+sed -i 's/1.2345678901235e+15/1234567890123456/; s/1.2345678901235e+18/1234567890123456789/' p.lua
+touch allowed
+run resume last --edited
+exits 0 "a name with rounded and exact integers"
+same "its step is not repeated" x "$(cat moved)"
+
 finish

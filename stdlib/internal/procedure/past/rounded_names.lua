@@ -6,11 +6,20 @@ local native = ...
 ---@type table<string, string?>
 local owners = {}
 
----@param digits string
----@return string?
-local function rounded(digits)
-  local number = tonumber(digits)
-  return number >= 1e14 and number < 2 ^ 53 and tostring(number) or nil
+--- The texts that the name may have had: each long integer by itself may have been exact or rounded.
+---@param name string
+---@param budget integer  of integers that are varied, which bounds the time
+---@return string[]
+local function forms_of(name, budget)
+  local head, digits, rest = name:match("^(.-)(" .. ("%d"):rep(15) .. "%d*)(.*)$")
+  if not head or budget == 0 then return { name } end
+  local number, forms = tonumber(digits) --[[@as number]], {}
+  for _, tail in ipairs(forms_of(rest, budget - 1)) do
+    for _, text in ipairs { digits, ("%.14g"):format(number), ("%.0f"):format(number) } do
+      forms[#forms + 1] = head .. text .. tail
+    end
+  end
+  return forms
 end
 
 ---@param path string
@@ -28,9 +37,13 @@ end
 ---@param name string
 ---@return string
 return function(prefix, name)
-  local earlier = name:gsub("%d+", rounded)
-  local path = prefix .. earlier
-  if earlier == name or (owners[path] or name) ~= name or not is_recorded(path) then return name end
-  owners[path] = name
-  return earlier
+  -- The exact name comes first.
+  for _, earlier in ipairs(forms_of(name, 4)) do
+    local path = prefix .. earlier
+    if (owners[path] or name) == name and is_recorded(path) then
+      owners[path] = name
+      return earlier
+    end
+  end
+  return name
 end
