@@ -24,7 +24,7 @@ namespace {
 constexpr auto kFollowedLate = std::to_array<std::string_view>({"--observe-only", "--verbose", "--log", "--unchecked"});
 /// An operator who gives one of these expects no change. The last ones are those of Ansible, Puppet and PowerShell.
 constexpr auto kPromiseNoChange = std::to_array<std::string_view>(
-    {"--help", "--observe-only", "--dry-run", "--dryrun", "--check", "-C", "--noop", "--what-if"});
+    {"--help", "-h", "--observe-only", "--dry-run", "--dryrun", "--check", "-C", "--noop", "--what-if"});
 
 template <class Names>
 bool is_among(const Names& names, std::string_view name) {
@@ -105,7 +105,8 @@ void ScriptOptions::guard_against(const std::string& word, bool is_plain) {
               name_ + " was started with " + word + ", so its change was not sent; " + std::string(instead) + if_own));
   }
   const bool names_inventory = long_name_of(option) == "--inventory";
-  if (!names_inventory && option != "--limit") return;
+  const bool is_limit_of_ansible = option == "-l" && chosen_inventory().file;
+  if (!names_inventory && option != "--limit" && !is_limit_of_ansible) return;
   const Error refusal("usage.option", name_ + " gets " + option + " as an argument, so opshost cannot follow it; " +
                                           "nothing was changed. Put the option before the name of the script" + if_own);
   refuse_changes(refusal);

@@ -94,9 +94,11 @@ for word in --limit=prod1 -i --inventory; do
   run run reads.lua x "$word"
   exits 1 "a change after a late $word"
 done
+run run reads.lua x -l prod1
+exits 1 "Ansible's -l"
 run plan reads.lua x --limit prod1
 exits 1 "its plan fails too"
-for word in --help --dry-run --observe-only --check; do
+for word in --help -h --dry-run --observe-only --check; do
   run run reads.lua x "$word"
   exits 5 "a change after $word"
   prints "x $word"
