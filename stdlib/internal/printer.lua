@@ -180,7 +180,7 @@ local STDERR_PIECE = 128 * 1024
 function printer.print_stderr(...)
   local parts = {}
   for i = 1, select("#", ...) do parts[i] = tostring((select(i, ...))) end
-  local line = native.redact(table.concat(parts, "\t") .. "\n")
+  local line = native.for_stderr(table.concat(parts, "\t") .. "\n")
   for at = 1, #line, STDERR_PIECE do
     local unread = native.write_stderr(line:sub(at, at + STDERR_PIECE - 1))
     while unread > STDERR_PIECE and coroutine.isyieldable() do

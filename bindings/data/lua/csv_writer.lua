@@ -82,24 +82,6 @@ local function columns_of(rows)
   return table.move(others, 1, #others, #columns + 1, columns)
 end
 
---- A column may be empty in every row, so a name counts as misspelt only if it resembles a field that is left out.
----@param rows table[]
----@param columns string[]
-local function refuse_misspelt(rows, columns)
-  local is_known, is_written, left_out = {}, {}, {}
-  for _, column in ipairs(columns) do is_written[column] = true end
-  for _, name in ipairs(columns_of(rows)) do
-    is_known[name], left_out[#left_out + 1] = true, not is_written[name] and name or nil
-  end
-  for _, column in ipairs(columns) do
-    local similar = not is_known[column] and native.nearest(column, left_out) or ""
-    if similar ~= "" then
-      refuse("no row has the field %s%s For an empty column, set it to ops.null in a row", native.describe(column),
-        similar)
-    end
-  end
-end
-
 ---@param rows any
 ---@param options { columns: string[]?, separator: string, header: boolean, escape_formulas: boolean }
 ---@return string
@@ -124,12 +106,13 @@ function writer.text(rows, options)
     lines[#lines + 1] = (count == 1 and fields[1] == "" and '""' or table.concat(fields, options.separator)) .. "\n"
   end
   local columns = options.columns or columns_of(has_names and rows or object.columns(rows) and rows or {})
-  if has_names and options.columns then refuse_misspelt(rows, columns) end
   if options.header and columns[1] then add_line(#columns, function(i) return columns[i] end) end
   for number, row in ipairs(rows) do
     add_line(has_names and #columns or math.max(table.maxn(row), #columns), function(i)
       local key = has_names and columns[i] or i
-      return text_of(rawget(row, key), number, key)
+      -- Reading the cut stdout of a command raises.
+      local is_cut = key == "stdout" and rawget(row, "stdout_tail") ~= nil
+      return text_of(is_cut and row.stdout or rawget(row, key), number, key)
     end)
   end
   return table.concat(lines)

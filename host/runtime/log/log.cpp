@@ -17,6 +17,7 @@
 #include "host/runtime/base/os/descriptor.hpp"
 #include "host/runtime/base/os/unblocked_descriptor.hpp"
 #include "host/runtime/base/os/write_all.hpp"
+#include "host/runtime/base/secrets/mask_watch.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
 #include "host/runtime/base/text/color.hpp"
 #include "host/runtime/base/text/json_string.hpp"
@@ -242,6 +243,7 @@ void log_for_run(const std::string& run) {
 }
 
 void log(Level level, std::string_view text, const LogFields& fields) noexcept {
+  const MaskWatch always_masks(false);  // a __tostring may log while it formats for an unmasked stdout
   try {
     tell_person(level, text, fields);
     write_in_file(level, text, fields);

@@ -2,6 +2,7 @@
 #include <array>
 
 #include "host/runtime/base/exit_codes.hpp"
+#include "host/runtime/base/secrets/mask_watch.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
 #include "host/runtime/base/text/json_parse.hpp"
 #include "host/runtime/base/text/text.hpp"
@@ -62,6 +63,15 @@ int for_stdout(lua_State* state) {
   return status == 0 ? 1 : lua_error(state);
 }
 
+// for_stderr(text) -> the masked text, also while a __tostring formats for an unmasked stdout
+int for_stderr(lua_State* state) {
+  const auto text = view_at(state, 1);
+  const MaskWatch always_masks(false);
+  const auto safe = redact(text);
+  lua_pushlstring(state, safe.data(), safe.size());
+  return 1;
+}
+
 // guard_cut_stdout(value) -> the value; for a command's result from a journal or a test
 int native_guard_cut_stdout(lua_State* state) {
   lua_settop(state, 1);
@@ -114,6 +124,7 @@ void add_output_natives(lua_State* state) {
   lua_pushcclosure(state, write, 1);
   lua_setfield(state, -2, "write");
   set_native(state, "for_stdout", for_stdout);
+  set_native(state, "for_stderr", for_stderr);
   set_native(state, "guard_cut_stdout", native_guard_cut_stdout);
   set_native(state, "divert_from_json", divert_from_json);
   set_native(state, "write_stderr", write_stderr);

@@ -61,8 +61,6 @@ test("to_csv writes records and lists, and keeps formulas as text", function()
   end
 end)
 
-test("to_csv refuses a misspelt column, but not one that is empty in every row", function()
-  t.raises("usage.argument", 'data.to_csv: no row has the field "hots"; did you mean "host"? For an empty column, set '
-    .. "it to ops.null in a row", function() data.to_csv({ { host = "a" } }, { columns = { "hots" } }) end)
+test("to_csv writes a column that is empty in every row", function()
   t.equal(data.to_csv({ { ipv4 = "a" } }, { columns = { "ipv4", "ipv6", "note" } }), "ipv4,ipv6,note\na,,\n")
 end)

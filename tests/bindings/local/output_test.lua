@@ -13,6 +13,9 @@ test("a cut stdout cannot be read, in a result or an error; its end has another 
   t.equal(failure.message, "the command's stdout was longer than `max_output`, so its first 3 bytes were dropped")
   t.equal({ result.stdout_tail, result.exit_code, result.signal }, { "lo\n", 0, nil })
   t.equal(data.from_json(data.to_json(result)).stdout, nil)
+  t.raises("command.output_cut", function() data.to_csv({ result }, { columns = { "exit_code", "stdout" } }) end)
+  t.equal(pcall(require("ops.template").render, "{{ r.stdout | default('') }}", { r = result }), false)
+  t.equal(require("ops.template").render("{{ r.stdout_tail | trim }}", { r = result }), "lo")
   local detail = t.raises("local.exit", function()
     machine.run(ops.shell "echo hello; exit 1", { max_output = 3 })
   end).detail

@@ -49,6 +49,9 @@ run eval 'print("token=abcdef123456") os.exit(3)'
 exits 3 "the script's own failure wins"
 TOKEN=hunter2-example run eval --unmasked --json 'local _ = ops.secret.env "TOKEN" ops.print_stderr("hunter2-example") error("hunter2-example")'
 same "--unmasked keeps secrets out of errors" "" "$(grep -h hunter2-example "$TMPDIR/stdout" "$TMPDIR/stderr")"
+TOKEN=hunter2-example run eval --unmasked 'local _ = ops.secret.env "TOKEN"
+  ops.print(setmetatable({}, { __tostring = function() ops.print_stderr("hunter2-example") return "" end }))'
+says <<<'***'
 
 echo 'return require("ops.procedure").define { summary = "x", uses = {}, api = 2, run = function() print("password=hunter22") end }' >procedure.lua
 run run procedure.lua

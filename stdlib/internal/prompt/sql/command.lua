@@ -85,5 +85,9 @@ return function(arguments, options)
   for _, failure in ipairs(sessions:run_once(Sessions.statements(arguments[2]))) do
     exit_code = exit_code ~= FAILED and failure.code:find("%.unreachable$") and UNREACHABLE or FAILED
   end
+  if sessions.was_cut and not max_rows and not native.screen() then
+    native.say("opshost: the output lacks rows; add --csv or --json for all of them, or --max-rows to accept a limit\n")
+    return FAILED
+  end
   return exit_code
 end

@@ -41,6 +41,7 @@ local MOST_BYTES = 16 * 2 ^ 20
 ---@field open table<prompt.Host, any>
 ---@field servers table<prompt.Host, prompt.Service?>
 ---@field is_lost boolean? a session has not survived Ctrl-C
+---@field was_cut boolean? a result has had more rows than were shown
 ---@field redirects table<prompt.Host, mysql.Redirect?>
 ---@field uncommitted table<prompt.Host, boolean?> its open transaction has changes, after the last one that succeeded
 local Sessions = {}
@@ -236,6 +237,7 @@ end
 ---@param statement sql.Statement
 function Sessions:show(results, statement)
   local cut = text.map(results, function(result) return result.value and result.value.is_cut and result.item end)
+  self.was_cut = self.was_cut or cut[1] ~= nil
   local others = text.map(results, function(result) return (result.error or result.value.change) and result end)
   local about = output.grouped(others, change_text) .. (cut[1] and output.note(native.printable(
     ("the result is cut on %s, which has more rows; add a WHERE or LIMIT, or raise %s"):format(table.concat(cut, ", "),

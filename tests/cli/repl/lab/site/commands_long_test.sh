@@ -22,6 +22,17 @@ run sql db1 'SELECT 9007199254740993 AS id, NULL AS n' --json
 prints '{"host":"db1","row":{"id":9007199254740993,"n":null}}'
 run sql db1 'SELECT seq FROM mysql.seq_1_to_1000000'
 holds "a million rows are cut" grep -q 'the result is cut on db1' "$TMPDIR/stdout"
+exits 2 "and a file must not take them for all"
+run sql db1 'SELECT seq FROM mysql.seq_1_to_1000000' --max-rows 5
+exits 0 "unless the limit was chosen"
+for format in --csv --json --diff; do
+  hosts=db1 && [[ $format != --diff ]] || hosts=db1,db2
+  run sql $hosts "SELECT CONCAT('/reset?token=abcdef123456&s=', @@server_id) AS url, CONCAT('hunter2', @@server_id) AS password" $format
+  exits 2 "sql $format: the mask has changed the rows"
+  run sql $hosts "SELECT CONCAT('/reset?token=abcdef123456&s=', @@server_id) AS url, CONCAT('hunter2', @@server_id) AS password" $format --unmasked
+  exits 0 "sql $format --unmasked"
+  holds "has the values" grep -q 'abcdef123456.*hunter2' "$TMPDIR/stdout"
+done
 run sql --observe-only db1 'SET GLOBAL max_connections = 99'
 holds "--observe-only refuses a change" grep -qF gate.observe_only "$TMPDIR/stderr"
 for sql in "SELECT GET_LOCK('a', 0)" 'SELECT NEXT VALUE FOR app.s'; do
