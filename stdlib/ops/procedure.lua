@@ -333,10 +333,10 @@ module.record("StepOptions", "A step", {
   { "subject", "string", "the container, service or file that it changes, for step hooks" },
   { "undo_title", "string", "the line of its `undo` on the page of a rollback, in place of the calls" },
   { "impact", "string", 'what clients notice, for the plan page; "none" for a stop that they do not notice' },
-  { "irreversible", "string", "what no rollback can restore, for the plan page. To refuse the rollback, use"
-    .. " ctx:point_of_no_return" },
-  { "needs_no_undo", "boolean", "true: its changes do no harm after a rollback, as with `apt-get update`. Otherwise a"
-    .. " rollback that goes past a finished step without an `undo` names that step, and asks at a terminal" },
+  { "irreversible", "string", "what no rollback can restore. If the step has no `undo`, a rollback asks before it"
+    .. " undoes earlier steps. To refuse the rollback, use ctx:point_of_no_return" },
+  { "needs_no_undo", "boolean", "true: its changes do no harm after a rollback, as with `apt-get update`. A rollback"
+    .. " passes the step without a question, and lists it only if it is `irreversible`" },
   { "skip_if_unplanned", "boolean", "true: the run can do without the step. A run with --as-planned skips it if the"
     .. " plan has no change of it, instead of stopping" },
   { "sensitive", "boolean", "true: arguments and results of its changes are neither recorded nor shown in plans."
@@ -351,10 +351,14 @@ module.record("ContextWaitOptions", "A step that only waits", {
   { "title", "string", "its line on the plan page, in place of its name" },
   { "recheck", "boolean", "false: a resume does not check it again, because the next change makes it false, or a guard"
     .. " checks the same", default = true },
+  { "in_rollback", "boolean", "false: a rollback does not check it before a restart, because it judges the new release",
+    default = true },
 })
 module.record("RequireOptions", "A precondition", {
   { "recheck", "boolean", "false: a resume does not check it again, because the next change makes it false, or a guard"
     .. " checks the same", default = true },
+  { "in_rollback", "boolean", "false: a rollback does not check it before a restart, because it judges the new release",
+    default = true },
 })
 module.record("HandlerOptions", "The step of a handler", {
   { "run", "function", "called as run(s): restarts or reloads", required = true },
@@ -402,7 +406,8 @@ module.record("StepResult", "The result of a step", {
   { "value", "any", "the result of `run`, or the value of `done`; reading it raises if there is none" },
 })
 module.record("GuardOptions", "A guard", {
-  { "in_rollback", "boolean", "true: a rollback also checks it before every change of an `undo` of the body's steps",
+  { "in_rollback", "boolean", "true: a rollback also checks it before every change of an `undo` of the body's steps."
+    .. " Otherwise it checks it only before a handler or block of the body",
     default = false },
 })
 module.record("FactOptions", "A fact", {

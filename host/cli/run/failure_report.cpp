@@ -112,7 +112,9 @@ ValueList not_taken_back(const History& history) {
     const bool is_pending = std::ranges::any_of(history.pending(), [&undo_path](const journal::Pending& work) {
       return journal::is_within(undo_path, work.path);
     });
-    if (is_own && !step.is_of_block && !undone && !is_pending && history.changed(step)) paths.emplace_back(path);
+    // See stdlib/internal/procedure/rollback/irreversible.lua.
+    const bool is_settled = undone || is_pending || history.recorded("mark", "needs no undo: " + path) != nullptr;
+    if (is_own && !step.is_of_block && !is_settled && history.changed(step)) paths.emplace_back(path);
   }
   return paths;
 }

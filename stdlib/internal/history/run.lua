@@ -285,8 +285,13 @@ end
 function Run:remains()
   local lines = {}
   if not self.rolled_back then return lines end
+  local is_unlisted = {}
+  for _, mark in ipairs(self:records_of("mark")) do
+    is_unlisted[mark.path:match("^needs no undo: (.*)") or ""] = true
+  end
   for _, step in ipairs(self.steps) do
     local is_own = not (step.is_undo or step.is_coordinator or step_kind.is_cleanup(step.path))
+      and not is_unlisted[step.path]
     if is_own and not step.is_of_block and step.changed and not self.step[step_kind.undo_of(step.path)] then
       lines[#lines + 1] = step.path .. ": no undo ran; its changes remain, unless a clean-up reverted them"
     end

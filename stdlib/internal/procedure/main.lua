@@ -154,10 +154,7 @@ local function wants_rollback(failure)
   local asks = run.on_failure == "ask" and native.has_terminal()
   if run.on_failure == "rollback" and can_await_answer(failure) then return false end
   if run.awaits_reopened or run.on_failure ~= "rollback" and not asks or not may_roll_back() then return false end
-  if asks then return native.internal("procedure/questions/menu").after_failure(failure) end
-  local caution = not run.shard and native.internal("history/rollback_caution")(native.run_folder()) or ""
-  if caution ~= "" then native.warn(caution) end
-  return true
+  return not asks or native.internal("procedure/questions/menu").after_failure(failure)
 end
 
 -- The coordinator of a fleet runs `fn` in place of the procedure.
@@ -197,7 +194,8 @@ local function raise_both(first, second)
   second = native.to_error(second)
   local both = native.new_error(second.code, text_of(first)
     .. (second.code == "procedure.refused" and "\nThe rollback was refused: "
-      or (second.detail or {}).obstacles and "\nThe rollback needs a decision: " or "\nThe rollback failed, too: ")
+      or (second.code == "answer.needed" or (second.detail or {}).obstacles) and "\nThe rollback needs a decision: "
+      or "\nThe rollback failed, too: ")
     .. (second.at and second.at .. ": " or "") .. said_by(second),
     { detail = second.detail, maybe_applied = second.maybe_applied, target = second.target })
   both.at = first.at

@@ -46,6 +46,7 @@ local native = ...
 --- What the script has reached:
 ---@field claimed table<string, true>  by "KIND:PATH"
 ---@field undos table<string, table>  the steps with an `undo`, by path
+---@field without_undo table<string, table?>  the options of the others, if they are `irreversible` or `needs_no_undo`
 ---@field blocks procedure.Block[]
 ---@field handlers table[]
 ---@field skipped_handlers table[]  those that had nothing to do
@@ -89,7 +90,7 @@ local native = ...
 ---@field forget_model fun()?  ends the plan with which a rollback looks ahead
 local run = { mode = "run", resuming = false, options = {}, undos = {}, handlers = {}, claimed = {}, hooks = {},
   skipped_handlers = {}, site = {}, outdated = {}, rewritten = {}, ready_steps = {}, targets = {}, api = 1,
-  rules = 2, blocks = {}, has_step_after = {} }
+  rules = 2, blocks = {}, has_step_after = {}, without_undo = {} }
 
 --- Ends the whole run with this error, and starts no rollback. It raises a stop: an error would count as the failure of
 --- one host, or be caught by the script.

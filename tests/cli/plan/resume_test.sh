@@ -65,7 +65,7 @@ end)'
 touch fail-a fail-b
 run run p.lua
 rm fail-*
-resumes_as_planned "a skipped host" 7 --skip-host b --yes
+resumes_as_planned "a skipped host" 7 --skip-host b --answer 'half changed=yes'
 resumes_as_planned "the late host" 0
 logged "c reload a reload b reload"
 

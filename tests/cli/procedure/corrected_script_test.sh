@@ -80,7 +80,8 @@ deployment 'on:file(host .. "/shpo", "new\n")'
 fails_on b
 sed -i s/shpo/shop/ p.lua
 touch fail-restart-b
-run resume last --edited --yes --on-failure rollback
+asks 'but that block is still in effect for b' --edited --yes
+run resume last --edited --answer 'drained (beside b)=continue' --on-failure rollback
 exits 2 "a resume that fails again, and rolls back by itself"
 mentions 'but that block is still in effect for b; it now holds for both'
 same "has removed the file of the old path" "" "$(ls b)"
@@ -170,7 +171,8 @@ fails_on b
 sed -i /migarte/d p.lua
 run resume last --edited
 exits 3 "and after its line was deleted"
-run resume last --yes
+asks 'has not reached them' --yes
+run resume last --answer 'migarte (dropped)=continue'
 exits 0 "one answer covers all hosts"
 logged "restart-b return-b"
 mentions '"b/drained/migarte" made changes'

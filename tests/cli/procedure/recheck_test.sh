@@ -84,7 +84,7 @@ serves "new new new"
 restarts "1 1 1"
 
 fails_on_b "$CONF on:line(host .. '/conf', 'more')"
-run resume last --skip-host b --yes
+run resume last --skip-host b --answer 'half changed=yes'
 exits 7 "the host is skipped"
 echo old >b/conf
 run resume last

@@ -86,7 +86,7 @@ exits 0 "and frees its hosts"
 
 scenario "$HALF_DONE need('missing')"
 run run p.lua
-run resume last --skip-host b --yes --on-failure rollback
+run resume last --skip-host b --answer 'half changed=yes' --on-failure rollback
 exits 7 "a failure after a skip, with an automatic rollback"
 said '"missing" does not exist'
 serves "old new old"
@@ -94,7 +94,7 @@ shown '[.state, .pending[].path]' '["partial","undo: b"]'
 
 scenario "ctx:try('all', function() $HALF_DONE end, { 'procedure.refused' })"
 run run p.lua
-run resume last --skip-host b --yes
+run resume last --skip-host b --answer 'half changed=yes'
 exits 5 "no skip inside ctx:try, which cannot catch the refusal"
 shown .state failed
 run resume last --rollback --skip-host b
@@ -110,7 +110,7 @@ scenario "ctx:call('inner', {})"
 run run p.lua
 for skip in "--skip-host b" "--rollback --skip-host b" "--rollback --skip-step inner/b/conf"; do
   # shellcheck disable=SC2086  # several words
-  run resume last --yes $skip
+  run resume last --answer 'half changed=yes' $skip
   exits 5 "a called procedure forbids $skip"
   serves "new new old"
 done
@@ -144,7 +144,7 @@ scenario "local results = ctx:each(p.hosts, {}, function(host)
   ctx:group('deploy', function() $HALF_DONE end)"
 run run p.lua
 dies b
-run resume last --skip-host b --yes
+run resume last --skip-host b --answer 'half changed=yes'
 exits 7 "a finished item of a skipped host keeps its result"
 shown '[.pending[].path]' '["deploy/b"]'
 run resume last --rollback --skip-host b

@@ -110,7 +110,9 @@ run run p.lua
 run resume last --skip-host b
 exits 3 "a run with a skipped host asks before it"
 holds "and has not passed it" test ! -e shared/converted
-run resume last --skip-host b --yes
+run resume last --skip-host b --answer 'half changed=yes' --yes
+exits 3 "--yes does not confirm it"
+run resume last --skip-host b --answer 'convert without b=yes'
 exits 7 "confirmed"
 holds "it passes" test -e shared/converted
 

@@ -109,8 +109,43 @@ on_terminal resume last --rollback <<<stop
 shows 'It then failed, and the clean-up "open" has run'
 logged "move open"
 run resume last --rollback
-exits 0 "after a clean-up behind the point, an unattended rollback only warns"
+exits 3 "after a clean-up behind the point, an unattended rollback asks, too"
 mentions 'A rollback would discard what has happened since'
+answers continue
+logged "move open unmove"
+
+echo "== an irreversible step"
+switch='step "demote"
+ctx:step("promote", { irreversible = "b takes writes", run = function() sh "promote" end })
+step "route" ctx:step("warm", function() sh "warm" end) machine.read { "false" }'
+service "$switch" 'on_failure = "rollback",'
+run run p.lua --yes
+exits 3 "an automatic rollback asks before its first undo"
+mentions 'The rollback would undo earlier steps, such as "demote", but cannot undo:'
+mentions '"promote": b takes writes'
+run plan --page --rollback last
+shows 'the rollback asks first'
+asks 'b takes writes' --rollback --yes
+logged "demote promote route warm"
+answers continue
+logged "demote promote route warm unroute undemote"
+
+service "$switch"
+fails_at promote
+asks 'b takes writes' --rollback
+
+service "${switch/step \"demote\"/}" 'on_failure = "rollback",'
+run run p.lua
+logged "promote route warm unroute"
+
+marked=${switch/irreversible =/needs_no_undo = true, irreversible =}
+service "${marked/function() sh \"warm\" end/{ needs_no_undo = true, run = function() sh \"warm\" end \}}"
+run run p.lua
+run plan --page --rollback last
+same "the plan lists only the irreversible step" "promote" "$(grep -oE 'promote|warm' "$TMPDIR/stdout" | sort -u)"
+run resume last --rollback --json
+exits 0 "needs_no_undo lets the rollback pass"
+same "so does the report" '["promote"]' "$(jq -c .not_undone "$TMPDIR/stdout")"
 
 echo "== questions come first"
 service 'stopped({}, function()
@@ -215,15 +250,84 @@ run plan --page --rollback last
 shows 'the precondition "is a replica" does not hold'
 on_terminal resume last --rollback --yes <<<stop
 exits 5 "at a terminal a rollback asks"
-shows 'The precondition "is a replica" does not hold, and the rollback will run the handler "restart".'
+shows 'The precondition "is a replica" does not hold, and the rollback would run the handler "restart".'
+asks 'The precondition "is a replica" does not hold' --rollback --yes
 same "the file" new "$(cat conf)"
+touch kill-save
+answers continue
+asks 'The precondition "is a replica" does not hold' --rollback
+echo replica >role
+run resume last
+exits 0 "an answer holds for one attempt"
+
+# hosts CHECK: rolls a, b and c; `role` has the primary. The file `broken` makes the release fail on that host.
+hosts() {
+  rm -f broken
+  service 'step "migrate"
+ctx:rolling({ "a", "b", "c" }, { serial = 1 }, function(name)
+  local function is_fit() return machine.read_file "role" ~= name .. "\n" end
+  local function release()
+    ctx:handler("restart", { run = function() sh("restart-" .. name) end }, function() step(name) end)
+    if machine.exists "broken" and machine.read_file "broken" == name then
+      ctx:step("break", function() machine.write_file("role", machine.read_file "next-role") end)
+      ctx:fail "it is broken"
+    end
+  end
+  '"$1"'
+end)'
+}
+for check in 'ctx:require("fit", is_fit) release()' 'ctx:guard("fit", is_fit, release)' \
+  'ctx:wait("fit", is_fit, { timeout = 0.1, every = 0.05 }) release()' \
+  'ctx:during("out", { enter = function() end, leave = function() end }, function() ctx:guard("fit", is_fit, release) end)'; do
+  hosts "$check"
+  run run p.lua
+  echo b >role
+  : >log
+  asks 'fit" does not hold' --rollback
+  logged "unc restart-c una restart-a"
+  answers continue
+  exits 0 "the printed command finishes the host that was left"
+  logged "unc restart-c una restart-a unb restart-b unmigrate"
+done
+
+for role in c b; do
+  hosts 'ctx:require("fit", is_fit) release()'
+  printf c >broken
+  echo $role >next-role
+  run run p.lua --on-failure rollback
+  undone=$(grep -o 'un[a-z]*' log | xargs)
+  if [[ $role == c ]]; then
+    same "an automatic rollback repairs the host that it has broken" "unc unb una unmigrate" "$undone"
+  else
+    exits 3 "but it asks about any other"
+    same "after the rest" "unc una" "$undone"
+  fi
+done
+hosts 'ctx:require("fit", is_fit) release()'
+printf c >broken
+on_terminal run p.lua --on-failure rollback <<<continue
+same "so it does at a terminal" "unc una unb unmigrate" "$(grep -o 'un[a-z]*' log | xargs)"
+
+service 'ctx:require("baked", is_replica, { in_rollback = false }) ctx:wait("quiet", is_replica, { in_rollback = false })
+restarted(function() step "edit" end)'
+run run p.lua
+echo broken >role
 run resume last --rollback
-exits 0 "without a terminal it warns"
-mentions 'To refuse in this state, the script needs ctx:guard with in_rollback = true'
-logged "save restart save restart"
+exits 0 "checks of the new release do not stop a rollback"
+
+service 'ctx:wait("recovered", function()
+  local is_late = machine.exists "late" ~= nil
+  if is_late then machine.read { "rm", "late" } end
+  return not is_late
+end, { every = 0.01 })
+restarted(function() step "edit" end)'
+run run p.lua
+touch late
+run resume last --rollback
+exits 0 "a wait gets its timeout"
 
 service 'ctx:rolling({ "a", "b" }, { serial = 1 }, function(name)
-  ctx:wait("is a replica", function() return machine.read_file "role" ~= name .. "\n" end)
+  ctx:wait("is a replica", function() return machine.read_file "role" ~= name .. "\n" end, { timeout = 0 })
   ctx:during("out", { enter = function() sh("out-" .. name) end, leave = function() sh("in-" .. name) end }, function()
     ctx:step("up", { run = function() sh "up" end, undo = function() machine.write_file("role", "a\n") end })
   end)
@@ -231,7 +335,7 @@ end)'
 run run p.lua
 : >log
 on_terminal resume last --rollback --yes <<<stop
-shows 'The condition "a/is a replica" does not hold, and the rollback will enter "a/out".'
+shows 'The condition "a/is a replica" does not hold, and the rollback would enter "a/out".'
 logged "out-b in-b"
 
 service 'local seen = {}
@@ -240,7 +344,6 @@ restarted(function() ctx:step("edit", { run = function() sh "edit" end, undo = f
 machine.read { "false" }' 'on_failure = "rollback",'
 sed -i 's/sh "save"/machine.write_file("role", "primary")/' p.lua
 run run p.lua
-mentions 'the precondition "is a replica" does not hold'
 logged "edit restart undo-1 restart"
 
 service 'ctx:require("is a replica", is_replica)
@@ -293,7 +396,13 @@ for answer in none keep end; do
   touch down
   run plan --page --rollback last
   shows 'is in effect again, although the run had left it'
-  if [[ $answer == none ]]; then run resume last --rollback; else on_terminal resume last --rollback --yes <<<"$answer"; fi
+  if [[ $answer == none ]]; then
+    asks 'that state is in effect again' --rollback --yes
+    logged "stop up start"
+    answers keep
+  else
+    on_terminal resume last --rollback --yes <<<"$answer"
+  fi
   if [[ $answer == end ]]; then
     exits 0 "the service has crashed"
     logged "stop up start unup start"
@@ -304,6 +413,25 @@ for answer in none keep end; do
     shows '"stopped": it is in effect again'
   fi
 done
+
+service 'step "first" stopped({}, function() step "up" end)
+ctx:step("crash", { needs_no_undo = true, run = function() machine.write_file("down", "") end }) machine.read { "false" }'
+run run p.lua --on-failure rollback
+exits 3 "an automatic rollback asks about that state at its end"
+logged "first stop up start unup unfirst"
+answers end
+exits 0 "and the answer starts the service"
+logged "first stop up start unup unfirst start"
+
+service 'ctx:confirm("go", { text = "Go?" }) stopped({ verify_after_leave = true, verify = is_replica }, function()
+  step "convert"
+end)' 'replaceable = true, params = { host = require("ops.procedure").param.host { doc = "its host", default = "db1" } },'
+touch fail-convert
+run run p.lua --yes
+run run p.lua --if-locked replace
+asks 'whether it is safe to leave' --rollback
+holds "the work of a replaced run is not undone, so the service stays stopped" test -e down
+rm -f fail-convert
 
 service 'ctx:group("first", function() stopped({}, function() ctx:step("x", function() sh "x" end) end) end)
 stopped({ verify = function() return true end }, function() step "up" end)'

@@ -26,6 +26,7 @@ local checks = {}
 ---@field every number
 ---@field frame table
 ---@field is_current boolean?  this process has checked it
+---@field in_rollback boolean?  false: it protects no restart of a rollback
 ---@field latch userdata?  while a fiber does
 
 -- What follows a check ------------------------------------------------------------------------------------------------
@@ -152,17 +153,20 @@ function checks.add_wait(step, record, has_run)
     return holds and not has_other_name, has_other_name and "it has another value now" or seen
   end
   add { path = step.path, noun = "condition", passed = record.ended, frame = step.frame, timeout = step.options.timeout,
-    every = step.options.every, ask = as_then(step.path, step.options, ask, has_run), is_current = has_run }
+    every = step.options.every, ask = as_then(step.path, step.options, ask, has_run), is_current = has_run,
+    in_rollback = step.options.in_rollback }
 end
 
 ---@param path string
 ---@param record table  its `require` record
 ---@param fn function  of the script
 ---@param ask fun(): boolean, any
+---@param in_rollback boolean
 ---@param has_run boolean?
-function checks.add_precondition(path, record, fn, ask, has_run)
+function checks.add_precondition(path, record, fn, ask, in_rollback, has_run)
   add { path = path, noun = "precondition", passed = record.record, frame = frames.current(), timeout = 0, every = 0,
-    ask = as_then(path .. " (precondition)", { done = fn }, ask, has_run), is_current = has_run }
+    ask = as_then(path .. " (precondition)", { done = fn }, ask, has_run), is_current = has_run,
+    in_rollback = in_rollback }
 end
 
 -- Checking again ------------------------------------------------------------------------------------------------------

@@ -88,7 +88,7 @@ local function ask(steps, frame)
     local key = step.name .. " (dropped)"
     return answers.given(key) ~= "continue" and offers.option(key, "continue")
   end))
-  if run.options.yes or is_confirmed or not missing_options[1] then return nil end
+  if is_confirmed or not missing_options[1] then return nil end
   if not native.has_terminal() then
     return native.new_error("answer.needed", ("%s\nThere is no terminal to confirm this. If you do, the run continues"
       .. " without them on all hosts, and their changes stay"):format(message),
@@ -204,7 +204,7 @@ local function ask_about_second_host(block, item, other)
   local message = ('the edited script has work for the finished host %s inside "%s", but that block is still in effect'
     .. " for %s"):format(item.path:match("[^/]*$"), block.name, other)
   local key = ("%s (beside %s)"):format(block.name, other)
-  local is_given = run.options.yes or answers.given(key) == "continue"
+  local is_given = answers.given(key) == "continue"
   if is_given and not accepts_second_host then native.warn(message .. "; it now holds for both") end
   accepts_second_host = accepts_second_host or is_given
   if accepts_second_host then return nil end

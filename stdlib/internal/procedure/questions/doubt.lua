@@ -15,7 +15,6 @@ local doubt = {}
 ---@field failure any  of the attempt that has just lost a reply
 ---@field of_reopened table<string, string>?  its answers for the words of --reopened
 ---@field frame table?  of a question that belongs to no step: that of its host
----@field needs_terminal boolean?  an unattended process only warns
 ---@field in_tests string?  the answer in an offline test, which may be older than the question
 
 -- Most runs ask nothing.

@@ -21,6 +21,7 @@ local fail = frames.fail
 ---@field default string?
 ---@field assumed string?  the answer in the plan of a resume
 ---@field is_perishable boolean?  a resume asks again if nothing was done since the answer
+---@field is_danger boolean?  --yes does not answer it
 ---@field is_undo boolean?  the rollback has already decided about a pause
 ---@field before fun(outdated: table?)?  called unless the journal answers; `outdated` is the earlier answer
 
@@ -107,7 +108,7 @@ local BOOLEANS = { ["true"] = "yes", ["false"] = "no" }
 local function given_answer(asked)
   local text, by = answers.given(asked.path)
   if text == nil then
-    if asked.kind == "confirm" and run.options.yes then return "yes", "--yes" end
+    if asked.kind == "confirm" and run.options.yes and not asked.is_danger then return "yes", "--yes" end
     return nil
   end
   local answer = asked.read(text)
@@ -196,7 +197,7 @@ end
 function question.confirm(name, options)
   local path = question.path_of(name)
   local answer = ask({ path = path, kind = "confirm", text = options.text, prompt = "[y/N] ", read = yes_or_no,
-    choices = { "yes", "no" }, is_perishable = true }, "yes") or "yes"
+    choices = { "yes", "no" }, is_perishable = true, is_danger = options.is_danger }, "yes") or "yes"
   if answer == "yes" then return true end
   refuse_after_no(path)
 end

@@ -14,9 +14,13 @@ local unused_round = native.internal("procedure/steps/unused_round")
 local raw_pcall, raw_error = native.pcall, error
 
 local block_undos = {
-  --- False in a rollback that asks nothing but what it cannot do without.
-  may_ask = false,
+  --- True if a question about a state that the rollback has found waits until the other undos have run.
+  postpones = false,
 }
+
+--- The blocks with such a state.
+---@type procedure.Block[]
+local postponed = {}
 
 --- The blocks that this process has entered for their undos, outer ones first.
 ---@type procedure.Block[]
@@ -134,7 +138,9 @@ end
 
 ---@param block procedure.Block
 local function release(block)
-  attempt(block, function() found_state.settle(block, block_undos.may_ask) end, block.leave_path)
+  attempt(block, function()
+    if not found_state.settle(block, block_undos.postpones) then table.insert(postponed, block) end
+  end, block.leave_path)
   attempt(block, block.release, block.leave_path)
 end
 
@@ -263,12 +269,21 @@ function block_undos.arrange(undos)
   return entries
 end
 
+--- Call it after the last undo.
+function block_undos.finish_postponed()
+  block_undos.postpones = false
+  native.internal("procedure/questions/ask_first").ask(text.map(postponed, found_state.early_question))
+  for _, block in ipairs(postponed) do release(block) end
+end
+
 --- After a failure or a question: leaves the blocks that this rollback has entered without changing anything in them.
 --- A failure here is recorded with its block; the first error is the one to report.
 ---@param cause any
-function block_undos.leave_untouched(cause)
-  for i = #entered, 1, -1 do
-    local block, ok, failure = entered[i], true, nil
+---@param is_wanted (fun(block: procedure.Block): boolean)?  default: all
+function block_undos.leave_untouched(cause, is_wanted)
+  local blocks = text.map(entered, function(block) return (not is_wanted or is_wanted(block)) and block end)
+  for i = #blocks, 1, -1 do
+    local block, ok, failure = blocks[i], true, nil
     local was_healthy = block.has_worked and block:phase() == "undoing" and not block:sent_undos()[1]
     if was_healthy and not block:pending_inside() and not native.is_stop(cause) then
       ok, failure = raw_pcall(block.release, block)

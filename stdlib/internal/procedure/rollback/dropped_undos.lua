@@ -22,7 +22,10 @@ local function enclosure_of(step)
   local best, longest, is_guarded = nil, 0, false
   for _, view in ipairs(dropped.views_around(step)) do
     local length, block, has_guard = 0, view.enclosure, false
-    while block do length, block, has_guard = length + 1, block.outer, has_guard or not block.seconds end
+    while block do
+      if not block.check then length, has_guard = length + 1, has_guard or not block.seconds end
+      block = block.outer
+    end
     if length > longest then best, longest, is_guarded = view.enclosure, length, has_guard end
   end
   return best, is_guarded

@@ -5,6 +5,7 @@ local ask_first = native.internal("procedure/questions/ask_first")
 local block_undos = native.internal("procedure/rollback/block_undos")
 local doubt = native.internal("procedure/questions/doubt")
 local found_state = native.internal("procedure/rollback/found_state")
+local irreversible = native.internal("procedure/rollback/irreversible")
 local no_return = native.internal("procedure/steps/no_return")
 local planned = native.internal("procedure/plans/planned")
 local run = native.internal("procedure/run")
@@ -64,36 +65,41 @@ local function blocks_of(entries)
   end)
 end
 
---- An automatic rollback first restores what it can. It asks only whether it may pass a point of no return.
+--- The questions whether the rollback may begin at all.
+---@param entries procedure.Undo[]
+---@return procedure.Asked[]
+local function about_passing(entries) return text.append(no_return.questions(), { irreversible.question(entries) }) end
+
+--- An automatic rollback first restores what it can. It asks only about a point of no return or an irreversible step.
 ---@param entries procedure.Undo[]
 ---@param is_automatic boolean
 function first_questions.ask(entries, is_automatic)
-  local may_ask, blocks = native.has_terminal() and not is_automatic, blocks_of(entries)
-  local list = text.map(no_return.questions(), function(question)
-    if question.needs_terminal and not may_ask then return native.warn((question.text:gsub("\n$", ""))) end
+  local blocks = blocks_of(entries)
+  local list = text.map(about_passing(entries), function(question)
     return { step = { path = question.path, frame = question.frame }, question = question }
   end)
   if run.rules >= 2 and not is_automatic then
     text.append(list, about_unfinished_steps(entries, blocks))
     text.append(list, text.map(blocks, about_leaving))
+    text.append(list, text.map(blocks, function(block)
+      return not found_state.may_be_own(block) and found_state.early_question(block)
+    end))
   end
   ask_first.ask(list)
-  block_undos.may_ask = may_ask
-  for _, block in ipairs(may_ask and blocks or {}) do found_state.decide(block, true) end
+  block_undos.postpones = is_automatic or not native.has_terminal()
 end
 
---- Lists the questions about points of no return and about failed blocks.
+--- Lists those questions, and the ones about failed blocks.
 ---@param entries procedure.Undo[]
 function first_questions.plan(entries)
-  local questions = no_return.questions()
+  local questions = about_passing(entries)
   for _, block in ipairs(blocks_of(entries)) do
     questions[#questions + 1] = question_of(block)
   end
   for _, question in ipairs(questions) do
     if not doubt.given_for(question) then
       planned.describe_step(question.path, question.path, nil, false)
-      native.plan_remark(question.path, ("the rollback asks first%s\n%s"):format(
-        question.needs_terminal and ", if it has a terminal" or "", (question.text:gsub("\n$", ""))))
+      native.plan_remark(question.path, "the rollback asks first\n" .. question.text:gsub("\n$", ""))
     end
   end
 end

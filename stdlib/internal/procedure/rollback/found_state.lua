@@ -69,39 +69,45 @@ local function known_answer(block)
   return block:has_crashed() and "end" or nil
 end
 
---- Sets `found_answer`. Without a person the state stays.
 ---@param block procedure.Block
----@param may_ask boolean
-function found_state.decide(block, may_ask)
-  if not block.is_found_in_effect or block.found_answer then return end
-  block.found_answer = known_answer(block) or may_ask and doubt.halt(question_of(block)) or "keep"
+---@return procedure.EarlyQuestion?  nil: it needs no answer
+function found_state.early_question(block)
+  if not block.is_found_in_effect or known_answer(block) then return nil end
+  return { step = { path = block.path, frame = block.frame }, question = question_of(block) }
 end
 
 --- Call it before the rollback leaves the block.
 ---@param block procedure.Block
----@param may_ask boolean
-function found_state.settle(block, may_ask)
-  if not block.is_found_in_effect then return end
+---@param postpones boolean
+---@return boolean  false: the state stays until the question is asked
+function found_state.settle(block, postpones)
+  if not block.is_found_in_effect then return true end
   forget_kept(block)
   -- Another block of the run may have had the same state, and may have ended it by now.
   if not frames.inside(block.frame, block.is_active, block) then
     block.is_foreign, block.is_found_in_effect = false, nil
-    return
+    return true
   end
-  found_state.decide(block, may_ask)
-  if block.found_answer == "end" then
+  local answer = known_answer(block) or not postpones and doubt.halt(question_of(block))
+  if answer == "end" then
     block:adopt()
-    return
+    return true
   end
   block.is_foreign = true
+  if not answer then return false end
   obstacles.record(block.leave_path, { what = ('"%s"'):format(block.path),
     reason = ("it is in effect again, although the run had left it. Unless somebody has set it on purpose, %s by hand")
       :format(ending_of(block)) })
+  return true
 end
 
+--- True if a block that the run has left in effect may have the same state, and so may end it.
+---@param block procedure.Block
 ---@return boolean
-local function has_pending_block()
-  return native.internal("front/text").map(run.blocks, function(block) return block:is_pending() end)[1] ~= nil
+function found_state.may_be_own(block)
+  return native.internal("front/text").map(run.blocks, function(other)
+    return other:is_pending() and other.frame.item_host == block.frame.item_host
+  end)[1] ~= nil
 end
 
 --- True if the planned rollback leaves the block.
@@ -114,9 +120,10 @@ function found_state.plan(block)
   local option = native.internal("history/offers").option(question_of(block).key, "end")
   native.internal("procedure/plans/planned").describe_step(block.path, block.name, block.frame, false)
   native.plan_remark(block.path, "is in effect again, although the run had left it\n" .. (answer and "It stays"
-    or ("At a terminal the rollback asks, and%s ends the state. Otherwise it stays"):format(option))
+    or ("The rollback asks, and%s ends the state. With `keep` it stays"):format(option))
     .. ", and the rollback ends with exit code 7"
-    .. (has_pending_block() and ". A block that is still in effect may have the same state, and end it" or ""))
+    .. (found_state.may_be_own(block) and ". A block that is still in effect may have the same state, and end it"
+      or ""))
   return false
 end
 

@@ -9,6 +9,7 @@ local doubt = native.internal("procedure/questions/doubt")
 local enclosures = native.internal("procedure/steps/enclosures")
 local frames = native.internal("procedure/frame")
 local idle = native.internal("procedure/rollback/idle")
+local irreversible = native.internal("procedure/rollback/irreversible")
 local look_ahead = native.internal("procedure/rollback/look_ahead")
 local obstacles = native.internal("procedure/rollback/obstacles")
 local planned = native.internal("procedure/plans/planned")
@@ -227,19 +228,16 @@ function rollback.run(after_failure)
   native.internal("procedure/steps/cleanup").warn_of_undos(list.undos)
   local undos = with_blocks(list.undos)
   local is_automatic = after_failure and run.on_failure == "rollback" or run.options.obstacles == "postpone"
-  local may_ask = native.has_terminal() and not is_automatic
-  local preconditions = Preconditions.new(undos)
-  -- An answer that is given in advance may leave a handler out.
-  if not run.options.obstacles then preconditions:warn(may_ask) end
+  local preconditions = Preconditions.new(undos, is_automatic)
   local blocked_items, has_left_item = look_ahead.run(undos, scope_of, after_failure), false
-  if run.options.obstacles then preconditions:warn(may_ask) end
   native.internal("procedure/rollback/first_questions").ask(undos, is_automatic)
   if not native.rolling_back() then native.record("rollback", { state = "begun" }, true) end
   if run.lost_variables then run.lost_variables.record(undos) end
+  irreversible.record_unlisted(list.without_undo)
   skips.has_pending = false
   for _, work in ipairs(list.skipped) do skips.add_pending(step_kind.undo_of(work.path), work.host) end
   mark_batches(undos)
-  local has_begun
+  local has_begun, run_entries
   local function run_unless_blocked(undo)
     local item = look_ahead.item_of(undo)
     if blocked_items[item or ""] then
@@ -250,19 +248,24 @@ function rollback.run(after_failure)
     if has_left_item and not item and not undo.block_action and not undo.options.is_handler then
       look_ahead.report_postponed(true)
     end
-    preconditions:before(undo, may_ask)
+    if not preconditions:allows(undo, run_entries) then return end
     has_begun = true
     run_one(undo)
   end
-  enclosures.each_with_locks(undos, function(undo)
-    has_begun = false
-    local ok, failure = raw_pcall(run_unless_blocked, undo)
-    if ok then return end
-    if undo.frame.block and not (undo.block_action and has_begun) then
-      native.internal("procedure/rollback/block_undos").leave_untouched(failure)
-    end
-    raw_error(failure, 0)
-  end)
+  function run_entries(entries)
+    enclosures.each_with_locks(entries, function(undo)
+      has_begun = false
+      local ok, failure = raw_pcall(run_unless_blocked, undo)
+      if ok then return end
+      if undo.frame.block and not (undo.block_action and has_begun) then
+        native.internal("procedure/rollback/block_undos").leave_untouched(failure)
+      end
+      raw_error(failure, 0)
+    end)
+  end
+  run_entries(undos)
+  preconditions:finish(run_entries)
+  native.internal("procedure/rollback/block_undos").finish_postponed()
   for _, check in ipairs(obstacles.last_checks) do check() end
   look_ahead.report_postponed()
   if run.ready_steps[1] then run.compare({}) end
@@ -357,8 +360,10 @@ function rollback.plan()
     native.plan_remark(work.path, "is skipped, so its undo stays pending")
   end
   for _, path in ipairs(list.without_undo) do
-    describe("", path).remains = true
-    native.plan_remark(path, "has no `undo`, so its changes remain")
+    if not irreversible.is_unlisted(path) then
+      describe("", path).remains = true
+      native.plan_remark(path, "has no `undo`, so its changes remain")
+    end
   end
   if lost_backups[1] then raw_error(look_ahead.error_of(lost_backups), 0) end
 end

@@ -83,7 +83,7 @@ local function confirm_half_done(history)
   local lines = text.map(text.keys(changed), function(host)
     return native.printable(('The run has already changed %s, for example in "%s".'):format(host, changed[host]))
   end)
-  if not lines[1] or run.options.yes then return end
+  if not lines[1] then return end
   if native.internal("procedure/questions/answers").given("half changed") == "yes" then return end
   local question = table.concat(lines, "\n") .. "\nA skipped host may stay half changed while the run continues."
   if not native.has_terminal() then

@@ -55,7 +55,6 @@ local raw_pcall, raw_error = native.pcall, error
 ---@field is_foreign boolean?  this process has found the state, and has not made it its own
 ---@field is_found_in_effect boolean?  in a rollback, although the run has left it (rollback/found_state.lua)
 ---@field is_found_ended boolean?  `active` is false, although the run has not left it
----@field found_answer "end"|"keep"|nil  what the rollback does with a state that it has found
 ---@field private entering userdata?  a latch for other fibers of its body
 ---@field private values table<integer, { value: any }?>  what `enter` has returned in this process, by round
 local Block = {}
@@ -529,7 +528,9 @@ end
 function Block:question_before_leaving(has_failed)
   -- A `leave` that has begun had this answer, and has a question of its own.
   local is_rollback = run.mode == "rollback" or run.mode == "plan"
-  if not has_failed or not self:needs_person(is_rollback) or self:half_left_round() then return nil end
+  -- The undos of a replaced run never run.
+  local is_undone = is_rollback and not native.recorded("mark", "inherited " .. self.leave_path)
+  if not has_failed or not self:needs_person(is_undone) or self:half_left_round() then return nil end
   local recorded = text.append(native.recorded_steps(self.path .. "/"),
     native.recorded_steps(step_kind.undo_of(self.path .. "/")))
   local attempted = decision_facts.last_attempt_in(self.path, recorded, not is_rollback, run.rules)

@@ -6,7 +6,7 @@ local frames = native.internal("procedure/frame")
 
 local raw_pcall, raw_error = native.pcall, error
 
---- One block around a step. It has the fields of a lock, or `seconds`, or `guard`.
+--- One block around a step. It has the fields of a lock, or `seconds`, `guard` or `check`.
 ---@class procedure.Enclosure
 ---@field outer procedure.Enclosure? the next block around this one
 ---@field key string? identifies a lock: its servers and its path
@@ -14,6 +14,7 @@ local raw_pcall, raw_error = native.pcall, error
 ---@field lock table? what the script's function got, such as the token
 ---@field seconds number? the length of a deadline
 ---@field guard (fun(body: function, ...): ...)? runs `body` under a guard with `in_rollback`
+---@field check procedure.Check? any other guard; a rollback evaluates it only before a restart
 
 local enclosures = {}
 

@@ -14,7 +14,6 @@ local step_kind = native.internal("step_kind")
 ---@field point string
 ---@field record integer
 ---@field what string  '"app stopped" was left'
----@field needs_terminal boolean?  most clean-ups are harmless, so an unattended rollback only warns
 
 local no_return = {
   --- A point that a change has passed, as the replay finds it. The journal lacks a point that was added to the script
@@ -37,7 +36,7 @@ local reached_after = {}
 local function confirm_skipped_hosts(name, reason)
   local hosts = table.concat(run.options.skip_hosts, ", ")
   -- The name has the hosts, so that an answer does not count for a later skip of other hosts.
-  native.internal("procedure/questions/question").confirm(("%s without %s"):format(name, hosts), {
+  native.internal("procedure/questions/question").confirm(("%s without %s"):format(name, hosts), { is_danger = true,
     text = ('After "%s" the run cannot be rolled back: %s. These hosts are skipped: %s. Continue without them?')
       :format(name, reason, hosts) })
 end
@@ -148,7 +147,7 @@ function no_return.note_cleanup(path, point)
   local record = point and native.step_state(step_kind.cleanup_of(path))
   if not record or not record.changed then return end
   table.insert(no_return.doubtful, { path = path, frame = frames.current(), point = point, record = record.attempted,
-    what = ('the clean-up "%s" has run'):format(path), needs_terminal = true })
+    what = ('the clean-up "%s" has run'):format(path) })
 end
 
 --- The questions before a rollback that may pass a point.
@@ -159,7 +158,7 @@ function no_return.questions()
     questions[#questions + 1] = { path = one.path, key = ("%s (no return)@%d"):format(one.path, one.record),
       text = ("The run had reached the point of no return %s. It then failed, and %s. A rollback would discard what has"
         .. " happened since.\n"):format(one.point, one.what),
-      choices = { "continue" }, in_tests = "continue", frame = one.frame, needs_terminal = one.needs_terminal,
+      choices = { "continue" }, in_tests = "continue", frame = one.frame,
       meanings = { continue = "you have checked that nothing is lost: roll back" } }
   end
   return questions

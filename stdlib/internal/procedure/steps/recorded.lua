@@ -99,7 +99,7 @@ function recorded.require(name, fn, options)
   local function ask() return boolean_answer("the precondition", name, frames.reading(fn)) end
   local record = run.mode ~= "plan" and native.recorded("require", path)
   if record and options.recheck and (frames.rechecks(frame) or frames.collects_checks(frame)) then
-    return native.internal("procedure/present/checks").add_precondition(path, record, fn, ask)
+    return native.internal("procedure/present/checks").add_precondition(path, record, fn, ask, options.in_rollback)
   end
   if record then return frames.restore_variables(path .. " (precondition)", { done = fn }) end
   if run.mode ~= "plan" and replay.skips(path) then return end
@@ -115,7 +115,8 @@ function recorded.require(name, fn, options)
   if not holds then fail_precondition(path, seen) end
   native.record("require", { path = path, seen = seen })
   if not (options.recheck and frames.collects_checks(frame)) then return end
-  native.internal("procedure/present/checks").add_precondition(path, native.recorded("require", path), fn, ask, true)
+  native.internal("procedure/present/checks").add_precondition(path, native.recorded("require", path), fn, ask,
+    options.in_rollback, true)
 end
 
 -- In a plan the state does not change, so one check is enough until a planned change may alter its result. The second
@@ -158,8 +159,10 @@ function recorded.guard(name, fn, body, options)
     return frames.scoped({ guard = planned_guard(path, ask, refuse) },
       planned.within_guard(path, name, frame, protected), ...)
   end
-  if not options.in_rollback then return guarded(body) end
-  return frames.enclosed({ guard = guarded }, guarded, body)
+  if options.in_rollback then return frames.enclosed({ guard = guarded }, guarded, body) end
+  if not frames.collects_checks(frame) then return guarded(body) end
+  return frames.enclosed({ check = { path = path, noun = "guard", frame = frame, timeout = 0, every = 0,
+    is_current = true, ask = function() return frames.reading(ask) end } }, guarded, body)
 end
 
 return recorded

@@ -397,7 +397,7 @@ end
 -- True if the undo of a ready step needs a lock or a guard, also when only the journal has the step.
 local function is_guarded(step)
   local block = step.options.is_ready_step and step.enclosure
-  while block and block.seconds do block = block.outer end
+  while block and (block.seconds or block.check) do block = block.outer end
   return block and true
 end
 
@@ -423,6 +423,9 @@ local function try_to_run(step, record)
     own = step.frame.block and not step.is_of_block and steps.is_own(step.options) or nil,
     harmless = steps.is_harmless(step.options) or native.internal("procedure/steps/cleanup").before(step.path)
       and true })
+  if step.options.irreversible and not step.options.undo and not step.options.needs_no_undo then
+    native.append("mark", { path = "irreversible: " .. step.path, what = step.options.irreversible })
+  end
   local function work(tracker)
     step.tracker = tracker
     local start = record and take_on or run_from_start
@@ -621,6 +624,7 @@ function steps.without_hooks(name, options)
     return keep(step, record)
   end
   if options.undo then run.undos[path] = step end
+  if not options.undo and (options.irreversible or options.needs_no_undo) then run.without_undo[path] = options end
   if run.resuming and run.mode == "run" then native.internal("procedure/present/late_work").note_step(step, record) end
   no_return.note_step(path, step.no_return)
   if record and record.ever_finished and step.frame.block and frames.rechecks(step.frame) then
