@@ -240,10 +240,10 @@ certificate.install(ctx, host, new, { certificate_path = "/etc/nginx/tls/site.cr
     end
     -- Without the key, the guard stops each change. A rollback needs only the names of the steps.
     local key = new.key or ops.secret.hide("the key is not available")
-    ctx:guard("the key matches " .. subject, function() return new.key ~= nil, new.key_problem end, function()
-      ctx:handler("reload for " .. subject, {
-        run = reload, verify = serves_new, verify_undo = serves_old, timeout = timeout,
-      }, function()
+    ctx:handler("reload for " .. subject, {
+      run = reload, verify = serves_new, verify_undo = serves_old, timeout = timeout,
+    }, function()
+      ctx:guard("the key matches " .. subject, function() return new.key ~= nil, new.key_problem end, function()
         if options.key_path == options.certificate_path then
           on:file(options.key_path, ops.secret.format("%s%s%s", new.pem, key, before.parameters))
         else
@@ -254,7 +254,7 @@ certificate.install(ctx, host, new, { certificate_path = "/etc/nginx/tls/site.cr
     end)
     if before.needs_reload then
       ctx:step("serve " .. subject, { done = serves_new, run = reload, repeatable = true, timeout = timeout,
-        irreversible = "the old certificate is only in the server's memory" })
+        irreversible = "the old certificate is only in the server's memory", needs_no_undo = true })
     end
   end,
 }

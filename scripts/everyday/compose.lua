@@ -169,7 +169,9 @@ A rollback removes the container if it still runs, and calls `undo`. Without `un
     service = param.string { doc = "the service whose image and settings it gets" },
     command = { type = "string[]", doc = "the program and its arguments" },
     undo = { type = "function", optional = true, doc = "reverts the command, also one that stopped halfway" },
-    irreversible = param.string { optional = true, doc = "what a rollback cannot restore, for the plan" },
+    irreversible = param.string { optional = true, doc = "what a rollback cannot restore. Without `undo`, a rollback"
+      .. " asks before it undoes earlier steps" },
+    needs_no_undo = param.boolean { default = false, doc = "true: a rollback does not ask" },
     timeout = param.duration { default = "1h", doc = "how long it may take" },
   },
   example = [[compose.run(ctx, host, "/srv/shop", "migrate", { service = "web", command = { "/app/migrate" } })]],
@@ -179,6 +181,7 @@ A rollback removes the container if it still runs, and calls `undo`. Without `un
     -- The container can outlive a timeout. With a fixed name, Docker refuses a second one beside it.
     local container = ("opshost%s-%s"):format(project.directory, name):gsub("[^%w_.-]", "-")
     return ctx:step(name, { timeout = options.timeout, irreversible = options.irreversible,
+      needs_no_undo = options.needs_no_undo or nil,
       title = ("%s: run %s in a container of %s"):format(name, table.concat(options.command, " "), options.service),
       run = function()
         project.layout = layout or ctx:fact("layout", function() return read_layout(project, options) end)

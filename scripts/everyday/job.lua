@@ -189,6 +189,8 @@ Run a Job until it has completed. If it fails, or its pod cannot start, the step
       doc = "returns the `spec` of the Job's pod; it is called in each attempt, and never in a rollback" },
     timeout = param.duration { default = "30m", doc = "how long to wait for the Job" },
     patience = param.duration { default = "1m", doc = "how long its pod may be unable to start" },
+    needs_no_undo = param.boolean { default = true, doc = "false: the old release cannot work after the Job, so a"
+      .. " rollback asks before it undoes earlier steps" },
   },
   example = [[
 local cluster = require("k8s").connect { context = "prod", namespace = "shop" }
@@ -202,6 +204,7 @@ require("everyday.job").run(ctx, cluster, { manifest = require("local").read_fil
       if not has_completed then suspend_if_waiting(cluster, job) end
     end)
     return ctx:step(name, { repeatable = true, irreversible = "the work of the Job " .. job.metadata.name,
+      needs_no_undo = options.needs_no_undo,
       run = function(s)
         if options.pod then set_pod(ctx, job, options.pod()) end
         complete(ctx, cluster, name, job, waits, s.attempt)

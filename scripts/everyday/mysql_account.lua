@@ -125,7 +125,7 @@ mysql_account.present(ctx, db, "report", { password = ops.secret.env "REPORT_PAS
       end)
       if before.exists and password then
         ctx:step("set the login", { repeatable = true, title = ("account %s: new password"):format(name),
-          irreversible = "the old password of " .. name,
+          irreversible = "the old password of " .. name, needs_no_undo = true,
           done = function() return has_password(db, find(db, account) or {}, password) == true end,
           run = function() db:execute("ALTER USER ?@? IDENTIFIED BY ?", { user, options.host, password }) end })
       end
@@ -147,7 +147,7 @@ mysql_account.absent = library.fn {
     local account, name = { user, options.host }, user .. "@" .. options.host
     on_primary(ctx, db, "no account " .. name, options, function()
       ctx:step("drop", { repeatable = true, title = "drop the account " .. name, irreversible = "the account " .. name,
-        done = function() return find(db, account) == nil end,
+        needs_no_undo = true, done = function() return find(db, account) == nil end,
         run = function() db:execute("DROP USER IF EXISTS ?@?", account) end })
     end)
   end,
@@ -290,7 +290,7 @@ local function copy_steps(ctx, db, user, copy, password)
   if copy.held then
     local is_comparable = copy.plugin == "mysql_native_password" or copy.plugin == "caching_sha2_password"
     ctx:step("login of " .. name, { repeatable = true, title = ("account %s: new password"):format(name),
-      irreversible = "the old password of " .. name, done = is_comparable and has_login or nil,
+      irreversible = "the old password of " .. name, needs_no_undo = true, done = is_comparable and has_login or nil,
       run = function() set_login "ALTER USER ?@? %s" end })
   end
   local function read() return find(db, account) and definition.read(db, account).attributes or ensure.absent end

@@ -107,7 +107,7 @@ await_daemons()]],
     end, { if_unrecorded = {} })
     return function()
       ctx:wait(("the daemons of %s run again"):format(name), daemons.are_back(host, enabled),
-        { timeout = options.timeout, every = "2s" })
+        { timeout = options.timeout, every = "2s", in_rollback = false })
     end
   end,
 }
@@ -150,7 +150,7 @@ if packages.upgraded(ctx, host).changed then ensure.on(ctx, host):rebooted() end
     local title = table.concat(list.map(first.changes, shown), ", ")
       .. (first.kept[1] and "; keep back " .. table.concat(first.kept, ", ") or "")
     return ctx:step(name, { run = upgrade, repeatable = true, title = first.changes[1] and "packages: " .. title or nil,
-      irreversible = "the upgrade of the packages" })
+      irreversible = "the upgrade of the packages", needs_no_undo = true })
   end,
 }
 

@@ -184,7 +184,7 @@ end)]],
       if ctx.planning then return false, "only the run watches" end
       poll = poll or watcher(ask, fail, query, options)
       return poll()
-    end, { title = title, every = options.every,
+    end, { title = title, every = options.every, in_rollback = false,
       timeout = LOOKBACK + reads.window + options.duration + 3 * options.every })
   end,
 }

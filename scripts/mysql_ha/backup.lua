@@ -157,7 +157,7 @@ return procedure.define {
     ctx:step("retention", {
       title = ("delete the backups and logs that no recovery of the last %s needs, except the last tested backup")
         :format(ops.duration_text(settings.backup.keep)),
-      repeatable = true, irreversible = "the deleted backups",
+      repeatable = true, irreversible = "the deleted backups", needs_no_undo = true,
       run = function()
         local catalog = repository:catalog()
         if not backup then

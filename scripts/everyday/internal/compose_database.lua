@@ -118,7 +118,7 @@ function database.on_server(ctx, server, names, timeout)
         if not find(name) then ctx:refuse(("%s has no database %s; name the application's"):format(server, name)) end
       end
     end,
-    await = function() ctx:wait("the database answers", answers, { timeout = timeout }) end,
+    await = function() ctx:wait("the database answers", answers, { timeout = timeout, in_rollback = false }) end,
     dump = function(action, name, path)
       -- A rollback that starts again must not replace its first dump, which alone has the later writes.
       if action == "rescue" then

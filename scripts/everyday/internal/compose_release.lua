@@ -219,7 +219,8 @@ local function release(project, before, options, upgrade)
       if replaced[1] then project:send({ "stop", "--" }, replaced) end
     end })
   if not options.url then return end
-  ctx:wait("the URL answers", function() return answers(options.url) end, { timeout = options.timeout })
+  ctx:wait("the URL answers", function() return answers(options.url) end,
+    { timeout = options.timeout, in_rollback = false })
 end
 
 ---@param project everyday.ComposeProject

@@ -279,6 +279,7 @@ function M.apply(ctx, target, files, dump, options)
     ctx:step("run " .. file.name, {
       title = ("run the upgrade SQL %s"):format(file.name),
       irreversible = options.keep and ("the changes of %s stay in the config database"):format(file.name) or nil,
+      needs_no_undo = options.keep or nil,
       run = function(s) attempts:run(s.attempt, s.skipped) end,
       -- It finds the statement at which to continue by itself. With api 2 a retry would replay the old decision.
       api = 1,

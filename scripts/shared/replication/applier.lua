@@ -126,7 +126,7 @@ function M.replace_row(ctx, policy, server, refused, mode)
     local is_started = false
     return ctx:step(("apply the event at %s:%d in %s"):format(refused.log, refused.position, server.name), {
       title = ("apply %s:%d in %s as IDEMPOTENT"):format(refused.log, refused.position, server.name),
-      irreversible = "the conflicting rows in " .. server.name .. " are overwritten",
+      irreversible = "the conflicting rows in " .. server.name .. " are overwritten", needs_no_undo = true,
       trust_done = true,
       done = function()
         local replication = server.look().replication

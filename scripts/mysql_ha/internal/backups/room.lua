@@ -43,7 +43,7 @@ function room.make(ctx, repository, needed)
   return ctx:step("make room", {
     title = ("delete the expired and partial files in %s, and continue if %s are free then"):format(repository.name,
       data.text(needed)),
-    repeatable = true, irreversible = "the deleted backups", assume = {},
+    repeatable = true, irreversible = "the deleted backups", needs_no_undo = true, assume = {},
     run = function()
       local backups, logs = expired(repository)
       if backups[1] or logs[1] then repository:delete(backups, logs) end

@@ -173,7 +173,7 @@ function option_files.write(ctx, server, files, options, removes_filters)
       return false, server.name .. " would start with a filter; remove it from its option files"
     end
     return true, files.path
-  end)
+  end, { in_rollback = false })
 end
 
 return option_files
