@@ -71,6 +71,11 @@ local function timeline()
   return known_timeline
 end
 
+--- The record at which the step first finished, if an earlier process has finished it.
+---@param path string
+---@return integer?
+function late_work.first_end(path) return timeline().first_end[path] end
+
 --- True if a later process wrote the record `late`. Within one process, parallel items may run in any order.
 ---@param late integer
 ---@param early integer
@@ -131,9 +136,13 @@ function late_work.report()
   end
   warn("these steps ran while a host was skipped, and are not repeated. If they used the results of the hosts, they"
     .. " may be outdated; check them, or start a new run:", not skips.has_pending and text.keys(followers) or {})
+  local wrong = text.map(ready_steps, overwritten)
   warn("these finished steps were overwritten by an earlier step that ran late; start a new run to apply them again:",
-    text.map(ready_steps, overwritten))
+    wrong)
   warn("these steps ran late, after a later step had changed their source; check what they have copied:", readers)
+  if skips.has_pending or not text.append(wrong, readers)[1] then return end
+  run.found = native.new_error("procedure.differs", "the run is finished, but its order has given these steps a wrong"
+    .. " result: " .. table.concat(wrong, ", ", 1, math.min(#wrong, MOST_NAMED)))
 end
 
 return late_work

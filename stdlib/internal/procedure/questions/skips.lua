@@ -37,10 +37,29 @@ local function open_try(frame, is_reopened)
   return run.mode == "run" and frame and frame.path or nil
 end
 
---- Refuses before the first item of a fan-out begins, if one of them must not be skipped.
+--- The skipped hosts -> the first item that they have not finished.
+---@type table<string, string?>
+local lags_since = {}
+
+--- Each loop may be a phase that works only with the one before it: first all trust the new CA, then all use it.
+---@param hosts string[]  of the loop that is about to begin
+local function confirm_next_loop(hosts)
+  local lines, path = {}, frames.path(hosts[1])
+  for i, host in ipairs(hosts) do lines[i] = ('%s has not finished "%s".\n'):format(host, lags_since[host]) end
+  local names = table.concat(hosts, ", ")
+  native.internal("procedure/questions/doubt").halt { path = path,
+    key = ("%s (next loop)@%s"):format(path, native.sha256(names):sub(1, 4)),
+    text = ('%sThe next loop would leave out "%s" too, and the other hosts may then no longer work with %s. The safe'
+      .. " way is to repair %s, and then: %s resume %s\n"):format(table.concat(lines), path, names, names,
+      native.program_for_runs(), run.id),
+    choices = { "continue" }, in_tests = "continue",
+    meanings = { continue = ("the other hosts may be two loops ahead of %s"):format(names) } }
+end
+
+--- Refuses or asks before the first item of a fan-out begins, if one of them must not be skipped.
 ---@param list any[]
 function skips.check_items(list)
-  local frame = frames.current()
+  local frame, lagging = frames.current(), {}
   for _, item in ipairs(next(skips.hosts) and list or {}) do
     local name = native.internal("fan_out").item_name(item)
     if skips.hosts[name] and frame.forbid_skips then refuse(skips.forbidden_text(frame.forbid_skips)) end
@@ -49,7 +68,9 @@ function skips.check_items(list)
       refuse(('%s cannot be skipped inside the ctx:try "%s", because no resume could do its work later. Repair the'
         .. " host, or roll back with --skip-host"):format(name, try))
     end
+    lagging[#lagging + 1] = lags_since[name] and not skips.finished_items[frames.path(name)] and name or nil
   end
+  if lagging[1] and not frames.replaying_for_cleanup() then confirm_next_loop(lagging) end
 end
 
 local UNDOS_SKIPPED = "undos were skipped"
@@ -135,6 +156,7 @@ function skips.leave_out_item(host, fn)
   if has_returned then return value end
   if frames.replaying_for_cleanup() then frames.unwind(frame.path) end
   skips.add_pending(frame.path, host)
+  if not skips.finished_items[frame.path] then lags_since[host] = lags_since[host] or frame.path end
   native.record_value("fact", { path = fact_path(frame.path) }, true)
   error(skips.error_of(frame.path), 0)
 end
@@ -151,6 +173,32 @@ local function is_other_machine(host, target)
   return known and target and not (target:find(known.address, 1, true) or target:find(host, 1, true)) or false
 end
 
+--- The errors of a check.
+local OF_CHECK = { ["procedure.require"] = true, ["procedure.goal"] = true }
+
+--- True if the item has sent a change, so that it may be the reason why a check is false.
+---@param frame table
+---@return boolean
+local function has_changed_host(frame)
+  while frame.parent and frame.parent.item_host do frame = frame.parent end
+  for _, step in ipairs(native.recorded_steps(frame.path .. "/")) do
+    if step.changed then return true end
+  end
+  return false
+end
+
+--- False if the cause may be elsewhere, so that the next host would meet it, too: "the other servers are healthy".
+---@param frame table
+---@param host string
+---@param failure table
+---@return boolean
+local function is_own_failure(frame, host, failure)
+  local code = failure.code
+  if code == "procedure.guard" then return false end
+  if OF_CHECK[code] then return has_changed_host(frame) end
+  return not ((code:find("%.unreachable$") or code:find("^ssh%.")) and is_other_machine(host, failure.target))
+end
+
 ---@param frame table
 ---@return boolean
 function skips.may_skip(frame) return not frame.forbid_skips and not open_try(frame, true) end
@@ -165,7 +213,7 @@ function skips.offer(frame, failure, step)
   if OF_WHOLE_RUN[code:match("^[^.]*")] then return end
   local is_down = code:find("%.unreachable$") or code == "ssh.lost"
   local host = frame.item_host or is_down and frame.item or nil
-  if host and is_down and is_other_machine(host, native.to_error(failure).target) then host = nil end
+  if host and not is_own_failure(frame, host, native.to_error(failure)) then host = nil end
   -- The other undos of a host that is down would fail, too.
   if host and is_down then step = nil end
   if host or step then native.append("skippable", { host = host, step = step }, true) end
