@@ -93,8 +93,9 @@ function Collector:check_roles(files)
   for _, path in ipairs(host and host.template_settings and sorted(files) or {}) do
     local role = native.internal("template/roles").of(path, host.template_settings)
     for _, file in ipairs(role and role.files or {}) do
-      if not files[file.path] then
-        native.warn(("the pods render %s without a file of its role; add --with %s"):format(path, file.path))
+      -- A resume cannot add files.
+      if not files[file.path] and not native.internal("procedure/run").resuming then
+        fail(("the pods would render %s without a file of its role; add --with %s"):format(path, file.path))
       end
     end
   end
