@@ -383,7 +383,8 @@ module.record("DuringOptions", "A state that holds while a block runs", {
     .. " returns nil. Without it, opshost asks you to end the state by hand" },
   { "deletes_only_its_own", "boolean", "true: `leave` deletes only what `enter` has created, such as a silence, so a"
     .. " plan does not list that as irreversible" },
-  { "verify", "function", "the health check before `leave`. Returns a boolean and the observed state" },
+  { "verify", "function", "the health check before `leave`. Returns a boolean and the observed state. It counts only"
+    .. " if `active` still holds afterwards" },
   { "verify_undo", "function", "the health check in a rollback; default: `verify`" },
   { "verify_after_leave", "boolean", "true: `verify` follows `leave`, as the check of a service that `leave` starts",
     default = false },
@@ -392,7 +393,8 @@ module.record("DuringOptions", "A state that holds while a block runs", {
   { "on_failure", '"stay"|"leave"', "after a failure or an interrupt. stay: a broken host gets no traffic; leave: for a"
     .. " silence", default = "stay" },
   { "recheck", "boolean", "false: the body does not depend on the state, as with a silence. A resume that enters the"
-    .. " block again then repeats no check and no finished step for that reason", default = true },
+    .. " block again then repeats no check, fact or finished step for that reason, and `verify` needs no state",
+    default = true },
   { "timeout", "duration", "how long to wait for `verify`; default 60s. It also raises the default timeout of the"
     .. " commands in `enter` and `leave`" },
   { "every", "duration", "pause between two checks", default = "1s" },
@@ -414,6 +416,8 @@ module.record("FactOptions", "A fact", {
   { "assume", "any", "its value in a plan, if it is unknown there" },
   { "if_unrecorded", "any", "its value in the rollback or clean-up of a run that began before this fact was added; "
     .. "without it, the steps after the fact cannot be undone" },
+  { "recheck", "boolean", "false: a resume never reads it again, as for a time or a state from before the run's"
+    .. " changes", default = true },
 })
 module.record("CleanupOptions", "A clean-up", {
   { "timeout", "duration", "how long it may take", default = "60s" },
@@ -447,7 +451,8 @@ method { "fact",
     { "options", "FactOptions?", "its value in a plan" } },
   returns = "any", returns_doc = "the value as it was recorded", waits = true,
   raises = { "procedure.not_data", "procedure.path_used" },
-  doc = "Read a value once and record it; a resume uses the same value",
+  doc = "Read a value and record it. A resume uses the same value, unless it has repeated an earlier step or has"
+    .. " entered the block around it again",
   run = recorded.fact }
 method { "try",
   params = { { "name", "string", "its name" }, { "fn", "function", "the function that may fail" },

@@ -259,6 +259,22 @@ local function nearest(field)
   return frame and frame[field]
 end
 
+--- True if the path belongs to another item of a loop around the frame.
+---@param frame table
+---@param path string
+---@return boolean
+function frames.is_of_other_item(frame, path)
+  while frame.parent do
+    local items = frame.is_item and frame.parent.item_paths or {}
+    for slash in path:gmatch("()/") do
+      local item = path:sub(1, slash - 1)
+      if items[item] and item ~= frame.path then return true end
+    end
+    frame = frame.parent
+  end
+  return false
+end
+
 --- True if a clean-up is registered around the caller.
 ---@return boolean
 function frames.has_cleanups() return nearest("cleanups") ~= nil end

@@ -133,6 +133,10 @@ local function check_rollback_allowed()
 end
 
 local function may_roll_back()
+  if run.forbids_own_rollback then
+    native.warn("the run stops instead of rolling back: only `resume --rollback` gives the undos the recorded facts")
+    return false
+  end
   local is_allowed, refusal = raw_pcall(check_rollback_allowed)
   if native.is_stop(refusal) then raw_error(refusal, 0) end
   if not is_allowed then native.warn("the run stops instead of rolling back: " .. native.to_error(refusal).message) end

@@ -68,6 +68,7 @@ local native = ...
 --- How it ends:
 ---@field aborted table?  the stop with which a person or a question has ended it; its `failure` is the error to report
 ---@field awaits_reopened boolean?  it has stopped to ask about a finished step. That is no reason to roll back
+---@field forbids_own_rollback boolean?  the script has a newer value of a fact than its undos must get
 ---@field unleft table?  in `opshost cleanup`: the first error that has kept a block in effect
 ---@field found table?  the error with all problems of ctx:found
 ---
@@ -75,6 +76,7 @@ local native = ...
 ---@field resume_plan table?  plans/resume_plan.lua, if this process plans a resume
 ---@field dropped table?  present/dropped_steps.lua, if the script has been edited
 ---@field unused_secret table?  steps/unused_secret.lua, once the procedure has called ctx:secret
+---@field follows_test_repair boolean?  a crash test has ended a block by hand, so its site answers the repeated steps
 ---@field shardable table?  the rules of a shardable procedure
 ---@field checkout table?  inputs/checkout.lua, if the run has moved to another checkout
 ---@field host_records table?  locks/host_records.lua, if the run keeps records on its ssh hosts

@@ -82,8 +82,9 @@ run run p.lua
 rm fail-restart-a
 run cleanup last
 exits 0 "a clean-up leaves the block of a healthy host"
-run resume last --in-doubt retry
-exits 0 "a resume enters it again, and finished steps stay finished"
+asks '"a/drained/upgrade" had finished before "a/drained" was left' --in-doubt retry
+answers keep
+exits 0 "a resume enters it again, and keeps the finished step"
 logged "out-a up-a in-a out-a restart-a in-a $b"
 
 pool 'verify = is_healthy,'
@@ -246,7 +247,8 @@ pool 'active = is_drained,'
 touch fail-restart-a
 run run p.lua
 rm fail-restart-a drained-a
-run resume last --in-doubt retry
+asks "its result may be outdated" --in-doubt retry
+answers keep
 exits 0 "a state that has ended is entered again, and left once"
 logged "out-a up-a out-a restart-a in-a $b"
 

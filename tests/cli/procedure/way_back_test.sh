@@ -239,9 +239,9 @@ logged "save"
 service "$restart"
 fails_at restart
 echo down >role
-run resume last
+asks 'The handler "restart" has failed, which may be the cause'
+answers continue
 exits 0 "the resume repairs a failed handler"
-mentions 'the resume continues, because it repairs the failed handler "restart"'
 
 service "$restart"
 run run p.lua

@@ -110,7 +110,9 @@ drain --backend web --work 'echo "set server web/a state ready" | socat stdio un
 exits 5 "the drain ends during the work"
 mentions "is no longer drained"
 run resume last
-exits 0 "its resume"
+exits 3 "its resume asks about the work that the drain has not covered"
+run resume last --reopened skip
+exits 0 "its answer"
 
 drain --backend web --work 'echo "set server web/a state maint" | socat stdio unix-connect:admin.sock'
 exits 0 "a colleague begins a maintenance during the work"

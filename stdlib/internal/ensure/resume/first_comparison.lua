@@ -87,7 +87,9 @@ end
 return function(ready)
   repetition.reach(ready)
   local state = native.step_state(ready.step.path)
-  if not state or not state.settled or native.is_plan() and native.planned_changes() > 0 then return end
+  -- The planned `enter` of its block does not explain a difference, and the resume will ask about that.
+  local is_behind_plan = native.is_plan() and native.planned_changes() > 0 and not (ready.frame.block or {}).has_worked
+  if not state or not state.settled or is_behind_plan then return end
   table.insert(waiting, ready)
   checks.compare_ready_steps = compare_waiting
 end

@@ -97,11 +97,23 @@ local function consume()
   while lane do lane.checks, lane = {}, lane.parent end
 end
 
+---@type string[]
+local passed_steps = {}
+
+--- The steps with changes that the resume has passed since the last call.
+---@return string[]
+function checks.take_passed_steps()
+  local paths = passed_steps
+  passed_steps = {}
+  return paths
+end
+
 --- Call it when the resume reaches a recorded step or manual task, and when it has worked on one.
 ---@param path string
 function checks.pass(path)
   if ahead[path] then count(path, -1) end
   local record = native.step_state(path) or {}
+  passed_steps[#passed_steps + 1] = record.changed and path or nil
   local has_just_applied = awaiting_handler[path] and awaiting_handler[path].path == path and record.finished
   if record.has_effect and awaiting_handler[path] and not has_just_applied then
     has_unapplied_change = true
@@ -132,6 +144,27 @@ function checks.pass_block(block)
   end
 end
 
+--- The facts that the resume has passed -> the record at which they have got a new value.
+---@type table<string, integer>
+local fact_records, latest_fact = {}, 0
+
+---@param path string
+---@param record integer
+function checks.note_fact(path, record) fact_records[path], latest_fact = record, math.max(latest_fact, record) end
+
+--- A fact before the check that has got a new value since.
+---@param check procedure.Check
+---@return string?
+local function newer_fact(check)
+  for _, path in ipairs(latest_fact > check.passed and text.keys(fact_records) or {}) do
+    if fact_records[path] > check.passed and not frames.is_of_other_item(check.frame, path) then return path end
+  end
+  return nil
+end
+
+---@type fun(check: procedure.Check, occasion: procedure.Occasion)
+local check_once
+
 ---@param check procedure.Check
 local function add(check)
   if frames.collects_checks(check.frame) then table.insert(lanes.current().latest_checks, check) end
@@ -139,7 +172,10 @@ local function add(check)
   local mark = native.recorded("mark", "checked again: " .. check.path)
   check.passed = math.max(check.passed, mark and mark.record or 0)
   table.insert(lanes.current().checks, check)
-  if check.frame.block then table.insert(check.frame.block.checks, check) end
+  local block = check.frame.block
+  if block then table.insert(block.checks, check) end
+  local fact = (not block or block.has_worked) and newer_fact(check)
+  if fact then check_once(check, { reason = ('It had passed with an earlier value of "%s".'):format(fact) }) end
 end
 
 --- Like add_precondition, it also restores the variables that the check has set.
@@ -171,15 +207,21 @@ end
 
 -- Checking again ------------------------------------------------------------------------------------------------------
 
---- Calls a function that reads again, and returns a boolean and the observed state. An error counts as false. Tests
---- and recordings replace this function, so that they need no answer.
+--- Calls a function that reads again. Tests and recordings replace this function, so that they need no answer.
 ---@param _path string
+---@param fn function
+---@param ... any
+---@return any ...
+function checks.probe(_path, fn, ...) return fn(...) end
+
+--- The same for a function that returns a boolean and the observed state. An error counts as false.
+---@param path string
 ---@param fn function
 ---@param ... any
 ---@return boolean holds
 ---@return any seen
-function checks.look(_path, fn, ...)
-  local ok, holds, seen = raw_pcall(fn, ...)
+function checks.look(path, fn, ...)
+  local ok, holds, seen = raw_pcall(checks.probe, path, fn, ...)
   if ok then return holds, seen end
   if native.is_stop(holds) then raw_error(holds, 0) end
   local failure = native.to_error(holds)
@@ -227,39 +269,31 @@ end
 --- What the change after a check means for it.
 ---@class procedure.Occasion
 ---@field is_in_doubt boolean?  it may have been made, and may have made the check false
----@field repairs string?  the handler that has failed. Its service may be down, and the resume is the repair
-
----@param check procedure.Check
----@param handler string
-local function warn_if_false(check, handler)
-  local holds, seen = checks.look(check.path, frames.scoped, { uses = check.frame.uses }, check.ask)
-  if holds then return end
-  local message = ('the %s "%s" does not hold%s; the resume continues, because it repairs the failed handler "%s"')
-    :format(check.noun, check.path, seen == nil and "" or " (seen: " .. native.seen_in_error(seen) .. ")", handler)
-  if native.is_plan() then native.plan_remark(check.path, message) else native.warn(message) end
-end
+---@field repairs string?  the handler that has failed. Its service may be down, so waiting would not help
+---@field reason string?  why it is checked again
 
 ---@param check procedure.Check
 ---@param occasion procedure.Occasion
 local function check_now(check, occasion)
-  if occasion.repairs then
-    warn_if_false(check, occasion.repairs)
-    return
-  end
   local gap, block = 0, nil
   if check.frame.block then gap, block = check.frame.block:last_gap() end
-  local reason = block and gap > check.passed and ('It had passed before "%s" was left.'):format(block.path)
+  local reason = occasion.reason
+    or occasion.repairs and ('The handler "%s" has failed, which may be the cause. The resume would run it again.')
+      :format(occasion.repairs)
+    or block and gap > check.passed and ('It had passed before "%s" was left.'):format(block.path)
     or "It had passed before the run stopped, but no change after it is known to have taken effect."
   repeat
-    local holds, seen = checks.look(check.path, frames.scoped, { uses = check.frame.uses }, poll, check)
+    local holds, seen = checks.look(check.path, frames.scoped, { uses = check.frame.uses },
+      occasion.repairs and check.ask or poll, check)
     if holds then native.append("mark", { path = "checked again: " .. check.path }) end
-  until holds or checks.ask(check, seen, reason, occasion.is_in_doubt or has_unapplied_change)
+  until holds or checks.ask(check, seen, reason,
+    occasion.is_in_doubt or occasion.repairs ~= nil or has_unapplied_change)
 end
 
 --- Parallel items share the checks before their fan-out.
 ---@param check procedure.Check
 ---@param occasion procedure.Occasion
-local function check_once(check, occasion)
+function check_once(check, occasion)
   while check.latch do lanes.await_shared(check.latch, ('the check "%s"'):format(check.path)) end
   if run.aborted then raw_error(run.aborted, 0) end
   if check.is_current then return end
@@ -300,6 +334,20 @@ end
 ---@type fun()?
 checks.compare_ready_steps = nil
 
+--- Call it before a fact is read. The position of a primary means nothing if somebody has started the primary again.
+function checks.compare_before_read()
+  if not checks.compare_ready_steps then return end
+  lanes.await_others()
+  if checks.compare_ready_steps then checks.compare_ready_steps() end
+end
+
+---@param block procedure.Block?
+local function check_passed_facts(block)
+  if not block then return end
+  check_passed_facts(block.outer)
+  while block.has_worked and block.passed_facts[1] do table.remove(block.passed_facts, 1)() end
+end
+
 ---@param block procedure.Block?  around the change
 ---@param occasion procedure.Occasion
 local function before_change(block, occasion)
@@ -307,6 +355,7 @@ local function before_change(block, occasion)
   lane.is_in_present = true
   if checks.compare_ready_steps or unfollowed_checks(lane)[1] then lanes.await_others() end
   if checks.compare_ready_steps then checks.compare_ready_steps() end
+  check_passed_facts(block)
   for _, check in ipairs(text.append(outdated_checks(block), unfollowed_checks(lane))) do
     check_once(check, occasion)
   end

@@ -4,6 +4,7 @@ local native = ...
 
 local checks = native.internal("procedure/present/checks")
 local doubt = native.internal("procedure/questions/doubt")
+local expiry = native.internal("procedure/steps/expiry")
 local step_kind = native.internal("step_kind")
 local frames = native.internal("procedure/frame")
 local run = native.internal("procedure/run")
@@ -40,18 +41,21 @@ end
 ---@param path string
 ---@param record table
 ---@param block procedure.Block
+---@param has_goal boolean?  it has a `done`, which is false
 ---@return procedure.Asked?
-local function question_about(path, record, block)
+local function question_about(path, record, block, has_goal)
   local later, has_effect = later_work(record, block)
-  if not later and record.may_repeat then return nil end
+  if record.may_repeat and (not later or expiry.repeated_at(block) > record.attempted) then return nil end
   local risk = later and ('The later step "%s" has sent a change, so running it again may overwrite newer data')
-    :format(later) or "Its `done` is false now, but it is not repeatable"
+    :format(later) or has_goal and "Its `done` is false now, but it is not repeatable" or "It is not repeatable"
   return { path = path, key = ("%s (outdated)@%d"):format(path, record.ended),
     text = ('The step "%s" had finished before "%s" was left, so its result may be outdated. %s. It sent:\n%s')
       :format(path, block.path, risk, native.attempt_text(path)),
-    choices = has_effect and { "keep", "repeat" } or { "repeat", "keep" },
+    choices = (has_effect or not record.may_repeat and not has_goal) and { "keep", "repeat" } or { "repeat", "keep" },
     of_reopened = { retry = "repeat", skip = "keep", stop = "stop" }, in_tests = "keep",
-    meanings = { ["repeat"] = "run it again: its source has changed, and nothing has used its result",
+    meanings = { ["repeat"] = record.may_repeat
+      and "run it again: its source has changed, and nothing has used its result"
+      or "send its changes a second time: their effect is lost",
       keep = "keep its result, without what has changed at its source since" } }
 end
 
@@ -65,24 +69,50 @@ function outdated_step.questions_within(block, stand_in)
     local is_candidate = recorded.ever_finished and recorded.changed and recorded.api == 2
     local step = is_candidate and not run.claimed["step:" .. recorded.path] and stand_in(recorded.path)
     local record = step and native.step_state(recorded.path)
-    if not record or not record.may_repeat or record.reopened or record.state == "skipped" then return nil end
+    if not record or record.reopened or record.state == "skipped" then return nil end
     local question = question_about(recorded.path, record, block)
     return question and { step = step, question = question }
   end)
 end
 
+--- Makes the step unfinished, unless the operator keeps its result.
 ---@param step table
+---@param record table  native.step_state
 ---@param block procedure.Block
-local function warn_of_old_result(step, block)
-  native.warn(('the step "%s" had finished before "%s" was left, and does not run again'):format(step.path, block.path))
+---@return boolean  it runs again
+local function reopen(step, record, block)
+  local question = question_about(step.path, record, block, step.options.done ~= nil)
+  if step.frame.settled then
+    question = assert(question_about(step.path, setmetatable({ may_repeat = false }, { __index = record }), block))
+    question.choices = { "keep" }
+    question.text = ('The step "%s" had finished before "%s" was left, so its result may be outdated. It cannot run'
+      .. " again, because the ctx:try around it has ended.\n"):format(step.path, block.path)
+  end
+  if question and doubt.halt(question) ~= "repeat" then
+    if not record.finished then native.append("end", { path = step.path, state = "done" }) end
+    return false
+  end
+  native.log("info", ('the step "%s" runs again, because "%s" was left since'):format(step.path, block.path))
+  undo_order.keep(step.path, record)
+  native.append("attempt", { path = step.path, api = 2 })
+  return true
 end
+
+--- The mark of a step that has finished after the block was entered again, but has done its work before.
+---@param path string
+---@return string
+local function late_end_mark(path) return "finished late: " .. path end
 
 --- Call it when a resume has finished an interrupted step inside a block. Its last command may have ended long ago.
 ---@param step table
+---@return boolean  it has to run again
 function outdated_step.after_continuing(step)
   local record, gap, block = native.step_state(step.path), step.frame.block:last_gap()
   local is_unchecked = steps.is_own(step.options) and not step.options.done and record.state ~= "skipped"
-  if block and is_unchecked and record.changed and record.last_change < gap then warn_of_old_result(step, block) end
+  local is_old = block and is_unchecked and record.changed and record.last_change < gap
+  if not is_old or doubt.is_decided(step.path) then return false end
+  native.append("mark", { path = late_end_mark(step.path) })
+  return reopen(step, record, block)
 end
 
 --- Call it when a resume reaches a step inside a block that has once been finished.
@@ -91,23 +121,15 @@ end
 ---@return table  its state now: unfinished, if it has to run again
 function outdated_step.check(step, record)
   local options, gap, block = step.options, step.frame.block:last_gap()
-  local is_own = steps.is_own(options)
   local last = record.finished and record.ended or record.attempted
-  if not block or gap < last or not is_own or record.reopened or record.state == "skipped" then return record end
+  local late_end = native.recorded("mark", late_end_mark(step.path))
+  if late_end and late_end.record > last then last = record.last_change end
+  -- A state that has expired may have reverted what the handler has loaded.
+  local counts = steps.is_own(options) or options.is_handler and expiry.repeated_at(step.frame.block) > last
+  if not block or gap < last or not counts or record.reopened or record.state == "skipped" then return record end
   if not record.changed and not options.done then return record end
-  if options.done and checks.look(step.path, steps.ask, step, "done") then return record end
-  if not record.may_repeat and not options.done or step.frame.settled then
-    warn_of_old_result(step, block)
-    return record
-  end
-  local question = question_about(step.path, record, block)
-  if not question or doubt.halt(question) == "repeat" then
-    native.log("info", ('the step "%s" runs again, because "%s" was left since'):format(step.path, block.path))
-    undo_order.keep(step.path, record)
-    native.append("attempt", { path = step.path, api = 2 })
-  elseif not record.finished then
-    native.append("end", { path = step.path, state = "done" })
-  end
+  if options.done and not options.is_handler and checks.look(step.path, steps.ask, step, "done") then return record end
+  reopen(step, record, block)
   return native.step_state(step.path)
 end
 

@@ -13,6 +13,7 @@ local decision = native.internal("procedure/decision")
 local decision_facts = native.internal("procedure/records/decision_facts")
 local doubt = native.internal("procedure/questions/doubt")
 local enclosures = native.internal("procedure/steps/enclosures")
+local expiry = native.internal("procedure/steps/expiry")
 local skips = native.internal("procedure/questions/skips")
 local step_kind = native.internal("step_kind")
 local steps = native.internal("procedure/steps/step")
@@ -49,6 +50,8 @@ local raw_pcall, raw_error = native.pcall, error
 ---@field is_planned_unless_so boolean?  in a plan: it is in effect now, which an earlier change may alter
 ---@field checks procedure.Check[]  of its body, which an earlier process has passed
 ---@field protecting_checks procedure.Check[]  before it
+---@field passed_facts function[]  each compares a fact that the resume has passed before it has entered the block
+---@field needs_no_state boolean?  the operator accepts its `verify` although the state has ended
 ---@field entered_at integer?  the length of the journal when this process had run `enter`
 ---@field unused_steps table<string, true?>  of the blocks inside it that this process has left without any work
 ---@field awaits_task boolean?  this process has ordered a manual task inside it
@@ -67,7 +70,7 @@ Block.__index = Block
 function Block.new(name, options)
   local frame, path = frames.current(), frames.path(name)
   return setmetatable({ name = name, path = path, leave_path = frames.path(step_kind.of_block(name, "leave")),
-    options = options, frame = frame, outer = frame.block, values = {}, checks = {},
+    options = options, frame = frame, outer = frame.block, values = {}, checks = {}, passed_facts = {},
     protecting_checks = {}, unused_steps = {} }, Block)
 end
 
@@ -147,7 +150,7 @@ function Block:last_gap()
   local gap, block = 0, nil
   if self.outer then gap, block = self.outer:last_gap() end
   for _, round in ipairs(self.has_worked and self.options.recheck and self:rounds() or {}) do
-    local own = math.max(round.number > 1 and round.enter.first_begun or 0,
+    local own = math.max(round.enter.first_begun,
       round.leave and round.leave.changed and round.leave.last_change or 0)
     if own > gap then gap, block = own, self end
   end
@@ -439,8 +442,9 @@ function Block:verify()
   local is_undone = run.mode == "rollback" or native.rolling_back()
   local check = is_undone and self.options.verify_undo or self.options.verify
   if not check then return end
-  self:run_step("verify", 1, nil,
-    { done = check, run = function() end, is_wait = true, reuses_verify = not self.options.verify_undo })
+  self:run_step("verify", 1, nil, { done = expiry.checked(self, check), roots = { done = check }, run = function() end,
+    is_wait = true, reuses_verify = not self.options.verify_undo })
+  if run.mode == "rollback" then expiry.confirm_undos(self) end
 end
 
 --- Raises unless the operator gives the question's one answer.
@@ -572,7 +576,8 @@ function Block:release()
   if self.options.verify_after_leave and run.mode == "rollback" then self:set_phase("undoing") end
   self:leave()
   self:verify_left()
-  self:set_phase(phase == "returned" and run.mode ~= "rollback" and "ended" or "released")
+  local has_returned = phase == "returned" and run.mode ~= "rollback"
+  self:set_phase(not has_returned and "released" or expiry.is_recorded(self) and "returned" or "ended")
 end
 
 return Block

@@ -4,6 +4,7 @@ local native = ...
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local Block = native.internal("procedure/steps/block")
+local expiry = native.internal("procedure/steps/expiry")
 local no_return = native.internal("procedure/steps/no_return")
 local person = native.internal("procedure/questions/person")
 local planned = native.internal("procedure/plans/planned")
@@ -163,6 +164,7 @@ end
 local function run_block(block, body)
   local phase = block:phase()
   if not block.frame.settled and phase ~= "ended" then check_host_not_failed(block) end
+  if not block.frame.settled and phase == "returned" and expiry.asks_to_repeat(block) then phase = block:phase() end
   -- A body that has returned before is entered only if one of its steps has to run again.
   if not block.frame.settled and phase ~= "returned" and phase ~= "ended" then
     person.await_decision()

@@ -121,6 +121,8 @@ local function announce(frame, list, are_hosts)
   if run.mode ~= "run" then return end
   local names = names_of(list)
   are_hosts = are_hosts or is_host(list[1]) or false
+  frame.item_paths = frame.item_paths or {}
+  for _, name in ipairs(run.resuming and names or {}) do frame.item_paths[frames.path(name)] = true end
   if not frame.item then run.loop = { path = frame.path, names = names, done = {}, are_hosts = are_hosts } end
   native.expect_items(frame.path, names, are_hosts)
   if run.departed_hosts and not frames.replaying_for_cleanup() then run.departed_hosts.confirm(names, true) end

@@ -20,7 +20,8 @@ end
 --- The error that a record has as `fields`, for a replay: the script may branch on any of them.
 function recorded.error(fields)
   return native.new_error(fields.code, recorded.message(fields), { op = fields.op, target = fields.target,
-    retryable = fields.retryable, maybe_applied = fields.maybe_applied, detail = native.guard_cut_stdout(fields.detail) })
+    retryable = fields.retryable, maybe_applied = fields.maybe_applied,
+    detail = native.guard_cut_stdout(fields.detail) })
 end
 
 local function seen_text(seen)
@@ -45,6 +46,14 @@ local function planned_fact(path, fn, assume)
   return assume
 end
 
+--- The facts of the built-in libraries keep a decision, or a state from before their changes. They read positions in
+--- steps and waits.
+local function can_be_stale(frame, fn, options)
+  return frames.rechecks(frame) and options.recheck ~= false
+    and not native.internal("step_kind").reverts(native.step_path() or "")
+    and native.internal("procedure/records/source_text").is_of_site(fn)
+end
+
 function recorded.fact(name, fn, options)
   local path = frames.path(name)
   local in_step = native.step_path() ~= nil
@@ -55,17 +64,25 @@ function recorded.fact(name, fn, options)
   local record = native.recorded("fact", path)
   -- Inside a step, a second attempt reaches the same facts again.
   if not in_step then frames.claim("fact", path) end
+  local frame = frames.current()
+  local function read(record_path)
+    if run.resume_plan then return planned_fact(path, fn, options.assume) end
+    local value = frames.tracked(frame, path .. " (fact)", { done = fn }, function() return (frames.reading(fn)) end)
+    return native.record_value("fact", { path = record_path }, value)
+  end
+  local may_be_stale = can_be_stale(frame, fn, options)
+  if record and may_be_stale then
+    return native.guard_cut_stdout(native.internal("procedure/present/stale_facts").value(path, fn, read))
+  end
   if record then
     frames.restore_variables(path .. " (fact)", { done = fn })
     return native.guard_cut_stdout(record.value)
   end
   if options.if_unrecorded ~= nil and replay.skips(path) then return options.if_unrecorded end
   if frames.replaying_for_cleanup() then frames.unwind(path) end
-  if run.resume_plan then return planned_fact(path, fn, options.assume) end
-  local value = frames.tracked(frames.current(), path .. " (fact)", { done = fn }, function()
-    return (frames.reading(fn))
-  end)
-  return native.guard_cut_stdout(native.record_value("fact", { path = path }, value))
+  if may_be_stale then native.internal("procedure/present/checks").compare_before_read() end
+  if run.resume_plan then return read(path) end
+  return native.guard_cut_stdout(read(path))
 end
 
 local function boolean_answer(what, name, reached, seen)

@@ -521,8 +521,9 @@ local function begin_in_order(step, record)
   local ok, result = begin(step, record)
   if has_lane and not ok then unreached().note_failure(step.path, result) end
   if frames.rechecks(step.frame) then present().pass(step.path) end
-  if ok and record and step.frame.block and frames.rechecks(step.frame) and not native.is_plan() then
-    native.internal("procedure/present/outdated_step").after_continuing(step)
+  local was_continued = ok and record and step.frame.block and frames.rechecks(step.frame) and not native.is_plan()
+  if was_continued and native.internal("procedure/present/outdated_step").after_continuing(step) then
+    return begin_in_order(step, native.step_state(step.path))
   end
   if frames.collects_checks(step.frame) then present().note_step(step, ok) end
   local settled = frames.current().settled

@@ -22,8 +22,8 @@ function unused_secret.note_skipped(path, fn)
     local entry = generated[select(2, native.get_upvalue(fn, index)) or false]
     if entry and not entry.skipped_by then
       entry.skipped_by = path
-      native.warn(('the step "%s" is already done, so it does not store the new secret "%s". If an account has the'
-        .. " password of an earlier run, let `done` test a login"):format(path, entry.path))
+      native.log("info", ('the step "%s" is already done, so it does not store the new secret "%s". If an account'
+        .. " has the password of an earlier run, let `done` test a login"):format(path, entry.path))
     end
   end
 end

@@ -120,9 +120,9 @@ context.on_load("procedure/past/function_reads", function(reads)
   reads.probe = function(...) return context.with({ is_comparison = true }, probe, ...) end
 end)
 context.on_load("procedure/present/checks", function(checks)
-  local look = checks.look
-  checks.look = function(path, ...)
-    return context.with({ is_comparison = true, part = path, in_group = false }, look, path, ...)
+  local probe = checks.probe
+  checks.probe = function(path, ...)
+    return context.with({ is_comparison = true, part = path, in_group = false }, probe, path, ...)
   end
 end)
 context.on_load("procedure/start/notifications", function(notifications)
