@@ -8,6 +8,7 @@ local disk = native.internal("test/disk")
 local points = native.internal("test/points")
 local process = native.internal("test/site/process")
 local Site = native.internal("test/site/site")
+local step_kind = native.internal("step_kind")
 local values = native.internal("test/values")
 
 ---@class test.CrashPoint: test.Point
@@ -80,6 +81,43 @@ local function points_of(baseline)
   return list
 end
 
+--- The blocks that are in effect at the point, and the calls of their `leave`, inner blocks first.
+---@param baseline test.Baseline
+---@param point test.CrashPoint
+---@return string[] paths
+---@return test.Call[] calls
+local function open_blocks(baseline, point)
+  local calls, is_open, paths, leaving = baseline.site.history[baseline.position].calls, {}, {}, {}
+  for i, call in ipairs(calls) do
+    local entered, left = step_kind.block_of(call.part, "enter"), step_kind.block_of(call.part, "leave")
+    if call.change and entered then is_open[entered] = i <= point.calls end
+    if call.change and left and i <= point.calls then is_open[left] = false end
+  end
+  for _, call in ipairs(calls) do
+    local left = call.change and step_kind.block_of(call.part, "leave")
+    if left and is_open[left] then
+      paths[#paths + 1], leaving[#leaving + 1] = paths[#paths] ~= left and left or nil, call
+    end
+  end
+  return paths, leaving
+end
+
+--- Sends the changes of `leave` as an operator would: the site gets them, and neither the journal nor the test's list.
+---@param baseline test.Baseline
+---@param point test.CrashPoint
+---@return fun(site: test.Site): string[]
+local function end_blocks_at(baseline, point)
+  return function(site)
+    local paths, calls = open_blocks(baseline, point)
+    local count = #site.changes
+    for _, call in ipairs(site.is_repaired and {} or calls) do
+      process.feed(site, setmetatable({ now = site.now, key = false }, { __index = call }))
+    end
+    for i = #site.changes, count + 1, -1 do site.changes[i] = nil end
+    return site.is_repaired and {} or paths
+  end
+end
+
 ---@param baseline test.Baseline
 ---@param point test.CrashPoint
 ---@return function
@@ -105,15 +143,23 @@ end
 ---@return string?
 return function(test, attempt)
   local site, baseline, list = Site.new(test), nil, {}
+  local wants_blocks = false
   site.perform = perform_undisturbed
+  site.end_blocks = function()
+    wants_blocks = true
+    return {}
+  end
   local failure = attempt(site, function()
     baseline = baseline_of(site)
     list = points_of(baseline)
+    for _, point in ipairs(list) do wants_blocks = wants_blocks and not open_blocks(baseline, point)[1] end
+    if wants_blocks then error("`by_hand` would never be called: the run enters and leaves no block", 0) end
   end)
   if failure then return "without a crash: " .. failure end
   return points.run(site, list, attempt, function(point)
     local crashed = Site.new(test)
     crashed.perform = perform_until(assert(baseline), point)
+    crashed.end_blocks = end_blocks_at(assert(baseline), point)
     return crashed
   end)
 end

@@ -74,3 +74,36 @@ t.crash_test('"correct" answers for the unfinished change of a function, not for
   site:resume { in_doubt = "correct" }
   t.equal(sent, { "dump", "migrate", "index" })
 end)
+
+-- BEFORE and INSIDE are the two positions at which the script can read the primary's position.
+local SWITCHES = [[local last
+  local function read() last = ctx:fact("position", function() return host:read_file "/primary" end) end
+  BEFORE
+  ctx:during("paused", { active = function() return host:read_file "/door" == "closed" end,
+    enter = function() host:write_file("/door", "closed") end, leave = function() host:write_file("/door", "open") end,
+  }, function()
+    require("ops.ensure").on(ctx, host):file("/mode", "read-only")
+    INSIDE
+    ctx:step("copy", { repeatable = true, run = function() host:write_file("/replica", last) end })
+  end)]]
+
+for _, case in ipairs { { "INSIDE", "9" }, { "BEFORE", "3" } } do
+  local switches = write(SWITCHES:gsub(case[1], "read()"):gsub("%u%u%u+", ""), 2)
+  t.crash_test("a repair by hand, with a fact " .. case[1]:lower() .. " the block", function(site)
+    local host, is_repaired = site:host "web1", false
+    host.files = { ["/door"] = "open", ["/mode"] = "writable", ["/primary"] = "3" }
+    site:run(switches)
+    local is_paused = host.files["/door"] == "closed"
+    site:resume { in_doubt = "correct", by_hand = function(blocks)
+      t.equal({ blocks, host.files["/door"] }, { { "paused" }, "open" })
+      host.files["/mode"], host.files["/primary"], is_repaired = "writable", "9", true
+    end }
+    t.equal(is_repaired, is_paused)
+    t.equal({ host.files["/door"], host.files["/mode"] }, { "open", "read-only" })
+    t.equal(host.files["/replica"], is_repaired and case[2] or "3")
+  end)
+end
+
+t.test("only a crash test has a repair by hand", function(site)
+  t.raises("usage.argument", nil, function() site:resume { by_hand = function() end } end)
+end)

@@ -86,11 +86,17 @@ local function ask_test_in_doubt(doubt)
   end
 end
 
---- Tests that are older than these questions cannot answer them, and pass with the answer that keeps the past.
+--- Tests that are older than these questions cannot answer them, and pass with the answer that keeps the past. After
+--- a repair by hand, the operator takes the answer that restores the work.
 ---@param doubt table
 local function answer_added_questions(doubt)
   local choose = doubt.choose
-  doubt.choose = function(step, question) return question.in_tests or choose(step, question) end
+  native.internal("procedure/run").follows_test_repair = link.setup.is_repaired
+  doubt.choose = function(step, question)
+    local first = question.choices[1] == "again" and question.choices[3] or question.choices[1]
+    if link.setup.is_repaired and (first == "repeat" or first == "follow") then return first end
+    return question.in_tests or choose(step, question)
+  end
 end
 
 ---@param declare table

@@ -68,6 +68,8 @@ local function declare_commands(module, class)
       "--obstacles. Without it, a rollback in a test does not look ahead" },
     { "ignore_later_runs", "boolean", "--ignore-later-runs" },
     { "run", "string", "the `run` of an earlier result, to continue that run" },
+    { "by_hand", "function", "in a crash test: an operator first ends the blocks that are in effect. If there are any,"
+      .. " by_hand(paths) is called, and changes the site as the operator and the clients would" },
     { "after", "duration", "virtual time that passes first. Without it, a crash test or failure test advances only"
       .. " the date" },
     unpack(shared) })

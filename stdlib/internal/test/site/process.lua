@@ -30,7 +30,7 @@ handlers.hello = function(site, _, outcome)
     stubbed = stubbed, secrets = header.secrets or {}, texts = header.texts, unmarked = header.unmarked,
     revision = header.revision,
     contexts = header.contexts or {}, coverage = site.test.options.coverage ~= nil,
-    decides_doubts = outcome.decides_doubts }
+    decides_doubts = outcome.decides_doubts, is_repaired = site.is_repaired }
 end
 handlers["has stub"] = function(site, call) return { found = stubs.find(site.stubs, call) ~= nil } end
 handlers.planned = function(site, call)

@@ -37,6 +37,8 @@ local values = native.internal("test/values")
 ---@field call test.Call the one that is being answered
 ---@field last_read test.Call?
 ---@field failure any
+---@field end_blocks (fun(site: test.Site): string[])? only in a crash test; returns their paths
+---@field is_repaired boolean? an operator has ended a block by hand
 ---@field perform fun(site: test.Site, words: string[], decides_doubts: boolean): table tests with points replace it
 local Site = {}
 Site.__index = Site
@@ -164,12 +166,22 @@ function Site:advance_clock(after)
   end
 end
 
+---@param by_hand fun(blocks: string[])
+function Site:repair(by_hand)
+  if not self.end_blocks then error(native.new_error("usage.argument", "`by_hand` needs t.crash_test"), 0) end
+  local blocks = self:end_blocks()
+  if not blocks[1] then return end
+  self.is_repaired = true
+  by_hand(blocks)
+end
+
 ---@param command "run"|"plan"|"resume"|"rollback"
 ---@param procedure any nil for the last two
 ---@param options table
 ---@return table result
 function Site:execute(command, procedure, options)
   self.scratch, self.plans = self.scratch or disk.scratch(), command == "plan"
+  if options.by_hand then self:repair(options.by_hand) end
   local first = #self.changes + 1
   self.resumes = not procedure
   if procedure then self.first_change, self.first_replies = first, {} end
