@@ -112,7 +112,8 @@ logged "stop migrate start-bad start-fixed"
 upgrade new
 run run p.lua
 echo stopped >unit
-run resume last --rollback
+asks "that state is in effect again" --rollback
+answers keep
 exits 7 "somebody has stopped it"
 mentions 'start the service shop by hand'
 logged "stop migrate start-new"
