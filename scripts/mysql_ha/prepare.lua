@@ -38,7 +38,7 @@ local function agree(ctx, group, request)
   local question = decide(site, settings, request).questions[1]
   while question do
     request.answers[question.name] = ctx:choose(question.name, { text = question.text, choices = question.choices,
-      default = question.default, assume = not question.default and question.choices[1] or nil })
+      assume = question.choices[1] })
     question = decide(site, settings, request).questions[1]
   end
   return ctx:fact("decision", function()

@@ -23,7 +23,7 @@ local function explain(ctx, replica)
   ctx:log(("%s: I/O thread %s, applier %s%s"):format(replica.name, replica.io, replica.applier,
     replica.errno and (", error %d: %s"):format(replica.errno, replica.error) or ", without an error"))
   if replica.errno or replica.applier == "running" then return true end
-  return ctx:choose("start " .. replica.name, { choices = { "start it", "leave it" }, default = "start it",
+  return ctx:choose("start " .. replica.name, { choices = { "start it", "leave it" }, assume = "start it",
     text = ("The applier of %s was stopped without an error, perhaps to keep a wrong statement from it. Start it?")
       :format(replica.name) }) == "start it"
 end

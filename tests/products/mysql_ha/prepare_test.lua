@@ -147,9 +147,8 @@ t.test("the restart of the primary", function()
   db1.setup.variables.log_replica_updates, db1.setup.files.values.read_only = "OFF", nil
   local answers = { ["read-only boot"] = "configure" }
   local function question() return changes_of(site, answers).questions[1] end
-  t.equal({ question().choices[1], question().default }, { "switch over" })
   site.moves_clients = true
-  t.equal(question().default, "switch over")
+  t.equal({ question().choices[1], question().default }, { "switch over" })
   db3.member.replica.delay = 60
   t.equal({ question().choices, question().default }, { { "restart in place", "skip" } })
 

@@ -17,7 +17,6 @@ local prepare_timeouts = require "mysql_ha.internal.prepare_timeouts"
 ---@field name string
 ---@field text string
 ---@field choices string[]  the first one makes the change
----@field default string?  nil: --yes does not answer it
 
 ---@class mysql_ha.Changes  Lists of servers have their names, each source before its replicas.
 ---@field refusal string?  with it, nothing else counts
@@ -305,9 +304,9 @@ local function of_the_primary(draft)
     local text = why and ("No switchover can avoid the outage, because %s. Restart it?"):format(why)
       or ("After a switchover to %s it restarts as a replica, and stays one%s. In place, writes fail until it is back. "
       .. "Which one?"):format(site.successor, site.moves_clients and "" or "; the site has nothing that moves clients")
-    local answer = draft:ask { name = "restart of the primary", default = not why and site.moves_clients
-      and "switch over" or nil, text = ("The primary %s has to restart for log_slave_updates. %s"):format(primary.name,
-      text), choices = why and { "restart in place", "skip" } or { "switch over", "restart in place", "skip" } }
+    local answer = draft:ask { name = "restart of the primary",
+      text = ("The primary %s has to restart for log_slave_updates. %s"):format(primary.name, text),
+      choices = why and { "restart in place", "skip" } or { "switch over", "restart in place", "skip" } }
     is_ready, changes.primary_restart = answer ~= "skip", answer ~= "skip" and answer or nil
     if not is_ready then
       changes.options[primary.name].log_replica_updates = nil

@@ -99,6 +99,8 @@ class OnCall:
                 break
             if outcome.code == ANSWER_NEEDED and "Power off" in outcome.text:
                 self.power_off(outcome)
+            elif outcome.code == ANSWER_NEEDED and (stopped := re.findall(r"applier of (\S+) was stopped", outcome.text)):
+                self.answers = {**(self.answers or {}), **{f"start {name}": "start it" for name in stopped}}
             elif attempts > 1 or self.trial.random.random() < 0.5:
                 self.repair_hardware()
             outcomes.append(self.trial.follow(outcome, answers=self.answers))

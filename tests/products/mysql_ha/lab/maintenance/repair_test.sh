@@ -18,7 +18,10 @@ echo '{ "start db2": "leave it" }' >answers.json
 run run --answers answers.json mysql_ha.repair
 exits 2 "a wrong password, and an applier that has to stay stopped"
 holds "it stays stopped" has_stopped db2
-run run mysql_ha.repair
+run run --yes mysql_ha.repair
+exits 3 "no default starts an applier that somebody has stopped"
+holds "it is still stopped" has_stopped db2
+run resume last --answer "start db2=start it"
 exits 0 "a stopped replica"
 is_healthy "after the start" db1
 

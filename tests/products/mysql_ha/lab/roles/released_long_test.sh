@@ -48,6 +48,7 @@ resumes() {
     OPSHOST_KILL_AT=$point released "${words[@]}"
     [[ $status != 0 ]] || continue
     long resume last --yes "${EDITED[@]}"
+    [[ $status != 3 || $1 != repair ]] || long resume last --yes "${EDITED[@]}" --answer "start db3=start it"
     accept_finished_run
     exits 0 "$1, killed at point $point of $points"
     serves "$2" 1 "${@:3}"
