@@ -189,6 +189,7 @@ function M.back_up(ctx, target, program, from)
   local before = ctx:fact("schema before", function()
     return { tables = target.db:tables(target.name), fingerprint = target.db:fingerprint(target.name) }
   end)
+  -- A rollback needs its value.
   local step = ctx:step("back up " .. target.database, {
     title = ("back up the config database %s"):format(target.database),
     run = function()

@@ -23,9 +23,5 @@ return function(match)
   for _, step in ipairs(match.steps) do
     local traits = match.traits[step]
     if traits.has_undo and hooks.replace and lacks_undo(hooks.replace) then file.warn_of_lost_undo(step) end
-    if traits.kind == "check" and hooks.always == nil and (hooks.before or hooks.after) then
-      file.warn_once(("%q is a check, so its hooks are skipped if it passes at once. To run them anyway, add "
-        .. "always = true"):format(step))
-    end
   end
 end

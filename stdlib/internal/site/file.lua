@@ -6,6 +6,7 @@ local registry = native.internal("library/registry")
 
 ---@class site.File
 ---@field path string?
+---@field unused { path: string, content: string, advice: string }? see unused_file.lua
 ---@field is_loading boolean? it may read a library's settings meanwhile
 ---@field settings table<string, table>? by library, once the file has run
 ---@field call_with_uses fun(fn: function, ...): any inside a procedure, which sets it: adds the site's permissions

@@ -1,9 +1,11 @@
 -- Reads the names of a library procedure's steps from its source, and from the functions that it refers to. Computed
 -- parts become *. A comment `-- Step names: one; another` above a step replaces what its expression gives.
+-- A comment `-- A rollback needs its value.` directly above a step makes it refuse a `run` hook.
 local native = ...
 
 local names = native.internal("names")
 local registry = native.internal("library/registry")
+local text = native.internal("front/text")
 
 ---@alias site.Token { kind: string, text: string, at: integer }
 
@@ -18,6 +20,8 @@ local registry = native.internal("library/registry")
 ---@class site.StepTraits
 ---@field kind "check"|"manual task"|nil
 ---@field has_undo boolean?
+---@field undo_takes_value boolean? its own undo needs its value
+---@field rollback_needs_value boolean? the undo of another step needs it
 
 ---@class site.Module
 ---@field script { text: string, file: string }
@@ -30,9 +34,15 @@ local registry = native.internal("library/registry")
 ---@field patterns string[] in the order in which they were found
 ---@field follows_calls boolean visits only what is certainly called, which gives the order but misses methods
 ---@field unreadable string[] positions of steps with unknown names
+---@field possible string[] patterns of further names that steps may have; "*" if they may have any name
+---@field texts string[] the strings in the visited code
+---@field has_helper boolean? a function passes its parameter on as the name of a step
 local Search = {}
 Search.__index = Search
 
+--- The default names of ready steps.
+local READY_STEPS = "absent *;archive *;block *;container *;copy *;directory *;download *;file *;group *;line *;link *;"
+  .. "manifests *;package *;rebooted*;service *;setting *;sysctl *;template *;tree *;user *;* stopped*"
 local MAKES_STEP = { step = true, manual = true, handler = true }
 local DEPTH = { ["("] = 1, ["{"] = 1, ["["] = 1, [")"] = -1, ["}"] = -1, ["]"] = -1 }
 
@@ -105,7 +115,10 @@ end
 local function traits_of(arguments, method)
   local traits = { kind = method == "wait" and "check" or method == "manual" and "manual task" or nil }
   for _, field in ipairs(split(arguments[2] or {}, 2, ",")) do
-    if code(field[1]) == "undo" then traits.has_undo = true end
+    if code(field[1]) == "undo" then
+      traits.has_undo = true
+      traits.undo_takes_value = code(field[3]) == "function" and code(field[5]) ~= ")" and code(field[5]) ~= "_" or nil
+    end
     if code(field[1]) == "run" and code(field[6]) == "end" then traits.kind = "check" end
   end
   return traits
@@ -139,14 +152,20 @@ end
 ---@return site.Module[]
 function Search:versions(name)
   if self.modules[name] then return self.modules[name] end
-  local script = native.find_script(name)
-  local original = script and not script.is_built_in and registry.is_copy(name, script.file)
+  local is_file = name:find("^/")
+  local script = is_file and { text = native.text_if_exists(name) or "", file = name } or native.find_script(name)
+  local original = script and not is_file and not script.is_built_in and registry.is_copy(name, script.file)
     and registry.original(name)
   local forwarded = script and script.is_built_in and script.text:match('\nreturn require "([^"]+)"')
   local versions = forwarded and self:versions(forwarded)
     or { script and read_module(script, self.follows_calls), original and read_module(original, self.follows_calls)
       or nil }
-  if name == "ops.ensure" then table.insert(self.unreadable, "ready steps") end
+  if name == "ops.ensure" then
+    table.insert(self.unreadable, "ready steps")
+    for kind in READY_STEPS:gmatch("[^;]+") do table.insert(self.possible, kind) end
+  elseif not script and not text.find(native.own_modules(), name) or is_file and script.text == "" then
+    table.insert(self.possible, "*")
+  end
   self.modules[name] = versions
   return versions
 end
@@ -172,7 +191,8 @@ function Search:note(pattern, traits)
   if not self.traits[pattern] then table.insert(self.patterns, pattern) end
   local known = self.traits[pattern] or traits
   self.traits[pattern] = { kind = known.kind == traits.kind and traits.kind or nil,
-    has_undo = known.has_undo or traits.has_undo }
+    has_undo = known.has_undo or traits.has_undo, undo_takes_value = known.undo_takes_value or traits.undo_takes_value,
+    rollback_needs_value = known.rollback_needs_value or traits.rollback_needs_value }
 end
 
 ---@param unit site.Unit
@@ -182,6 +202,7 @@ function Search:add(unit, expression, traits)
   if not expression or not expression[1] then return end
   local script = unit.module.script
   local before = script.text:sub(1, expression[1].at)
+  if before:sub(-200):find("%-%- A rollback needs its value%.\r?\n[^\n]*$") then traits.rollback_needs_value = true end
   local listed, rest = before:match("^.*%-%- Step names: (.*)\n([^\n]*)$")
   listed = rest and listed:gsub("\r", ""):gsub("\n%s*%-%-", "")
   if listed and not listed:find("\n") then
@@ -193,7 +214,7 @@ function Search:add(unit, expression, traits)
     and header:find("[( ]" .. expression[1].text .. "[,)]")
   if position then
     unit.name_parameter = select(2, header:sub(1, position):gsub(",", "")) + 1
-    unit.traits = traits
+    unit.traits, self.has_helper = traits, true
     return
   end
   for _, pattern in ipairs(patterns_of(expression)) do
@@ -201,6 +222,7 @@ function Search:add(unit, expression, traits)
       self:note(pattern, traits)
     else
       table.insert(self.unreadable, script.file .. ":" .. select(2, before:gsub("\n", "")) + 1)
+      table.insert(self.possible, "*")
     end
   end
 end
@@ -224,7 +246,9 @@ function Search:follow(unit, index)
   local name, field = tokens[index].text, code(tokens[index + 1]) == "." and "." .. code(tokens[index + 2]) or nil
   if name == "require" then
     local required = tokens[index + (code(tokens[index + 1]) == "(" and 2 or 1)]
-    if required and required.kind == "string" then self:visit_module(required.text) end
+    local is_literal = required and required.kind == "string"
+    if is_literal then self:visit_module(required.text) end
+    if not is_literal or code(tokens[index + 3]) == ".." then table.insert(self.possible, "*") end
     return
   end
   local is_own = name == "M" or self.follows_calls and module.units[name] and module.units[field]
@@ -245,6 +269,16 @@ function Search:visit(unit)
   for index, token in ipairs(tokens) do
     local before = code(tokens[index - 1])
     local is_wait = token.text == "wait" and code(tokens[index - 2]) == "ctx"
+    if token.kind == "string" then table.insert(self.texts, token.text) end
+    -- ensure.define makes ready steps of a new kind.
+    if code(token) == "define" and index > 3 and (tokens[index - 3].text .. tokens[index - 2].text):find("ensure") then
+      table.insert(self.possible, "*")
+    end
+    local is_field = code(tokens[index + 1]) == "=" and (before == "{" or before == "," or before == ".")
+    if is_field and (code(token) == "key" or code(token) == "name") then
+      local value = before ~= "." and split(tokens, index + 2, ",")[1]
+      text.append(self.possible, value and value[1] and patterns_of(value) or { "*" })
+    end
     if before == ":" and (MAKES_STEP[token.text] or is_wait) then
       local arguments = split(tokens, index + 2, ",")
       self:add(unit, arguments[1], traits_of(arguments, token.text))
@@ -260,20 +294,22 @@ end
 ---@param follows_calls boolean
 ---@return site.StepSearch
 local function search_in(procedure, follows_calls)
-  local search = { modules = {}, patterns = {}, traits = {}, unreadable = {}, follows_calls = follows_calls }
+  local search = { modules = {}, patterns = {}, traits = {}, unreadable = {}, possible = {}, texts = {},
+    follows_calls = follows_calls }
   setmetatable(search, Search):visit_module(procedure)
   return search
 end
 
----@param procedure string
+---@param procedure string a module name or an absolute path
 ---@param in_order boolean? as the source calls them, instead of alphabetical
 ---@return string[] patterns
 ---@return string[] unreadable where there are steps that the patterns may lack
 ---@return table<string, site.StepTraits> traits
+---@return site.StepSearch
 return function(procedure, in_order)
   local all = search_in(procedure, false)
-  if not in_order then return names.sorted(all.traits), all.unreadable, all.traits end
+  if not in_order then return names.sorted(all.traits), all.unreadable, all.traits, all end
   local ordered = search_in(procedure, true)
   for _, pattern in ipairs(all.patterns) do ordered:note(pattern, all.traits[pattern]) end
-  return ordered.patterns, all.unreadable, ordered.traits
+  return ordered.patterns, all.unreadable, ordered.traits, all
 end

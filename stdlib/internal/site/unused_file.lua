@@ -1,5 +1,6 @@
 -- Warns of a site.lua in the working directory that opshost does not use: a run would silently lack its hooks and
--- settings. The directory is never searched by itself, because anybody's file could be there.
+-- settings. The directory is never searched by itself, because anybody's file could be there. validation.lua
+-- refuses a procedure for which the file has hooks.
 local native = ...
 
 local names = native.internal("names")
@@ -24,8 +25,9 @@ return function()
     or names.kind_of(content) == "procedure" or registry.section_of(directory:match("[^/]*$") .. ".site") then
     return
   end
-  native.warn(("%s/site.lua is not used, so its settings and hooks do not apply. %s"):format(directory,
-    used and ("%s is found first; merge the two files"):format(used.file)
+  local advice = used and ("%s is found first; merge the two files"):format(used.file)
     or ("To use it, put `--scripts %s` directly after the command, or create an empty opshost.toml beside it")
-      :format(native.shell_word(directory))))
+      :format(native.shell_word(directory))
+  native.internal("site/file").unused = { path = directory .. "/site.lua", content = content, advice = advice }
+  native.warn(("%s/site.lua is not used, so its settings and hooks do not apply. %s"):format(directory, advice))
 end

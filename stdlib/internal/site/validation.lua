@@ -4,6 +4,7 @@ local native = ...
 local file = native.internal("site/file")
 local names = native.internal("names")
 local registry = native.internal("library/registry")
+local text = native.internal("front/text")
 
 ---@class site.StepMatch
 ---@field procedure string
@@ -37,8 +38,8 @@ end
 local function find_file(name, procedure)
   local ending, others = "/" .. name:gsub("^%.?/", ""), { procedure:match("[^/]*%.lua$") }
   local function exists(path)
-    local is_readable, text = native.pcall(native.text_if_exists, path)
-    return not is_readable or text ~= nil
+    local is_readable, content = native.pcall(native.text_if_exists, path)
+    return not is_readable or content ~= nil
   end
   if procedure:sub(-#ending) == ending or exists(name) then return true, others end
   local folders = { native.absolute_path(file.path):match("^.*/"), unpack(native.surroundings(true).script_folders) }
@@ -53,7 +54,8 @@ local function find_file(name, procedure)
   return false, others
 end
 
---- Only a warning, because a shared site.lua may name procedures of other directories.
+--- A shared site.lua may name procedures of other directories, so this raises only for a name that resembles the
+--- procedure that runs.
 ---@param site table
 ---@param procedure string? the one that runs
 function validation.warn_of_missing_files(site, procedure)
@@ -61,11 +63,20 @@ function validation.warn_of_missing_files(site, procedure)
     if name:find("%.lua$") then
       local is_found, others = find_file(name, procedure or "")
       if not is_found then
-        native.warn(("%s: steps has hooks for %q, but no script folder has that file; correct the name, or give its"
-          .. " absolute path%s"):format(file.path, name, native.nearest(name, others)))
+        local message = ("steps has hooks for %q, but no script folder has that file; correct the name, or give its"
+          .. " absolute path%s"):format(name, native.nearest(name, others))
+        if native.nearest(name, { (procedure or ""):match("[^/]*%.lua$") }) ~= "" then file.fail("%s", message) end
+        native.warn(file.path .. ": " .. message)
       end
     end
   end
+end
+
+---@param key string
+---@param patterns string[]
+---@return string[]
+local function matching(key, patterns)
+  return text.map(patterns, function(one) return (names.matches(key, one) or names.matches(one, key)) and one end)
 end
 
 --- Raises for a key that matches no step of its shipped procedure.
@@ -77,10 +88,7 @@ function validation.step_keys(site)
     check_procedure(procedure)
     local patterns, unreadable, traits = native.internal("site/step_names")(procedure)
     for _, key in ipairs(names.sorted(site.steps[procedure])) do
-      local steps = {}
-      for _, pattern in ipairs(patterns) do
-        if names.matches(key, pattern) or names.matches(pattern, key) then steps[#steps + 1] = pattern end
-      end
+      local steps = matching(key, patterns)
       if not steps[1] and not unreadable[1] and registry.original(procedure) then
         file.fail("%q matches no step of %s (`opshost scripts steps %s` lists them)%s", key, procedure, procedure,
           native.nearest(key, patterns))
@@ -93,6 +101,100 @@ function validation.step_keys(site)
     end
   end
   return found
+end
+
+--- True if a step may have a name that the search could not attribute to it.
+---@param key string
+---@param search site.StepSearch
+---@return boolean
+local function may_match(key, search)
+  if matching(key, search.possible)[1] then return true end
+  -- The search does not find each call of a helper.
+  for _, literal in ipairs(search.has_helper and search.texts or {}) do
+    local pattern = literal:gsub("%%[%d.]*%a", "*")
+    local is_part = literal:find("%w") and literal:find("^%W") or literal:find("%w.*%W$")
+    if names.matches(key, pattern) or names.matches(is_part and "*" .. pattern .. "*" or pattern, key) then
+      return true
+    end
+  end
+  return false
+end
+
+--- entry in `steps` -> the keys that match no name in the source, but may match a computed one
+---@type table<string, table<string, true?>?>
+local unconfirmed = {}
+
+---@param entry string
+---@param key string
+---@return boolean
+function validation.is_unconfirmed(entry, key) return (unconfirmed[entry] or {})[key] == true end
+
+--- Checks the hooks for the procedure that runs, and for those that it calls. Those of others must not stop it.
+---@param site table
+---@param procedure string
+---@param refuses boolean  false: the run has begun, and must be able to finish
+local function check_own_hooks(site, procedure, refuses)
+  local search_in, own = native.internal("site/step_names"), native.internal("procedure/steps/step_hooks")
+  local whole = select(4, search_in(procedure))
+  for _, entry in ipairs(names.sorted(site.steps)) do
+    local search = text.find(own.entries_for(procedure), entry) and whole
+      or whole.modules[entry] and select(4, search_in(entry))
+    unconfirmed[entry] = {}
+    for _, key in ipairs(search and names.sorted(site.steps[entry]) or {}) do
+      local steps, hooks = matching(key, search.patterns), site.steps[entry][key]
+      if refuses and not steps[1] and not may_match(key, search) then
+        file.fail("%q matches no step of %s, so its hooks would not run%s", key, entry,
+          native.nearest(key, search.patterns))
+      end
+      local named = text.map(search.possible, function(pattern) return pattern ~= "*" and pattern end)
+      unconfirmed[entry][key] = not steps[1] and not matching(key, named)[1] and not matching(key, search.texts)[1]
+        or nil
+      for _, step in ipairs(refuses and hooks.run and steps or {}) do
+        local traits = search.traits[step]
+        if traits.rollback_needs_value or traits.undo_takes_value and not hooks.undo then
+          file.fail("%q has `run` for the step %q, but a rollback needs the value of that step. %s", key, step,
+            traits.rollback_needs_value and "Put your commands into `before` or `after`"
+            or "Give the key an `undo` too, or use `before` or `after`")
+        end
+      end
+    end
+  end
+end
+
+--- True if a name in `steps` or `settings` is for this procedure.
+---@param name any
+---@param procedure string
+---@return boolean
+local function concerns(name, procedure)
+  if type(name) ~= "string" then return false end
+  local ending = "/" .. name:gsub("^%.?/", "")
+  return name == procedure or procedure:sub(-#ending) == ending or text.starts(procedure, name .. ".")
+end
+
+--- Raises if hooks or settings for this procedure are where opshost does not read them.
+---@param site table
+---@param procedure string
+local function refuse_unread(site, procedure)
+  for _, key in ipairs(names.sorted(site)) do
+    local meant = type(key) == "string" and type(site[key]) == "table" and key ~= "steps" and key ~= "settings"
+      and native.nearest(key, { "steps", "settings" }):match('"(.*)"')
+    for name in pairs(meant and not site[meant] and site[key] or {}) do
+      if concerns(name, procedure) then
+        file.fail("opshost does not read the key %q, so the run would lack its %q; rename the key to %q", key, name,
+          meant)
+      end
+    end
+  end
+  local unused = file.unused
+  local content = unused and unused.content:find("%f[%w]steps%f[%W]") and unused.content or ""
+  for name in content:gmatch("%[%s*[\"'](.-)[\"']") do
+    -- The file means the procedure beside it, if there is one of that name.
+    local beside = native.real_path(name)
+    if concerns(name, procedure) and (not beside or beside == native.real_path(procedure)) then
+      error(native.new_error("script.site", ("%s has hooks for %s, but is not used, so they would not run. %s")
+        :format(unused.path, name, unused.advice)), 0)
+    end
+  end
 end
 
 --- Raises for a wrong value in the settings of site.lua, or in a copy of a settings file that is loaded.
@@ -110,9 +212,9 @@ function validation.settings()
       error(native.new_error("script.site", place .. " " .. table.concat(errors, "\n  and ")), 0)
     end
     local module = definition.settings_warnings
-    for _, text in ipairs(module and native.globals.require(module).warnings(library, settings.loaded[library].defaults)
+    for _, line in ipairs(module and native.globals.require(module).warnings(library, settings.loaded[library].defaults)
       or {}) do
-      native.warn(text)
+      native.warn(line)
     end
   end
 end
@@ -131,11 +233,15 @@ end
 function validation.before_run(site, mode, procedure)
   for _, message in ipairs(file.misspelt_keys(site)) do native.warn(message) end
   if mode == "run" or mode == "plan" then
+    refuse_unread(site, procedure)
     validation.settings()
     check_required_settings()
     validation.warn_of_missing_files(site, procedure)
   end
-  if mode == "run" or mode == "plan" or mode == "resume" then validation.step_keys(site) end
+  if site.steps and (mode == "run" or mode == "plan" or mode == "resume") then
+    validation.step_keys(site)
+    check_own_hooks(site, procedure, mode ~= "resume")
+  end
 end
 
 return validation

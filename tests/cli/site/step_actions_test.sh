@@ -81,7 +81,10 @@ steps 'ctx:wait("well", function() return true end) mark(ctx, "c")'
 AROUND='before = function(ctx) mark(ctx, "x") end, after = function(ctx) mark(ctx, "z") end'
 hooks "well = { $AROUND }"
 run run p.lua
-said 'the step "well" has nothing to do, so it skips `before` and `after`'
+says_nothing
+traced "+x +z +c"
+hooks "well = { $AROUND, always = false }"
+run run p.lua
 traced "+c"
 hooks "well = { $AROUND, always = true }"
 run plan --save plan.json p.lua
@@ -91,6 +94,40 @@ rm fail.z
 run resume last
 run resume last --rollback
 traced "+x +z +c -c -z -x"
+
+echo "== hooks that cannot work are refused before the first change"
+procedure 'ctx:step("a", function() machine.write_file("trace", "+a") end)
+  ctx:step("dump", { run = function() return "path" end, undo = function(path) print(path) end })
+  require("ops.ensure").on(ctx, machine):file("made", "") ctx:step("restart " .. "app", function() end)'
+hooks 'dump = { run = print }'
+run run p.lua
+exits 1 "the undo needs the value"
+said '"dump" has `run` for the step "dump", but a rollback needs the value of that step. Give the key an `undo` too'
+traced ""
+hooks '["stop app"] = { before = print }'
+run run p.lua
+exits 1 "an outdated name"
+said '"stop app" matches no step of p.lua, so its hooks would not run'
+traced ""
+site 'step = { ["p.lua"] = { dump = { before = print } } }'
+run run p.lua
+exits 1 "a misspelt key"
+traced ""
+hooks 'dump = { run = print, undo = print }, ["file made"] = { after = print }, ["restart *"] = { after = print }'
+run run p.lua
+exits 0 "its own undo, a ready step, and a computed name"
+steps 'ctx:step(os.getenv("STEP"), function() end)'
+hooks 'smoke = { after = print }'
+STEP=smoke run run p.lua
+exits 0 "a name that only the run knows"
+STEP=other run run p.lua
+exits 2 "the run has had no such step"
+said '"smoke" matched no step of p.lua in this run, so its hooks have not run'
+site 'steps = { ["hotdb.upgrade.pair"] = { ["back up *"] = { run = print } } }'
+STEP=other run run p.lua
+exits 0 "the hooks of another procedure"
+run plan --scripts . hotdb.upgrade.pair
+said 'a rollback needs the value of that step. Put your commands into `before` or `after`'
 
 echo "== a before hook after the point of no return"
 steps 'mark(ctx, "a") ctx:point_of_no_return("p", "gone") ctx:wait("b", function() return true end) mark(ctx, "c")'

@@ -68,12 +68,10 @@ run run p.lua
 hooks 'a = { after = function(ctx) mark(ctx, "late") end }, b = { replace = function(ctx) return mark(ctx, "y") end },
   nothing = { after = print }'
 run resume last --edited
-exits 0 "a failed step is replaced in the resume; a finished one gets no hook"
+exits 2 "a failed step is replaced in the resume; a finished one gets no hook"
 prints y
 traced "+a +y +c"
-says <<END
-HH:MM:SS warning: $PWD/site.lua: "nothing" matched no step of p.lua in this run
-END
+said '"nothing" matched no step of p.lua in this run, so its hooks have not run'
 
 fresh
 touch fail.c
@@ -157,7 +155,7 @@ cp p.lua with-dash.lua
 site "steps = { ['depoly.lua'] = {}, ['other.lua'] = {}, ['./with-dash.lua'] = {}, ['$PWD/p.lua'] = {} }"
 for command in check run plan; do
   run "$command" deploy.lua
-  exits 0 "$command with a misspelt file name"
+  exits "$([[ $command == check ]] && echo 0 || echo 1)" "$command with a misspelt file name"
   said 'steps has hooks for "depoly.lua", but no script folder has that file; correct the name, or give its absolute path; did you mean "deploy.lua"?'
   same "the number of warnings" 1 "$(grep -c 'steps has hooks' "$TMPDIR/stderr")"
 done

@@ -35,7 +35,6 @@ checked() { site "steps = { ['hotdb.upgrade.pair'] = { $1 } }" && run check site
 checked '["the pair is well"] = { after = print },
   ["stop the compute node on *"] = { replace = function(ctx) ctx:step("ours", { run = print }) end }'
 exits 0 "warnings"
-said '"the pair is well" is a check'
 said 'drops the undo of the step "stop the compute node on *"'
 checked '["the pair is well"] = { after = print, always = true }, ["stop keepalived on *"] = { run = print },
   ["stop the compute node on *"] = { replace = function(ctx, _, original) ctx:step("ours", { run = print }) original() end }'

@@ -17,6 +17,12 @@ for command in "run scripts/p.lua" "plan scripts/p.lua" "run scripts/status.lua"
 HH:MM:SS warning: $PWD/site.lua is not used, so its settings and hooks do not apply. To use it, put \`--scripts $PWD\` directly after the command, or create an empty opshost.toml beside it
 END
 done
+mv site.lua kept
+echo 'return { steps = { ["p.lua"] = { a = { before = print } } } }' >site.lua
+run run scripts/p.lua
+exits 1 "it has hooks for this procedure"
+mentions "$PWD/site.lua has hooks for p.lua, but is not used, so they would not run. To use it"
+mv kept site.lua
 run run --scripts . scripts/p.lua
 says_nothing
 prints ours

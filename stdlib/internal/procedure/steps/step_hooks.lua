@@ -1,6 +1,6 @@
 -- Runs the `before`, `replace` and `after` functions of site.lua around a step. The step keeps its path, and each
--- function has a group beside it. Without `always`, they run only if the step has work to do; a fact records that for
--- a resume.
+-- function has a group beside it. Without `always`, they run only if the step is a check or has work to do; a fact
+-- records that for a resume.
 local native = ...
 
 local file = native.internal("site/file")
@@ -19,6 +19,7 @@ local text = native.internal("front/text")
 ---@field hooks table<string, procedure.HookEntry[]>  by the kind of function that they have
 ---@field frame integer
 ---@field failure any  of the original, which is no error of a `replace` that passes it on
+---@field is_check boolean?  its hooks run also if it passes at once
 ---@field is_idle boolean?  this process has found its goal reached
 
 local step_hooks = {}
@@ -86,6 +87,7 @@ end
 ---@param step procedure.HookedStep
 ---@return boolean
 local function has_planned_work(step)
+  if step.is_check then return true end
   local behind, _, ok, reached = planned.look(ask_goal, step)
   if not ok and not planned.passing(reached, behind) then error(reached, 0) end
   step.is_idle = ok and reached and behind == nil
@@ -120,6 +122,7 @@ local function has_work(step)
   local is_replay = frames.replaying_for_cleanup()
   if is_replay and not (record and record.reopened and not record.given_up) then return false end
   if run.resume_plan and not is_replay then return has_planned_work(step) end
+  if step.is_check and not is_replay then return native.record_value("fact", { path = decision }, true) end
   local reached, seen, value = ask_goal(step)
   if reached then
     step.is_idle = true
@@ -330,6 +333,7 @@ function step_hooks.around(name, options, original)
   end
   if not (hooks.before[1] or hooks.replace[1] or hooks.after[1]) then return original(options) end
   local step = { name = key, path = frames.path(key), options = options, hooks = hooks, frame = native.frame() }
+  step.is_check = options.is_wait and text.map(entries, function(entry) return entry.always == nil end)[1]
   if run.mode ~= "plan" and text.find(entries, true, "always") then drop_late_hooks(step) end
   -- These come before the look at the goal, because they may change it.
   for index, entry in ipairs(hooks.before) do
@@ -349,13 +353,19 @@ function step_hooks.around(name, options, original)
   return result
 end
 
---- Names the keys that no step has matched, at the end of a plan or a run.
+--- Names the keys that no step has matched, at the end of a plan or a run. A key that matches a name in the source may
+--- be for a step of a side branch. Any other key makes the run exit with 2.
 function step_hooks.report_unmatched()
   step_hooks.entries_for(run.procedure)
   for _, entry in ipairs(names.sorted(matched)) do
     for _, key in ipairs(names.sorted(run.site.steps[entry])) do
-      if not matched[entry][key] then
-        native.warn(("%s: %q matched no step of %s in this %s"):format(file.path, key, entry, run.mode))
+      local message = ("%s: %q matched no step of %s in this %s"):format(file.path, key, entry, run.mode)
+      local is_unmatched = not matched[entry][key]
+      if is_unmatched and run.mode == "run" and native.internal("site/validation").is_unconfirmed(entry, key) then
+        run.found = native.new_error(run.found and run.found.code or "procedure.found", text.join("\n",
+          run.found and run.found.message, message .. ", so its hooks have not run. Give the key the name of a step"))
+      elseif is_unmatched then
+        native.warn(message)
       end
     end
   end
