@@ -34,7 +34,8 @@ end
 ---@param value string
 ---@return boolean
 function saved_page.is_secret_parameter(flag, value)
-  local line = flag:sub(3) .. "=" .. value
+  -- To the classifier, the letters of other alphabets are symbols, which make a word look like a password.
+  local line = flag:sub(3) .. "=" .. value:gsub("[\128-\255]", "x")
   if FREE_TEXTS[native.internal("plan/notes").takes_value[flag]] and follows_name(flag, value) then return true end
   return classifier.find(line, { is_private = true })[1] ~= nil or native.redact_as_stored(value) ~= value
     or native.without_credentials(value) ~= value

@@ -17,6 +17,22 @@ local NOT_FOUND = { "local.not_found", "ssh.not_found", "docker.not_found", "k8s
 ---@type table<string, table<string, plan.Text>>  by place and path
 local by_place = {}
 
+---@type table<table, table<string, string[]?>?>  the files of a place -> "directory/" -> the keys at any depth below it
+local below = {}
+
+---@param files table<string, plan.Text>
+---@param key string
+---@param file plan.Text
+local function store(files, key, file)
+  local directories = below[files] or {}
+  for slash in (files[key] and "" or key):gmatch("()/") do
+    local directory = key:sub(1, slash)
+    directories[directory] = directories[directory] or {}
+    table.insert(directories[directory], key)
+  end
+  files[key], below[files] = file, directories
+end
+
 ---@param at any  the module `local` or a handle; another table names itself in `plan_id`
 ---@param path string
 ---@param options table
@@ -51,7 +67,7 @@ end
 ---@param lookup fun(below: string): plan.Text?
 function texts.set_directory(at, path, options, lookup)
   local files, key = locate(at, path, options)
-  files[key .. "/"] = { lookup = lookup }
+  store(files, key .. "/", { lookup = lookup })
 end
 
 --- Notes a planned write.
@@ -69,11 +85,11 @@ function texts.set(at, path, options, file)
     overwrites[step] = file.overwritten_by and path or overwrites[step] ~= path and overwrites[step] or nil
   end
   if options.sensitive or native.in_sensitive_step() then file.text = nil end
-  files[key] = file
+  store(files, key, file)
 end
 
 --- Ends the plan with which a rollback looks ahead.
-function texts.forget_all() by_place = {} end
+function texts.forget_all() by_place, below = {}, {} end
 
 --- Forgets the texts of the files and directories that the arguments of a planned call name, as in "cp old new".
 ---@param at any
@@ -91,11 +107,11 @@ function texts.forget(at, argument, options)
   local names = native.internal("front/text").words(line, "[^%s%z'\";<>|&=]+")
   for _, name in ipairs(native.internal("front/text").append(names, { line:match("^[^%c]+$") })) do
     local files, key = locate(at, name, options)
-    key = key .. "/"
-    for other in pairs(files) do
-      local is_in_archive = files[other].lookup and key:sub(1, #other) == other
-      if is_in_archive or (other .. "/"):sub(1, #key) == key then files[other] = nil end
-    end
+    local directories = below[files] or {}
+    for _, other in ipairs(directories[key .. "/"] or {}) do files[other] = nil end
+    files[key], directories[key .. "/"] = nil, nil
+    -- The archives that contain it.
+    for slash in key:gmatch("()/") do files[key:sub(1, slash)] = nil end
   end
 end
 
