@@ -196,8 +196,8 @@ module.record("Procedure", "A procedure", {
   { "shardable", "boolean", "true: it handles each host independently, so it may run as a fleet: `opshost help fleets`",
     default = false },
   { "forbid_skips", "string", "why --skip-host and --skip-step are refused, such as the risk of two primaries" },
-  { "replaceable", "boolean", "true: a new run is safe wherever this one has stopped, so --if-locked also works after"
-    .. " an unrepeatable change", default = false },
+  { "replaceable", "boolean", "true: a new run is safe wherever this one has stopped. Without hosts, it then needs no"
+    .. " --if-locked; with hosts, --if-locked also works after an unrepeatable change", default = false },
   { "after_rollback", "function(any)", "gets the parameters, and returns a warning for the end of a rollback: what the"
     .. " operator has to do, if the undos do not bring the site back" },
   { "run", "function(Context, any)", "the procedure itself, called as run(ctx, p)", required = true },

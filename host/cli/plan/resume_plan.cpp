@@ -41,6 +41,8 @@ void refuse_plan_of_resume(const gate::SignedPlan& plan, const RunOptions& optio
 }
 
 std::shared_ptr<gate::SignedPlan> read_plan_for(journal::RunJournal& run, const RunOptions& options) {
+  if (options.as_planned && options.without_plan)
+    throw Error("usage.option", "--as-planned and --without-plan exclude each other; give one of them");
   const auto& history = run.history();
   // A rollback needs no plan, so a missing file must not block it.
   if (!options.as_planned || (history.rolling_back() && !gate::begins_as_plan(*options.as_planned))) return nullptr;

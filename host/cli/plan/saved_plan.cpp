@@ -13,7 +13,6 @@
 #include "host/runtime/declare/procedure.hpp"
 #include "host/runtime/journal/run_start.hpp"
 #include "host/runtime/lua/unknown.hpp"
-#include "host/runtime/plan/checkouts.hpp"
 #include "host/runtime/plan/planned_times.hpp"
 #include "host/runtime/plan/saved_plan.hpp"
 
@@ -75,13 +74,14 @@ void hold_to_plan(const RunOptions& options, Runtime& runtime) {
   const auto plan = read_plan_of(options);
   refuse_plan_of_resume(*plan, options);
   hold_to(plan, runtime);
-  const auto procedure = gate::checkouts::here(journal::bytes_field(plan->document(), "procedure"));
-  call_front_end(runtime, "history/plan_use", {plan->name(), plan->sha256(), lasting_script_name(procedure)});
+  const auto* command = plan->document().field("command");
+  call_front_end(runtime, "history/plan_use",
+                 {plan->name(), plan->sha256(), command == nullptr ? "" : text_field(*command, "saved")});
 }
 
 void hold_to_plan(const std::shared_ptr<gate::SignedPlan>& given, Runtime& runtime, journal::RunJournal& run,
-                  bool rolls_back) {
-  if (rolls_back || run.history().rolling_back() || run.history().rolled_back()) return;
+                  bool needs_no_plan) {
+  if (needs_no_plan || run.history().rolling_back() || run.history().rolled_back()) return;
   const auto* known = run.history().plan();
   if (known != nullptr && (!given || given->sha256() == text_field(*known, "sha256"))) {
     auto plan = std::make_shared<gate::SignedPlan>(run.value_of(*known->field("document")), text_field(*known, "name"));
@@ -118,6 +118,7 @@ void save_plan_to(const std::string& path, const std::vector<std::string>& words
   const auto command = call_front_end(runtime, "plan/saved_command",
                                       {present_fields({{"words", text_list(words)},
                                                        {"is_script", plan.about().is_script},
+                                                       {"saved", journal::utc_now()},
                                                        {"scripts", text_list(session.script_folders)},
                                                        {"project", session.project.value_or("")}})});
   const auto saved = gate::save_plan(plan, *page.field("rows"), lua::unknown_labels(runtime.vm().state()),

@@ -17,13 +17,13 @@ Option as_planned_option(RunOptions& options);
 /// would get the words as its arguments.
 void take_saved_plan(std::vector<std::string>& words, RunOptions& options, const std::string& script_text);
 
-/// Under --as-planned, lets the gate refuse every change that is not in the plan, and warns if the plan has run before.
+/// Under --as-planned, lets the gate refuse every change that is not in the plan, and throws if the plan is used up.
 /// Throws Error("usage.option").
 void hold_to_plan(const RunOptions& options, Runtime& runtime);
-/// The same for a run that is continued: without a `given` plan, it is held to the one that it had. A rollback is
-/// held to none, because no plan of it can be saved.
+/// The same for a run that is continued: without a `given` plan, it is held to the one that it had. A rollback
+/// `needs_no_plan`, because no plan of it can be saved, and so does --without-plan.
 void hold_to_plan(const std::shared_ptr<gate::SignedPlan>& given, Runtime& runtime, journal::RunJournal& run,
-                  bool rolls_back);
+                  bool needs_no_plan);
 
 /// What a plain script is about: its name and arguments.
 gate::About about_script(const std::string& name, const std::vector<std::string>& arguments);

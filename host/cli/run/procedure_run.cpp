@@ -405,6 +405,7 @@ Value options_value(const RunOptions& options) {
   if (options.on_failure) fields.emplace_back("on_failure", *options.on_failure);
   if (!options.journal_copy.value_or("").empty()) fields.emplace_back("journal_copy", *options.journal_copy);
   if (options.as_planned) fields.emplace_back("as_planned", true);
+  if (options.without_plan) fields.emplace_back("without_plan", true);
   if (options.whole_plan) fields.emplace_back("plan_checksum", options.plan_checksum);
   if (options.note) fields.emplace_back("note", *options.note);
   if (!options.if_locked.empty()) fields.emplace_back("if_locked", text_list(options.if_locked));

@@ -21,6 +21,7 @@ struct RunOptions {
   std::optional<std::string> on_failure;    ///< --on-failure stop|ask|rollback|repl
   std::optional<std::string> events_file;   ///< --events FILE
   std::optional<std::string> as_planned;    ///< --as-planned FILE
+  bool without_plan = false;                ///< --without-plan, of resume
   std::optional<std::string> journal_copy;  ///< --journal-copy MACHINE; empty: none
   std::optional<std::string> checkout;      ///< --checkout FOLDER, of resume; absolute
   bool take_over = false;                   ///< --take-over, of resume

@@ -219,7 +219,7 @@ int take_on(const journal::RunFolder& folder, const std::string& asked, const Se
   const bool is_reviewed = plan && !resumed_run_of(*plan).empty() && other_files(plan->document()).empty();
   const auto edited = check_files(*run, runtime, plans || is_reviewed, options, checkout);
   go_to_folder_of(*run, checkout);
-  plans ? runtime.begin_plan() : hold_to_plan(plan, runtime, *run, mode == "rollback");
+  plans ? runtime.begin_plan() : hold_to_plan(plan, runtime, *run, mode == "rollback" || options.without_plan);
   const auto script_name = checkout.here(run->history().start()->text("script"));
   const auto script = find_named_script(script_name, runtime);
   ProcedureSlot procedure;
@@ -262,6 +262,13 @@ int continue_run(const std::string& name, const std::string& mode, const Session
                            });
 }
 
+Option without_plan_option(RunOptions& options) {
+  return {.name = "--without-plan",
+          .value_name = "",
+          .doc = "continue without the run's saved plan; the journal records who has done so",
+          .set = [&options](const std::string&) { options.without_plan = true; }};
+}
+
 /// Sorts the options of `resume`: the usual ones first, the others by the situation in which an operator needs them.
 void group_by_situation(std::vector<Option>& options) {
   const std::vector<std::pair<const char*, std::vector<const char*>>> situations{
@@ -269,7 +276,8 @@ void group_by_situation(std::vector<Option>& options) {
       {"A rollback is refused or fails", {"--obstacles", "--ignore-later-runs", "--skip-step"}},
       {"Other ways to answer", {"--answers", "--yes", "--on-failure", "--in-doubt", "--reopened", "--in-try"}},
       {"Files have changed or moved",
-       {"--checkout", "--scripts", "--project", "--inventory", "--limit", "--vault-password-file", "--as-planned"}},
+       {"--checkout", "--scripts", "--project", "--inventory", "--limit", "--vault-password-file", "--as-planned",
+        "--without-plan"}},
       {"A machine with the journal is lost", {"--take-over", "--journal-copy"}},
       {"The run is a fleet", {"--image", "--pod-template", "--with", "--parallel", "--max-fail"}},
       {"Output", {"--verbose", "--no-live", "--json", "--events", "--log"}},
@@ -326,6 +334,7 @@ Command resume_command(const Modules& modules) {
   for (auto& option : run_options(options)) command.options.push_back(std::move(option));
   for (auto& option : reopened_options(options)) command.options.push_back(std::move(option));
   command.options.push_back(as_planned_option(*options));
+  command.options.push_back(without_plan_option(*options));
   command.options.push_back({.name = "--edited",
                              .value_name = "",
                              .doc = "continue although files of the run were edited",
@@ -373,6 +382,7 @@ Command cleanup_command(const Modules& modules) {
     if (option.name != "--until") command.options.push_back(std::move(option));
   }
   command.options.push_back(as_planned_option(*options));
+  command.options.push_back(without_plan_option(*options));
   command.options.push_back(journal_copy_option(*options));
   command.options.push_back(take_over_option(*options));
   command.options.push_back(checkout_option(*options));

@@ -70,6 +70,19 @@ void take_options_of_triage(std::vector<std::string>& arguments, std::vector<Opt
   take_options(arguments, ours, {});
 }
 
+/// Returns the exit code if the plan of --as-planned is used up.
+std::optional<int> follow_plan(const RunOptions& options, const SessionOptions& session, Runtime& runtime) {
+  try {
+    hold_to_plan(options, runtime);
+    return std::nullopt;
+  } catch (const Error& error) {
+    if (error.code() != "gate.not_planned") throw;
+    const Outcome refusal{.error = error, .exit_code = exit_code_of(error)};
+    report(refusal, session, runtime);
+    return refusal.exit_code;
+  }
+}
+
 /// Sets `has_run` if it may have stored a run.
 int run_script(SessionOptions& session, RunOptions& options, const Modules& modules, const std::vector<Option>& ours,
                std::vector<std::string> arguments, bool& has_run) {
@@ -107,7 +120,7 @@ int run_script(SessionOptions& session, RunOptions& options, const Modules& modu
                                                       name + " is not in a step; nothing was sent"));
   }
   runtime->gate().journal = journal;
-  hold_to_plan(options, *runtime);
+  if (const auto refused = follow_plan(options, session, *runtime)) return *refused;
   if (const auto& plan = runtime->gate().signed_plan)
     journal->note_plan(ValueMap{{"name", plan->name()}, {"sha256", plan->sha256()}});
   runtime->gate().begin(about_script(name, arguments));
@@ -133,7 +146,7 @@ int run_script(SessionOptions& session, RunOptions& options, const Modules& modu
   runtime->gate().journal = nullptr;
   standard_output().treat_as(OutputKind::report);
   take_options_behind(arguments, ours, session, *runtime, procedure, name);
-  hold_to_plan(options, *runtime);
+  if (const auto refused = follow_plan(options, session, *runtime)) return *refused;
   if (asks_for_help(*runtime, procedure, name, arguments))
     return show_description(*runtime, procedure, name, script.text, session.json);
   has_run = true;

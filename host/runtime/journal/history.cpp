@@ -146,6 +146,7 @@ void History::apply_process(const Record& record) {
   if (files != nullptr && files->get_if<ValueList>() != nullptr) files_ = *files->get_if<ValueList>();
   journal_copy_ = record.text("copy");
   if (const auto* who = record.field("who")) machine_ = text_field(*who, "host");
+  if (record.flag("without_plan")) plan_.reset();
   const auto* plan = record.field("plan");
   if (plan == nullptr) return;
   plan_ = *plan;

@@ -313,9 +313,11 @@ local function add_ending(lines, run, facts, failure, has_hosts)
   add_commands(lines, named .. " is not finished.", commands)
   local skipped = facts.ended_as == "partial" and text.map(run.pending, function(work) return work.host end) or {}
   if skipped[1] then add("If a skipped host is gone for good: " .. abandon) end
-  local plans = text.map(run:records_of("start", "session"), function(record) return record.plan end)
-  if plans[1] and not facts.rolling_back and (facts.error or {}).code ~= "gate.not_planned" then
-    add(("A resume must still match the plan %s; `plan --resume` can save a new one."):format(plans[#plans].name))
+  local held = table.remove(text.map(run:records_of("start", "session"), function(record)
+    return (record.plan or record.without_plan) and record
+  end))
+  if held and held.plan and not facts.rolling_back and (facts.error or {}).code ~= "gate.not_planned" then
+    add(("A resume must still match the plan %s; `plan --resume` can save a new one."):format(held.plan.name))
   end
   local unknown = unknown_target(run, message)
   if unknown then add(("A resume keeps the hosts. If %s is misspelt, abandon the run: %s"):format(unknown, abandon)) end

@@ -268,6 +268,8 @@ function next_commands.for_people(run, failure)
     commands[1] = { action = first.action, purpose = "to continue, first save a plan of what is left",
       command = ("%s plan --resume %s%s --save %s.json"):format(native.program_for_runs(), run.id, options_again(run),
         run.id) }
+    table.insert(commands, 2, { action = first.action, purpose = "or continue without a plan, and without a review",
+      command = ("%s resume %s%s --without-plan"):format(native.program_for_runs(), run.id, options_again(run)) })
     return commands
   end
   local open, asked, command = open_questions.of(run), next_commands.asked(run, "")

@@ -1,55 +1,39 @@
--- Warns if the saved plan of a new run has run before: a step without `done` would do its work a second time.
+-- Refuses a new run of a saved plan that is used up: the run would repeat an unrepeatable change.
 local native = ...
 
 local index = native.internal("history/index")
+local Run = native.internal("history/run")
 
---- Limits the cost with many stored runs.
-local MOST_RUNS = 100
+--- The plan may come from a machine whose clock is ahead.
+local CLOCK_MARGIN = 24 * 3600
 
----@param folder { id: string, path: string }
+--- What the run has done with the plan; nil: nothing that a second run would repeat.
+---@param folder history.Folder
 ---@param checksum string
----@return string?  "20260301-050211-3f9a (done)"; nil: it had another plan, or has changed nothing
-local function use_by(folder, checksum)
-  local summary = native.run_summary(folder)
-  if not summary or not summary.start.plan then return nil end
-  if (summary.start.plan_checksum or summary.start.plan.sha256) ~= checksum then return nil end
-  for _, change in ipairs(native.read_run(folder).changes) do
-    if not change.state:find("^not applied") then return ("%s (%s)"):format(folder.id, summary.state) end
-  end
-end
-
----@param checksum string
----@param procedure string
 ---@return string?
-local function find(checksum, procedure)
-  local is_seen = {}
-  local function search(next_folder)
-    for _ = 1, MOST_RUNS do
-      local folder = next_folder()
-      if not folder then return nil end
-      if not is_seen[folder.id] then
-        is_seen[folder.id] = true
-        -- `runs` reports a damaged journal.
-        local ok, use = native.pcall(use_by, folder, checksum)
-        if not ok and (native.is_stop(use) or not native.is_error(use)) then error(use, 0) end
-        if ok and use then return use end
-      end
-    end
-  end
-  -- In another checkout the procedure has another path, so the latest runs of all procedures count, too.
-  return search(index.runs_of(procedure, { "changing" })) or search(index.each { with = { "changing" } })
+local function use_by(folder, checksum)
+  -- `runs` reports a damaged journal.
+  local summary = index.summary(folder)
+  local start = summary and summary.start
+  if not start or not start.plan or (start.plan_checksum or start.plan.sha256) ~= checksum then return nil end
+  local old, program = Run.read(folder), native.program_for_runs()
+  if old.is_running then return ("is in use by the run %s; wait until that has ended"):format(old.id) end
+  if not old:unrepeatable_change() then return nil end
+  return ("has already run: the run %s (%s) has sent an unrepeatable change. Nothing was sent. %s")
+    :format(old.id, old.state_text, old.unfinished and not old.is_script
+      and ("`%s show %s` prints the commands that continue that run"):format(program, old.id)
+      or "To make the changes again, save a new plan")
 end
 
 ---@param name string  of the plan's file
 ---@param checksum string
----@param procedure string
-return function(name, checksum, procedure)
-  local ok, use = native.pcall(find, checksum, procedure)
-  if not ok and (native.is_stop(use) or not native.is_error(use)) then error(use, 0) end
-  if not ok then
-    native.warn(("cannot check whether the plan %s has run before: %s"):format(name, use.message))
-  elseif use then
-    native.warn(("the plan %s has already run, in the run %s. This run repeats each change whose step has no `done`")
-      :format(name, use))
+---@param saved string  when the plan was saved; "": unknown
+return function(name, checksum, saved)
+  local seconds = native.parse_timestamp(saved)
+  local since = seconds and tostring(os.date("!%Y-%m-%dT%H:%M:%S.000Z", math.floor(seconds) - CLOCK_MARGIN)) or ""
+  -- In another checkout the procedure has another path, so the runs of all procedures count.
+  for _, folder in ipairs(index.changing_runs_since(since)) do
+    local use = use_by(folder, checksum)
+    if use then error(native.new_error("gate.not_planned", ("the plan %s %s"):format(name, use)), 0) end
   end
 end

@@ -108,6 +108,12 @@ function Run:records_of(...)
   return text.map(self.records, function(record) return text.find(kinds, record.k) and record end)
 end
 
+--- The first change that was or may have been sent, and must not be sent twice.
+---@return table?
+function Run:unrepeatable_change()
+  return text.map(self.changes, function(change) return change.sent and not change.repeatable and change end)[1]
+end
+
 --- The changes and `!` lines of a prompt, in the order they were sent.
 ---@return { t: string, change: table?, line: string? }[]
 function Run:typed()
@@ -148,6 +154,7 @@ end
 ---@param record table  a `start` or `session` record
 ---@return string?
 function Run.plan_text(record)
+  if record.without_plan then return ("left with --without-plan by %s at %s"):format(record.who_text, record.t) end
   return record.plan and ("%s, checksum %s"):format(record.plan.name, record.plan_checksum or record.plan.sha256)
 end
 

@@ -8,6 +8,7 @@ local text = native.internal("front/text")
 ---@field words string[]?  the script and its arguments; nil: the script came from stdin
 ---@field withheld string[]?  the parameters that `words` has as "***"
 ---@field paths string[]?  the flags of the path parameters
+---@field saved string?  the time. It distinguishes a new plan from a used one with the same changes
 ---@field root string  the directory of the checkout
 ---@field inventory string?
 ---@field limit string?
@@ -49,7 +50,7 @@ local function root_of_checkout()
   return native.internal("git_root")(root) or root
 end
 
----@param given { words: string[], is_script: boolean, scripts: string[], project: string? }
+---@param given { words: string[], is_script: boolean, scripts: string[], project: string?, saved: string }
 ---@return plan.Command
 return function(given)
   local resume = native.internal("plan/notes").resume
@@ -61,5 +62,5 @@ return function(given)
   return { words = words[1] ~= "-" and words or nil, withheld = withheld[1] and withheld or nil,
     paths = paths[1] and paths or nil, root = root_of_checkout(), inventory = native.chosen_inventory(),
     limit = native.chosen_limit(), sudo = native.chosen_sudo(), project = given.project,
-    scripts = scripts[1] and scripts or nil }
+    scripts = scripts[1] and scripts or nil, saved = given.saved }
 end

@@ -213,7 +213,7 @@ local function report_unmatched_hooks()
 end
 
 local function check_earlier_run()
-  if not run.shard and (run.skipped_handlers[1] or run.is_unlocked and run.skipped_verify) then
+  if not run.shard and (run.skipped_handlers[1] or run.is_unlocked and run.skipped_verify[1]) then
     native.internal("procedure/start/earlier_run")()
   end
 end
@@ -374,7 +374,7 @@ local function begin(definition, p, request, fleet_options)
   if native.is_plan() then return end
   local fields, hosts = { mode = request.mode, edited = request.edited, ignored_runs = request.ignored_runs,
     skip_hosts = run.options.skip_hosts, skip_steps = run.options.skip_steps, obstacles = run.options.obstacles,
-    accepts_edits = run.options.edited }, nil
+    accepts_edits = run.options.edited, without_plan = run.options.without_plan }, nil
   if request.mode == "run" then
     fields = { procedure = definition.name, summary = definition.summary, uses = definition.uses,
       source = definition.source, fleet = fleet_options, knows_inputs = true, records_inputs = true,
@@ -406,7 +406,7 @@ local function begin(definition, p, request, fleet_options)
     native.begin_run(fields, main.targets(definition, p, true), request.mode == "run" and p or nil, hosts,
       run.options.journal_copy, beside)
     run.id = native.run_folder().id
-  end)
+  end, locks.of_procedure(definition, p))
   function registry.on_use(library) native.append("library", native.internal("library/files").identity(library)) end
   inputs.begin(request)
   native.internal("procedure/questions/doubt").record_given()
@@ -476,8 +476,8 @@ function main.run(procedure, request)
   run.changes = not only_observes(definition)
   if run.changes and (request.mode == "run" or request.mode == "plan") then
     native.internal("procedure/start/host_names")(definition, p)
-    run.is_unlocked = #main.targets(definition, p) == 0
   end
+  run.is_unlocked = run.changes and #main.targets(definition, p) == 0
   local uses = site_file.uses_with(definition.uses)
   local keeps_records = uses.ssh and request.mode ~= "plan"
     and native.internal("procedure/locks/record_setup").is_wanted(uses)

@@ -33,7 +33,7 @@ local native = ...
 ---@field targets table<string, true>  the hosts in its parameters
 ---@field has_step_after table<string, true?>  the points of no return after which a step has begun
 ---@field changes boolean?  it may make changes, so it locks its hosts
----@field is_unlocked boolean?  a new run or plan that may make changes, and locks no host
+---@field is_unlocked boolean?  a run or plan that may make changes, and locks no host
 ---@field records_inputs boolean?  the run has begun with journal format 7
 ---@field rules integer  2: the run has begun with the rules of 0.7.0 for questions, checks and rollbacks
 ---@field is_edited boolean?  the operator has accepted edited Lua files
@@ -50,7 +50,7 @@ local native = ...
 ---@field blocks procedure.Block[]
 ---@field handlers table[]
 ---@field skipped_handlers table[]  those that had nothing to do
----@field skipped_verify string?  the path of a step with `verify` that had nothing to do
+---@field skipped_verify string[]  the paths of the steps with `verify` that had nothing to do
 ---@field ready_steps table[]  for the last comparison
 ---@field loop { path: string, names: string[], done: table<string, true>, are_hosts: boolean }?  the last outermost one
 ---@field has_lanes boolean?  a frame with the rules of format 7
@@ -91,6 +91,7 @@ local native = ...
 ---@field compare fun(with_old_content: table?)?  makes the last comparison; the first ready step sets it
 ---@field forget_model fun()?  ends the plan with which a rollback looks ahead
 local run = { mode = "run", resuming = false, options = {}, undos = {}, handlers = {}, claimed = {}, hooks = {},
+  skipped_verify = {},
   skipped_handlers = {}, site = {}, outdated = {}, rewritten = {}, ready_steps = {}, targets = {}, api = 1,
   rules = 2, blocks = {}, has_step_after = {}, without_undo = {} }
 

@@ -188,7 +188,7 @@ same "the diff of a step without a change" "[null]" "$(jq -c '[.changes[].diff]'
 
 # A plan that has run ------------------------------------------------------------------------------------------------------
 
-procedure_2 "$three"
+procedure_2 'ctx:step("once", function() sh("once") end)'
 echo 'require("local").run({ "true" })' >plain.lua
 for script in p.lua plain.lua; do
   run plan --save plan.json "$script"
@@ -196,9 +196,56 @@ for script in p.lua plain.lua; do
   exits 0 "the first run of the plan of $script"
   says_nothing
   run run --as-planned plan.json
-  exits 0 "the second one"
+  exits 5 "the second one"
   hide_ids
-  mentions 'the plan plan.json has already run, in the run RUN (done). This run repeats each change whose step has no `done`'
+  mentions 'the plan plan.json has already run: the run RUN (done) has sent an unrepeatable change. Nothing was sent. To make the changes again, save a new plan'
+  run plan --save plan.json "$script"
+  run run --as-planned plan.json
+  exits 0 "a new plan with the same changes"
+done
+echo 'require("local").run({ "true" }, { repeatable = true })' >plain.lua
+run plan --save plan.json plain.lua
+run run --as-planned plan.json
+run run --as-planned plan.json
+exits 0 "a plan with only repeatable changes runs again"
+says_nothing
+
+# Leaving the plan ---------------------------------------------------------------------------------------------------------
+
+procedure_2 'ctx:step("first", function() machine.run { "true" } end)
+for _, name in ipairs { "sign", "publish" } do
+  ctx:step(name, function()
+    machine.run({ "tee", "-a", "signed" }, { stdin = machine.read({ "od", "-An", "-N8", "-tx1", "/dev/urandom" }).stdout })
+    machine.run { "test", "!", "-e", "fail." .. name }
+  end)
+end'
+run plan --save plan.json p.lua
+run run --as-planned plan.json
+exits 5 "an input that is never the planned one"
+hide_ids
+mentions "opshost resume RUN --without-plan"
+run run --as-planned plan.json
+exits 5 "the plan of a stopped run"
+mentions "prints the commands that continue that run"
+run resume last --without-plan --as-planned plan.json
+exits 1 "both options"
+touch fail.sign
+run resume last --without-plan
+exits 2 "it has left the plan"
+rm fail.sign
+run resume last --in-doubt retry
+exits 0 "later resumes need no plan either"
+same "each input was sent once" 2 "$(wc -l <signed)"
+run show last
+holds "show names the operator" grep -q "left with --without-plan by .*$(id -un)" "$TMPDIR/stdout"
+run report last
+holds "the report says so too" grep -rq "Plan: left with --without-plan by" "$TMPDIR/stdout" ./*.html
+
+procedure_2 '' 'params = { release = require("ops.procedure").param.string {} },'
+for value in v2.1修复 web1,网站2; do
+  run plan --save plan.json p.lua --release "$value"
+  run run --as-planned plan.json
+  exits 0 "$value is no secret"
 done
 
 finish

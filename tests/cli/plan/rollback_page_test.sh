@@ -74,6 +74,7 @@ write_procedure 'for _, name in ipairs { "schema", "data", "index", "grants" } d
   end
   ctx:manual("swap the disk", { text = "Swap the disk." })'
 echo '{ "swap the disk": "done" }' >answers.json
+run abandon last --reason "the next test"
 run run --answers answers.json p.lua
 exits 0 "a run of groups and a manual task"
 page_is <<'END'

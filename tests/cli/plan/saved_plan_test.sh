@@ -31,7 +31,8 @@ The plan is saved. `opshost run --as-planned plan.json` stops before the first c
 END
 holds "only its owner reads it" test "$(stat -c %a plan.json)" = 600
 run plan --save again.json p.lua
-holds "two plans of the same state are the same" cmp plan.json again.json
+timeless() { jq 'del(.command.saved, .checksums.command, .sha256)' "$1"; }
+same "two plans of the same state differ only in their time" "$(timeless plan.json)" "$(timeless again.json)"
 holds "its format" python3 - plan.json <<'END'
 import json, sys
 plan = json.load(open(sys.argv[1]))
@@ -47,7 +48,7 @@ cat pipe >read.json &
 run plan --save pipe p.lua
 wait $!
 holds "a pipe gets the plan, and stays one" test -p pipe
-holds "it is the same plan" cmp plan.json read.json
+same "it is the same plan" "$(timeless plan.json)" "$(timeless read.json)"
 run run --as-planned plan.json p.lua
 exits 0 "the run that was signed"
 says_nothing
@@ -324,7 +325,6 @@ holds "it changed nothing" test ! -e other
 rmdir folder more
 run run script.lua folder --as-planned plan.json
 exits 0 "the option behind the name of a plain script"
-mentions "the plan plan.json has already run"
 run run script.lua other --as-planned=plan.json
 exits 5 "it counts there, too"
 run plan --json script.lua other

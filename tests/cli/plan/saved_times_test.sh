@@ -37,6 +37,7 @@ wait_until is_after "$(date +%s)"
 for i in "${!FORMS[@]}"; do
   run run --unchecked --as-planned "$i.json"
   exits 0 "a later run of ${FORMS[i]}"
+  rm -rf state
   for other in AHEAD=7200 AHEAD=3000 WORD=b; do
     (export "${other?}" && "$OPSHOST" run --unchecked --as-planned "$i.json" 2>refusal >&2) || true
     holds "$other is refused" grep -q 'gate.not_planned' refusal

@@ -175,4 +175,50 @@ follow beside
 exits 0 "the printed resume"
 logged "first look repair"
 
+echo "== a procedure without hosts"
+without_hosts() {
+  procedure_2 "$1" 'params = { to = require("ops.procedure").param.string { doc = "x", default = "1" } }, '"${2:-}"
+}
+without_hosts "$work"
+fails_at work
+old=$(latest)
+run run p.lua --yes
+exits 5 "a second run would repeat the first step"
+mentions "the run $old of $PWD/p.lua with the same parameters is not finished (failed)"
+mentions 'A new run would repeat the change of "first".'
+run run p.lua --if-locked replace
+exits 5 "cron does not replace it"
+logged "first"
+follow replace
+exits 0 "the printed command"
+states "abandoned done"
+fails_at work
+run run p.lua --to 2
+exits 0 "other parameters"
+
+without_hosts "$work" 'replaceable = true,'
+fails_at work
+run run p.lua
+exits 0 "a replaceable procedure"
+without_hosts 'ctx:step("work", { repeatable = true, run = function() sh("work") end })'
+fails_at work
+run run p.lua
+exits 0 "only repeatable changes"
+
+without_hosts 'ctx:confirm("go", { text = "?" }) '"$work"
+run run p.lua
+old=$(latest)
+touch kill-first
+run run p.lua --yes 2>/dev/null
+run resume "$old" --yes --ignore-later-runs
+exits 5 "a run without changes does not continue beside a killed one"
+logged "first"
+
+without_hosts 'ctx:step("first", function() sh("first") end)
+ctx:step("second", function() machine.run({ "sh", "-c", [["$OPSHOST" run p.lua 2>refusal; test $? = 5]] }) end)'
+run run p.lua
+exits 0 "a live run refuses a second one"
+holds "it names the live run" grep -q "p.lua is in use by the run $(latest)" refusal
+logged "first"
+
 finish

@@ -61,6 +61,7 @@ t.test("no output has a password that a command reads, and plans and recordings 
     "--as-planned", "plan.json")
   run("show", 0, "", "show", "--json", "last")
   run("report", 0, "", "report", "last", "report.html")
+  run("new plan", 10, "Vq1 two", "plan", "--save", "plan.json", procedure)
   run("refusal", 5, "Vq1 other", "run", "--as-planned", "plan.json")
   for _, path in ipairs { "plan.json", "log", "events", "report.html", "run.rec" } do
     found[path] = machine.read_file(path)

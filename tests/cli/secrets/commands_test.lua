@@ -41,6 +41,7 @@ t.test("no output has the password of a command, and the saved plan still compar
     "--as-planned", "plan.json")
   run("show", 0, "vqzq", "show", "last")
   run("report", 0, "vqzq", "report", "last", "report.html")
+  run("new plan", 10, "vqzq", "plan", "--save", "plan.json", "p.lua")
   run("refusal", 5, "vqzqother", "run", "--as-planned", "plan.json")
   found.review = procedures.opshost("show", "plan.json").stdout
   for _, path in ipairs { "plan.json", "log", "events", "report.html", "run.rec" } do

@@ -12,10 +12,11 @@ local turn
 
 ---@param names string[]
 ---@param take fun(beside: string[])  takes the locks, although these runs have them too
+---@param others procedure.Holder[]?  without `names`: the runs that lock the procedure itself
 ---@return nil
-function locks.take(names, take)
+function locks.take(names, take, others)
   while turn do native.wait_latch(turn, "the decision about a stopped run") end
-  local holders = native.is_plan() and {} or native.lock_holders(names)
+  local holders = others or native.is_plan() and {} or native.lock_holders(names)
   if not holders[1] or run.shard or run.options.hand_over then return take {} end
   local latch = native.latch()
   turn = latch
@@ -23,6 +24,20 @@ function locks.take(names, take)
   turn = nil
   native.open_latch(latch)
   if not ok then error(failure, 0) end
+end
+
+--- The runs that lock a procedure without hosts. A run that has made a change itself may finish.
+---@param definition table
+---@param params table
+---@return procedure.Holder[]?
+function locks.of_procedure(definition, params)
+  if not run.is_unlocked or definition.replaceable or run.rolls_back or run.options.resume_command or run.shard then
+    return nil
+  end
+  local own = run.id and native.internal("history/run").read(native.run_folder())
+  if own and own.change_count > 0 then return nil end
+  return native.internal("procedure/locks/same_run")(own and own.start or run.start,
+    own and own.start.params and native.stored_value(own.path, own.start.params) or params)
 end
 
 --- For hosts that the run meets after its start.

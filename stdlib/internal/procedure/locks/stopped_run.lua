@@ -13,7 +13,7 @@ local text = native.internal("front/text")
 
 ---@class procedure.Holder
 ---@field run string  its id
----@field target string
+---@field target string?  nil: it locks the procedure (same_run.lua)
 ---@field is_shared boolean
 ---@field old history.Run
 ---@field has_allowed boolean  it has named this procedure in ctx:allow_beside
@@ -87,7 +87,7 @@ local function needs_operator(old, answer)
   if answer == "replace" and not is_same then return "it is a run of another procedure" end
   if old.state == "paused" then return "somebody has paused it" end
   if old.start.replaceable or is_same and (run.start or {}).replaceable then return nil end
-  local change = text.map(old.changes, function(one) return one.sent and not one.repeatable and one end)[1]
+  local change = old:unrepeatable_change()
   local task = text.find(old:records_of("answer"), "manual", "kind")
   local handler = inherited.due_handlers(old)[1]
   local reason = change and ('"%s" has sent an unrepeatable change'):format(change.step)
@@ -108,7 +108,8 @@ local function describe(holder)
   local old = holder.old
   local owed = text.map(old.owed, function(cleanup) return cleanup.path end)
   local has_ended = old.state == "done" or old.state == "rolled_back"
-  return ("the run %s of %s on %s %s"):format(old.id, old.start.procedure, holder.target, text.join(" and ",
+  local place = holder.target and "on " .. holder.target or "with the same parameters"
+  return ("the run %s of %s %s %s"):format(old.id, old.start.procedure, place, text.join(" and ",
     not has_ended and ("is not finished (%s)"):format(old.state_text),
     owed[1] and "has the pending clean-up " .. quoted(owed)))
 end
@@ -127,6 +128,8 @@ local function refuse(holder, open, reason, answers)
       and { purpose = "or " .. meaning_of(answer, holder.old), options = table.concat(words, " ") }
   end)
   local program, summary = native.program_for_runs(), table.concat(text.map(open, describe), "; ")
+  reason = reason or not holder.target and ('A new run would repeat the change of "%s".')
+    :format(holder.old:unrepeatable_change().step) or nil
   local lines = { ("%s. End that run first; `%s show %s` lists its commands"):format(summary, program, holder.run) }
   lines[2] = reason
   for _, offer in ipairs(run.id and offers or {}) do
@@ -222,9 +225,10 @@ return function(found, take)
     holder.has_allowed = text.map(allowed, is_this_procedure)[1] ~= nil
     if holder.old.is_running and not holder.has_allowed then
       -- Its process holds the lock files, unless it has allowed some other procedure.
-      if not allowed[1] then return take {} end
+      if holder.target and not allowed[1] then return take {} end
       error(native.new_error("procedure.target_busy", ("%s is in use by the run %s; wait until it has ended (`opshost"
-        .. " show %s` shows it)"):format(holder.target, holder.run, holder.run), { target = holder.target }), 0)
+        .. " show %s` shows it)"):format(holder.target or run.procedure, holder.run, holder.run),
+        { target = holder.target }), 0)
     end
   end
   for _, holder in ipairs(holders) do

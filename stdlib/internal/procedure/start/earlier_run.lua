@@ -1,6 +1,6 @@
 -- A new run skips the handlers and the `verify` of changes that an unfinished run has made. Host locks prevent such a
--- run, but a procedure without a host parameter has none, and `abandon` releases them. A run that is done
--- can have left handlers due, too (due_handlers.lua).
+-- run, but a procedure without a host parameter is locked only by an unrepeatable change, and `abandon` releases all
+-- locks. A run that is done can have left handlers due, too (due_handlers.lua).
 local native = ...
 
 local due_handlers = native.internal("procedure/steps/due_handlers")
@@ -44,7 +44,7 @@ end
 ---@return history.Run
 local function read(other) return native.internal("history/run").read(other.folder, 0) end
 
----@alias procedure.OpenChange { step: string, handler: string }
+---@alias procedure.OpenChange { step: string, handler: string? }  without a handler, its `verify` is open
 
 --- Leaves out the changes whose handler this run has finished after their step.
 ---@param changes procedure.OpenChange[]
@@ -53,6 +53,7 @@ local function read(other) return native.internal("history/run").read(other.fold
 local function not_handled(changes, other)
   return text.map(changes, function(change)
     local step, handler = other.step[change.step], other.step[change.handler]
+    if not change.handler then return not (step and step.finished and step.changes[1]) and change end
     return not (step and handler and handler.finished and handler.ended >= step.begun and not step.undone
       and not text.find(other.due_handlers, change.handler)) and change
   end)
@@ -73,30 +74,29 @@ local function changes_of(other)
   return changes
 end
 
---- An unfinished run with a change that no handler has followed, in that run or a later one.
----@return string? id
----@return string? handler
+--- Describes an unfinished run with a change that no handler or `verify` has followed, in that run or a later one.
+---@return string?
 local function find_unhandled()
   for other in other_runs { with = { "unfinished" } } do
     local history = other.unfinished and not other.has_due and read(other)
-    local open = history and not_handled(changes_of(history), history) or {}
-    -- A handler runs only after a change.
+    local open = history and changes_of(history) or {}
+    for _, path in ipairs(history and run.skipped_verify or {}) do
+      if (history.step[path] or { changes = {} }).changes[1] then table.insert(open, { step = path }) end
+    end
+    open = history and not_handled(open, history) or {}
+    -- Both run only after a change.
     local next_later = other_runs { with = { "changing" }, after_run = other.folder.id, oldest_first = true }
     while open[1] do
       local later = next_later()
-      if not later then return other.folder.id, open[1].handler end
+      if not later then
+        return ('the earlier run %s of this procedure is not finished, and a new run skips the %s "%s" for changes'
+          .. " that are already made. Use `opshost resume %s`, with --rollback to undo it, or abandon that run")
+          :format(other.folder.id, open[1].handler and "handler" or "`verify` of", open[1].handler or open[1].step,
+            other.folder.id)
+      end
       open = not_handled(open, read(later))
     end
   end
-end
-
----@param id string
----@param handler string?
----@return string
-local function message_for(id, handler)
-  return ('the earlier run %s of this procedure is not finished, and a new run skips the %s "%s" for changes that are'
-    .. " already made. Use `opshost resume %s`, with --rollback to undo it, or abandon that run"):format(id,
-    handler and "handler" or "`verify` of", handler or run.skipped_verify, id)
 end
 
 --- Names the handlers that an abandoned run or a caught failure has left due. The operator may have done their work by
@@ -124,18 +124,11 @@ end
 
 local function check()
   if run.skipped_handlers[1] then warn_of_due() end
-  if not run.is_unlocked then return end
-  local id, handler
-  if run.skipped_handlers[1] then id, handler = find_unhandled() end
-  if id and run.mode ~= "plan" then
-    local earlier = run.found and run.found.message
-    run.found = native.new_error("procedure.found", text.join("\n", earlier, message_for(id, handler)))
-  elseif id then
-    native.warn(message_for(id, handler))
-  else
-    -- Only a warning: its steps may have other names now, and procedures of version 0.1 keep their exit code.
-    local last, skipped = native.last_run(run.procedure), run.skipped_handlers[1]
-    if last and not FINISHED[last.state] then native.warn(message_for(last.run, skipped and skipped.path)) end
+  local message = run.is_unlocked and (run.mode == "plan" or not run.resuming) and find_unhandled()
+  if message and run.mode == "plan" then
+    native.warn(message)
+  elseif message then
+    run.found = native.new_error("procedure.found", text.join("\n", run.found and run.found.message, message))
   end
 end
 

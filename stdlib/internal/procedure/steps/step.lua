@@ -289,7 +289,7 @@ local function run_from_start(step)
     local reached, seen, value = ask(step, "done")
     if reached then
       local record = native.step_state(step.path)
-      if step.options.verify then run.skipped_verify = step.path end
+      if step.options.verify then table.insert(run.skipped_verify, step.path) end
       return finish(step, record and record.changed and "done" or "already", seen, value)
     end
   end

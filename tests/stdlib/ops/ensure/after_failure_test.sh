@@ -44,7 +44,7 @@ FILE=x RELOAD=false run run p.lua
 exits 2 "the reload for one file fails"
 FILE=z run run p.lua
 exits 0 "a step with another name"
-said 'a new run skips the handler "reload"'
+says_nothing
 FILE=y run run p.lua
 exits 0 "a run for another file"
 FILE=y run run p.lua
@@ -63,6 +63,6 @@ procedure "ctx:step('write', { done = function() return machine.exists('conf') ~
 run run p.lua
 exits 2 "a health check fails"
 run run p.lua
-exits 0 "a new run"
+exits 2 "a new run"
 said "a new run skips the \`verify\` of \"write\""
 finish

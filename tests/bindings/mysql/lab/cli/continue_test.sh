@@ -53,6 +53,7 @@ rows "1"
 
 fails 'require("mysql").dump(db, "dump.sql", { databases = { "continued" } }); insert(db, 1); insert(db, 2)'
 sed -i 's/\["local"\] = "destroy"//; /^local function sh/,/^end/d' p.lua
+run abandon last --reason "the script has changed"
 run run p.lua
 exits 0 "a dump needs only mysql in uses"
 

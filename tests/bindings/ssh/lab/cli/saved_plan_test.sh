@@ -23,7 +23,7 @@ run plan --inventory north.ini --save plan.json p.lua
 exits 10 "a plan"
 run run --inventory north.ini --as-planned plan.json p.lua
 exits 0 "what was signed runs"
-rm -r state  # or the next runs would warn that the plan has run
+rm -r state  # or the next runs would be refused, because the plan has run
 
 run run --inventory south.ini --as-planned plan.json p.lua
 exits 5 "another machine with this name and this address"

@@ -45,6 +45,31 @@ stopped_applier() {
   holds "the stop of an operator stays" has_field db2 Slave_SQL_Running No
 }
 
+# The words of a unit in examples/site, for this lab.
+words_of() { sed -n 's/--target spare/--target db2/; s/^ExecStart=opshost //p' "$OPSHOST_SOURCE"/examples/site/*/"$1".service; }
+
+# All units share one state directory. heal/heal_long_test.sh kills a call of heal, which needs a restarted primary.
+timers() {
+  local killed unit words
+  succeeds backup
+  for killed in mysql-backup:copy mysql-restore-test:replay mysql-archive-logs:; do
+    add db1 "${killed%:*}" >/dev/null
+    read -ra words < <(words_of "${killed%:*}")
+    if [[ -n ${killed#*:} ]]; then
+      killed_in "${killed#*:}" "${words[@]}"
+    else
+      OPSHOST_KILL_AT=3 long "${words[@]}" 2>/dev/null
+      exits 137 "$killed is killed"
+    fi
+    wait_until flock -n "$REPOSITORY/backup.lock" true
+    for unit in "$OPSHOST_SOURCE"/examples/site/*/*.service; do
+      read -ra words < <(words_of "$(basename "$unit" .service)")
+      long "${words[@]}"
+      exits 0 "${unit##*/} after a killed ${killed%:*}"
+    done
+  done
+}
+
 killed_test() {
   succeeds backup
   succeeds status --prometheus
@@ -94,4 +119,4 @@ saved_plan() {
   exits 10 "the plan of a dump, which uploads a file that only the run writes"
 }
 
-run_cases saved_plan one_server stopped_applier killed_test full_repository
+run_cases saved_plan one_server stopped_applier timers killed_test full_repository
