@@ -215,6 +215,14 @@ exits 3 "and in the rollback"
 answers continue
 exits 0 "which then ends"
 
+procedure_2 'ctx:during("held", { active = function() return machine.exists "held" ~= nil end, leave = function() sh "leave" end,
+  enter = function() sh "enter" if not machine.exists "ready" then ctx:fail "not ready" end end }, function() end)'
+rm -f held
+run run p.lua
+touch ready
+run plan --resume last
+holds "the plan enters a state that has ended after an unfinished enter" grep -qF "held (enter) (2)" "$TMPDIR/stdout"
+
 echo "== a skipped host"
 phases='for _, phase in ipairs { "trust", "use" } do
   ctx:group(phase, function() ctx:rolling({ "a", "b", "c" }, {}, function(name)

@@ -410,10 +410,11 @@ function Block:enter()
     native.warn(('"%s" is already in effect, and not by this run, so it stays in effect afterwards'):format(self.path))
   end
   if not round then return end
-  local before = native.journal_length()
+  local before, planned_before = native.journal_length(), native.is_plan() and native.planned_changes()
   self:run_enter(round, prefix)
   -- An interrupted `enter` may be finished from the record, although somebody has ended the state since.
-  local is_from_record = prefix and not native.is_plan() and not self:has_sent_after("enter", round, before)
+  local is_from_record = prefix and not self:has_sent_after("enter", round, before)
+    and not (planned_before and native.planned_changes() > planned_before)
   if is_from_record and self.options.active and not self:is_active() then self:run_enter(round + 1, nil) end
   self.entered_at, self.is_found_ended = native.journal_length(), nil
 end
