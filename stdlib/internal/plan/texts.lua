@@ -20,13 +20,25 @@ local by_place = {}
 ---@type table<table, table<string, string[]?>?>  the files of a place -> "directory/" -> the keys at any depth below it
 local below = {}
 
+--- Iterates over "/", "/a/" and "/a/b/" for "/a/b/c".
+---@param key string
+---@return fun(): string?
+local function directories_of(key)
+  local position = 0
+  return function()
+    local slash = key:find("/", position + 1, true)
+    if not slash then return nil end
+    position = slash
+    return key:sub(1, slash)
+  end
+end
+
 ---@param files table<string, plan.Text>
 ---@param key string
 ---@param file plan.Text
 local function store(files, key, file)
   local directories = below[files] or {}
-  for slash in (files[key] and "" or key):gmatch("()/") do
-    local directory = key:sub(1, slash)
+  for directory in directories_of(files[key] and "" or key) do
     directories[directory] = directories[directory] or {}
     table.insert(directories[directory], key)
   end
@@ -111,7 +123,7 @@ function texts.forget(at, argument, options)
     for _, other in ipairs(directories[key .. "/"] or {}) do files[other] = nil end
     files[key], directories[key .. "/"] = nil, nil
     -- The archives that contain it.
-    for slash in key:gmatch("()/") do files[key:sub(1, slash)] = nil end
+    for directory in directories_of(key) do files[directory] = nil end
   end
 end
 

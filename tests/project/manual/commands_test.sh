@@ -121,6 +121,10 @@ END
 holds "the run is complete" test -e three
 failed_run
 guide RUN last <<'END'
+0 opshost resume RUN --without-plan
+END
+failed_run
+guide RUN last <<'END'
 10 opshost plan --rollback RUN
 0 opshost resume RUN --rollback
 END

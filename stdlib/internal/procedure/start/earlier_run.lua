@@ -80,8 +80,9 @@ local function find_unhandled()
   for other in other_runs { with = { "unfinished" } } do
     local history = other.unfinished and not other.has_due and read(other)
     local open = history and changes_of(history) or {}
-    for _, path in ipairs(history and run.skipped_verify or {}) do
-      if (history.step[path] or { changes = {} }).changes[1] then table.insert(open, { step = path }) end
+    for _, path in ipairs(run.skipped_verify) do
+      local step = history and history.step[path]
+      if step and step.changes[1] then table.insert(open, { step = path }) end
     end
     open = history and not_handled(open, history) or {}
     -- Both run only after a change.
