@@ -1,7 +1,7 @@
 -- Shell functions that distinguish two builds of one version of a package.
 --
 -- The content of a .deb is a list of "MD5  PATH" for its files and scripts; a link has "-" in place of the checksum.
--- The content of an .rpm is the SHA-1 of its header. An empty content is unknown, and matches every build.
+-- The content of an .rpm is a digest of its header. An empty content is unknown, and matches every build.
 local content = {}
 
 --- `deb_tar FILE control|data` and `deb_content FILE`; they work without dpkg. The format is in deb(5).
@@ -65,9 +65,14 @@ is_other_build() {
 ]]
 
 content.RPM = [[
-content_of() { rpm -qp --nosignature --qf '%|SHA1HEADER?{%{SHA1HEADER}\n}|' "$1"; }
+# The format of rpm 6 has no SHA-1, and rpm before 4.14 refuses the tag of SHA-256.
+BUILD='%|SHA1HEADER?{%{SHA1HEADER}\n}|'
+if rpm --querytags | grep -qx SHA256HEADER; then
+  BUILD='%|SHA1HEADER?{%{SHA1HEADER}\n}:{%|SHA256HEADER?{%{SHA256HEADER}\n}|}|'
+fi
+content_of() { rpm -qp --nosignature --qf "$BUILD" "$1"; }
 is_other_build() {
-  wanted=$(cat) builds=$(rpm -q --qf '%|SHA1HEADER?{%{SHA1HEADER}\n}|' "$(dotted "$1")")
+  wanted=$(cat) builds=$(rpm -q --qf "$BUILD" "$(dotted "$1")")
   [ -n "$wanted" ] && [ -n "$builds" ] && ! echo "$builds" | grep -qxF "$wanted"
 }
 ]]

@@ -34,7 +34,7 @@ case $2,$(od -An -tx1 -N4 "$file") in
 esac
 ]]
 
-local SHA1_OF_HEADER = 269
+local SHA1_OF_HEADER, SHA256_OF_HEADER = 269, 273
 local RPM_TAGS = { [1000] = "name", [1001] = "version", [1002] = "release", [1003] = "epoch", [1022] = "arch" }
 
 ---@param bytes string
@@ -55,11 +55,12 @@ local function parse_rpm(bytes)
     if tag then tags[tag] = tag == "epoch" and tostring(number(offset)) or bytes:match("^%Z*", offset + 1) end
   end
   if not (tags.name and tags.version and tags.release and tags.arch) then return nil end
-  local signatures, sha1 = 112 + 16 * number(104), nil
+  local signatures, digests = 112 + 16 * number(104), {}
   for entry = 112, signatures - 16, 16 do
-    if number(entry) == SHA1_OF_HEADER then sha1 = bytes:match("^%x+", signatures + number(entry + 8) + 1) end
+    digests[number(entry)] = bytes:match("^%x+", signatures + number(entry + 8) + 1)
   end
-  return tags.name .. ":" .. tags.arch, ("%s:%s-%s"):format(tags.epoch or "0", tags.version, tags.release), sha1
+  return tags.name .. ":" .. tags.arch, ("%s:%s-%s"):format(tags.epoch or "0", tags.version, tags.release),
+    digests[SHA1_OF_HEADER] or digests[SHA256_OF_HEADER]
 end
 
 ---@param kind string

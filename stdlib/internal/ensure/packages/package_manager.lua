@@ -149,13 +149,16 @@ decline() {
   case $said in *"No package "*" available"*) return 1;; *"Transaction Summary"*) return 0;; esac; return $code
 }
 simulate() { decline install $(dotted "$@"); }
-# A long name or version continues on the next line.
+# A long name or version continues on the next line. dnf 5 begins with "Updating and loading repositories:". It has a
+# line "replacing" also for the old version of a package, with the architecture in a column of its own.
 transaction() {
   awk '/^Transaction Summary/ { exit }
-    /^[^ ]/ { kind = /^Installing.*:$/ ? "new" : /^(Upgrading|Updating|Downgrading).*:$/ ? "upgrade" : ""
+    /^[^ ]/ { kind = /^Installing.*:$/ ? "new" : /^(Upgrading|Downgrading).*:$/ ? "upgrade" : ""
+      if (/^Updating( for dependencies)?:$/) kind = "upgrade"
+      if (/^Package +Arch/) is_dnf5 = 1
       if (/^Removing.*:$/) kind = "gone"
       next }
-    kind && $1 == "replacing" { sub(/\.[^.]*$/, "", $2); print "gone", $2; next }
+    kind && $1 == "replacing" { if (!is_dnf5) sub(/\.[^.]*$/, "", $2); if ($2 != name) print "gone", $2; next }
     kind && /^ [^ ]/ { name = $1; column = 0; print kind, name }
     kind && kind != "gone" { for (i = 1; i <= NF; i++) if (++column == 3) print "version", name "=" $i }'
 }
@@ -180,7 +183,7 @@ needed() {
 }
 is_real() { "$tool" -q list "$(dotted "$1")" >/dev/null 2>&1; }
 can_reinstall() { decline reinstall "$1" | grep -q '^Transaction Summary'; }
-is_offered() { "$tool" -q --showduplicates list "$1" >/dev/null 2>&1; }
+is_offered() { "$tool" -q list --showduplicates "$1" >/dev/null 2>&1; }
 has_provider() { rpm -q --whatprovides "$1" >/dev/null; }
 marks() {
   has dnf || return 0

@@ -65,7 +65,7 @@ unblock() {
     guarded rpm -U --oldpackage --replacepkgs --nodeps "$(old_file "$id")"
   done
 }
-ERASING="--disablerepo=* --setopt=clean_requirements_on_remove=0 --allowerasing install"
+ERASING="--disablerepo=* --setopt=clean_requirements_on_remove=0 install --allowerasing"
 foresee_back() {
   victims= in_the_way=
   paths=$(with_old_files rpm -qp --nosignature --qf '[%{FILEMODES:perms} %{FILENAMES}\n]' | sed -n 's/^[^d][^ ]* //p')

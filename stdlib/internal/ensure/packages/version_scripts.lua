@@ -108,7 +108,7 @@ spec() {
   case $1,$2 in *:*,*-*) echo "${1%:*}-$2.${1#*:}";; *:*,*) echo "${1%:*}-$2-*.${1#*:}";; *) echo "$1-$2";; esac
 }
 offered() {
-  "$tool" -q --showduplicates list --available "$(dotted "$1")" 2>/dev/null | awk 'NF == 3 && $1 ~ /\./ { print $2 }'
+  "$tool" -q list --showduplicates --available "$(dotted "$1")" 2>/dev/null | awk 'NF == 3 && $1 ~ /\./ { print $2 }'
 }
 put() { verbosely -y install "$@"; }
 try() { decline install "$@"; }

@@ -29,7 +29,7 @@ offer() {
 # This machine's programs, without apt-get.
 echo "%_dbpath $PWD/database" >"$HOME/.rpmmacros"
 printf '%s\n' '[main]' reposdir=/dev/null plugins=0 "cachedir=$PWD/cache" "logdir=$PWD/log" "persistdir=$PWD/history" \
-  '[lab]' name=lab "baseurl=file://$PWD/repo" gpgcheck=0 >dnf.conf
+  "system_cachedir=$PWD/cache" "system_state_dir=$PWD/history" '[lab]' name=lab "baseurl=file://$PWD/repo" gpgcheck=0 >dnf.conf
 mkdir bin
 ln -s /usr/bin/* bin
 rm bin/{apt-get,dnf}

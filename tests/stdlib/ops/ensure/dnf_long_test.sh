@@ -40,7 +40,7 @@ dnf -q -y install lab-old lab-user
 
 reset() { :; }
 installed() { rpm -qa --qf '%{NAME}\n' | sort | xargs; }
-picture() { echo "$(installed) / $(dnf -q repoquery --userinstalled --qf '%{name}' | xargs)"; }
+picture() { echo "$(installed) / $(dnf -q repoquery --userinstalled --qf '%{name}\n' | xargs)"; }
 has_packages() {
   same "the packages, and those that are wanted" "lab-app lab-base lab-lib lab-user / lab-app lab-base lab-user" "$(picture)"
   holds "the plan has the transaction" grep -qF "also installs lab-lib" <(tr -s '\n ' ' ' <page)

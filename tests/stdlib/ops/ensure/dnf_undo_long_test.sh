@@ -10,10 +10,14 @@ picture() {
   (cd "$dir" && grep -r --exclude='*.rpm*' "" | sort)
   rpm -Va --nomtime || :
 }
+# Debian's rpm 4 installs nothing without this option, and rpm 6 does not know it.
+force=()
+if rpm --force-debian --version &>/dev/null; then force=(--force-debian); fi
 # machine_with NAME-VERSION...
 machine_with() {
   rm -rf database "$dir" "$OPSHOST_STATE"
-  (cd rpm/RPMS && rpm --force-debian -i "${@/%/.rpm}")
+  local names=("${@/%/.rpm}")
+  rpm "${force[@]}" -i "${names[@]/#/$PWD/rpm/RPMS/}"
 }
 # upgrade CODE WHAT ARGUMENTS PACKAGES: the packages after the run. Then it is rolled back.
 upgrade() {

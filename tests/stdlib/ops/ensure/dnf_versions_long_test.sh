@@ -16,7 +16,7 @@ echo mine | tee "$dir/app.conf" >"$dir/app.keep"
 
 reset() { offer app-1 app-2 lib-1 lib-2 extra-1; }
 picture() {
-  { rpm -qa --qf '%{NAME}-%{VERSION}\n' | sort; dnf -q repoquery --userinstalled --qf '%{name}'
+  { rpm -qa --qf '%{NAME}-%{VERSION}\n' | sort; dnf -q repoquery --userinstalled --qf '%{name}\n'
     cat "$dir"/{app,lib,lib.conf,app.conf,app.keep}; } | xargs
 }
 leaves_repository() {
