@@ -34,6 +34,9 @@ std::string field_text(const Value& value, const std::string& path) {
   if (const auto* secret = secret_in(value)) return secret->reveal();
   if (const auto* text = value.get_if<std::string>()) return *text;
   const auto* number = value.get_if<double>();
+  // Such a number is a time in nanoseconds or an id, and servers do not read integers with an exponent.
+  if (number != nullptr && std::trunc(*number) == *number && std::abs(*number) < 0x1p63)
+    return std::to_string(static_cast<std::int64_t>(*number));
   const bool is_scalar = value.get_if<bool>() != nullptr || value.get_if<std::int64_t>() != nullptr ||
                          value.get_if<std::uint64_t>() != nullptr || (number != nullptr && std::isfinite(*number));
   if (is_scalar) return json_text(value);

@@ -93,7 +93,14 @@ function calendar.seconds(text) return (calendar.parse(text)) end
 ---@param text string?
 ---@return number?
 function calendar.http_date(text)
-  local day, month, year, time = (text or ""):match("^%a+, (%d%d?) (%a+) (%d%d%d%d) (%d%d:%d%d:%d%d) GMT$")
+  text = text or ""
+  local day, month, year, time = text:match("^%a+, (%d%d?)[ -](%a+)[ -](%d%d%d?%d?) (%d%d:%d%d:%d%d) GMT$")
+  if not day then month, day, time, year = text:match("^%a+ (%a+) +(%d%d?) (%d%d:%d%d:%d%d) (%d%d%d%d)$") end
+  if year and #year == 2 then
+    -- RFC 9110, 5.6.7: the year with these digits that is at most 50 years ahead.
+    local latest = tonumber(native.libraries.os.date("!%Y")) + 50
+    year = latest - (latest - tonumber(year)) % 100
+  end
   return MONTHS[month] and calendar.seconds(("%s-%02d-%02dT%sZ"):format(year, MONTHS[month], day, time))
 end
 

@@ -338,6 +338,7 @@ server_test("query and form are encoded, and a secret in a query stays out of me
   local fields = { q = "a&b=c é+", n = 5, half = 0.5, on = false, tag = { "x", "y" }, none = {}, null = ops.null }
   local encoded = "half=0.5&n=5&on=false&q=a%26b%3Dc%20%C3%A9%2B&tag=x&tag=y"
   t.equal(http.get_json(base .. "/echo", { query = fields }).path, "/echo?" .. encoded)
+  t.equal(http.get_json(base .. "/echo", { query = { ns = 1.7e18 } }).path, "/echo?ns=1700000000000000000")
   t.equal(http.get_json(base .. "/echo?a=1#top", { query = { b = "" } }).path, "/echo?a=1&b=")
   local sent = echo(http.post(base .. "/echo", { form = fields, query = {} }))
   t.equal({ sent.path, sent.body, sent.headers["content-type"] },
@@ -356,5 +357,6 @@ test("Retry-After is a number of seconds, or a date by the server's clock", func
     return http.retry_after { headers = { ["retry-after"] = value, date = "Sat, 28 Feb 2026 23:59:30 GMT" } } or false
   end
   t.equal({ asked "120", asked "Sun, 01 Mar 2026 00:00:10 GMT", asked "Sun, 01 Feb 2026 00:00:10 GMT" }, { 120, 40, 0 })
+  t.equal({ asked "Sunday, 01-Mar-26 00:00:10 GMT", asked "Sun Mar  1 00:00:10 2026" }, { 40, 40 })
   t.equal({ asked(nil), asked "soon", asked "-1" }, { false, false, false })
 end)
