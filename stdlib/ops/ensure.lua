@@ -150,8 +150,7 @@ declare_step("tree",
   }, OWNER)
 declare_step("template", "Ensure that a file equals a rendered Jinja template (ops.template)", { SOURCE, PATH }, "60s",
   { { "vars", "any", "variables; a host of the inventory also has its own" },
-    { "dict_order", '"sorted"|"written"', 'the order of the inventory\'s dicts; "written" is Ansible\'s',
-      default = "sorted" } }, FILE)
+    { "dict_order", '"written"', "has no effect: the dicts of an inventory always keep their order" } }, FILE)
 declare_step("directory", "Ensure a directory and its parents. An undo removes new ones only if they are empty",
   { PATH }, "60s",
   MODE, OWNER)
@@ -173,12 +172,12 @@ declare_step("line", "Ensure one line of a text of at most 16MiB",
 declare_step("block", "Ensure the lines between two markers", { PATH, { "text", "string|secret", "the lines" } }, "60s",
   { { "marker", "string", "identifies the block; {mark} becomes BEGIN and END", default = "# {mark} opshost" } },
     POSITION, EDIT)
-declare_step("setting", "Ensure one value of an INI, YAML, JSON, XML, properties, shell or `key value` text",
+declare_step("setting", "Ensure one value of an INI, YAML, JSON, XML, properties, shell, .env or `key value` text",
   { PATH, { "key", "any", 'a path as in the editors of `data`: "mysqld.port"' },
     { "value", "any", "the value, or a secret" } },
   "60s", {
-    { "format", '"ini"|"yaml"|"json"|"xml"|"properties"|"shell"|"key value"', "default: by the file's name" },
-    { "dialect", "string", 'for INI, as in data.edit_ini; for `key value`, "sshd" or "redis"' },
+    { "format", '"ini"|"yaml"|"json"|"xml"|"properties"|"shell"|"dotenv"|"key value"', "default: by the file's name" },
+    { "dialect", "string", 'for INI, as in data.edit_ini; for `key value`, "sshd", "redis" or "postgresql"' },
     { "also", "table<string, any>", "further values by their keys, which change in the same write of the file" },
   }, EDIT)
 declare_step("archive",

@@ -1,4 +1,4 @@
--- The Lua part of `data`: INI, CSV, and JSON in place. The parsers are loaded on first use.
+-- The Lua part of `data`: INI, CSV, .env, and JSON in place. The parsers are loaded on first use.
 local native = ...
 
 local module = native.internal("declare").module("data", "Documents")
@@ -142,6 +142,58 @@ ini.method { "list", params = {},
 }
 
 ini.method { "text", params = {},
+  returns = "string",
+  doc = "The current text",
+  run = function(editor) return editor.source.text end,
+}
+
+local dotenv = module.handle("DotenvText", "A .env file that is being edited")
+local VARIABLE = { "name", "string", "the variable" }
+
+module.fn { "edit_dotenv",
+  params = { { "text", "string", "lines NAME=value" }, { "options", "ReadOptions?", "source of the text" } },
+  returns = "DotenvText",
+  returns_doc = "the variables; their text() returns the changed text",
+  raises = { "data.syntax" },
+  doc = "Read or edit a .env file of Docker Compose or python-dotenv, also with CRLF: everything else is preserved",
+  example = [[
+local data = require "data"
+local settings = data.edit_dotenv("TITLE = My shop # shown\r\nTAG=1\r\n")
+settings:set("TAG", "2")
+print(settings:get("TITLE"), settings:text())]],
+  run = function(text, options)
+    return dotenv.new(native.internal("data/dotenv").new(text, options.file), options.file or ".env")
+  end,
+}
+
+dotenv.method { "get", params = { VARIABLE },
+  returns = "any",
+  returns_doc = "a string; nil if it is not set; a ShellExpression if it uses a variable, or if programs read it "
+    .. "differently",
+  raises = { "usage.argument" },
+  doc = "Read a variable; of two lines the last one counts",
+  run = function(editor, name) return editor:get(name) end,
+}
+
+dotenv.method { "set", params = { VARIABLE, { "value", "any", "a string, or a ShellExpression" } },
+  raises = { "data.duplicate_key", "data.edit", "data.syntax", "data.unwritable", "usage.argument" },
+  doc = "Set a variable, or add it: at the end, or before the first value that uses it",
+  run = function(editor, name, value)
+    if type(type(value) == "table" and value.expression or value) ~= "string" then
+      error(native.new_error("usage.argument", 'argument 2 "value": expected a string or a ShellExpression, got '
+        .. native.describe(value)), 0)
+    end
+    editor:set(name, value)
+  end,
+}
+
+dotenv.method { "delete", params = { VARIABLE },
+  raises = { "data.duplicate_key", "data.edit", "usage.argument" },
+  doc = "Delete a variable with its line, if there is one",
+  run = function(editor, name) editor:delete(name) end,
+}
+
+dotenv.method { "text", params = {},
   returns = "string",
   doc = "The current text",
   run = function(editor) return editor.source.text end,

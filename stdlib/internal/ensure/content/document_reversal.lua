@@ -53,7 +53,9 @@ local function by_editor(setting, old, current)
   local is_removed = document:get(setting.key) == nil
   if not names and (is_tree or format == "xml") then return nil end
   -- An element also has attributes and children, and the position of an assignment matters.
-  if format == "xml" and (is_removed or value == nil) or format == "shell" and is_removed then return nil end
+  if format == "xml" and (is_removed or value == nil) or (format == "shell" or format == "dotenv") and is_removed then
+    return nil
+  end
   if value ~= nil then
     document:set(setting.key, value)
   else

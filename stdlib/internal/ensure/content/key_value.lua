@@ -14,10 +14,11 @@ local BOM = "\239\187\191"
 
 --- By the name of the file. sshd uses the first value of a key, and Redis the last one.
 ---@param path string
----@return "sshd"|"redis"|nil
+---@return "sshd"|"redis"|"postgresql"|nil
 function key_value.dialect_of(path)
   local name = path:match("[^/]*$")
   if name == "sshd_config" or path:find("sshd_config%.d/[^/]+%.conf$") then return "sshd" end
+  if name:find("^postgresql.*%.conf$") or path:find("/postgresql/.*/conf%.d/[^/]+%.conf$") then return "postgresql" end
   local is_redis = name:find("^redis.*%.conf$") or name:find("^valkey.*%.conf$") or name:find("^sentinel.*%.conf$")
     or path:find("/redis/[^/]+%.conf$")
   return is_redis and "redis" or nil

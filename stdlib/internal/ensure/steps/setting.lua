@@ -8,13 +8,14 @@ local step = native.internal("ensure/step")
 
 local BY_EXTENSION = { ini = "ini", cnf = "ini", repo = "ini", service = "ini", socket = "ini", timer = "ini",
   mount = "ini", yaml = "yaml", yml = "yaml", json = "json", xml = "xml", properties = "properties", sh = "shell",
-  env = "shell" }
-local ONLY_TEXT = { xml = true, properties = true, shell = true }
+  env = "dotenv" }
+local ONLY_TEXT = { xml = true, properties = true, shell = true, dotenv = true }
 
 ---@param path string
 ---@return string?
 local function format_of(path)
   return BY_EXTENSION[path:lower():match("%.(%w+)$")]
+    or ("/" .. path):find("/%.env%.[^/]+$") and "dotenv"
     or (path:find("^/etc/default/[^/]+$") or path:find("^/etc/sysconfig/[^/]+$")) and "shell"
     or key_value.dialect_of(path) and "key value" or nil
 end
@@ -37,8 +38,13 @@ local function name_of(key) return ('the key "%s"'):format(type(key) == "table" 
 ---@return ensure.EditPart
 local function key_value_edit(path, key, given, options, reject)
   local dialect, secret = options.dialect or key_value.dialect_of(path), native.reveal(given)
-  if dialect and dialect ~= "sshd" and dialect ~= "redis" then
-    reject('the dialect of a key value file is "sshd" or "redis", got ' .. native.describe(dialect))
+  if dialect and dialect ~= "sshd" and dialect ~= "redis" and dialect ~= "postgresql" then
+    reject('the dialect of a key value file is "sshd", "redis" or "postgresql", got ' .. native.describe(dialect))
+  end
+  if dialect == "postgresql" then
+    local part = native.internal("ensure/content/postgresql_conf")(key, secret or given, options.absent, reject)
+    part.name = name_of(key)
+    return part
   end
   key = type(key) == "table" and table.concat(key, " ") or key
   if not key:find("^[%w_][^%s=]*%f[%s%z]") or key:find("%c") or key:find(" $") then
@@ -64,7 +70,8 @@ local function edit_of(target, path, key, given, options)
   local function reject(reason) target:fail("usage.argument", "write " .. path, reason) end
   local format, secret = options.format or format_of(path), native.reveal(given)
   if not format then
-    reject("its name does not show its format; give `format`: ini, yaml, json, xml, properties, shell or key value")
+    reject("its name does not show its format; give `format`: ini, yaml, json, xml, properties, shell, dotenv or"
+      .. " key value")
   end
   if type(key) ~= "string" and type(key) ~= "table" then
     reject("the key must be a text or a list, got " .. type(key))
@@ -77,7 +84,13 @@ local function edit_of(target, path, key, given, options)
   end
   if format == "key value" then return key_value_edit(path, key, given, options, reject) end
   local function open(text)
-    local editor = native.globals.require("data")["edit_" .. (format == "shell" and "assignments" or format)]
+    local data = native.globals.require("data")
+    local editor = data["edit_" .. (format == "shell" and "assignments" or format)]
+    if format == "dotenv" and not options.format and not text:find("\r") then
+      -- Some files with such a name are scripts that a shell sources.
+      return native.internal("waiting").try(function() return editor(text, { file = path }) end, { "data.syntax" })
+        or data.edit_assignments(text, { file = path })
+    end
     return editor(text, { file = path, dialect = options.dialect, keep_quotes = format == "ini" or nil })
   end
   local function apply(text)

@@ -91,4 +91,23 @@ edits sshd_config 'Port=22 # old\nBanner a\n# guests\nMatch User a\n  Banner b\n
   'Port=23 # old\nMaxSessions 5\n# guests\nMatch User a\n  Banner b\n  MaxSessions 1\n'
 edits sshd_config 'Include d/*.conf\nPasswordAuthentication yes\n' "on:setting(path, 'PasswordAuthentication', false)" \
   'PasswordAuthentication no\nInclude d/*.conf\n'
+
+edits .env '\xef\xbb\xbfTAG=1 # note\r\nWHO=it'"'"'s me\r\nPORT = 80\r\nURL=${HOST}/a\r\nOLD=1' \
+  "on:setting(path, 'TAG', 2, { also = { PORT = 81, HOST = 'a \$b', NEW = 'c d' } }) on:setting(path, 'OLD', nil, { absent = true })" \
+  '\xef\xbb\xbfTAG=2 # note\r\nWHO=it'"'"'s me\r\nPORT = 81\r\nHOST='"'a \$b'"'\r\nURL=${HOST}/a\r\nNEW="c d"\r\n'
+edits .env.prod 'export A="x\ny"\n' "on:setting(path, 'B', '')" 'export A="x\ny"\nexport B=\n'
+edits app.env 'A=1\nif true; then :; fi\n' "on:setting(path, 'A', 2)" 'A=2\nif true; then :; fi\n'
+refuses .env 'A=1\r\nA=2\r\n' "on:setting(path, 'A', 3)" "A is already set above"
+refuses .env 'A=1; B=2\n' "on:setting(path, 'A', 3)" "a shell would read more than A in this line"
+refuses .env 'A=1\n' "on:setting(path, 'A', '\${B}')" "Compose and python-dotenv would not both read this value"
+
+edits postgresql.conf "#port = 1\nPort 2\t# old\nwork_mem='4MB'\njit = on\njit=on\nfsync = on\n" \
+  "on:setting(path, 'port', 3, { also = { work_mem = '4MB', jit = false, ['my.x'] = [[it's \\ #]] } })
+   on:setting(path, 'fsync', nil, { absent = true })" \
+  "#port = 1\nPort 3\t# old\nwork_mem='4MB'\njit = on\njit=off\nmy.x = 'it''s \\\\\\\\ #'\n"
+edits postgresql.conf "port = 1\ninclude_dir = 'conf.d'" "on:setting(path, 'port', 1)" "include_dir = 'conf.d'\nport = 1\n"
+echo 'jit = off' >>"$dir/postgresql.conf"
+run resume --rollback last --obstacles revert
+same "a rollback after another edit" "port = 1 include_dir = conf.d jit = off" "$(xargs <"$dir/postgresql.conf")"
+refuses postgresql.conf '' "on:setting(path, 'listen_addresses', [['*']])" "the value is in quotes"
 finish
