@@ -5,8 +5,8 @@ local module = native.internal("declare").module("ops.template", "Templates in a
   doc = [[
 A template has expressions, `if`, `for`, `set`, `macro`, `block`, `raw`, comments, and the common filters and tests of
 Jinja and Ansible. Whitespace follows Ansible's defaults. An undefined variable is an error, and so is anything
-outside the subset. The entries of a table are sorted by key. docs/reference/templates.md lists the subset
-and all differences.]],
+outside the subset. A dict of an inventory keeps its written order, and any other table is sorted by key.
+docs/reference/templates.md lists the subset and all differences.]],
   example = [[
 local template = require "ops.template"
 print(template.render("listen {{ port | default(80) }}", { port = 8080 }))]],
@@ -16,8 +16,8 @@ module.error("template.syntax", "the template is not valid Jinja",
   "edit the line in the message; put literal braces between {% raw %} and {% endraw %}")
 module.error("template.unsupported", "the template uses a part of Jinja or Ansible that opshost does not have",
   "compute the value in Lua and pass it as a variable")
-module.error("template.undefined", "the template uses a variable or an item that does not exist",
-  "define it, or use the filter default")
+module.error("template.undefined", "the template uses a variable or an item that is missing, or that only Ansible has",
+  "define it, or pass its value in vars")
 module.error("template.value", "the template got a value that it cannot use, or the name of a missing file",
   "check the value or the file in the message; a filter such as int, string or list converts a value")
 module.error("template.limit", "the template, or a value in it, is too large or nested too deeply",
@@ -29,8 +29,7 @@ module.record("RenderOptions", "How to render a template", {
     .. "inventory_hostname, group_names, groups and hostvars" },
   { "expand", "boolean", "true: templates inside all variables are rendered, not only those from an inventory",
     default = false },
-  { "dict_order", '"sorted"|"written"', 'the order of the dicts of `host`; "written" is Ansible\'s',
-    default = "sorted" },
+  { "dict_order", '"written"', "has no effect: the dicts of an inventory always keep their order" },
 })
 
 module.fn { "render",

@@ -39,6 +39,7 @@ struct InventoryHost {
   std::optional<std::vector<std::string>> nulls{};
   std::optional<std::map<std::string, std::string>> spellings{};
   std::optional<std::vector<std::vector<std::string>>> key_orders{};
+  std::optional<std::vector<std::string>> typed_keys{};
   std::optional<std::string> project{};
 };
 OPSHOST_RECORD(
@@ -58,6 +59,7 @@ OPSHOST_RECORD(
     (nulls, "names of the variables that are null; `vars` lacks them"),
     (spellings, "booleans that Ansible reads as texts, such as flag=false in an INI file: name -> text"),
     (key_orders, "for each dict in `vars` with several keys: its path, then its keys as they are written"),
+    (typed_keys, "names of the variables with an unquoted key such as `on` or `80`, which is no text for Ansible"),
     (project, "path of the ansible.cfg through which it was read"))
 
 struct InventoryGroup {

@@ -21,10 +21,11 @@ std::string in_quotes(std::string_view name);
 struct Variable {
   std::string name;
   Value value;
-  std::size_t offset = 0;  ///< offset of the name, see Sources
-  std::string spelling{};  ///< of a boolean that Ansible reads as a text: "false" in an INI file
-  std::size_t layer = 0;   ///< of a file in group_vars/ or host_vars/: see VariableFile
-  std::size_t merge = 0;   ///< distinguishes the dicts that were merged from several definitions; 0: not merged
+  std::size_t offset = 0;       ///< offset of the name, see Sources
+  std::string spelling{};       ///< of a boolean that Ansible reads as a text: "false" in an INI file
+  std::size_t layer = 0;        ///< of a file in group_vars/ or host_vars/: see VariableFile
+  std::size_t merge = 0;        ///< distinguishes the dicts that were merged from several definitions; 0: not merged
+  bool has_typed_keys = false;  ///< a dict in it has an unquoted key that Ansible reads as a boolean or an integer
 };
 
 /// Variables from the files in group_vars/ or host_vars/ for one group or host.

@@ -71,6 +71,10 @@ void find_key_orders(const Value& value, const std::string& path, InventoryHost&
 /// Notes what templates need to know about a variable as it is written, and its Lua value does not show.
 void note_written_form(const Variable& variable, InventoryHost& host) {
   find_key_orders(variable.value, variable.name, host);
+  if (variable.has_typed_keys) {
+    if (!host.typed_keys) host.typed_keys.emplace();
+    host.typed_keys->push_back(variable.name);
+  }
   if (variable.spelling.empty()) return;
   if (!host.spellings) host.spellings.emplace();
   (*host.spellings)[variable.name] = variable.spelling;
@@ -148,6 +152,7 @@ const Variable* Resolver::combined(const Variable* earlier, const Variable* late
   auto value = model_.merged(earlier->value, later->value);
   if (!value) return later;
   Variable both{.name = later->name, .value = *std::move(value), .offset = later->offset, .merge = merged_.size() + 1};
+  both.has_typed_keys = earlier->has_typed_keys || later->has_typed_keys;
   return &merged_.emplace(std::pair(earlier, later), std::move(both)).first->second;
 }
 
@@ -219,7 +224,8 @@ Value Resolver::own_part(const Host& host) {
     note_written_form(*ranked.variable, forms);
   }
   ValueMap part{{"name", host.name}, {"shape", std::move(shape)}, {"vars", std::move(values)}};
-  if (forms.whole_floats || forms.key_orders || forms.spellings) part.emplace_back("forms", value_of(forms));
+  if (forms.whole_floats || forms.key_orders || forms.spellings || forms.typed_keys)
+    part.emplace_back("forms", value_of(forms));
   return part;
 }
 
@@ -383,6 +389,7 @@ const Resolver::Hop& Resolver::hop(std::size_t number, Way& way) {
   resolved.nulls.reset();
   resolved.spellings.reset();
   resolved.key_orders.reset();
+  resolved.typed_keys.reset();
   return hops_.emplace(number, Hop{.host = value_of(resolved), .hops = hops}).first->second;
 }
 

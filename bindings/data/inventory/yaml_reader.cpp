@@ -80,20 +80,34 @@ Value scalar_of_project(const yaml::Tree& tree, const Node& node) {
   return is_negative ? -*number : *number;
 }
 
+/// Call it after yaml::to_value, which limits how far aliases expand.
+bool has_typed_keys(const yaml::Tree& tree, const Node& node) {
+  const auto is_typed = [&tree](const yaml::Entry& entry) {
+    const Node& key = *entry.first;
+    const Value value = key.style == yaml::Style::plain && key.tag.empty() ? scalar_of_project(tree, key) : Value();
+    return value.get_if<bool>() != nullptr || value.get_if<std::int64_t>() != nullptr ||
+           has_typed_keys(tree, *entry.second);
+  };
+  return std::ranges::any_of(node.entries, is_typed) ||
+         std::ranges::any_of(node.elements, [&tree](const Node* element) { return has_typed_keys(tree, *element); });
+}
+
 std::vector<Variable> variables_of(const Model& model, const yaml::Tree& tree, const Node& map, std::size_t base) {
   yaml::ScalarValue& scalar = model.project() == nullptr ? scalar_of_ansible : scalar_of_project;
   std::vector<Variable> list;
   if (std::any_of(map.entries.begin(), map.entries.end(),
                   [](const yaml::Entry& entry) { return yaml::is_merge(*entry.first); })) {
     const Value expanded = yaml::to_value(tree, map, scalar);
+    const bool is_typed = has_typed_keys(tree, map);
     for (const auto& [name, value] : *expanded.get_if<ValueMap>()) {
-      list.push_back({.name = name, .value = value, .offset = base + map.begin});
+      list.push_back({.name = name, .value = value, .offset = base + map.begin, .has_typed_keys = is_typed});
     }
     return list;
   }
   list.reserve(map.entries.size());
   for (const auto& [name, value] : map.entries) {
     list.push_back({.name = name->text, .value = yaml::to_value(tree, *value, scalar), .offset = base + name->begin});
+    list.back().has_typed_keys = has_typed_keys(tree, *value);
   }
   return list;
 }

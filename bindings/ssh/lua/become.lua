@@ -88,6 +88,23 @@ function become.user(host, options)
   return name and value_of(host, name) ~= "" and user_in(host, name) or "root"
 end
 
+--- Why a change as the login is refused: Ansible would make it as another user.
+---@param host table
+---@param options table  of ssh.connect
+---@return string?
+function become.ignored(host, options)
+  if become.follows_ansible(host, options) or value_of(host, "ssh_as_user") ~= nil then return nil end
+  local skipped = (rawget(host, "refused") or {}).ansible_become
+  local user = rawget(host.vars, "ansible_become_user") or "root"
+  if not (skipped or boolean_of(rawget(host.vars, "ansible_become")))
+    or user == (options.user or rawget(host, "user")) then
+    return nil
+  end
+  return ("this change would run as the login, but %s; or name the user with --sudo, as_user of ssh.connect, or"
+    .. " the variable ssh_as_user, where false means the login"):format(skipped and skipped.message
+    or ("ansible_become of %s is true; use -i ansible.cfg"):format(host.name))
+end
+
 ---@param host table
 ---@param method string
 ---@return string? method

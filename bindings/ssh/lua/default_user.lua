@@ -14,6 +14,25 @@ local OPTIONS_AT = { read = 2, run = 2, read_file = 2, stat = 2, exists = 2, lis
   append_file = 3, rename = 3 }
 default_user.OPTIONS_AT = OPTIONS_AT
 
+--- handle -> why it makes no change without `as_user`: see become.ignored
+local refusals = setmetatable({}, { __mode = "k" })
+--- The options of the calls that have named the login with `as_user = false`.
+local names_login = setmetatable({}, { __mode = "k" })
+
+local other_hooks = native.before_change
+---@param change string
+---@param handle any
+---@param ... any
+function native.before_change(change, handle, ...)
+  local position = refusals[handle] and OPTIONS_AT[change:match("[^:]*$")]
+  local options = position and select(position, ...)
+  if position and not (type(options) == "table" and (options.as_user or names_login[options]))
+    and not native.internal("inventory/limit").is_exempt() then
+    error(native.new_error("inventory.refused", refusals[handle]), 0)
+  end
+  if other_hooks then other_hooks(change, handle, ...) end
+end
+
 ---@param user string?
 ---@param method function
 ---@param position integer
@@ -26,8 +45,9 @@ local function call_as(user, method, position, self, ...)
   for name, value in pairs(given or {}) do options[name] = value end
   options.as_user = user
   -- The call is the same as one that never had the option, in plans and recordings too.
-  arguments[position] = (next(options) or default_timeout.is_marked(given)) and default_timeout.pass_on(given, options)
-    or nil
+  arguments[position] = (next(options) or default_timeout.is_marked(given) or refusals[self])
+    and default_timeout.pass_on(given, options) or nil
+  if refusals[self] then names_login[arguments[position]] = true end
   return method(self, unpack(arguments, 1, math.max(position, select("#", ...))))
 end
 
@@ -68,12 +88,12 @@ local function install()
 end
 
 --- The options as the binding takes them.
----@param given table  `user_of_inventory` and `is_jump_host` are private to inventory.lua
+---@param given table  `user_of_inventory`, `ignored_become` and `is_jump_host` are private to inventory.lua
 ---@return table
 local function resolved(given)
   local options = {}
   for name, value in pairs(given) do options[name] = value end
-  options.follow_become, options.user_of_inventory, options.is_jump_host = nil, nil, nil
+  options.follow_become, options.user_of_inventory, options.is_jump_host, options.ignored_become = nil, nil, nil, nil
   if given.as_user == nil then options.as_user = sudo_option.user() or given.user_of_inventory end
   options.as_user = options.as_user or nil
   if type(given.as_user_method) == "string" then
@@ -88,7 +108,10 @@ end
 ---@return function
 function default_user.connect(connect)
   return function(options, ...)
-    if type(options) == "table" and not native.is_unknown(options) then options = resolved(options) end
+    local refusal
+    if type(options) == "table" and not native.is_unknown(options) then
+      options, refusal = resolved(options), options.ignored_become
+    end
     local frames, kept = (native.frame() or 0) ~= 0 and native.internal("procedure/frame"), {}
     local host
     if frames and frames.is_left_out() then
@@ -101,7 +124,7 @@ function default_user.connect(connect)
     for name, value in pairs(options) do kept[name] = value end
     -- Not the handle itself, which would stay open for one more cycle of the garbage collector.
     kept.via = kept.via and (connections[kept.via] or {})
-    connections[host] = kept
+    connections[host], refusals[host] = kept, refusal
     if kept.as_user and not is_installed then install() end
     return host
   end

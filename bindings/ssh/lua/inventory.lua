@@ -14,8 +14,8 @@ inventory_host.bindings.ssh = {
   mistaken = { ssh_sudo = "as_user", ssh_become = "as_user", ssh_become_user = "as_user" },
 }
 
-local function check_ssh(host)
-  refused_variables.check_login(host)
+local function check_ssh(host, given)
+  refused_variables.check_login(host, nil, given)
   for _, name in ipairs { "ansible_connection", "ansible_ssh_args", "ansible_ssh_common_args",
     "ansible_ssh_extra_args" } do refused_variables.check(host, name) end
   if rawget(host, "project") then native.internal("inventory/relative_paths").check(host) end
@@ -56,9 +56,9 @@ end
 local has_warned_of_password = false
 
 local function ssh_options(host, given)
-  check_ssh(host)
+  check_ssh(host, given)
   local options = { host = host.address, name = host.name }
-  for _, field in ipairs { "port", "user", "key", "known_hosts" } do options[field] = host[field] end
+  for _, field in ipairs { "port", "user", "key", "known_hosts" } do options[field] = rawget(host, field) end
   if given.password == nil then options.password = inventory_host.secret(host, "password", rawget(host, "password")) end
   if given.passphrase == nil then
     options.passphrase = inventory_host.secret(host, "ssh_passphrase", value_of(host, "ssh_passphrase"))
@@ -70,9 +70,7 @@ local function ssh_options(host, given)
   options.options = ansible_arguments.applied(host, options.options, given.transport or options.transport)
   local user = given.as_user
   if user == nil then user = native.chosen_sudo() or become.user(host, given) end
-  if not become.follows_ansible(host, given) then
-    native.internal("inventory/unfollowed").at_login(host, user ~= nil)
-  end
+  if user == nil then options.ignored_become = become.ignored(host, given) end
   if skipped and user and not has_warned_of_password then
     has_warned_of_password = true
     native.warn(("sudo on %s gets no password: %s"):format(host.name, skipped))

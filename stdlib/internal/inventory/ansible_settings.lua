@@ -16,6 +16,7 @@ local settings = {
   PLAYBOOK_DIR = "defaults.playbook_dir ANSIBLE_PLAYBOOK_DIR",
   HASH_BEHAVIOUR = "defaults.hash_behaviour ANSIBLE_HASH_BEHAVIOUR",
   MANAGED = "defaults.ansible_managed",
+  NATIVE = "defaults.jinja2_native ANSIBLE_JINJA2_NATIVE",
   ROLES_PATH = "defaults.roles_path ANSIBLE_ROLES_PATH",
   PRECEDENCE = "defaults.precedence ANSIBLE_PRECEDENCE",
   VARS_PLUGINS = "defaults.vars_plugins_enabled ANSIBLE_VARS_ENABLED",
@@ -115,19 +116,20 @@ local UNSUPPORTED = {
     "put what that program adds into ssh_args or ~/.ssh/config" },
   { "ssh_connection.pkcs11_provider ANSIBLE_PKCS11_PROVIDER", {}, "add the key to ssh-agent" },
   { "paramiko_connection.proxy_command ANSIBLE_PARAMIKO_PROXY_COMMAND", {}, "write it as a ProxyCommand in ssh_args" },
-  { "defaults.jinja2_native ANSIBLE_JINJA2_NATIVE", { "false", "no", "off", "0" },
-    "a variable with a template may have another type than in Ansible" },
-  { "defaults.run_vars_plugins ANSIBLE_RUN_VARS_PLUGINS", { "demand" }, "variables have the precedence of `demand`" },
-  { "vars_host_group_vars.stage ANSIBLE_VARS_PLUGIN_STAGE", { "task", "all" },
-    "variables have the precedence of `task`" },
   { "defaults.executable ANSIBLE_EXECUTABLE", { "/bin/sh" }, "name that shell in the commands that need it" },
-  { "defaults.error_on_undefined_vars ANSIBLE_ERROR_ON_UNDEFINED_VARS", { "true", "yes", "on", "1" },
-    "an undefined variable is an error" },
-  { "defaults.jinja2_extensions ANSIBLE_JINJA2_EXTENSIONS", {}, "a template that needs an extension is an error" },
   { "defaults.null_representation ANSIBLE_NULL_REPRESENTATION", {}, "a null prints nothing" },
   { "privilege_escalation.become_allow_same_user ANSIBLE_BECOME_ALLOW_SAME_USER", { "false", "no", "off", "0" },
     "a command for the login's own user may run without sudo" },
 }
+
+--- A setting that lets the variable files count at another stage, which gives them another precedence.
+---@param config inventory.Config
+---@return inventory.Setting?
+function settings.other_precedence(config)
+  local run, stage = config:get("defaults.run_vars_plugins ANSIBLE_RUN_VARS_PLUGINS"),
+    config:get("vars_host_group_vars.stage ANSIBLE_VARS_PLUGIN_STAGE")
+  return run and run.value:lower() ~= "demand" and run or stage and stage.value:lower() == "inventory" and stage or nil
+end
 
 --- One line for each setting that a project has and opshost does not follow.
 ---@param config inventory.Config

@@ -5,6 +5,7 @@ local Variables = native.internal("template/variables")
 local ansible_templates = native.internal("inventory/ansible_templates")
 local compile = native.internal("template/compile")
 local lookup = native.internal("inventory/lookup")
+local readings = native.internal("template/readings")
 local values = native.internal("template/values")
 local written_values = native.internal("inventory/written_values")
 
@@ -18,6 +19,8 @@ local written_values = native.internal("inventory/written_values")
 ---@field file string where the host is first named
 ---@field project { file: string, playbook_dir: string }|false
 ---@field is_partial boolean a vault file of the host was not decrypted
+---@field unread string?  see inventory.View
+---@field skipped table<string, string?>?  variable -> why it is refused: see skipped_files.lua
 
 ---@class inventory.Source
 ---@field inventory table
@@ -40,19 +43,12 @@ local written_values = native.internal("inventory/written_values")
 ---@class inventory.Evaluation: inventory.Reader
 ---@field site inventory.Site
 
---- Facts, and the content of a locked vault, are unknown. The filter `default` must not hide that.
----@param problem string
----@param is_own boolean
-local function refuse_unknown(problem, is_own)
-  if is_own then values.fail("value", "%s", problem) end
-end
-
 ---@param evaluation inventory.Evaluation
 ---@param host string
 ---@param reads inventory.Reads
 ---@return template.Variables, inventory.View
 local function variables_of(evaluation, host, reads)
-  local variables, written = Variables.new(evaluation.rendering, true), assert(evaluation.site.written(host))
+  local variables, written = Variables.new(evaluation.rendering), assert(evaluation.site.written(host))
   local converter = variables:with_forms(written.forms)
   local function get(name) return converter:converted(written_values.read(evaluation, written, name, host), name) end
   local function address()
@@ -63,7 +59,7 @@ local function variables_of(evaluation, host, reads)
     name = host, groups = written.groups, site = evaluation.site, reads = reads, address = address,
     layers = { { names = written.origins, get = get } },
     is_project = written.project ~= false,
-    is_partial = written.is_partial,
+    unread = written.is_partial and lookup.LOCKED_VAULT or written.unread,
   }
   lookup.attach(variables, view)
   return variables, view
@@ -78,7 +74,6 @@ local function evaluation_of(source, mode, rendering)
   evaluation.site = {
     inventory = function() return source.inventory end,
     written = source.written,
-    on_unknown = refuse_unknown,
     dict_of = function(other)
       return source.written(other) and lookup.dict(variables_of(evaluation, other, { variables = {} }))
     end,
@@ -112,10 +107,11 @@ end
 ---@param name string
 ---@param mode inventory.Mode
 ---@param reads inventory.Reads
----@param spells boolean?  see template.Rendering
+---@param setting table?  see readings.compare
 ---@return any, string?
-local function compute(source, host, name, mode, reads, spells)
-  local rendering = { line = 1, expands_all = false, secrets = {}, spells = spells, is_shown = mode == "mask" }
+local function compute(source, host, name, mode, reads, setting)
+  local rendering = { line = 1, expands_all = false, secrets = {}, is_shown = mode == "mask" }
+  for field, value in pairs(setting or {}) do rendering[field] = value end
   local evaluation = evaluation_of(source, mode, rendering)
   local ok, result = pcall(function()
     local variables = variables_of(evaluation, host, reads)
@@ -133,8 +129,13 @@ local function compute(source, host, name, mode, reads, spells)
   end
   if ok then
     ansible_templates.allow(result)
-    local other = rendering.has_spellings and not spells and compute(source, host, name, mode, reads, true)
-    return Variables.differ_in_spelling(result, other) and other or result
+    -- Two secrets cannot be compared.
+    if setting or mode == "secret" then return result end
+    local value, difference = readings.compare(result, rendering, function(other)
+      return (compute(source, host, name, mode, reads, other))
+    end)
+    if difference then return nil, difference end
+    return value
   end
   if type(result) == "string" and result:find("stack overflow", 1, true) then return nil, "it refers to itself" end
   local is_locked = native.is_error(result) and result.code == "inventory.encrypted"
@@ -176,7 +177,9 @@ local function several(source, host)
     for known in next, entries do entries[known] = nil end
     local ok, value = pcall(read, name)
     if not ok and native.is_stop(value) then error(value, 0) end
-    if not ok or rendering.is_secret or rendering.has_spellings then return one(source, host, name, mode) end
+    if not ok or rendering.is_secret or rendering.spelled or rendering.typed_keys then
+      return one(source, host, name, mode)
+    end
     return value, nil, reads
   end
 end

@@ -69,6 +69,7 @@ local function is_exempt()
   local step = native.step_path()
   return step ~= nil and (step_kind.reverts(step) or step_kind.block_of(step, "leave") ~= nil)
 end
+limit.is_exempt = is_exempt
 
 --- Why the server of this handle must not be changed now; nil: it may be.
 ---@param handle any

@@ -6,7 +6,7 @@ local names = native.internal("names")
 local project_paths = native.internal("inventory/project_paths")
 local values = native.internal("template/values")
 
-local lookup = {}
+local lookup = { LOCKED_VAULT = "in a locked vault; give its password with --vault-password-file" }
 
 --- One source of variables.
 ---@class inventory.Layer
@@ -18,7 +18,7 @@ local lookup = {}
 ---@field name string
 ---@field groups string[]
 ---@field is_project boolean
----@field is_partial boolean?  a vault file was not decrypted
+---@field unread string?  where any variable may be, and the cure: "in a locked vault; ..."
 ---@field merges_dicts boolean?  hash_behaviour is merge
 ---@field layers inventory.Layer[]  later ones win
 ---@field reads inventory.Reads  is filled in
@@ -29,21 +29,22 @@ local lookup = {}
 ---@field inventory fun(): table  without --limit
 ---@field written fun(host: string): inventory.Written?
 ---@field dict_of fun(host: string): template.Dict?  the entry of `hostvars`
----@field on_unknown fun(problem: string, is_own: boolean)  a variable is undefined here, but maybe not in Ansible
 
 --- Variables with Ansible's prefix that only an inventory sets.
 local IS_SETTING = { ansible_port = true, ansible_user = true, ansible_private_key_file = true }
 
+local IS_OF_PLAY = { omit = true, play_hosts = true, role_names = true, vars = true }
+
 --- Why Ansible may have a variable that is undefined here; nil: it is undefined there too.
 ---@param name string
----@param is_partial boolean?
+---@param view inventory.View
 ---@return string?
-function lookup.why_unknown(name, is_partial)
-  if name:find("^ansible_") and not IS_SETTING[name] and not name:find("^ansible_ssh_")
+local function why_unknown(name, view)
+  if IS_OF_PLAY[name] or name:find("^ansible_") and not IS_SETTING[name] and not name:find("^ansible_ssh_")
     and not name:find("^ansible_become") then
     return name .. " is a fact or a variable of a running Ansible, which opshost does not have"
   end
-  return is_partial and name .. " may be in a locked vault; give its password with --vault-password-file" or nil
+  return view.unread and ("%s may be %s"):format(name, view.unread)
 end
 
 ---@param inventory table
@@ -142,10 +143,7 @@ end
 ---@param view inventory.View
 function lookup.attach(variables, view)
   function variables.find(name) return lookup.find(view, name) end
-  function variables.on_undefined(name)
-    local problem = lookup.why_unknown(name, view.is_partial)
-    if problem then view.site.on_unknown(problem, true) end
-  end
+  function variables.why_unknown(name) return why_unknown(name, view) end
 end
 
 --- The entry of `hostvars` for a host. It does not list `hostvars`, or printing it would never end.
@@ -165,8 +163,9 @@ function lookup.dict(variables, view)
     if own[name] ~= nil or MAGIC[name] or name == "ansible_host" or view.is_project and project_paths[name] then
       return function() return variables:scope()[name] end
     end
-    local problem = lookup.why_unknown(name, view.is_partial)
-    if problem then view.site.on_unknown(problem, false) end
+    -- It raises at once, because `in` and `get` would take an unknown value for an entry.
+    local problem = why_unknown(name, view)
+    return problem and values.known(variables:unknown(problem))
   end)
 end
 

@@ -3,6 +3,7 @@
 local native = ...
 
 local evaluation = native.internal("inventory/evaluation")
+local skipped_files = native.internal("inventory/skipped_files")
 local variables = native.internal("inventory/variables")
 
 local hidden = native.hidden("ops.inventory")
@@ -145,7 +146,7 @@ end
 function packed_hosts.pack(inventory, limit)
   local source, firsts, list = variables.source_of(inventory), {}, {}
   for i, part in ipairs(hidden["Inventory:own_parts"](inventory, limit)) do
-    local kind = part.shape and kind_of(part)
+    local kind = part.shape and kind_of(part) .. native.json_text(skipped_files.of(inventory, part.name))
     local first = firsts[kind]
     local model = first and (first.model or model_of(source, first.host, first.part))
     list[i] = model and difference(source, model, part) or inventory:host(part.name)

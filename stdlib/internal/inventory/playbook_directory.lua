@@ -54,7 +54,7 @@ local function candidates(prefix, depth, found)
   return found
 end
 
---- Returns the directory as a prefix of paths, and the directories of variables that only other playbooks would read.
+--- Returns the directory as a prefix of paths, and those with variables that only other playbooks would read.
 ---@param config inventory.Config
 ---@param beside string[]  the prefixes of the inventory's sources, whose variables are read anyway
 ---@return string
@@ -77,8 +77,8 @@ return function(config, beside)
   end
   for _, prefix in ipairs(others) do
     for _, path in ipairs(variable_directories(prefix)) do
-      if not is_read[files.real(path)] then unread[#unread + 1] = path end
+      if not is_read[files.real(path)] then unread[#unread + 1] = prefix end
     end
   end
-  return chosen, unread
+  return chosen, text.unique(unread)
 end

@@ -15,6 +15,8 @@ local vault = native.internal("inventory/vault")
 ---@field beside string[]  prefixes of their directories
 ---@field layers string[]  prefixes of the directories with group_vars/ and host_vars/; later ones win
 ---@field playbooks string  the prefix of the playbooks' directory
+---@field other_playbooks string[]  prefixes of other directories with playbooks and variables
+---@field unread string?  see inventory.View
 ---@field endings string[]?  of variable files
 ---@field needs_ansible boolean?  only Ansible can compute the variables
 ---@field notes string[]  what is not followed
@@ -89,13 +91,21 @@ function Project:find_vault_passwords()
   vault.add_passwords(passwords)
 end
 
---- The output of ansible-inventory does not show whether it has the variables, so the note stays.
+--- The output of ansible-inventory does not show whether it has the variables, so a note stays.
 ---@param problem string
-function Project:note_variables(problem)
-  local is_export = #self.paths == 1 and self.paths[1]:find("%.json$")
+---@return string?  the problem with its cure; nil: the inventory is such an output
+function Project:unless_exported(problem)
   self.needs_ansible = true
-  self:note("%s; %s", problem, not is_export and self:export_advice()
-    or self.paths[1] .. " must be from `ansible-inventory --list` without --export")
+  if #self.paths > 1 or not self.paths[1]:find("%.json$") then return problem .. "; " .. self:export_advice() end
+  self:note("%s; %s must be from `ansible-inventory --list` without --export", problem, self.paths[1])
+end
+
+--- Some projects have a vars plugin only because Ansible runs it early, for example to check its own version.
+---@param path string
+---@return boolean
+local function may_set_variables(path)
+  local rest, count = ((files.text(path) or "") .. "\n"):gsub("%f[%w]return {}%s*\n", "\n")
+  return count == 0 or rest:find("%f[%w_]return%f[^%w_]") ~= nil or rest:find("set_variable", 1, true) ~= nil
 end
 
 --- Ansible runs every vars plugin that it finds in a directory, and those of collections that are enabled.
@@ -111,10 +121,18 @@ function Project:check_vars_plugins()
   for _, prefix in ipairs(self.layers) do table.insert(directories, prefix .. "vars_plugins") end
   for _, directory in ipairs(text.unique(directories)) do
     for _, entry in ipairs(files.list(directory .. "/")) do
-      if entry.name:find("^[^_].*%.py$") then table.insert(plugins, directory .. "/" .. entry.name) end
+      local path_of_plugin = directory .. "/" .. entry.name
+      if entry.name:find("^[^_].*%.py$") and may_set_variables(path_of_plugin) then
+        table.insert(plugins, path_of_plugin)
+      end
     end
   end
-  if plugins[1] then self:note_variables(("the vars plugin %s is not run"):format(table.concat(plugins, " and "))) end
+  local problem = plugins[1]
+    and self:unless_exported(("the vars plugin %s is not run"):format(table.concat(plugins, " and ")))
+  if problem then
+    self:note("%s", problem)
+    self.unread = "set by a plugin: " .. problem
+  end
 end
 
 --- Of two sources in one directory, the later one gives that directory its precedence.
@@ -133,19 +151,14 @@ function Project.open(config, paths)
   local self = setmetatable({ config = config, notes = settings.unsupported(config) }, Project)
   self.paths, self.are_named = paths[1] and paths or self:own_sources(), paths[1] ~= nil
   self.beside = without_repeats(text.map(self.paths, native.internal("inventory/variable_files").prefix_of))
-  local unread
-  self.playbooks, unread = native.internal("inventory/playbook_directory")(config, self.beside)
-  if unread[1] then
-    self:note("%s %s not read, because opshost uses the playbook directory %s; to choose it, set playbook_dir in %s,"
-      .. " or ANSIBLE_PLAYBOOK_DIR", table.concat(unread, ", "), unread[2] and "are" or "is",
-      self.playbooks == "" and "./" or self.playbooks, config.file)
-  end
+  self.playbooks, self.other_playbooks = native.internal("inventory/playbook_directory")(config, self.beside)
   self.layers = without_repeats(text.append({ unpack(self.beside) }, { self.playbooks }))
   local endings, precedence = config:get(settings.YAML_ENDINGS), config:get(settings.PRECEDENCE)
   self.endings = endings and Config.list(endings)
-  if precedence and table.concat(Config.list(precedence), ",") ~= PRECEDENCE then
-    self:note_variables(Config.shown(precedence) .. " is not followed, so variables have the default precedence")
-  end
+  local other = precedence and table.concat(Config.list(precedence), ",") ~= PRECEDENCE and precedence
+    or settings.other_precedence(config)
+  local problem = other and self:unless_exported(Config.shown(other) .. " changes the precedence of variables")
+  if problem then text.fail("inventory.value", "%s", problem) end
   self:check_vars_plugins()
   self:find_vault_passwords()
   return self
@@ -224,6 +237,8 @@ end
 ---@field managed string?
 ---@field merges_dicts boolean
 ---@field roles_path string[]?
+---@field loses_types boolean?  jinja2_native is off
+---@field unread string?  see inventory.View
 
 ---@return inventory.TemplateSettings
 function Project:template_settings()
@@ -231,6 +246,8 @@ function Project:template_settings()
   local managed, roles = config:get(settings.MANAGED), config:get(settings.ROLES_PATH)
   return {
     managed = managed and managed.value,
+    unread = self.unread,
+    loses_types = not Config.is_true((config:get(settings.NATIVE) or {}).value),
     merges_dicts = self:description().merges_dicts,
     roles_path = roles and text.map(Config.list(roles, ":"), function(path)
       return native.absolute_path(config:path(roles, path))
@@ -244,8 +261,8 @@ function Project:check_group_names(inventory)
   if not setting or setting.value ~= "always" and setting.value ~= "silently" then return end
   local odd = text.map(inventory:groups(), function(name) return (name:find("^%d") or name:find("[^%w_]")) and name end)
   if odd[1] then
-    self:note("%s is not followed, so groups such as %s keep their names, also in group_vars/; rename them",
-      Config.shown(setting), odd[1])
+    text.fail("inventory.value", "%s makes Ansible rename groups such as %s, which opshost does not do; give them names"
+      .. " of letters, digits and _ in the inventory", Config.shown(setting), odd[1])
   end
 end
 

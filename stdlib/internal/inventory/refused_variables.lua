@@ -3,6 +3,7 @@
 local native = ...
 
 local ansible_templates = native.internal("inventory/ansible_templates")
+local key_orders = native.internal("inventory/key_orders")
 local unrendered = native.internal("inventory/unrendered")
 
 local raw_error = error
@@ -27,10 +28,12 @@ function refused_variables.check(host, name, mode)
   raw_error(native.new_error(reason.code, reason.message, { target = host.name, detail = reason.detail }), 0)
 end
 
---- Raises the reason if a field of the host's login has no value: `field`, or without it any of them.
-function refused_variables.check_login(host, field)
+--- Raises the reason if a field of the host's login has no value: `field`, or without it any that `given` lacks.
+function refused_variables.check_login(host, field, given)
   for name, reason in pairs(rawget(host, "refused") or {}) do
-    if reason.field and reason.field == (field or reason.field) then refused_variables.check(host, name) end
+    if reason.field and reason.field == (field or reason.field) and not (given and given[reason.field]) then
+      refused_variables.check(host, name)
+    end
   end
 end
 
@@ -77,6 +80,8 @@ function refused_variables.prepare(given, inventory)
   if type(given) ~= "table" then return given end
   ansible_templates.allow(refused_variables.unsafe_texts())
   for _, owner in ipairs(given.vars and { given } or given) do
+    if inventory then native.internal("inventory/skipped_files").mark(inventory, owner) end
+    key_orders.note(owner)
     ansible_templates.refuse_in_changes(owner)
     ansible_templates.note(rawget(owner, "templates"))
     inventory_by_vars[owner.vars] = inventory

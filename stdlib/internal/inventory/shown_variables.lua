@@ -55,7 +55,9 @@ return function(inventory, host, places)
   ansible_templates.allow(native.internal("inventory/refused_variables").unsafe_texts())
   local source = variables.source_of(inventory)
   local origins = source.written(host).origins
+  local skipped = source.written(host).skipped or {}
   return text.map(names.sorted(origins), function(name)
+    if skipped[name] then return { name = name, value = native.null, source = "", problem = skipped[name] } end
     local known = constants[origins[name]] or {}
     if known[name] then return known[name] end
     local shown, has_template = evaluated(source, host, name, places[name])

@@ -5,6 +5,7 @@ local Config = native.internal("inventory/ansible_config")
 local lists = native.internal("front/text")
 local machine = native.globals.require("local")
 local plain_text = native.internal("plain_text")
+local skipped_files = native.internal("inventory/skipped_files")
 local unfollowed = native.internal("inventory/unfollowed")
 local variable_files = native.internal("inventory/variable_files")
 local vault = native.internal("inventory/vault")
@@ -153,7 +154,9 @@ function sources.load(list, format)
   local config, paths = sources.config_among(sources.split(list))
   local project = config and native.internal("inventory/project").open(config, paths)
   for _, path in ipairs(project and project.paths or paths) do add_source(texts, path, format, project) end
-  local inventory = hidden.parse_all(texts, list, project and project:description())
+  local parts = { texts = texts, project = project and project:description(), files = {},
+    endings = project and project.endings }
+  local inventory = hidden.parse_all(texts, list, parts.project)
   local beside = project and project.layers or lists.map(paths, variable_files.prefix_of)
   local read_files = {}
   sources.variable_files[inventory] = read_files
@@ -166,12 +169,13 @@ function sources.load(list, format)
     for _, name in ipairs { "group_vars", "host_vars" } do
       table.insert(read_files, { file = prefix .. name, is_folder = true })
     end
-    local files = variable_files.find(prefix, inventory, project and project.endings)
+    local files = variable_files.find(prefix, inventory, parts.endings)
     for _, file in ipairs(files) do
       file.text, file.is_vault = vault.open(read(file.path), file.path)
       file.layer = project and i - 1
     end
     if files[1] then hidden["Inventory:add_files"](inventory, files) end
+    lists.append(parts.files, files)
   end
   if project then
     sources.project_files[inventory] = lists.append({ project.config.file }, lists.map(texts, function(text)
@@ -182,9 +186,10 @@ function sources.load(list, format)
     sources.template_settings[inventory] = project:template_settings()
     project:check_group_names(inventory)
     unfollowed.in_project(inventory, project)
-  else
-    unfollowed.outside_project(inventory, paths, beside)
   end
+  skipped_files.note(inventory, project and { directories = project.other_playbooks, has_plain_names = false,
+    cure = ("choose the directory of your playbook with playbook_dir in %s, or with ANSIBLE_PLAYBOOK_DIR")
+      :format(project.config.file) } or unfollowed.outside_project(paths, beside), parts)
   return inventory
 end
 

@@ -6,6 +6,7 @@ local ansible_templates = native.internal("inventory/ansible_templates")
 local evaluate = native.internal("inventory/evaluation").one
 local names = native.internal("names")
 local shared_result = native.internal("inventory/shared_results")
+local skipped_files = native.internal("inventory/skipped_files")
 local unrendered = native.internal("inventory/unrendered")
 
 local hidden = native.hidden("ops.inventory")
@@ -83,7 +84,11 @@ local function source_of(inventory)
     if not known[host] then
       local written = hidden["Inventory:written"](inventory, host)
       known[host] = type(written) == "table" and written or nil
-      inspect(known[host] and written.vars)
+      if known[host] then
+        written.unread = (native.internal("inventory/sources").template_settings[inventory] or {}).unread
+        skipped_files.mark_written(inventory, host, written)
+        inspect(written.vars)
+      end
     end
     return known[host]
   end }
@@ -192,7 +197,8 @@ local function refuse_unrendered(host, filled)
       refused[name], host[filled.logins[name].field] = filled.logins[name], nil
     elseif reason and reason.code == "inventory.template" then
       reason.message = unrendered.error(host.name, name, problem, reason.message:match("^(.-: )" .. name)).message
-    elseif host.project and template ~= nil and not (name:find("^ansible_") or name:find("^opshost_")) then
+    elseif (host.project or problem:find(", which is not read; ", 1, true)) and template ~= nil
+      and not (name:find("^ansible_") or name:find("^opshost_")) then
       refused[name], host.vars[name] = { code = "inventory.template", message = problem, is_bare = true }, nil
       taken[#taken + 1] = { variable = name, template = template }
     end

@@ -86,18 +86,15 @@ local function opened(reader, value, what, is_vault)
 end
 written_values.opened = opened
 
----@type table<string, true?>
-local has_warned = {}
-
---- Warns once that opshost resolves a text of a project which Ansible would write as it is.
+--- Refuses a text of a project that is a reference for opshost, while Ansible would write it as it is.
 ---@param name string  of the variable
 ---@param reference string
-function written_values.warn_of_reference(name, reference)
-  if has_warned[name] or name:find("^ansible_") or name:find("^opshost_") then return end
-  has_warned[name] = true
-  native.warn(('%s begins with "%s", so a template gets the secret that it refers to, while Ansible takes the text'
-    .. " itself. If the text is meant, encrypt it with ansible-vault; if the secret is meant, rename the variable to"
-    .. " opshost_%s"):format(name, reference:match("^%a+:?"), name))
+---@param rendering template.Rendering
+function written_values.check_reference(name, reference, rendering)
+  if name:find("^ansible_") or name:find("^opshost_") or rendering.differences then return end
+  values.fail("value", '%s begins with "%s", which opshost takes for a reference to a secret, and Ansible for a text;'
+    .. " if the text is meant, encrypt it with ansible-vault; if the secret is meant, rename the variable to"
+    .. " opshost_%s", name, reference:match("^%a+:?"), name)
 end
 
 --- The value for Variables:converted.
@@ -108,11 +105,12 @@ end
 ---@return any
 function written_values.read(reader, written, name, owner)
   local value = written.vars[name]
+  if written.skipped and written.skipped[name] then values.fail("value", "%s", written.skipped[name]) end
   local what = name .. ' of "' .. owner .. '"'
   if type(value) == "string" and (value:find("^%l+:") or value == "input") and not written.is_role
     and native.is_secret_name(name) and not native.is_secret_field(name, value) then
     if reader.mode ~= "secret" then error(written_values.FOUND_SECRET, 0) end
-    if written.project then written_values.warn_of_reference(name, value) end
+    if written.project then written_values.check_reference(name, value, reader.rendering) end
     return native.globals.require("ops.secret").from(value)
   end
   if reader.mode == "mask" then return opened(reader, masked(value, name), what) end

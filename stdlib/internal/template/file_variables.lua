@@ -1,9 +1,10 @@
 -- All variables of a template file: those that the script passes, then those of its host and role, then those about the
--- file itself. It notes where Ansible may have another value.
+-- file itself. A variable for which Ansible may have another value is unknown.
 local native = ...
 
 local Variables = native.internal("template/variables")
 local lookup = native.internal("inventory/lookup")
+local values = native.internal("template/values")
 
 --- A resume has copies of the inventory's tables.
 ---@param one any
@@ -39,41 +40,41 @@ local function about_file(variables, name, options, settings, role)
   return role and ({ role_path = role.path, role_name = role.name, ansible_role_name = role.name })[name]
 end
 
---- Notes it if Ansible may take the variable from a file that opshost has not read.
----@param rendering template.Rendering
+--- Why Ansible may take the variable from something that opshost has not read.
 ---@param view inventory.View  with the role's layers
 ---@param role template.Role
 ---@param name string
 ---@param is_defined boolean
-local function check_role(rendering, view, role, name, is_defined)
+---@return string?
+local function why_unknown(view, role, name, is_defined)
   local is_default = role.defaults.origins[name] and view.layers[2].names[name] == nil and not role.vars.origins[name]
   if role.unread[name] then
-    rendering.warnings[("%s is set in %s of the role, which only a task can include; if that file applies, pass its"
-      .. " value in vars"):format(name, role.unread[name])] = true
-  elseif is_default and view.is_partial then
-    rendering.warnings["the template uses defaults of its role, which a locked vault may override; give its password"
-      .. " with --vault-password-file"] = true
-  elseif role.vars.is_partial then
-    rendering.warnings["the role's vars are in a locked vault; give its password with --vault-password-file"] = true
+    return ("%s is set in %s, and opshost runs no tasks; pass its value in vars"):format(name, role.unread[name])
+  elseif is_default and view.unread or is_defined and role.vars.is_partial then
+    return ("%s may be %s"):format(name, view.unread)
   elseif not is_defined and role.missing[1] and name ~= "lookup" then
-    rendering.warnings[("the role depends on %s, whose variables are undefined here; install it beside the role or in"
-      .. " roles_path"):format(table.concat(role.missing, " and "))] = true
+    return ("%s may be a variable of %s, on which the role depends; install that beside the role or in roles_path")
+      :format(name, table.concat(role.missing, " and "))
   end
 end
 
---- Warns when the template uses a passed default of its role in place of the inventory's value.
+--- A script that passes the whole file of a role's defaults does not mean to override the inventory with it.
 ---@param variables template.Variables
 ---@param own table  the passed variables
 ---@param role template.Role
 ---@param of_host inventory.Layer
 local function check_passed(variables, own, role, of_host)
+  local defaults = native.internal("names").sorted(role.defaults.origins)
+  for _, name in ipairs(defaults) do
+    if not defaults[2] or type(variables.source[name]) == "nil" then return end
+  end
   for name, value in next, own do
     local overridden = of_host.names[name]
     if overridden ~= nil and is_same(role.defaults.vars[name], value) and not is_same(overridden, value) then
-      variables:put(variables.dict, name, name, function()
-        variables.rendering.warnings[("vars has the role's default of %s, which overrides the inventory's value; remove"
-          .. " it from vars, because opshost reads the role's defaults itself"):format(name)] = true
-        return value
+      values.put(variables.dict, name, function()
+        return variables:unknown(("vars has the role's default of %s, which would override the inventory's value;"
+          .. " remove the defaults from vars, because opshost reads them itself"):format(name),
+          variables:converted(value, name))
       end)
     end
   end
@@ -82,15 +83,15 @@ end
 ---@param vars table
 ---@param options template.Options
 ---@param rendering template.Rendering
----@param keeps_order boolean
 ---@return template.Variables
-local function variables_of(vars, options, rendering, keeps_order)
-  local variables, own = Variables.new(rendering, keeps_order), {}
+local function variables_of(vars, options, rendering)
+  local variables, own = Variables.new(rendering), {}
   local host = options.host and native.internal("inventory/chosen").find(options.host)
   -- The hosts of a run that an older version began have none, so its templates keep their text.
   local settings = host and host.template_settings
   local role = settings and options.path and native.internal("template/roles").of(options.path, settings)
   local view = host and native.internal("template/hosts").attach(variables, host, role)
+  rendering.loses_types = settings and settings.loses_types
   if rendering.files then
     rendering.files.role = role and role.path
     rendering.files.playbook_dir = view and view.is_project and function() return lookup.find(view, "playbook_dir") end
@@ -114,11 +115,11 @@ local function variables_of(vars, options, rendering, keeps_order)
     if may_inherit and type(vars[name]) ~= "nil" then return nil end
     local value = view and lookup.find(view, name)
     if value == nil then value = about_file(variables, name, options, settings or {}, role) end
-    if view and role then check_role(rendering, view, role, name, value ~= nil) end
+    local problem = view and role and why_unknown(view, role, name, value ~= nil)
+    if problem and not (getmetatable(vars) and type(vars[name]) ~= "nil") then
+      return variables:unknown(problem, value)
+    end
     return value
-  end
-  if host and not keeps_order then
-    variables.ordered = function() return variables_of(vars, options, rendering, true) end
   end
   return variables
 end

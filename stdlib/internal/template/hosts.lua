@@ -32,7 +32,7 @@ local function written_of(name) return inventory_variables.source_of(inventory()
 ---@return inventory.Layer
 local function written_layer(variables, written, owner)
   local reader = { mode = "secret", rendering = variables.rendering, is_lazy = true }
-  local converter = variables:with_forms(written.forms, written.is_role)
+  local converter = variables:with_forms(written.forms)
   return { names = written.origins, get = function(name)
     return converter:converted(written_values.read(reader, written, name, owner), name)
   end }
@@ -44,7 +44,7 @@ end
 ---@return any secret
 local function referenced(host, name, rendering)
   local key, reference = host.name .. " " .. name, host.vars[name]
-  if rawget(host, "project") then written_values.warn_of_reference(name, reference) end
+  if rawget(host, "project") then written_values.check_reference(name, reference, rendering) end
   rendering.secrets[key] = rendering.secrets[key] or inventory_host.secret(host, name, reference)
   return rendering.secrets[key]
 end
@@ -62,7 +62,9 @@ local function host_layer(variables, host, has_role)
     known[name] = known[name] and Variables.deferred(function() return referenced(host, name, variables.rendering) end)
   end
   for name in pairs(refused) do
-    known[name] = Variables.deferred(function() return refused_variables.check(host, name) end)
+    -- A connection such as "local" is refused only for ssh.
+    known[name] = name == "ansible_connection" and known[name]
+      or Variables.deferred(function() return refused_variables.check(host, name) end)
   end
   for _, entry in ipairs(host.templates or {}) do
     if not native.is_secret_name(entry.variable) then
@@ -97,26 +99,18 @@ function hosts.attach(variables, host, role)
     table.insert(layers, written_layer(variables, role.vars, role.name))
   end
   local site = { inventory = inventory, written = written_of }
-  function site.on_unknown(problem)
-    local cure = problem:find("; ", 1, true) and "" or "; pass its value in vars"
-    rendering.warnings["`default` or a test hides an unknown value: " .. problem .. cure] = true
-  end
   function site.dict_of(name)
     local other = chosen.find(name)
     if not other then return nil end
-    local others = Variables.new(rendering, variables.keeps_order)
-    others.ordered = not variables.keeps_order and function()
-      local ordered = Variables.new(rendering, true)
-      hosts.attach(ordered, other)
-      return ordered
-    end or nil
+    local others = Variables.new(rendering)
     return lookup.dict(others, hosts.attach(others, other))
   end
   local view = {
     name = host.name, groups = host.groups, layers = layers, site = site, reads = { variables = {} },
     address = function() return host.address end,
     is_project = rawget(host, "project") ~= nil,
-    is_partial = host.encrypted ~= nil or role and (role.defaults.is_partial or role.vars.is_partial),
+    unread = (host.encrypted or role and (role.defaults.is_partial or role.vars.is_partial)) and lookup.LOCKED_VAULT
+      or (host.template_settings or {}).unread,
     merges_dicts = (host.template_settings or {}).merges_dicts,
   }
   lookup.attach(variables, view)

@@ -17,7 +17,7 @@ local roles = {}
 ---@field defaults inventory.Written  below the inventory
 ---@field vars inventory.Written  above the inventory
 ---@field files ensure.Source[]  all that were read
----@field unread table<string, string?>  variable -> a file of the role with it that only a task can include
+---@field unread table<string, string?>  variable -> a file with a task that sets it, or that only a task can include
 ---@field missing string[]  the dependencies that were not found
 
 --- The directory of the role; nil: the file is in no role.
@@ -94,28 +94,51 @@ local function with_dependencies(path, settings, role, seen)
   return text.append(found, { path })
 end
 
---- Files such as vars/Debian.yml.
----@param path string
----@return table<string, string>
-local function unread_variables(path)
-  local unread = {}
-  for _, folder in ipairs { "vars/", "defaults/" } do
-    for _, entry in ipairs(native.path_exists(path .. "/" .. folder) and files.list(path .. "/" .. folder) or {}) do
-      local content = not entry.name:find("^main%f[.%z]") and entry.name:find("%.ya?ml$") and files.text(entry.path)
-      for name in ("\n" .. (content or "")):gmatch("\n([%w_]+):") do
-        unread[name] = unread[name] or folder .. entry.name
-      end
+--- The variables that tasks give a value: with `register`, `set_fact`, or `vars` of a task.
+---@param content string
+---@return string[]
+local function set_by_tasks(content)
+  local names, outer, inner = {}, nil, nil
+  for indent, name, rest in ("\n" .. content):gmatch("\n([ -]*)([%w_.]+):([^\n]*)") do
+    if outer and #indent <= outer then outer = nil end
+    if outer then
+      inner = inner or #indent
+      names[#names + 1] = #indent == inner and name or nil
+    elseif name == "register" then
+      names[#names + 1] = rest:match("[%w_]+")
+    elseif name == "vars" or name:find("%f[%w]set_fact$") then
+      outer, inner = #indent, nil
+      for inline in rest:gsub("{{.-}}", ""):gmatch("([%w_]+)[=:]") do names[#names + 1] = inline end
     end
   end
-  return unread
+  return names
+end
+
+--- Adds the variables of files such as vars/Debian.yml, and those of tasks.
+---@param unread table<string, string>
+---@param path string  of a role
+---@param folder string  in it
+local function add_unread(unread, path, folder)
+  for _, entry in ipairs(native.path_exists(path .. "/" .. folder) and files.list(path .. "/" .. folder) or {}) do
+    local is_tasks = folder:find("^tasks/")
+    local is_read = not is_tasks and folder:find("^%a+/$") and entry.name:find("^main%f[.%z]")
+    if entry.type == "directory" and not is_read then add_unread(unread, path, folder .. entry.name .. "/") end
+    local content = not is_read and entry.name:find("%.ya?ml$") and files.text(entry.path) or ""
+    for _, name in ipairs(is_tasks and set_by_tasks(content) or text.words("\n" .. content, "\n([%w_]+):")) do
+      unread[name] = unread[name] or ("%s%s of the role %s"):format(folder, entry.name, path:match("[^/]*$"))
+    end
+  end
 end
 
 ---@param path string
 ---@param settings inventory.TemplateSettings
 ---@return template.Role
 local function load(path, settings)
-  local role = { path = path, name = path:match("[^/]*$"), files = {}, missing = {}, unread = unread_variables(path) }
+  local role = { path = path, name = path:match("[^/]*$"), files = {}, missing = {}, unread = {} }
   local directories = with_dependencies(path, settings, role, {})
+  for _, directory in ipairs(directories) do
+    for _, folder in ipairs { "vars/", "defaults/", "tasks/" } do add_unread(role.unread, directory, folder) end
+  end
   for _, kind in ipairs { "defaults", "vars" } do
     local paths = {}
     for _, directory in ipairs(directories) do text.append(paths, main_files(directory .. "/" .. kind)) end

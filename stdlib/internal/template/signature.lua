@@ -27,6 +27,7 @@ local function checked(name, parameter, value)
     if not parameter.is_optional then values.fail("value", "%s needs the argument %s", name, parameter.name) end
     return nil
   end
+  if parameter.name == "input" then values.known(value) end
   if CONVERSIONS[parameter.type] then return CONVERSIONS[parameter.type](value) end
   if values.kind(value) == parameter.type then return value end
   return values.expected(("type %s for the %s of %s"):format(parameter.type, parameter.name, name), value)

@@ -61,6 +61,11 @@ local kind_of = values.kind
 ---@return table
 function values.undefined(message) return { kind = "undefined", message = message } end
 
+--- A value that Ansible may have. It is like an undefined one, but `default` and tests must not hide it.
+---@param message string
+---@return table
+function values.unknown(message) return { kind = "undefined", message = message, is_unknown = true } end
+
 --- The result of `a if b` without an `else`. It is undefined, but false and empty instead of an error.
 values.OMITTED = values.undefined("the condition is false and has no else")
 
@@ -68,7 +73,15 @@ values.OMITTED = values.undefined("the condition is false and has no else")
 ---@return any value
 function values.defined(value)
   if kind_of(value) ~= "undefined" then return value end
-  return fail("undefined", "%s", value.message)
+  error({ template_code = "undefined", message = value.message, is_unknown = value.is_unknown }, 0)
+end
+
+--- For whatever accepts an undefined value.
+---@param value any
+---@return any value
+function values.known(value)
+  if kind_of(value) == "undefined" and value.is_unknown then values.defined(value) end
+  return value
 end
 
 ---@param what string

@@ -4,6 +4,7 @@ local native = ...
 
 local ansible_templates = native.internal("inventory/ansible_templates")
 local compile = native.internal("template/compile")
+local key_orders = native.internal("inventory/key_orders")
 local signature = native.internal("template/signature")
 local unicode = native.internal("template/unicode")
 local values = native.internal("template/values")
@@ -13,16 +14,17 @@ local values = native.internal("template/values")
 ---@field is_shown boolean?  for `opshost inventory`: a name that may be a secret's counts as one
 ---@field mask string?  replaces every secret
 ---@field expands_all boolean  templates are filled in all variables, not only in those of an inventory
----@field has_dicts boolean?  it has used a dict of the script with several entries
 ---@field secrets table<string, any>  of the inventory; reading one may run a command
----@field warnings table<string, true>?  for a template file; they are shown if it renders
+---@field differences table<string, true>?  in a rollback, collects the uses of unknown values, which are allowed there
 ---@field role template.Role?
 ---@field files template.Files?  nil: the text is not from a file
 ---@field included { name: string, depth: integer }?  the file that `line` refers to
----@field has_boolean_keys boolean?  it has used a dict of the inventory with a key such as `on`
----@field converts_keys boolean?  such keys are True and False
----@field reverses_dicts boolean?
----@field has_spellings boolean?  it has used a boolean that Ansible reads as a text
+---@field typed_keys string?  a variable that it has used, with a key such as `on` or `80`
+---@field converts_keys boolean?  such keys are booleans and integers
+---@field loses_types boolean?  the template belongs to a project without jinja2_native
+---@field computed string?  a variable that it has used, whose template has computed a number or none
+---@field computes_texts boolean?  such values are texts
+---@field spelled string?  a boolean that it has used, and that Ansible reads as a text
 ---@field spells boolean?  such booleans are texts
 
 ---@class template.Variables
@@ -30,14 +32,13 @@ local values = native.internal("template/values")
 ---@field dict template.Dict
 ---@field source table?  the script's table
 ---@field find (fun(name: string): any)?  for a name that `dict` lacks
----@field on_undefined fun(name: string)?
+---@field why_unknown (fun(name: string): string?)?  for a name that nothing has
 ---@field of_scopes table?  their metatable
 ---@field owner template.Variables?  of a converter
 ---@field floats table<string, true>  the paths of whole numbers that the inventory has as floats
 ---@field orders table<string, string[]>  the path of a dict -> that path, then its keys as the inventory has them
 ---@field spellings table<string, string>  the path of a boolean -> the text that Ansible reads
----@field keeps_order boolean?  `orders` applies
----@field ordered (template.Variables|fun(): template.Variables)?  the same with `keeps_order`, for their own templates
+---@field typed_keys table<string, true>  the variables with unquoted keys that are no texts for Ansible
 local Variables = {}
 Variables.__index = Variables
 
@@ -56,41 +57,38 @@ function Variables.deferred(read) return setmetatable({ read = read }, Deferred)
 function Variables.is_deferred(value) return getmetatable(value) == Deferred end
 
 ---@param rendering template.Rendering
----@param keeps_order boolean?
 ---@return template.Variables
-function Variables.new(rendering, keeps_order)
+function Variables.new(rendering)
   return setmetatable({ rendering = rendering, dict = values.dict(), floats = NO_FORMS, orders = NO_FORMS,
-    spellings = NO_FORMS, keeps_order = keeps_order }, Variables)
+    spellings = NO_FORMS, typed_keys = NO_FORMS }, Variables)
 end
 
 local forms_by_path = setmetatable({}, { __mode = "k" })
 
 --- A converter for the values of one source. It knows what their Lua form does not show, and has the same scope.
----@param host table  an InventoryHost, or its fields whole_floats, key_orders and spellings
----@param keeps_order boolean?  whatever the template's option says
+---@param host table  an InventoryHost, or its fields whole_floats, key_orders, spellings and typed_keys
 ---@return template.Variables
-function Variables:with_forms(host, keeps_order)
+function Variables:with_forms(host)
   local forms = forms_by_path[host]
   if not forms then
-    forms = { floats = {}, orders = {}, spellings = host.spellings or NO_FORMS }
+    forms = { floats = {}, orders = {}, spellings = host.spellings or NO_FORMS, typed_keys = {} }
+    for _, name in ipairs(host.typed_keys or {}) do forms.typed_keys[name] = true end
     for _, path in ipairs(host.whole_floats or {}) do forms.floats[path:gsub("%.__vault_value", "")] = true end
     for _, order in ipairs(host.key_orders or {}) do forms.orders[order[1]:gsub("%.__vault_value", "")] = order end
     forms_by_path[host] = forms
   end
   return setmetatable({ rendering = self.rendering, owner = self, floats = forms.floats, orders = forms.orders,
-    spellings = forms.spellings, keeps_order = keeps_order or self.keeps_order }, Variables)
+    spellings = forms.spellings, typed_keys = forms.typed_keys }, Variables)
 end
 
---- True if two results differ at most in the case of True and False.
----@param one any
----@param other any
----@return boolean
-function Variables.differ_in_spelling(one, other)
-  if type(one) ~= "string" or type(other) ~= "string" then return false end
-  local function lowered(text)
-    return (text:gsub("T[rR][uU][eE]", "true"):gsub("F[aA][lL][sS][eE]", "false"))
-  end
-  return lowered(one) == lowered(other)
+--- The value for a name that Ansible may have. A rollback has to finish, so it gets `otherwise`.
+---@param problem string
+---@param otherwise any
+---@return any
+function Variables:unknown(problem, otherwise)
+  if not self.rendering.differences then return values.unknown(problem) end
+  self.rendering.differences[problem] = true
+  return otherwise
 end
 
 ---@param rendering template.Rendering
@@ -148,7 +146,8 @@ function Variables:scope()
       value = values.get(self.dict, name)
     end
     if value == nil and name == "lookup" then return self:lookup() end
-    if value == nil and self.on_undefined then self.on_undefined(name) end
+    local problem = value == nil and self.why_unknown and self.why_unknown(name)
+    if problem then value = self:unknown(problem) end
     return value == nil and values.undefined(("the variable %s is undefined"):format(name)) or value
   end }
   return setmetatable({}, self.of_scopes)
@@ -159,12 +158,17 @@ end
 ---@return any
 function Variables:expanded(text, path)
   if self.owner then return self.owner:expanded(text, path) end
-  if type(self.ordered) == "function" then self.ordered = self.ordered() end
-  local ok, result = pcall(function() return compile.variable(text)((self.ordered or self):scope()) end)
+  local ok, result = pcall(function() return compile.variable(text)(self:scope()) end)
+  local kind = ok and values.kind(result)
+  if (kind == "integer" or kind == "float" or kind == "none") and not text:find("^{{%s*[%w_]*%s*}}$") then
+    self.rendering.computed = path
+    if self.rendering.computes_texts then return kind == "none" and "" or values.text(result) end
+  end
   if ok then return result end
   local code = type(result) == "table" and rawget(result, "template_code")
   if not code then error(result, 0) end
   local message = ("in the variable %s: %s"):format(path, result.message)
+  if result.is_unknown then return values.unknown(message) end
   return code == "undefined" and values.undefined(message) or values.fail(code, "%s", message)
 end
 
@@ -190,7 +194,7 @@ local function keys_of(source)
   return keys
 end
 
---- Adds the entries of a table, sorted by key unless their written order applies: a Lua table has no order.
+--- Adds the entries of a table, in the order of the inventory, or else sorted by key: a Lua table has no order.
 ---@param dict template.Dict
 ---@param source table
 ---@param prefix string  of the entries' names in messages
@@ -203,20 +207,21 @@ function Variables:put_all(dict, source, prefix)
       values.fail("value", "the key of %s%s is neither a string nor an integer", prefix, tostring(key))
     end
   end
-  local order, positions = self.keeps_order and self.orders[prefix:sub(1, -2)] or {}, {}
+  local order, positions = self.orders[prefix:sub(1, -2)] or key_orders.of[source] or {}, {}
   for position = 2, #order do positions[order[position]] = position end
   table.sort(keys, function(one, other)
     local first, second = positions[one] or math.huge, positions[other] or math.huge
     if first ~= second then return first < second end
-    if self.rendering.reverses_dicts then one, other = other, one end
     if type(one) == type(other) then return one < other end
     return type(one) == "number"
   end)
+  local variable = prefix:match("^[^.]*")
   for _, key in ipairs(keys) do
-    local boolean = self.owner and BOOLEAN_KEYS[tostring(key):lower()]
-    if boolean then self.rendering.has_boolean_keys = true end
+    local typed = self.typed_keys[variable]
+      and (BOOLEAN_KEYS[tostring(key):lower()] or tostring(key):find("^%-?%d+$") and tonumber(key))
+    if typed then self.rendering.typed_keys = variable end
     local own = rawget(source, native.canonical(key)) ~= nil and native.canonical(key) or key
-    self:put(dict, self.rendering.converts_keys and boolean or key, prefix .. own, function() return source[own] end)
+    self:put(dict, self.rendering.converts_keys and typed or key, prefix .. own, function() return source[own] end)
   end
   -- The cut stdout of a command is not undefined, which `default` would hide: reading it raises.
   if rawget(source, "stdout_tail") ~= nil and rawget(source, "stdout") == nil then
@@ -238,7 +243,6 @@ function Variables:collection(source, path)
       return self:converted(item, path .. "." .. index)
     end)
   end
-  if count > 1 and not (self.keeps_order and self.orders[path]) then self.rendering.has_dicts = true end
   local dict = values.dict()
   self:put_all(dict, source, path .. ".")
   return dict
@@ -250,7 +254,7 @@ end
 function Variables:converted(value, path)
   local kind = type(value)
   if kind == "boolean" then
-    if self.spellings[path] then self.rendering.has_spellings = true end
+    if self.spellings[path] then self.rendering.spelled = path end
     return self.rendering.spells and self.spellings[path] or value
   end
   if Variables.is_deferred(value) then return self:converted(value.read(path), path) end

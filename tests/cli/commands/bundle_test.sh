@@ -33,8 +33,7 @@ web
 db
 backup
 [servers:vars]
-ansible_user=of_servers
-opshost_ansible_warning=False
+user=of_servers
 END
 printf 'mysql_port: 3307\nlimits: {open: [1, "no", 2.5]}\nlogins: {root_password: HUSH8}\n' >north/group_vars/db/vars.yml
 # shellcheck disable=SC2016  # the first line of Ansible's files

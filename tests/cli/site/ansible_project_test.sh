@@ -5,7 +5,6 @@ source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/support/procedure.sh"
 export OPSHOST_STATE=$PWD/state
 top=$PWD
-readonly HIDE="To hide this warning, set the variable opshost_ansible_warning to false."
 
 # put FILE LINE...
 put() {
@@ -15,6 +14,8 @@ put() {
 enter() { mkdir "$top/$1" && cd "$top/$1"; }
 # show EXPRESSIONS OPTION...: `h` is the host web1.
 show() { run eval "${@:2}" "local h = require('ops.inventory').host('web1'); print($1)"; }
+
+mentions() { holds "it says: $1" grep -qF -- "$1" "$TMPDIR/stderr"; }
 
 enter settings
 put hosts '[web]' 'web1 ansible_host=10.0.0.1 address=office user=app port=8080 via=post key=blue' \
@@ -143,62 +144,73 @@ put site.yml '- hosts: all'
 put playbooks/db.yml '- name: db' '  hosts: all'
 put playbooks/group_vars/all.yml 'workers: 8'
 put vars_plugins/cmdb.py ''
-show h.vars.workers -i ansible.cfg
+put vars_plugins/version.py 'def get_vars():' '  return {}'
+show h.vars.threads -i ansible.cfg
 exits 0 "one warning has all that a project has and opshost does not follow"
 prints nil
 says <<END
 HH:MM:SS warning: in the project of ansible.cfg:
     ssh_executable (ansible.cfg:4) is not followed; put what that program adds into ssh_args or ~/.ssh/config
-    playbooks/group_vars is not read, because opshost uses the playbook directory ./; to choose it, set playbook_dir in ansible.cfg, or ANSIBLE_PLAYBOOK_DIR
     the vars plugin vars_plugins/cmdb.py is not run; run \`ansible-inventory --list --playbook-dir . >.hosts.json\` (it writes vault files as plain text), then use -i ansible.cfg -i .hosts.json
     inventory/old.ini is skipped, as before Ansible 2.19; inventory_ignore_extensions in ansible.cfg decides this for all versions
     via of web1 (inventory/hosts:1) belongs to the site here, and does not change the login; for that, name it opshost_via
     ansible_ssh_executable of gw (inventory/hosts:2) is not followed; put what that program adds into ssh_args or ~/.ssh/config
-  $HIDE
 END
+show h.vars.workers -i ansible.cfg
+mentions "workers is set in playbooks/group_vars/all.yml, which is not read; choose the directory of your playbook with playbook_dir"
+run eval -i ansible.cfg 'require("ops.template").render("{{ threads | default(1) }}", {}, { host = "web1" })'
+mentions "threads may be set by a plugin"
+ANSIBLE_PRECEDENCE=all_inventory show h.name -i ansible.cfg
+exits 2 "another precedence is refused"
 
 enter outside
-put inventory/hosts '[web]' 'web1 user=app ansible_become=true' '[all:vars]' 'ansible_user=deploy'
-put group_vars/web.yml 'workers: 32'
-put ansible.cfg '[defaults]' 'inventory = inventory/hosts' 'remote_port = 2200' 'forks = 50'
-show 'h.user, h.port, h.vars.workers, h.project' -i inventory/hosts
-exits 0 "an inventory alone keeps its meaning, with one warning"
-prints $'app\tnil\tnil\tnil'
-says <<END
-HH:MM:SS warning: opshost reads inventory/hosts differently from Ansible:
-    user of web1 (inventory/hosts:2) overrides ansible_user
-    ansible.cfg is not read, and sets remote_port
-    group_vars/ is not read
-    ansible_become of web1 (inventory/hosts:2) is followed only by triage and denied reads; set ssh_as_user
-  To read it as Ansible does, use -i ansible.cfg (opshost help ansible-projects).
-  $HIDE
-END
-echo 'opshost_ansible_warning=false' >>inventory/hosts
-show h.user -i inventory/hosts
-exits 0 "the warning can be hidden"
+put inventories/prod/hosts '[web]' 'web1 own=host' '[db]' db1 '[far]' far1 '[all:vars]' db_host=localhost same=1
+put inventories/prod/group_vars/all.yml 'dsn: "{{ db_host }}/shop"' 'pool: "{{ workers | default(1) }}"' 'sizes: { a: 1 }'
+put inventories/prod/group_vars/web.yml 'sizes: { b: 2 }'
+put group_vars/web.yml 'workers: 32' 'db_host: db1' 'same: 1' 'own: group'
+put group_vars/db.yml 'ansible_user: dba'
+put host_vars/far1.yml 'ansible_host: 192.0.2.1'
+put ansible.cfg '[defaults]' 'inventory = inventories/prod' 'forks = 50'
+outside() { run eval -i inventories/prod --limit '!far1' "local inventory, ssh = require 'ops.inventory', require 'ssh'; $1"; }
+outside 'local web, db = inventory.host("web1").vars, inventory.host("db1").vars
+  print(web.own, web.same, web.other, db.dsn, db.pool, ssh.connect "web1" ~= nil, ssh.connect { host = "db1", user = "x" } ~= nil)'
+exits 0 "variables that a skipped file does not change"
+prints $'host\t1\tnil\tlocalhost/shop\t1\ttrue\ttrue'
 says_nothing
+for use in 'print(inventory.host("web1").vars.'{db_host,workers,dsn,pool}')' 'print(inventory.load("inventories/prod"):group("web").vars.workers)' \
+  'require("ops.template").render("{{ hostvars.web1.workers | default(1) }}", {}, { host = "db1" })' 'ssh.connect "db1"'; do
+  outside "$use"
+  exits 2 "refused: $use"
+  mentions "is not read; use -i ansible.cfg"
+done
+mentions "ansible_user is set in group_vars/db.yml, which is not read; use -i ansible.cfg"
+run eval -i inventories/prod 'require("ops.inventory").host("far1")'
+mentions "far1: ansible_host is set in host_vars/far1.yml"
+put ansible.cfg '[defaults]' 'inventory = inventories/prod' 'remote_port = 2200' 'hash_behaviour = merge'
+outside 'ssh.connect "web1"'
+mentions "ansible_port is set in ansible.cfg, which is not read"
+outside 'print(inventory.host("web1").vars.sizes)'
+mentions "sizes is set in ansible.cfg (hash_behaviour)"
 
 enter become
-put hosts 'web1 ansible_become=true'
-run eval -i hosts 'local ssh = require "ssh"
-  ssh.connect { host = "web1", follow_become = true }; ssh.connect { host = "web1", as_user = "app" }'
-exits 0 "ansible_become alone gives no warning to a script that follows it or names its user"
-says_nothing
-run eval -i hosts 'require("ssh").connect "web1"; require("ssh").connect "web1"'
-exits 0 "otherwise the first login gives one"
-says <<END
-HH:MM:SS warning: opshost reads hosts differently from Ansible:
-    ansible_become of web1 (hosts:1) is followed only by triage and denied reads; set ssh_as_user
-  To read it as Ansible does, create an empty ansible.cfg and use -i ansible.cfg -i hosts (opshost help ansible-projects).
-  $HIDE
-END
+put hosts 'web1 ansible_become=true ansible_host=127.0.0.1 ansible_port=1' 'web2 ansible_user=deploy user=app'
+run eval -i hosts 'require("ssh").connect "web2"'
+mentions "ansible_user contradicts the variable user; keep one of the two, or create an empty ansible.cfg and use -i ansible.cfg -i hosts"
+put change.lua 'local ssh = require "ssh"' \
+  'local function try(host, method, options) print(select(2, pcall(host[method], host, { "true" }, options)).code) end' \
+  'try(ssh.connect "web1", "run")' 'try(ssh.connect "web1", "read")' 'try(ssh.connect "web1", "run", { as_user = false })' \
+  'try(ssh.connect "web1", "run", { as_user = "root" })' 'try(ssh.connect { host = "web1", as_user = false }, "run")' \
+  'try(ssh.connect { host = "web1", user = "root" }, "run")'
+run run -i hosts change.lua
+same "ansible_become refuses only a change for which nobody has named the user" "inventory.refused 5" \
+  "$(head -n 1 "$TMPDIR/stdout") $(grep -c '^ssh\.' "$TMPDIR/stdout")"
 
 enter harmless
 put inventory/hosts '[web]' 'web1 ansible_user=own address=10.0.0.1 ansible_host=10.0.0.1' '[all:vars]' 'user=admin'
 put group_vars/other.yml 'workers: 32'
 put ansible.cfg '[defaults]' 'forks = 50' '[ssh_connection]' 'ssh_args = -C -o ControlMaster=auto -o ControlPersist=60s'
 show h.user -i inventory/hosts
-exits 0 "no warning where Ansible does the same"
+exits 0 "no refusal where Ansible does the same"
 says_nothing
 
 enter neighbour
@@ -206,8 +218,8 @@ put hosts web1
 put clone/site.yml '- hosts: all'
 put clone/group_vars/all.yml 'workers: 32'
 mkdir clone/.git
-show h.user -i hosts
-exits 0 "no warning about another repository below the working directory"
+show h.vars.workers -i hosts
+exits 0 "no refusal for another repository below the working directory"
 says_nothing
 
 finish

@@ -26,7 +26,7 @@ return function(target, from, path, options)
     -- Declares the errors of templates.
     native.globals.require("ops.template")
     local text = native.internal("template/render")(source.content(file), options.vars, { file = from, expand = false,
-      host = target.kind == "Host" and target.name or nil, dict_order = options.dict_order,
+      host = target.kind == "Host" and target.name or nil,
       path = file.path, destination = path, open = open_whole,
       on_role = function(files) file.companions = files end,
       on_failure = native.is_plan() and function(failure)

@@ -58,7 +58,7 @@ local function map_filter(items, arguments, keywords)
   if #arguments > 0 or path == nil then return map(items, by_name("filter", arguments, keywords)) end
   if #keywords.keys > (default == nil and 1 or 2) then values.unsupported("this argument of map") end
   return map(map(items, getter(path)), function(value)
-    if kind_of(value) == "undefined" and default ~= nil and default ~= NONE then return default end
+    if kind_of(values.known(value)) == "undefined" and default ~= nil and default ~= NONE then return default end
     return value
   end)
 end

@@ -93,7 +93,7 @@ mentions "includes are nested too deeply"
 render "{% include 'parts/item.j2' %}"
 mentions "parts/item.j2:2: the variable item is undefined"
 render "{{ switches }}"
-mentions "the text depends on a key such as on"
+mentions "it reads a key such as on, no or 80 as a boolean or a number, as in switches"
 render "{{ switches.on }}"
 says_nothing
 

@@ -41,10 +41,11 @@ renders '{{ lookup("env", "SHOP_SITE") }}{{ lookup("env", "SHOP_UNSET") }}' east
 renders '{{ lookup("env", "SHOP_PASSWORD") }}' hunter2-example userdata
 renders '{{ php }} {{ limits | dictsort }} {{ hostvars["web2.example"].php }}' "8.0 [('hard', 3), ('soft', [1, 2.0])] 8.0" string
 says_nothing
-renders '{{ limits | join(" ") }}' 'hard soft' string
-says <<'END'
-HH:MM:SS warning: a template: the text depends on the order of a dict. opshost sorts by key, while Ansible keeps the written order. Use dictsort or sort_keys=true, or a list if the order matters
-END
+renders '{{ limits | join(" ") }}' 'soft hard' string
+says_nothing
+run eval --inventory hosts.yml 'local limits = require("ops.inventory").hosts()[1].vars.limits
+  return require("ops.template").render("{{ passed | join }} {{ own | join }}", { passed = limits, own = { z = 1, a = 2 } })'
+prints 'softhard az'
 
 run eval --inventory hosts.yml 'return require("ops.template").render("php{{ php }}", { php = 7 }, { host = "web1.example" })'
 prints php7

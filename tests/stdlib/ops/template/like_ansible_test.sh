@@ -34,6 +34,9 @@ inner_keys: "{{ nested[0] | join }} {{ merged | join }} {{ merged.y }}"
 primary: "{{ groups.pair[0] }}"
 sizes: "{{ groups.pair | map('extract', hostvars, 'size') | join(',') }}"
 size: 1
+scheme: "{{ 'https' if flag | default(0) else 'http' }}"
+quoted: { "on": 1, "80": 2 }
+ports: { 443: tls, 80: plain }
 nothing:
 sudoers: [{ nopasswd: "yes" }]
 option: "--cache={{ flag | default('unset') }}"
@@ -41,24 +44,30 @@ twice: "{{ size * 2 }} {{ 'pair' in group_names }}"
 own: "{{ hostvars[inventory_hostname].size }}"
 END
 
-# renders TEMPLATE EXPECTED [OPTIONS]
+render() {
+  TEXT=$1 run eval --inventory hosts.ini "print(require('ops.template').render(os.getenv('TEXT'), {}, { host = 'a' }))"
+}
+# renders TEMPLATE EXPECTED
 renders() {
-  TEXT=$1 run eval --inventory hosts.ini "print(require('ops.template').render(os.getenv('TEXT'), {}, { host = 'a', ${3:-} }))"
+  render "$1"
   prints "$2"
 }
+mentions() { holds "it says: $1" grep -qF -- "$1" "$TMPDIR/stderr"; }
 renders '{{ groups.pair | join }} {{ groups.site | join }} {{ groups.all | join(",") }}' 'ba bace d,alone,b,a,c,e'
 renders '{{ primary }} {{ newest }} {{ inner_keys }} {{ hostvars.b.newest }} {{ sizes }}' 'b 2.3 ba zyx 3 2.3 2,1'
 says_nothing
-renders '{{ releases | first }}' 2.3 'dict_order = "written"'
+renders '{{ releases | first }}' 2.3
 says_nothing
-renders '{{ releases | first }}' 1.7
 renders '{{ nothing is defined }}<{{ nothing | default("D") }}>{{ hostvars.b.nothing is none }}' 'True<>True'
 renders '{{ flag }} {{ option }} {{ flag | bool }}' 'false --cache=false False'
 says_nothing
-renders '{{ "on" if flag else "off" }}' off
-says <<'END'
-HH:MM:SS warning: a template: Ansible renders another text, because it reads true and false in an INI inventory as strings. Write True and False there, or use the filter bool
-END
+render '{{ "on" if flag else "off" }}'
+mentions 'a template: Ansible gets another result, because true and false in an INI inventory are texts for it, as in flag; write True or False there, or use the filter bool'
+run eval --inventory hosts.ini 'print(require("ops.inventory").host("a").vars.scheme)'
+prints "{{ 'https' if flag | default(0) else 'http' }}"
+renders '{{ quoted }} {{ ports | join(",") }}' "{'on': 1, '80': 2} 443,80"
+render '{{ ports | dictsort | first | first }}'
+mentions 'because it reads a key such as on, no or 80 as a boolean or a number, as in ports; put these keys in quotes'
 
 # Hosts share a result only if they have the same definitions of what it reads.
 run eval --inventory hosts.ini 'for _, host in ipairs(require("ops.inventory").hosts("@pair,c")) do
@@ -81,4 +90,16 @@ END
 run run --inventory hosts.ini p.lua
 GO=1 run resume last
 prints '2.3 false True yes'
+
+# A rollback runs the script again, and must get past a template that a run refuses.
+cat >undone.lua <<'END'
+return require("ops.procedure").define { summary = "x", api = 2, uses = {}, run = function(ctx)
+  local text = require("ops.template").render(os.getenv("TEXT"), {}, { host = "a" })
+  ctx:step("one", { run = function() end, undo = function() print("undone", text) end })
+end }
+END
+TEXT=plain run run --inventory hosts.ini undone.lua
+TEXT='{{ ansible_fqdn | default("none") }}' run resume --rollback last
+exits 0 "the rollback"
+mentions "may differ from Ansible's text: ansible_fqdn is a fact"
 finish

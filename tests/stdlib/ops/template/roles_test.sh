@@ -3,7 +3,7 @@
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 
-mkdir -p group_vars roles/app/{defaults,vars/main,meta,templates} roles/base/defaults
+mkdir -p group_vars roles/app/{defaults,vars/main,meta,tasks,templates} roles/base/defaults
 printf '%s\n' '[defaults]' 'inventory = hosts' 'vault_identity_list = dev@dev.txt' >ansible.cfg
 echo mine >dev.txt
 echo other >dba.txt
@@ -14,6 +14,8 @@ fixed: inventory
 url: "http://{{ domain | default('none') }}"
 dsn: "{{ login }}:{{ db_root }}"
 limits: { soft: 5 }
+bind: "{{ hostvars[inventory_hostname].ansible_lo.address | default(0) }}"
+opshost_api_token: env:SHOP_TOKEN
 database: { port: 3306, password: Plain-Example-1 }
 api_token: env:SHOP_TOKEN
 db_root: !vault |
@@ -38,6 +40,7 @@ unused: "{{ lookup('pipe', 'false') }}"
 END
 echo 'fixed: role' >roles/app/vars/main/one.yml
 echo 'package: httpd' >roles/app/vars/RedHat.yml
+printf '%s\n' '- set_fact:' '    cache: { size: 1 }' '  when: zone' '- command: id' '  register: account' >roles/app/tasks/main.yml
 echo 'dependencies: [{ role: base }]' >roles/app/meta/main.yml
 printf '%s\n' 'zone: UTC' 'login: base' >roles/base/defaults/main.yml
 cat >render.lua <<'END'
@@ -60,6 +63,12 @@ renders() {
   same "  its text" "$2" "$(cat out)"
 }
 mentions() { holds "it says: $1" grep -qF -- "$1" "$TMPDIR/stderr"; }
+# refuses TEMPLATE MESSAGE [VARS]
+refuses() {
+  render "$1" "${3:-}"
+  exits 2 "$1"
+  mentions "$2"
+}
 
 renders '{{ workers }} {{ threads }} {{ fixed }} {{ url }} {{ zone }} {{ login }} {{ php }} {{ role_name }}' \
   '32 64 role http://example.org UTC app 8.0 app'
@@ -70,13 +79,23 @@ prints string
 ANSIBLE_HASH_BEHAVIOUR=merge renders '{{ limits }}' "{'soft': 5, 'hard': 9}"
 renders '{{ threads }} {{ fixed }}' '6 passed' 'workers: 3, fixed: passed'
 says_nothing
+refuses '{{ threads == 64 }}' 'a computed number or none is a text for it, as in threads'
+renders '{{ threads | int == 64 }} {{ threads + 1 }}' 'True 65'
+ANSIBLE_JINJA2_NATIVE=true renders '{{ threads == 64 }}' True
 renders '{{ workers }}' 2 'workers: 2'
-mentions "vars has the role's default of workers, which overrides the inventory's value"
+refuses '{{ workers }}' "vars has the role's default of workers, which would override the inventory's value" \
+  "workers: 2, $(printf '%s: 1, ' threads domain login php limits ordered db_root store_password unused zone)"
 
-renders '{{ ansible_processor_vcpus | default(1) }} {{ hostvars.web1.ansible_eth0 is defined }} {{ package | d(0) }}' '1 False 0'
-mentions 'ansible_processor_vcpus is a fact'
-mentions 'ansible_eth0 is a fact'
-mentions 'package is set in vars/RedHat.yml'
+refuses '{{ ansible_processor_vcpus | default(1) }}' \
+  'app.j2:1: ansible_processor_vcpus is a fact or a variable of a running Ansible, which opshost does not have; pass its value in vars'
+refuses '{{ hostvars.web1.ansible_eth0 is defined }}' 'ansible_eth0 is a fact'
+refuses '{{ [ansible_eth0.mtu] | select("defined") | list }}' 'ansible_eth0 is a fact'
+refuses '{{ bind | default("*") }}' 'ansible_lo is a fact'
+refuses '{{ package | d(0) }}' 'package is set in vars/RedHat.yml of the role app, and opshost runs no tasks; pass its value in vars'
+refuses '{{ cache is defined }}' 'cache is set in tasks/main.yml'
+refuses '{{ account is defined }}' 'account is set in tasks/main.yml'
+renders '{{ zone | default(ansible_date_time.tz) }} {{ package }} {{ size is defined }} {{ when is defined }}' \
+  'UTC apache2 False False' 'package: apache2'
 
 render '{{ db_root | default("changeme") }}'
 exits 2 "a vault value of another id"
@@ -87,8 +106,8 @@ ANSIBLE_VAULT_PASSWORD_FILE=dba.txt renders '{{ dsn }}' app:Vault-Example-1
 prints userdata
 renders '{{ database.password }}' Plain-Example-1
 prints userdata
-SHOP_TOKEN=Token-Example-1 renders '{{ api_token }}' Token-Example-1
-mentions 'api_token begins with "env:"'
+SHOP_TOKEN=Token-Example-1 renders '{{ opshost_api_token }}' Token-Example-1
+refuses '{{ api_token }}' 'api_token begins with "env:"'
 
 echo 'ansible_managed = {file} on {host} for {{{{ inventory_hostname }}}}, 100%%' >>ansible.cfg
 renders '{{ ansible_managed }}' "app.j2 on $(uname -n) for web1, 100%"
@@ -116,9 +135,8 @@ sed -i /vault_identity_list/d ansible.cfg
 mkdir -p host_vars/web1
 echo 'rack: 1' >host_vars/web1/plain.yml
 sed -n 's/^  //p' group_vars/all.yml >host_vars/web1/vault.yml
-renders '{{ phrase | default("changeme") }} {{ login }}' 'changeme app'
-mentions 'phrase may be in a locked vault'
-mentions 'defaults of its role, which a locked vault may override'
+refuses '{{ phrase | default("changeme") }}' 'phrase may be in a locked vault'
+refuses '{{ login }}' 'login may be in a locked vault'
 
 echo 'broken: [' >>roles/app/defaults/main.yml
 render '{{ login }}'
