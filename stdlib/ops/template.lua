@@ -16,8 +16,8 @@ module.error("template.syntax", "the template is not valid Jinja",
   "edit the line in the message; put literal braces between {% raw %} and {% endraw %}")
 module.error("template.unsupported", "the template uses a part of Jinja or Ansible that opshost does not have",
   "compute the value in Lua and pass it as a variable")
-module.error("template.undefined", "the template uses a variable or an item that is missing, or that only Ansible has",
-  "define it, or pass its value in vars")
+module.error("template.undefined", "the template uses a variable or an item that does not exist",
+  "define it, or use the filter default")
 module.error("template.value", "the template got a value that it cannot use, or the name of a missing file",
   "check the value or the file in the message; a filter such as int, string or list converts a value")
 module.error("template.limit", "the template, or a value in it, is too large or nested too deeply",

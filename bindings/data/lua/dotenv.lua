@@ -35,7 +35,9 @@ local function end_of_value(source, from)
   end
   local at = from + 1
   while true do
-    at = text:find("[\\" .. quote .. "]", at) or source:fail("data.syntax", from, "this quote is not closed; close it")
+    local found = text:find("[\\" .. quote .. "]", at)
+    if not found then source:fail("data.syntax", from, "this quote is not closed; close it") end
+    at = found --[[@as integer]]
     if text:sub(at, at) == quote then return at end
     at = at + 2
   end
@@ -162,6 +164,7 @@ end
 
 ---@param name string
 ---@param value string|{ expression: string }
+---@return nil
 function Dotenv:set(name, value)
   local entry = self:find(name, true)
   local old = entry and self:word(entry) or ""

@@ -98,7 +98,7 @@ local function add_contradictions(found, vars, fields, cure)
       return vars[name] ~= nil and vars[name] ~= native.null and name
     end)
     local other = fields[plain] == plain and set[#set]
-    local theirs = other and tostring(vars[other])
+    local theirs = tostring(vars[other])
     if other and theirs ~= tostring(vars[plain]) and not theirs:find("^{{%s*" .. plain .. "%s*}}$") then
       found[other] = ("%s contradicts the variable %s; keep one of the two, or %s"):format(other, plain, cure)
     end
@@ -118,8 +118,8 @@ local function compare(self, inventory, host)
   for _, setting in ipairs(self.settings) do
     if vars[setting.name] == nil and not fields[FIELD_OF[setting.name]] then add(setting.name, setting.file) end
   end
-  local whole = self.whole and hidden["Inventory:written"](self.whole, host)
-  for name, source in pairs(whole and hidden["Inventory:sources"](self.whole, host).variables or {}) do
+  local whole = self.whole and hidden["Inventory:written"](self.whole, host) or {}
+  for name, source in pairs(self.whole and hidden["Inventory:sources"](self.whole, host).variables or {}) do
     local is_merged = self.config and whole.origins[name] < 0
     if (self.is_skipped[source.file] or is_merged)
       and (vars[name] == nil or native.json_text(vars[name]) ~= native.json_text(whole.vars[name])) then
@@ -190,6 +190,7 @@ end
 --- host without a certain one raises.
 ---@param inventory table
 ---@param owner table
+---@return nil
 function skipped_files.mark(inventory, owner)
   if not comparisons[inventory] then return end
   if not rawget(owner, "address") then return mark_group(comparisons[inventory], owner) end

@@ -184,6 +184,13 @@ end
 ---@return table<string, inventory.Result>
 function variables.results(inventory, host) return (states[inventory].filled[host] or { results = {} }).results end
 
+--- True for the problems of skipped_files.lua and template/readings.lua: the template itself is supported.
+---@param problem string
+---@return boolean
+local function differs_from_ansible(problem)
+  return (problem:find(", which is not read; ", 1, true) or problem:find("gets another result", 1, true)) ~= nil
+end
+
 --- Gives the variables that were not rendered their reasons. In a project, reading one raises, as it does in Ansible.
 --- Elsewhere it stays text, and so do the settings of a connection, whose readers know templates.
 ---@param host table
@@ -197,7 +204,7 @@ local function refuse_unrendered(host, filled)
       refused[name], host[filled.logins[name].field] = filled.logins[name], nil
     elseif reason and reason.code == "inventory.template" then
       reason.message = unrendered.error(host.name, name, problem, reason.message:match("^(.-: )" .. name)).message
-    elseif (host.project or problem:find(", which is not read; ", 1, true)) and template ~= nil
+    elseif (host.project or differs_from_ansible(problem)) and template ~= nil
       and not (name:find("^ansible_") or name:find("^opshost_")) then
       refused[name], host.vars[name] = { code = "inventory.template", message = problem, is_bare = true }, nil
       taken[#taken + 1] = { variable = name, template = template }

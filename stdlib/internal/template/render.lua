@@ -78,7 +78,7 @@ return function(text, vars, options)
   if difference and rendering.differences then
     rendering.differences[difference] = true
   elseif difference then
-    ok, result = false, { template_code = "value", message = difference, is_of_whole_text = true }
+    ok, result = false, { template_code = "value", message = difference, is_of_whole_text = true } --[[@as any]]
   end
   for _, warning in ipairs(native.internal("names").sorted(rendering.differences or {})) do
     warning = ("%s may differ from Ansible's text: %s"):format(options.file or "a template", warning)
@@ -109,7 +109,9 @@ return function(text, vars, options)
   local place = problem.is_of_whole_text and (options.file or "a template")
     or (file and file .. ":" or "line ") .. rendering.line
   local cure = code == "undefined" and "; define it, or use the filter default" or ""
-  if problem.is_unknown then cure = problem.message:find("; ", 1, true) and "" or "; pass its value in vars" end
+  if problem.is_unknown then
+    code, cure = "unsupported", problem.message:find("; ", 1, true) and "" or "; pass its value in vars"
+  end
   local failure = native.new_error("template." .. code, ("%s: %s%s"):format(place, problem.message, cure))
   if options.on_failure then options.on_failure(failure) end
   error(failure, 0)

@@ -66,18 +66,18 @@ return function(key, value, is_absent, reject)
   if not name:find("^[%a_][%w_.$]*$") then reject("the key must be a parameter, got " .. native.describe(key)) end
   if IS_INCLUDE[name] then reject(("%s is no parameter, and may appear several times; use `line`"):format(name)) end
   if type(value) == "string" and value:find("^'.*'$") then reject("the value is in quotes; give it without them") end
-  local word = not is_absent and (written(value) or reject("the value must be one line of text, a number, a boolean or"
-    .. " a secret; write a list as one text with commas"))
+  local word = is_absent and "" or (written(value) or reject("the value must be one line of text, a number, a boolean or"
+    .. " a secret; write a list as one text with commas")) --[[@as string]]
   local function apply(whole, refuse)
     if whole:find("\r[^\r\n]") then refuse("a line ends in a carriage return alone; convert the line breaks to LF") end
     local file = content.lines(whole)
     local found, last_include = find(file.lines, name)
     local last = found[#found]
-    local is_final = word and last and last.number > last_include
+    local is_final = not is_absent and last and last.number > last_include
     if is_final and meaning_of(last.word) ~= meaning_of(word) then
       file.splice(last.number, last.number, { last.prefix .. (last.prefix:find("[%s=]$") and "" or " = ") .. word
         .. last.rest })
-    elseif word and not is_final then
+    elseif not (is_absent or is_final) then
       file.splice(#file.lines + 1, #file.lines, { key .. " = " .. word })
     end
     for i = is_final and 0 or #found, 1, -1 do file.splice(found[i].number, found[i].number, {}) end

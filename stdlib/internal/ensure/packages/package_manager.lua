@@ -244,6 +244,7 @@ reason() {
   tr -d '\r' | awk '/^[^ ]/ { is_list = /^(The following .* (installed|upgraded|DOWNGRADED)|[A-Za-z]+ packages):$/ }
     /^Some packages could not be installed/, /^The following information may help/ { next } !is_list && NF' |
     grep -vE '^(\(?Reading |Building |Get:|Fetched |Last metadata|NOTE: |removing |Inst |Conf |Remv )' |
+    grep -vE '^(Updating and loading repo|Repositories loaded|You can try to add |  --[a-z-]+ to )|100% \|' |
     grep -vE '^(Need to get |After this operation|[0-9]+ upgraded, )' | tail -n 20
 }
 ]]

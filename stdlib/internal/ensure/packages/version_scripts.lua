@@ -107,7 +107,9 @@ versions() { rpm -qa --qf '%{NAME}:%{ARCH} %|EPOCH?{%{EPOCH}}:{0}|:%{VERSION}-%{
 spec() {
   case $1,$2 in *:*,*-*) echo "${1%:*}-$2.${1#*:}";; *:*,*) echo "${1%:*}-$2-*.${1#*:}";; *) echo "$1-$2";; esac
 }
+# The `list` of dnf 5 omits the installed version.
 offered() {
+  if has dnf; then dnf -q repoquery --qf '%{evr}\n' "$(dotted "$1")" 2>/dev/null; return; fi
   "$tool" -q list --showduplicates --available "$(dotted "$1")" 2>/dev/null | awk 'NF == 3 && $1 ~ /\./ { print $2 }'
 }
 put() { verbosely -y install "$@"; }

@@ -64,7 +64,7 @@ says_nothing
 render '{{ "on" if flag else "off" }}'
 mentions 'a template: Ansible gets another result, because true and false in an INI inventory are texts for it, as in flag; write True or False there, or use the filter bool'
 run eval --inventory hosts.ini 'print(require("ops.inventory").host("a").vars.scheme)'
-prints "{{ 'https' if flag | default(0) else 'http' }}"
+mentions 'scheme of "a" cannot be evaluated: Ansible gets another result'
 renders '{{ quoted }} {{ ports | join(",") }}' "{'on': 1, '80': 2} 443,80"
 render '{{ ports | dictsort | first | first }}'
 mentions 'because it reads a key such as on, no or 80 as a boolean or a number, as in ports; put these keys in quotes'
