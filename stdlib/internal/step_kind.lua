@@ -97,4 +97,7 @@ function step_kind.stop_of(handler) return handler .. " (stop)" end
 ---@return string?  the handler, if this is the path of such an undo without its prefix
 function step_kind.stopped_handler(path) return path:match("^(.*) %(stop%)$") end
 
+--- True while this process rolls a run back, also between the steps of the script.
+step_kind.is_rollback = false
+
 return step_kind

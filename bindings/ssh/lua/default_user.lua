@@ -18,6 +18,7 @@ default_user.OPTIONS_AT = OPTIONS_AT
 local refusals = setmetatable({}, { __mode = "k" })
 --- The options of the calls that have named the login with `as_user = false`.
 local names_login = setmetatable({}, { __mode = "k" })
+local has_warned = false
 
 local other_hooks = native.before_change
 ---@param change string
@@ -28,7 +29,12 @@ function native.before_change(change, handle, ...)
   local options = position and select(position, ...)
   if position and not (type(options) == "table" and (options.as_user or names_login[options]))
     and not native.internal("inventory/limit").is_exempt() then
-    error(native.new_error("inventory.refused", refusals[handle]), 0)
+    if not native.internal("inventory/unfollowed").is_at_prompt then
+      error(native.new_error("inventory.refused", refusals[handle]), 0)
+    elseif not has_warned then
+      has_warned = true
+      native.warn("this runs as the login, although the inventory has ansible_become; -u USER or --sudo switches")
+    end
   end
   if other_hooks then other_hooks(change, handle, ...) end
 end

@@ -8,7 +8,8 @@ local text = native.internal("front/text")
 
 local hidden = native.hidden("ops.inventory")
 
-local unfollowed = {}
+--- `is_at_prompt`: an operator types each command, so one may run as the login in spite of ansible_become.
+local unfollowed = { is_at_prompt = false }
 
 --- Enough for inventories/production/hosts.
 local LEVELS_UP = 3

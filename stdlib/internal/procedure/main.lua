@@ -359,6 +359,7 @@ local function begin(definition, p, request, fleet_options)
   for _, name in ipairs(main.targets(definition, p)) do run.targets[name] = true end
   if request.mode ~= "run" and request.mode ~= "plan" then
     run.rolls_back = request.mode:find("rollback") ~= nil or request.mode == "resume" and native.rolling_back()
+    native.internal("step_kind").is_rollback = run.rolls_back
     for _, work in ipairs(native.pending_work()) do skips.pending_before[work.path] = true end
   end
   if run.options.obstacles and not run.rolls_back and not run.shard then

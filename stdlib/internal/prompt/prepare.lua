@@ -14,6 +14,7 @@ return function(is_terminal)
       session.has_changed = true
       native.announce_interrupts()
     end)
+    native.internal("inventory/unfollowed").is_at_prompt = true
   end
   local metatable = getmetatable(variables)
   local others = metatable.__index

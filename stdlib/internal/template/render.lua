@@ -4,6 +4,7 @@ local native = ...
 local Files = native.internal("template/files")
 local compile = native.internal("template/compile")
 local readings = native.internal("template/readings")
+local step_kind = native.internal("step_kind")
 local variables_of = native.internal("template/file_variables")
 
 ---@class template.Options
@@ -50,8 +51,7 @@ local warned = {}
 --- An undo or a clean-up must reach its end, and so must a script that a rollback runs again to find them.
 ---@return boolean
 local function is_reverting()
-  if (native.frame() or 0) == 0 then return false end
-  return native.internal("procedure/run").rolls_back or native.internal("step_kind").reverts(native.step_path())
+  return step_kind.is_rollback or (native.frame() or 0) ~= 0 and step_kind.reverts(native.step_path())
 end
 
 ---@param text string

@@ -66,8 +66,8 @@ return function(key, value, is_absent, reject)
   if not name:find("^[%a_][%w_.$]*$") then reject("the key must be a parameter, got " .. native.describe(key)) end
   if IS_INCLUDE[name] then reject(("%s is no parameter, and may appear several times; use `line`"):format(name)) end
   if type(value) == "string" and value:find("^'.*'$") then reject("the value is in quotes; give it without them") end
-  local word = is_absent and "" or (written(value) or reject("the value must be one line of text, a number, a boolean or"
-    .. " a secret; write a list as one text with commas")) --[[@as string]]
+  local word = is_absent and "" or (written(value) or reject("the value must be one line of text, a number, a"
+    .. " boolean or a secret; write a list as one text with commas")) --[[@as string]]
   local function apply(whole, refuse)
     if whole:find("\r[^\r\n]") then refuse("a line ends in a carriage return alone; convert the line breaks to LF") end
     local file = content.lines(whole)
