@@ -9,6 +9,7 @@ local fetch_more, close_cursor = native.hidden("mysql").fetch_more, native.hidde
 local route = native.internal("mysql/route")
 module.exports.connect = native.internal("mysql/inventory")(route.remembering(module.exports.connect))
 module.exports.dump = native.internal("mysql/dump/dump")
+module.exports.dump_rules = native.internal("mysql/dump/rules")
 module.exports.dump_transactions = native.internal("mysql/dump/transactions")
 module.exports.restore = native.internal("mysql/dump/restore")
 for name, fn in pairs(native.internal("mysql/dump/binary_logs")) do module.exports[name] = fn end

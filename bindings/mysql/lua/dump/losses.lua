@@ -114,6 +114,15 @@ local function obstacle_to_versions(scope)
     :format(column.db, column.table_name)
 end
 
+--- Sets `obstacle` or `can_dump_versions`, if a dumped table has history.
+---@param scope mysql.DumpScope
+---@param before mysql.BeforeDump
+local function check_versions(scope, before)
+  if not catalog(scope, TABLES .. "table_type = '" .. VERSIONED .. "'", "name")[1] then return end
+  before.obstacle = obstacle_to_versions(scope)
+  before.can_dump_versions = not before.obstacle
+end
+
 --- Raises if mysqldump would leave out objects that the account cannot see.
 ---@param db table
 ---@param scope mysql.DumpScope
@@ -140,12 +149,7 @@ function losses.before(db, databases, options)
   local scope, before = scope_of(db, databases, options, math.min(options.timeout, 60)), {}
   before.doubt = not replication.is_state_unknown() and require_grants(db, scope, options) or nil
   if native.is_plan() then return before end
-  local _, failure = attempt(function()
-    local versioned = options.history and catalog(scope, TABLES .. "table_type = '" .. VERSIONED .. "'", "name")[1]
-    if not versioned then return end
-    before.obstacle = obstacle_to_versions(scope)
-    before.can_dump_versions = not before.obstacle
-  end)
+  local _, failure = attempt(function() if options.history then check_versions(scope, before) end end)
   before.obstacle = before.obstacle or failure
   before.has_prepared = options.position and attempt(function() return scope.query("XA RECOVER")[1] ~= nil end)
   return before
@@ -186,6 +190,11 @@ local CHANGES = {
   end },
   { text = "dates, times or binary strings inside JSON values of %s become text", condition = function(column, name)
     return column.type == "json" and ("%s <> CAST(CAST(%s AS CHAR CHARACTER SET utf8mb4) AS JSON)"):format(name, name)
+  end },
+  { text = "decimal numbers inside JSON values of %s lose their trailing zeros", condition = function(column, name)
+    local text = ("CAST(%s AS CHAR CHARACTER SET utf8mb4)"):format(name)
+    return column.type == "json" and ("%s = CAST(%s AS JSON) AND LENGTH(%s) <> LENGTH(CAST(%s AS JSON))")
+      :format(name, text, text, text)
   end },
   { text = "characters of %s that have no Unicode code point of their own are replaced",
     condition = function(column, name)
@@ -271,6 +280,19 @@ local function lost_data(scope, options, before, has_versions)
   end
   lost[#lost + 1] = failure and "it is unknown whether the dump is exact, because the check failed: " .. failure
   return lost
+end
+
+--- For a database without a connection, before its dump.
+---@param query fun(sql: string, values: any[]?): table[]
+---@param database string
+---@param check_values boolean
+---@return string[] lost
+---@return boolean with_versions true: the dump needs --dump-history
+function losses.predict(query, database, check_values)
+  local scope, before = { databases = { database }, tables = {}, query = query }, {}
+  check_versions(scope, before)
+  local with_versions = before.can_dump_versions == true
+  return lost_data(scope, { history = true, check_values = check_values }, before, with_versions), with_versions
 end
 
 -- Positions ---------------------------------------------------------------------------------------------------------

@@ -139,6 +139,10 @@ $edits"
     done
   done
 fi
+# MySQL 8.4 keeps a foreign key to a non-unique key in an upgrade, but by default refuses to create it.
+if [ "$product" = mysql ] && ask 'SET restrict_fk_on_non_standard_key = OFF' "$@" >/dev/null 2>&1; then
+  session="$session restrict_fk_on_non_standard_key = OFF,"
+fi
 # By default the client removes the comments from triggers, routines and events.
 [ -z "$(fact bodies)" ] || set -- --comments "$@"
 # --compact leaves out these settings, but its values still need them.
