@@ -201,12 +201,18 @@ compose.upgrade = library.fn {
 Upgrade an application with a MySQL, MariaDB or PostgreSQL database: set the tag, pull, stop the application, back up,
 migrate, and start it as `compose.up` does. Without a new image there is no stop, backup or migration.
 
-Before its first change, it checks the login and the privileges for a restore, and tries the backup. For PostgreSQL it
-also restores the schema into the temporary database opshost_restore_trial. A first installation skips this.
+It migrates only if it can restore the databases exactly. Before the downtime it checks the login, the privileges and
+the free space, and tries the dump.
 
-A rollback first checks that the old images and the backup exist. It dumps the databases to *-rollback.sql.gz, drops
-them, and restores the backup until the first SQL error. It restores no volumes, and repeats no one-shot service; the
-plan and the rollback name them.
+- PostgreSQL: the backup is a dump, and a copy in the server, opshost_before_TIME_NAME. A rollback renames the migrated
+  database to opshost_after_TIME_NAME, and the copy to NAME. The next successful upgrade deletes both. Without its copy,
+  a rollback loads the dump, and keeps the migrated database if that fails. Copying ends the database's sessions.
+- MySQL and MariaDB: a dump is loaded into a throw-away container of the same image, without a network. Values that
+  `mysql.dump` cannot copy are refused. A rollback loads the backup into such a container before it drops the database,
+  and removes that container after the restore. With `mysql`, there are only the checks of `mysql.restore`.
+
+A rollback first checks that the old images and the backup exist, and dumps the databases to *-rollback.sql.gz. It
+restores no volumes, and repeats no one-shot service; the plan and the rollback name them.
 
 - The tag is set where the files have it: in the variable that `image` reads, or in the line of `image` itself. With
   `app:${VERSION}-apache`, `tag` is the value of VERSION. Services with the same image or variable get it too.
@@ -233,6 +239,8 @@ plan and the rollback name them.
       doc = 'a connection to use instead of the container, as for an external server. `uses` needs mysql = "destroy"' },
     backups = param.string {
       doc = "the directory for dumps, on `host`. With `mysql`: on this machine, or on the connection's `via` host" },
+    allow_inexact = param.boolean { default = false,
+      doc = "upgrade although a rollback would change values of MySQL, such as a FLOAT with more than 6 digits" },
     url = URL, one_shot = ONE_SHOT,
     timeout = param.duration { default = "5m", doc = "how long to wait for health, with a migration at the start" },
   },

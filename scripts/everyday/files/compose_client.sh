@@ -1,18 +1,17 @@
 # shellcheck shell=sh disable=SC2016 # backticks are SQL's
 # Runs in the container of a MySQL, MariaDB or PostgreSQL server, and logs in with that container's variables. So no
-# password leaves the container. Arguments: ACTION DATABASE.
+# password leaves the container. Arguments: ACTION DATABASE, then those of the action.
 #
+#   product  prints mysql or postgresql
 #   login    succeeds once the server accepts the login
 #   started  the same, but not for the temporary server that initialises an empty volume
-#   check    fails if a dump would lack something or could not be restored; prints "tables N", "other NAME", "float TABLE"
-#   try      restores the schema into a temporary database; only PostgreSQL does
-#   limit    prints the longest statement that the server accepts, in bytes; 0: no limit
+#   check    fails if the database could not be restored; prints "tables N", "other NAME", "copy NAME", "product NAME"
 #   exists   prints 1 or 0
-#   dump     prints the dump
-#   rescue   the same, without the views that a failed migration has broken
-#   restore  drops the database, and runs the dump on stdin until the first error
+#
+# The other actions are the functions mysql_ACTION and postgresql_ACTION.
 set -eu
 action=$1 database=$2
+shift 2
 
 fail() {
   printf '%s\n' "$*" >&2
@@ -55,8 +54,6 @@ mysql_login() {
 }
 
 mysql_started() { [ "$(my_query --execute='SELECT @@skip_networking')" = 0 ] || fail "the server is being initialised"; }
-mysql_limit() { my_query --execute='SELECT @@global.max_allowed_packet'; }
-mysql_try() { :; }
 mysql_exists() { my_query --execute="SELECT COUNT(*) FROM information_schema.schemata WHERE schema_name = '$database'"; }
 
 # An account sees only the objects on which it has privileges, and a restore drops the others too.
@@ -68,16 +65,6 @@ mysql_check_privileges() {
     printf '%s\n' "$held" | grep -qx "$needed" ||
       fail "the account $user lacks the privilege $needed on $database; grant it ALL on that database"
   done
-  if printf '%s\n' "$held" | grep -qx SUPER; then return; fi
-  blocked=$(my_in_database "SELECT name FROM (
-      SELECT table_name AS name, definer, 0 AS is_logged FROM information_schema.views WHERE table_schema = DATABASE()
-      UNION SELECT trigger_name, definer, 1 FROM information_schema.triggers WHERE trigger_schema = DATABASE()
-      UNION SELECT event_name, definer, 0 FROM information_schema.events WHERE event_schema = DATABASE()
-      UNION SELECT routine_name, definer, routine_type = 'FUNCTION' FROM information_schema.routines
-        WHERE routine_schema = DATABASE()) AS objects
-    WHERE definer <> CURRENT_USER() OR is_logged AND @@log_bin AND NOT @@log_bin_trust_function_creators LIMIT 1")
-  [ -z "$blocked" ] ||
-    fail "only root could restore $blocked, but the login is $user; give the service its MYSQL_ROOT_PASSWORD"
 }
 
 mysql_others() {
@@ -87,18 +74,48 @@ mysql_others() {
 
 mysql_check() {
   mysql_check_privileges
-  my_in_database "SELECT CONCAT('tables ', COUNT(*)) FROM information_schema.tables WHERE table_schema = DATABASE();
-    SELECT DISTINCT CONCAT('float ', table_name) FROM information_schema.columns
-      WHERE table_schema = DATABASE() AND data_type = 'float'"
+  my_in_database "SELECT CONCAT('tables ', COUNT(*)) FROM information_schema.tables WHERE table_schema = DATABASE()"
 }
 
-mysql_dump() {
-  # A dump with GTID_PURGED cannot be restored on its own server.
-  if "$dumper" --help | grep -q set-gtid-purged; then set -- --set-gtid-purged=OFF "$@"; fi
-  client=$dumper
-  my --single-transaction --routines --events --triggers --no-tablespaces --comments "$@" --databases "$database"
+# Without the timeout, an idle transaction would block DROP DATABASE for a day or more.
+mysql_client() {
+  for word; do
+    shift
+    case $word in --init-command=SET*) word="$word, lock_wait_timeout = 120" ;; esac
+    set -- "$@" "$word"
+  done
+  my "$@"
 }
 
+mysql_dumper() { client=$dumper && my "$@"; }
+mysql_query() { my --batch --execute="$1" </dev/null; }
+
+mysql_kibibytes() {
+  my_query --execute="SELECT COALESCE(SUM(data_length + index_length), 0) DIV 1024 FROM information_schema.tables
+    WHERE table_schema = '$database'"
+}
+
+# Prints the options that give another server the settings that decide whether a dump loads.
+mysql_settings() {
+  my_query --execute="SHOW GLOBAL VARIABLES WHERE Variable_name IN ('character_set_server', 'collation_server',
+    'explicit_defaults_for_timestamp', 'innodb_default_row_format', 'innodb_file_per_table', 'innodb_page_size',
+    'innodb_strict_mode', 'lower_case_table_names', 'max_allowed_packet', 'max_heap_table_size', 'sql_mode',
+    'sql_require_primary_key', 'disabled_storage_engines', 'innodb_force_primary_key');
+    SELECT DISTINCT 'plugin-load-add', plugin_library FROM information_schema.plugins
+      WHERE plugin_library IS NOT NULL AND plugin_type IN ('STORAGE ENGINE', 'FTPARSER')" |
+    while read -r name value; do printf '%s\n' "--$name=$value"; done
+}
+
+# Prints the tables and views of all databases without their rows, because they may refer to each other.
+mysql_schemas() {
+  { mysql_others && echo "other $database"; } | while read -r _ name; do
+    # A broken view of another database must not stop the trial, which fails if it lacks something.
+    (mysql_dumper --no-data --routines --skip-triggers --skip-lock-tables --no-tablespaces --force --databases -- "$name") \
+      </dev/null 2>/dev/null || :
+  done
+}
+
+# Prints the dump of a rollback, without the views that a failed migration has broken.
 mysql_rescue() {
   broken=$(my_in_database "SELECT table_name FROM information_schema.tables
     WHERE table_schema = DATABASE() AND table_type = 'VIEW'" | while IFS= read -r view; do
@@ -106,16 +123,11 @@ mysql_rescue() {
     my_in_database "SELECT * FROM \`$quoted\` LIMIT 0" >/dev/null 2>&1 || printf '%s\n' "$view"
   done)
   while IFS= read -r view; do
-    [ -z "$view" ] || set -- "$@" --ignore-table="$database.$view"
+    [ -z "$view" ] || set -- --ignore-table="$database.$view" "$@"
   done <<END
 $broken
 END
-  mysql_dump "$@"
-}
-
-mysql_restore() {
-  my_query --execute="SET lock_wait_timeout = 120; DROP DATABASE IF EXISTS \`$database\`"
-  my --binary-mode --skip-force
+  mysql_dumper "$@"
 }
 
 # --- PostgreSQL
@@ -124,10 +136,22 @@ pg() { psql --no-psqlrc --no-password --quiet --tuples-only --no-align --set=ON_
 pg_in_database() { pg --dbname="$database" --command="$1" </dev/null; }
 pg_query() { pg --command="$1" </dev/null; }
 
+# The server's port and socket may be set in its command line or its files, of which psql knows nothing.
+pg_find_server() {
+  socket_directory=""
+  recorded=$(sed -n '4h; 5{G; s|\n|/.s.PGSQL.|p;}' "${PGDATA:-}/postmaster.pid" 2>/dev/null) || :
+  for socket in $recorded $(sed -n 's|.* \(/.*/\.s\.PGSQL\.[0-9]*\)$|\1|p' /proc/net/unix); do
+    [ "$socket" = "$recorded" ] || [ -S "$socket" ] || continue
+    export PGPORT="${socket##*.}"
+    socket_directory=${socket%/*}
+    break
+  done
+}
+
 pg_login_as() {
   export PGUSER="$1" PGPASSWORD="$2"
   # The socket may have peer authentication.
-  for address in "" 127.0.0.1; do
+  for address in "$socket_directory" 127.0.0.1; do
     export PGHOST="$address"
     answer=$(pg_query 'SHOW is_superuser' 2>&1) || continue
     [ "$answer" != on ] || return 0
@@ -140,58 +164,153 @@ pg_login_as() {
 
 postgresql_login() {
   unset PGHOSTADDR PGSERVICE PGOPTIONS PGSSLMODE PGCLIENTENCODING
-  # A session cannot drop its own database.
+  pg_find_server
+  # A session cannot rename its own database.
   export PGDATABASE=postgres
   [ "$database" != postgres ] || PGDATABASE=template1
-  account=$(setting POSTGRES_USER POSTGRESQL_USERNAME)
+  account=$(setting POSTGRES_USER POSTGRESQL_USERNAME POSTGRESQL_USER POSTGRES_USERNAME)
   [ -n "$account" ] && pg_login_as "$account" "$(setting POSTGRES_PASSWORD POSTGRESQL_PASSWORD)" && return
-  pg_login_as postgres "$(setting POSTGRESQL_POSTGRES_PASSWORD POSTGRES_PASSWORD POSTGRESQL_PASSWORD)" && return
-  fail "no superuser can log in.$refusals Give the service POSTGRES_USER and POSTGRES_PASSWORD of one"
+  pg_login_as postgres "$(setting POSTGRESQL_POSTGRES_PASSWORD POSTGRES_POSTGRES_PASSWORD POSTGRES_PASSWORD \
+    POSTGRESQL_PASSWORD)" && return
+  fail "no superuser can log in.$refusals If the server runs, give the service POSTGRES_USER and POSTGRES_PASSWORD of one"
 }
 
 postgresql_started() { [ -n "$(pg_query 'SHOW listen_addresses')" ] || fail "the server is being initialised"; }
-postgresql_limit() { echo 0; }
 # An interrupted DROP DATABASE leaves the limit -2, and no data.
-postgresql_exists() { pg_query "SELECT count(*) FROM pg_database WHERE datname = '$database' AND datconnlimit <> -2"; }
+pg_count() { pg_query "SELECT count(*) FROM pg_database WHERE datname = '$1' AND datconnlimit <> -2"; }
+postgresql_exists() { pg_count "$database"; }
+
+# pg_has NAME: a failed query must not count as "no".
+pg_has() {
+  count=$(pg_count "$1") || exit
+  [ "$count" = 1 ]
+}
+
+# pg_name_copies TIME: sets the names of the database's copies, which may have 63 bytes.
+#   $before  the backup
+#   $after   the migrated database, once a rollback has replaced it
+#   $held    the same while a dump is loaded, so the database with the real name is incomplete
+pg_name_copies() {
+  suffix=$database
+  [ ${#suffix} -le 32 ] || suffix=$(printf %.21s_ "$database")$(printf %s "$database" | cksum | cut -d ' ' -f 1)
+  before=opshost_before_$1_$suffix after=opshost_after_$1_$suffix held=opshost_held_$1_$suffix
+}
+
+# pg_alone NAMES SQL: ends the sessions of these databases while the statement waits for that. Its lock keeps new
+# sessions out, so no setting is changed that a crash could leave behind.
+pg_alone() {
+  pg_query "$2" &
+  while kill -0 $! 2>/dev/null; do
+    pg_query "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = ANY ('{$1}')" >/dev/null 2>&1 || :
+    sleep 1
+  done
+  wait $!
+}
+pg_drop() { pg_alone "$1" "DROP DATABASE IF EXISTS \"$1\""; }
+pg_rename() { pg_alone "$1" "ALTER DATABASE \"$1\" RENAME TO \"$2\""; }
+
+pg_copies() {
+  pg_name_copies TIME
+  pg_query "SELECT datname FROM pg_database
+    WHERE substring(datname FROM '^opshost_(?:before|after)_[0-9]{8}_[0-9]{6}_(.*)') = '$suffix' ORDER BY 1"
+}
 
 postgresql_others() {
   pg_query "SELECT 'other ' || datname FROM pg_database
-    WHERE NOT datistemplate AND datname NOT IN ('$database', 'postgres', 'opshost_restore_trial')"
+    WHERE NOT datistemplate AND datname NOT IN ('$database', 'postgres') AND datname !~ '^opshost_'"
 }
 
-postgresql_check() {
+pg_check_copy() {
   blocked=$(pg_in_database "SELECT 'the replication slot ' || slot_name FROM pg_replication_slots
       WHERE database = current_database()
     UNION SELECT 'the subscription ' || subname FROM pg_subscription JOIN pg_database d ON d.oid = subdbid
       WHERE datname = current_database()
     UNION SELECT 'the extension ' || extname FROM pg_extension WHERE extname IN ('timescaledb', 'citus') LIMIT 1")
-  [ -z "$blocked" ] || fail "a plain dump cannot replace $database, which has $blocked; use compose.up with your own backup"
+  [ -z "$blocked" ] || fail "a copy cannot replace $database, which has $blocked; use compose.up with your own backup"
+  # A server stops if its disk is full.
+  needed=$(pg_query "SELECT pg_database_size('$database') / 1024 * 11 / 10 + 65536")
+  directory=$(pg_query 'SHOW data_directory')
+  free=$(df -Pk "$directory" | awk 'END { print $4 }')
+  [ "$free" -lt "$needed" ] || return 0
+  earlier=$(pg_copies | xargs)
+  fail "a copy of $database needs $((needed / 1024)) MiB in $directory, which has $((free / 1024)) MiB. Free some" \
+    "space${earlier:+, or drop these databases of earlier upgrades: $earlier}"
+}
+
+postgresql_check() {
+  pg_check_copy
+  pg_copies | sed 's/^/copy /'
   pg_in_database "SELECT 'tables ' || count(*) FROM pg_tables WHERE schemaname NOT IN ('pg_catalog', 'information_schema')"
 }
 
-postgresql_try() {
-  # pg_cron can be created only in the database that the server's configuration names.
-  [ -z "$(pg_in_database "SELECT 1 FROM pg_extension WHERE extname = 'pg_cron'")" ] || return 0
-  pg_query 'DROP DATABASE IF EXISTS opshost_restore_trial' 2>/dev/null
-  pg_query 'CREATE DATABASE opshost_restore_trial TEMPLATE template0'
-  trap 'pg_query "DROP DATABASE opshost_restore_trial"' EXIT
-  schema=$(pg_dump --no-password --schema-only --dbname="$database")
-  printf '%s\n' "$schema" | pg --dbname=opshost_restore_trial >/dev/null ||
-    fail "a dump of $database could not be restored; repair the object in the error above"
+postgresql_dump() { pg_dump --no-password --create --dbname="$database"; }
+
+# copy TIME. TEMPLATE copies only what is inside the database. Commands would have to quote each setting by its type,
+# and to grant as each grantor, so these are copied in the catalogue. The GRANT records that the roles are in use.
+postgresql_copy() {
+  pg_check_copy
+  pg_name_copies "$1"
+  pg_drop "$before" 2>/dev/null
+  # The default of PostgreSQL 15 writes the whole database to the WAL too.
+  strategy=$(pg_query "SELECT 'STRATEGY FILE_COPY' WHERE current_setting('server_version_num')::int >= 150000")
+  pg_alone "$database" "CREATE DATABASE \"$before\" TEMPLATE \"$database\" $strategy"
+  pg_query "DO \$\$ DECLARE source record; target oid; role oid; BEGIN
+    SELECT oid AS id, datdba, datacl, datconnlimit INTO STRICT source FROM pg_database WHERE datname = '$database';
+    SELECT oid INTO STRICT target FROM pg_database WHERE datname = '$before';
+    EXECUTE format('ALTER DATABASE %I OWNER TO %s', '$before', source.datdba::regrole);
+    EXECUTE format('COMMENT ON DATABASE %I IS %L', '$before', shobj_description(source.id, 'pg_database'));
+    FOR role IN SELECT grantee FROM aclexplode(source.datacl) WHERE grantee <> 0 LOOP
+      EXECUTE format('GRANT CONNECT ON DATABASE %I TO %s', '$before', role::regrole);
+    END LOOP;
+    UPDATE pg_database SET datacl = source.datacl, datconnlimit = source.datconnlimit WHERE oid = target;
+    INSERT INTO pg_db_role_setting SELECT target, setrole, setconfig FROM pg_db_role_setting WHERE setdatabase = source.id;
+  END \$\$"
 }
 
-postgresql_dump() { pg_dump --no-password --create --dbname="$database"; }
-postgresql_rescue() { postgresql_dump; }
+postgresql_delete() { for name; do pg_drop "$name"; done; }
 
-postgresql_restore() {
-  if [ "$(pg_query 'SHOW server_version_num')" -ge 130000 ]; then
-    pg_query "DROP DATABASE IF EXISTS \"$database\" WITH (FORCE)"
-  else
-    pg_query "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = '$database'" >/dev/null
-    pg_query "DROP DATABASE IF EXISTS \"$database\""
-  fi
+# state TIME: prints how a rollback gets the backup: from the "copy", from the "dump", or it is "restored".
+postgresql_state() {
+  pg_name_copies "$1"
+  if pg_has "$before"; then echo copy; elif pg_has "$after"; then echo restored; else echo dump; fi
+}
+
+# A rollback keeps the database under another name, which is its record too. So a missing one is created.
+pg_require_database() {
+  if pg_has "$database"; then return; fi
+  pg_drop "$database"
+  pg_query "CREATE DATABASE \"$database\" TEMPLATE template0"
+}
+
+# swap TIME: both renames are one transaction.
+postgresql_swap() {
+  pg_name_copies "$1"
+  pg_require_database
+  pg_alone "$database,$before" "ALTER DATABASE \"$database\" RENAME TO \"$after\";
+    ALTER DATABASE \"$before\" RENAME TO \"$database\""
+}
+
+# unload TIME: undoes a `load`.
+postgresql_unload() {
+  pg_name_copies "$1"
+  pg_has "$held" || return 0
+  pg_drop "$database"
+  pg_rename "$held" "$database"
+}
+
+# load TIME: runs the dump on stdin, which has the database's name in it. Only the sender knows whether the input was
+# complete, and then calls `accept`.
+postgresql_load() {
+  postgresql_unload "$1"
+  pg_require_database
+  pg_rename "$database" "$held"
   pg >/dev/null
   pg_in_database ANALYZE
+}
+
+postgresql_accept() {
+  pg_name_copies "$1"
+  pg_rename "$held" "$after"
 }
 
 # The name appears in SQL.
@@ -203,10 +322,12 @@ else
   dumper=$(command -v mariadb-dump || command -v mysqldump) ||
     fail "the container has no pg_dump, mariadb-dump or mysqldump; name the service of the database"
 fi
+if [ "$action" = product ]; then echo "$product" && exit; fi
 refusals=
 "${product}_login"
 if [ "$action" = check ]; then
+  echo "product $product"
   "${product}_others"
   [ "$("${product}_exists")" = 1 ] || exit 0
 fi
-[ "$action" = login ] || "${product}_$action"
+[ "$action" = login ] || "${product}_$action" "$@"

@@ -1,72 +1,179 @@
 # shellcheck shell=sh
-# Runs on the Docker host, and keeps the dumps of a database that is in a container.
-# Arguments: ACTION DATABASE FILE, then the command that runs compose_client.sh in the container.
+# Runs on the Docker host, and keeps the backups of a database that is in a container.
+# Arguments: ACTION DATABASE FILE SERVICE, then the command `docker compose`. FILE ends with DATE-TIME-KIND.sql.gz.
+# stdin defines the functions of mysql.dump_rules, and sets the texts of compose_client.sh and compose_trial.sh.
 #
-#   backup   writes FILE. It gets that name only if it is complete, and if the server would accept its statements
-#   try      the same with a trial of the restore, and removes the file
+#   backup   writes FILE, which gets that name only if it is complete. PostgreSQL also copies the database
+#   try      writes FILE, and removes it. MySQL loads it into a throw-away container
 #   rescue   writes FILE if the database exists. It never replaces a file: a second one gets a number
-#   verify   fails unless FILE is complete
-#   restore  replaces the database with FILE
+#   verify   fails unless the backup is complete
+#   restore  replaces the database with the backup
+#
+# A line "failure TEXT" on stdout says what it means if the following commands fail.
 set -eu
-action=$1 database=$2 file=$3
-shift 3
+action=$1 db=$2 dump=$3 service=$4 client_script="" trial_script=""
+shift 4
 umask 077
+eval "$(cat)"
+container=$("$@" ps --quiet -- "$service" | head -n 1)
+stamp=$(printf %s "$dump" | sed 's/.*-\([0-9]*\)-\([0-9]*\)-[a-z]*\.sql\.gz$/\1_\2/')
+trial=opshost-trial-$(pwd | cksum | cut -d ' ' -f 1)-$db
 
 fail() {
   printf '%s\n' "$*" >&2
   exit 1
 }
 
-# verify FILE LIMIT: both products end a dump with a comment.
+# in_server ACTION ARGUMENT...
+in_server() {
+  server_action=$1
+  shift
+  docker exec -i "$container" sh -c "$client_script" client "$server_action" "$db" "$@"
+}
+
+# verify FILE: both products end a dump with a comment.
 verify() {
   [ -f "$1" ] || fail "$1 is missing; put the dump back"
-  { gzip -dc <"$1" || printf '\n\n\n\n\n\n\n\n'; } | LC_ALL=C awk -v limit="$2" '
+  { gzip -dc <"$1" || printf '\n\n\n\n\n\n\n\n'; } | LC_ALL=C awk '
     /^-- (Dump completed|PostgreSQL database dump complete)/ { end = NR }
-    limit > 0 && length($0) > limit { too_long = 1 }
-    END { exit !end || NR - end > 6 ? 1 : too_long ? 2 : 0 }' && return
-  [ $? = 2 ] || fail "$1 is incomplete or damaged"
-  fail "the dump has a row that the server would refuse; raise its max_allowed_packet above $2"
+    END { exit !end || NR - end > 6 }' || fail "$1 is incomplete or damaged"
 }
 
-# write HOW LIMIT COMMAND...: sh has no pipefail, so a file records the failure.
-write() {
-  how=$1 limit=$2
-  shift 2
-  mkdir -p "$(dirname "$file")"
-  trap 'rm -f "$file.part" "$file.failed"' EXIT
-  trap 'exit 1' HUP INT TERM
-  rm -f "$file.failed"
-  { "$@" "$how" "$database" </dev/null || : >"$file.failed"; } | gzip >"$file.part"
-  [ ! -e "$file.failed" ] || fail "the dump of $database has failed"
-  verify "$file.part" "$limit"
+# --- MySQL and MariaDB
+
+in_trial() { docker exec -i "$trial" sh -c "$trial_script" trial client "$@"; }
+has_container() { docker container inspect "$1" >/dev/null 2>&1; }
+remove_container() { if has_container "$1"; then docker rm --force --volumes "$1" >/dev/null; fi; }
+mysqldump() { if [ "$action" = rescue ]; then in_server rescue "$@"; else in_server dumper "$@"; fi; }
+mysql() { in_server client "$@"; }
+
+mysql_write() {
+  echo "failure the dump of $db has failed"
+  dump_database "$db" "$dump"
 }
 
-keep() {
-  sync "$file.part"
-  mv "$file.part" "$file"
-  sync "$(dirname "$file")"
+mysql_check() {
+  echo "failure the server would refuse the dump of $db; nothing was dropped"
+  restore_database "$db" "$dump" check_only
 }
 
-case $action in
-  backup | try)
-    limit=$("$@" limit "$database")
-    write dump "$limit" "$@"
-    if [ "$action" = try ]; then "$@" try "$database"; else keep; fi
-    ;;
-  rescue)
-    exists=$("$@" exists "$database")
-    [ "$exists" = 1 ] || exit 0
-    stem=${file%.sql.gz} number=1
-    while [ -e "$file" ]; do
-      number=$((number + 1))
-      file=$stem.$number.sql.gz
-    done
-    write rescue 0 "$@"
-    keep
-    ;;
-  verify) verify "$file" 0 ;;
-  restore)
-    verify "$file" 0
-    gzip -dc <"$file" | "$@" restore "$database"
-    ;;
-esac
+# Loads the dump into the container $trial. A dump names its database, and its events would run, so the live server
+# cannot try it.
+mysql_load_trial() {
+  echo "failure cannot start a throw-away server to try the dump of $db; nothing was dropped"
+  remove_container "$trial"
+  image=$(docker container inspect --format '{{.Image}}' "$container")
+  kibibytes=$(in_server kibibytes) settings=$(in_server settings)
+  # shellcheck disable=SC2086 # one option in each line
+  docker run --detach --name "$trial" --network none --user 0 --no-healthcheck --volume /opshost-trial \
+    --entrypoint sh "$image" -c "$trial_script" trial serve "$kibibytes" $settings >/dev/null
+  until in_trial --execute='SELECT 1' >/dev/null 2>&1; do
+    [ "$(docker container inspect --format '{{.State.Running}}' "$trial")" = true ] ||
+      fail "$(docker logs --tail 10 "$trial" 2>&1)"
+    sleep 1
+  done
+  # What is missing after errors here fails the load below.
+  in_server schemas </dev/null | in_trial --force --binary-mode >/dev/null 2>&1 || :
+  echo "failure the dump of $db does not load into a throw-away server; nothing was dropped"
+  (
+    # shellcheck disable=SC2317 # restore_database calls it
+    mysql() { in_trial "$@"; }
+    # That server has no accounts.
+    restore_database "$db" "$dump" drop_definers
+  )
+}
+
+mysql_try() {
+  mysql_write
+  mysql_check
+  mysql_load_trial
+}
+
+mysql_backup() {
+  mysql_write
+  mysql_check
+}
+
+# MySQL cannot rename a database. So a stopped container has the rows from before the drop until the end of the load.
+mysql_restore() {
+  spare=$trial-$stamp
+  mysql_check
+  if ! has_container "$spare"; then
+    mysql_load_trial
+    docker stop "$trial" >/dev/null
+    docker rename "$trial" "$spare"
+  fi
+  echo "failure the restore of $db has failed, so it may be incomplete. The stopped container $spare has its rows"
+  restore_database "$db" "$dump"
+  remove_container "$spare"
+}
+
+# --- PostgreSQL
+
+# sh has no pipefail, but a dump that has failed lacks its last line.
+postgresql_write() {
+  echo "failure the dump of $db has failed"
+  in_server dump </dev/null | gzip >"$dump.part"
+  verify "$dump.part"
+  sync "$dump.part"
+  mv "$dump.part" "$dump"
+}
+
+postgresql_try() { postgresql_write; }
+
+postgresql_backup() {
+  postgresql_write
+  echo "failure cannot copy the database $db"
+  in_server copy "$stamp"
+}
+
+# postgresql_load EDIT: loads the dump after that edit by sed. If the load fails, the database is as before.
+postgresql_load() {
+  if { gzip -dc <"$dump" || : >"$dump.part"; } | LC_ALL=C sed "$1" | in_server load "$stamp" && [ ! -e "$dump.part" ]; then
+    in_server accept "$stamp" || exit
+  else
+    in_server unload "$stamp" || exit
+    return 1
+  fi
+}
+
+postgresql_restore() {
+  echo "failure cannot restore $db; nothing was dropped"
+  state=$(in_server state "$stamp")
+  [ "$state" != copy ] || in_server swap "$stamp"
+  [ "$state" = dump ] || return 0
+  verify "$dump"
+  rm -f "$dump.part"
+  # A dump empties the search_path, without which a function in a CHECK or an index may not find another one.
+  postgresql_load '' || postgresql_load "1,/^COPY /s/^SELECT pg_catalog.set_config('search_path', '', false);\$//" ||
+    fail "The server has no copy, and $dump does not load. Correct that statement in the dump, and resume"
+}
+
+# --- Actions
+
+if [ "$action" = verify ]; then
+  # A rollback starts a stopped server only later.
+  case $(in_server state "$stamp" 2>/dev/null) in copy | restored) ;; *) verify "$dump" ;; esac
+  exit
+fi
+[ -n "$container" ] || fail "the service $service is not running; start it"
+product=$(in_server product)
+mkdir -p "$(dirname "$dump")"
+# The command of a killed run may still be working.
+exec 9<"$(dirname "$dump")"
+if command -v flock >/dev/null; then flock 9; fi
+trap 'rm -f "$dump.part"; [ "$action" != try ] || rm -f "$dump"; remove_container "$trial"' EXIT
+trap 'exit 1' HUP INT TERM PIPE
+if [ "$action" = rescue ]; then
+  exists=$(in_server exists)
+  [ "$exists" = 1 ] || exit 0
+  stem=${dump%.sql.gz} number=1
+  while [ -e "$dump" ]; do
+    number=$((number + 1))
+    dump=$stem.$number.sql.gz
+  done
+  "${product}_write"
+else
+  "${product}_$action"
+fi
+sync "$(dirname "$dump")"

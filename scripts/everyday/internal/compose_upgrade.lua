@@ -103,14 +103,6 @@ local function observe(project, before, images, options)
 end
 
 ---@param project everyday.ComposeProject
----@param options table
----@return everyday.ComposeDatabase
-local function open_database(project, options)
-  if options.mysql then return databases.on_server(project.ctx, options.mysql, options.databases, options.timeout) end
-  return databases.in_container(project, options.database_service, options.databases, options.timeout)
-end
-
----@param project everyday.ComposeProject
 ---@param database everyday.ComposeDatabase
 ---@param service string
 ---@param before table<string, table>
@@ -152,13 +144,15 @@ end
 ---@param options table  of compose.upgrade
 ---@param migrate function  the steps after the backup
 return function(project, options, migrate)
-  local ctx, database = project.ctx, open_database(project, options)
+  local ctx = project.ctx
+  local database = options.mysql and databases.on_server(ctx, options) or databases.in_container(project, options)
   local change = ctx:fact("tag", function() return tag.plan(project, options.services, options.tag) end)
   local images, names = change.images, table.concat(options.databases, ", ")
   -- A plan sees its own edits only of the files directly in the directory.
   project.planned_images = ctx.planning and images or nil
   project.max_restarts = MAX_RESTARTS
   local before, not_restored, backups = {}, "", {}
+  local old_copies, has_backup = nil, false
 
   local function is_installed()
     return list.filter(keys(images), function(name) return before[name] end)[1] ~= nil
@@ -178,11 +172,12 @@ return function(project, options, migrate)
       keep_database_image(project, options.database_service, before, images)
       local found = observe(project, before, images, options)
       found.tries_backup = (is_installed() or options.mysql ~= nil) and is_release()
-      if found.tries_backup then database.check() end
+      if found.tries_backup then found.old_copies = database.check() end
       found.not_restored = rollback.describe_unrestored(project, images)
       return found
     end)
     project.ports, project.broken, not_restored = state.ports, state.broken, state.not_restored
+    old_copies = state.old_copies
     if not state.tries_backup then return end
     ctx:step("try the backup", { title = ("try the backup of %s in %s"):format(names, options.backups),
       run = function() dump_all(database, options, "try") end, undo = nothing })
@@ -204,11 +199,17 @@ return function(project, options, migrate)
     if database.start and not is_installed() then
       start_database(project, database, options.database_service, before)
     end
-    backups = ctx:step("back up", { title = ("back up %s in %s"):format(names, options.backups), assume = {},
+    has_backup = true
+    local copy = old_copies and ", and as the database opshost_before_*, until the next successful upgrade" or ""
+    backups = ctx:step("back up", { title = ("back up %s in %s%s"):format(names, options.backups, copy), assume = {},
       undo_title = ("dump %s, then restore the backup"):format(names),
       irreversible = "a rollback restores the backup; later writes are then only in the dump *-rollback.sql.gz"
+        .. (old_copies and " and the database opshost_after_*" or "")
         .. (not_restored ~= "" and ". It does not restore " .. not_restored or ""),
-      run = function() return dump_all(database, options, "backup") end,
+      run = function()
+        if database.start and not is_installed() then dump_all(database, options, "try") end
+        return dump_all(database, options, "backup")
+      end,
       undo = function(paths) if paths then restore_all(database, paths) end end,
     }).value or {}
     migrate()
@@ -228,4 +229,9 @@ return function(project, options, migrate)
     url = options.url, one_shot = options.one_shot, timeout = options.timeout }
   release(project, up, function() tag.apply(project, change) end,
     { images = images, prepare = prepare, review = review, check_rollback = check_rollback })
+  -- Until the release is healthy, the only good copy may be that of an earlier attempt.
+  if not (has_backup and old_copies and old_copies[1]) then return end
+  ctx:step("delete old copies", { repeatable = true,
+    title = "delete the databases of earlier upgrades: " .. table.concat(old_copies, ", "),
+    run = function() database.delete_copies(old_copies) end, undo = nothing })
 end

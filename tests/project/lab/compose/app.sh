@@ -55,7 +55,8 @@ start_project() {
 
 database() {
   await_database
-  echo "$(sql "SELECT table_name FROM information_schema.tables WHERE table_schema IN ('shop', 'public')" | sort | xargs);" \
+  echo "$(sql "SELECT table_name FROM information_schema.tables WHERE table_schema IN ('shop', 'public')
+    AND table_name IN ('invoices', 'items', 'orders')" | sort | xargs);" \
     "$(sql 'SELECT * FROM orders ORDER BY id' | xargs)"
 }
 application() { shop 'docker exec shop-web-1 wget -qO- http://127.0.0.1:8080/' 2>/dev/null || echo down; }
@@ -72,6 +73,21 @@ refused() {
   mentions "$2"
   same "its changes" "" "$(changes_of last)"
 }
+
+# fails_early WHAT TEXT: the trial of the backup fails with that text.
+fails_early() {
+  local dumps
+  dumps=$(on dk1 'ls /var/backups/shop 2>/dev/null || :')
+  long run "${RELEASE[@]}" --tag 2
+  exits 2 "$1"
+  mentions "$2"
+  same "the application and its tag" "release 1 TAG=1" "$(application) $(shop 'grep ^TAG .env')"
+  same "the dumps" "$dumps" "$(on dk1 'ls /var/backups/shop')"
+  same "the throw-away containers" "" "$(trials)"
+  long resume last --rollback --yes
+  exits 0 "its rollback"
+}
+trials() { on dk1 'docker ps --all --filter name=opshost-trial --format "{{.State}}"'; }
 
 # killed_when CONDITION ARGUMENT...: runs opshost, and kills it once the function CONDITION succeeds.
 killed_when() {

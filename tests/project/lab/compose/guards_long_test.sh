@@ -47,27 +47,31 @@ exits 0 "its rollback"
 on dk1 'rm /usr/local/bin/docker'
 same "the application and its tag" "release 1 TAG=1" "$(application) $(shop 'grep ^TAG .env')"
 
-# fails_early WHAT TEXT
-fails_early() {
-  long run "${RELEASE[@]}" --tag 2
-  exits 2 "$1"
-  mentions "$2"
-  same "the application and its tag" "release 1 TAG=1" "$(application) $(shop 'grep ^TAG .env')"
-  same "the dumps" "" "$(on dk1 'ls /var/backups/shop')"
-  long resume last --rollback --yes
-  exits 0 "its rollback"
-}
-as_root "CREATE TABLE files (content LONGBLOB); INSERT INTO files VALUES (REPEAT(CHAR(0), 9000000))"
-fails_early "a row that is too long for a restore" "raise its max_allowed_packet"
-as_root 'DROP TABLE files'
+as_root "CREATE TABLE places (latitude FLOAT); INSERT INTO places VALUES (116.40739)"
+refused "a value that a dump rounds" "FLOAT values of shop.places are rounded" --tag 2
+edited 's/url = p.url,/& allow_inexact = true,/'
+long plan "${RELEASE[@]}" --tag 2
+exits 10 "the same with allow_inexact"
+edited ''
+as_root 'DROP TABLE places'
+as_root "CREATE TABLE old (n INT); INSERT INTO old VALUES (0);
+  SET check_constraint_checks = OFF; ALTER TABLE old ADD CHECK (n > 0)"
+fails_early "a row that a restore would refuse" "does not load into a throw-away server"
+as_root 'DROP TABLE old'
 shop 'docker exec -i shop-db-1 sh -c "cat >/usr/local/bin/mariadb-dump; chmod +x /usr/local/bin/mariadb-dump"' <<'END'
 #!/bin/sh
 /usr/bin/mariadb-dump "$@" | head -n 30
 END
-fails_early "a dump that ends early with exit code 0" "is incomplete or damaged"
+fails_early "a dump that ends early with exit code 0" "is incomplete"
 shop 'docker exec shop-db-1 rm /usr/local/bin/mariadb-dump'
 
-as_root 'CREATE DATABASE reports'
+as_root "CREATE DATABASE reports; CREATE TABLE reports.sales (id INT REFERENCES shop.orders (id));
+  INSERT INTO reports.sales VALUES (1); CREATE VIEW sales AS SELECT * FROM reports.sales;
+  CREATE SEQUENCE numbers; CREATE TABLE bills (n INT DEFAULT NEXTVAL(numbers), scan LONGBLOB);
+  INSERT INTO bills (scan) VALUES (REPEAT(CHAR(0), 9000000));
+  CREATE TABLE prices (price INT) WITH SYSTEM VERSIONING; INSERT INTO prices VALUES (10); UPDATE prices SET price = 20"
+details() { as_root 'SELECT *, ROW_START, ROW_END FROM prices FOR SYSTEM_TIME ALL; SELECT n, MD5(scan) FROM bills; SELECT * FROM sales'; }
+before=$(details)
 long run "${RELEASE[@]}" --tag 2
 exits 0 "the release"
 shows "also has reports, which a rollback does not restore"
@@ -82,10 +86,26 @@ on dk1 "zcat /root/good.gz | sed 's/^INSERT INTO .orders./INSERT INTO nosuch/' |
 long resume last --rollback --answer "$DISCARD"
 exits 2 "a restore stops at an SQL error"
 mentions nosuch
-same "the application" down "$(application)"
+same "the application and the database" "down $NEW" "$(application) $(database)"
 on dk1 "mv /root/good.gz $backup"
+
+shop 'docker exec -i shop-db-1 sh -c "cat >/usr/local/bin/mariadb; chmod +x /usr/local/bin/mariadb"' <<'END'
+#!/bin/sh
+case $* in *--init-command=*) sed '/^USE /q' | /usr/bin/mariadb "$@"; exit 1 ;; esac
+exec /usr/bin/mariadb "$@"
+END
+long resume last --rollback --answer "$DISCARD"
+exits 2 "a restore that breaks off after the drop"
+spare=$(grep -om1 'opshost-trial-[^ ]*' "$TMPDIR/stderr")
+on dk1 "docker start $spare"
+in_spare() { on dk1 "docker exec $spare mariadb -NB -S /opshost-trial/socket -e 'SELECT item FROM shop.orders'"; }
+wait_until in_spare
+same "the rows in the spare container" "kettle lamp" "$(in_spare | head -n 2 | xargs)"
+shop 'docker exec shop-db-1 rm /usr/local/bin/mariadb'
 long resume last --rollback --answer "$DISCARD"
 exits 0 "the rollback with the good backup"
+same "the history, the large row and the view" "$before" "$(details)"
 serves 1 "$OLD"
+same "the throw-away containers" "" "$(trials)"
 holds "the first dump of the rollback is kept" on dk1 'zcat /var/backups/shop/*-rollback.sql.gz | grep -q KETTLE'
 finish

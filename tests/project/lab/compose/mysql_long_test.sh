@@ -14,9 +14,20 @@ as_root() { shop 'docker exec -i -e MYSQL_PWD=lab-root shop-db-1 mysql -NB shop'
 as_root 'CREATE TRIGGER trimmed BEFORE INSERT ON orders FOR EACH ROW SET NEW.id = ABS(NEW.id)'
 
 shop 'echo outdated >root.txt'
-refused "an account that could not restore the trigger" "only root could restore trimmed" --tag 2
+fails_early "an account that could not restore the trigger" "which this account may not create"
 shop 'echo lab-root >root.txt'
 
+as_root "CREATE TABLE carts (cart JSON); INSERT INTO carts VALUES (JSON_OBJECT('price', 19.90))"
+refused "a decimal number in JSON" "JSON values of shop.carts lose their trailing zeros" --tag 2
+as_root "UPDATE carts SET cart = '{\"price\": 19.90, \"name\": \"茶\", \"size\": 1e2}';
+  SET restrict_fk_on_non_standard_key = OFF; CREATE TABLE kinds (kind INT, KEY (kind)); INSERT INTO kinds VALUES (1);
+  CREATE TABLE goods (kind INT, FOREIGN KEY (kind) REFERENCES kinds (kind)); INSERT INTO goods VALUES (1);
+  CREATE DATABASE reports; CREATE TABLE reports.sales (id INT, FOREIGN KEY (id) REFERENCES shop.orders (id));
+  CREATE TABLE ticks (n INT); CREATE EVENT tick ON SCHEDULE EVERY 1 DAY STARTS '2037-01-01' DO INSERT INTO ticks VALUES (1)"
+details() { as_root 'CHECKSUM TABLE carts, kinds, goods; SHOW CREATE TABLE goods; SHOW CREATE TABLE reports.sales; SHOW EVENTS'; }
+before=$(details)
+
 release_and_roll_back
+same "the foreign keys, the JSON and the event" "$before" "$(details)"
 same "the trigger" trimmed "$(as_root 'SHOW TRIGGERS' | cut -f1)"
 finish
