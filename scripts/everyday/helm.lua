@@ -272,11 +272,12 @@ helm.job = library.fn {
   name = "helm.job", arguments = { "ctx", "cluster", "name", "release", "options" },
   doc = [[
 Run a command in the new image before the upgrade, as with `everyday.job`. `release` has the options of `helm.release`,
-with `image`. The Job gets the settings of the workload that will run that image: variables, volumes, pull secrets, the
-service account, resources and the choice of nodes. Variables that were added with kubectl count too.
+with `image`. The Job gets the pod spec of the workload that will run that image, such as its variables, volumes,
+service account, security settings and resources. Variables that were added with kubectl count too.
 
 - It gets no labels, so no Service sends it traffic, and a NetworkPolicy for the workload does not select it.
-- It gets no sidecars and probes. An init container runs only if it fills an emptyDir of the container.
+- It gets no sidecars, probes, ports, lifecycle hooks, host name, grace period, gates, pod affinity or spread
+  constraints. An init container runs only if it fills an emptyDir of the container.
 - It gets no claim that only one node can mount. A warning names the path; a SQLite database there is refused.
 - Secrets and ConfigMaps still have their old content. If the new settings need one that the upgrade creates, the Job
   gets the old settings. Both cases are warnings. A first installation then needs `secrets`.]],

@@ -51,6 +51,7 @@ local function choose(release, objects, options)
   local differing = list.filter(all, function(key)
     local one, other = settings_for(objects[all[1]], image) or {}, settings_for(objects[key], image) or {}
     one.containers[1].name, one.containers[1].resources = other.containers[1].name, other.containers[1].resources
+    one.resources = other.resources
     return not manifests.same(one, other)
   end)
   if not options.workload and not differing[1] and (all[1] or options.secrets[1]) then return all[1] end

@@ -3,12 +3,13 @@ local list, ops = require "ops.list", require "ops"
 
 local settings = {}
 
---- Labels are left out, so no Service selects the Job. Pod affinity is too, because it refers to labels.
-local OF_POD = { "automountServiceAccountToken", "dnsConfig", "dnsPolicy", "enableServiceLinks", "hostAliases",
-  "hostNetwork", "imagePullSecrets", "nodeSelector", "priorityClassName", "runtimeClassName", "securityContext",
-  "serviceAccount", "serviceAccountName", "tolerations" }
-local OF_CONTAINER = { "env", "envFrom", "image", "imagePullPolicy", "name", "resources", "securityContext",
-  "volumeMounts", "workingDir" }
+--- The Job gets all other fields. It has no labels, so that no Service selects it, and nothing that refers to labels,
+--- to the workload's name in DNS, or to serving requests.
+local NOT_OF_POD = { "ephemeralContainers", "hostname", "hostnameOverride", "readinessGates", "restartPolicy",
+  "schedulingGates", "setHostnameAsFQDN", "subdomain", "terminationGracePeriodSeconds", "topologySpreadConstraints",
+  "workloadRef" }
+local NOT_OF_CONTAINER = { "args", "command", "lifecycle", "livenessProbe", "ports", "readinessProbe", "resizePolicy",
+  "restartPolicy", "restartPolicyRules", "startupProbe", "stdin", "stdinOnce", "tty", "volumeDevices" }
 
 --- A copy without nulls, which charts render for empty values.
 ---@param value any
@@ -25,9 +26,11 @@ end
 ---@param source table
 ---@param fields string[]
 ---@return table
-local function picked(source, fields)
+local function without(source, fields)
   local result = {}
-  for _, field in ipairs(fields) do result[field] = source[field] end
+  for field, value in pairs(source) do
+    if not list.contains(fields, field) then result[field] = value end
+  end
   return result
 end
 
@@ -92,9 +95,9 @@ end
 ---@param container table  one of its containers
 ---@return table  the spec of a pod with only that container; a copy
 function settings.of(pod, container)
-  local spec, node_affinity = picked(pod, OF_POD), (pod.affinity or {}).nodeAffinity
+  local spec, node_affinity = without(pod, NOT_OF_POD), (pod.affinity or {}).nodeAffinity
   spec.affinity = node_affinity and { nodeAffinity = node_affinity }
-  spec.containers, spec.initContainers = { picked(container, OF_CONTAINER) }, init_containers(pod, container)
+  spec.containers, spec.initContainers = { without(container, NOT_OF_CONTAINER) }, init_containers(pod, container)
   local mounted = {}
   for _, each in ipairs { container, unpack(spec.initContainers or {}) } do
     for name in pairs(by_name(each.volumeMounts)) do mounted[name] = true end

@@ -50,3 +50,15 @@ for part, path in pairs { helm = "values.key", job = "manifest.spec.key" } do
     t.truthy(result.error.message:find(path .. " is a secret", 1, true), result.error.message)
   end)
 end
+
+t.test("a Job gets each field of the workload's pod, except those for serving", function()
+  local container = { name = "web", image = "shop:2", args = { "serve" }, ports = { { containerPort = 80 } },
+    readinessProbe = { tcpSocket = { port = 80 } }, resources = { claims = { { name = "gpu" } } } }
+  local kept = { hostUsers = false, resources = { limits = { cpu = "2" } }, aFutureField = true,
+    resourceClaims = { { name = "gpu", resourceClaimTemplateName = "gpu" } } }
+  local pod = { containers = { container, { name = "proxy" } }, subdomain = "shop",
+    topologySpreadConstraints = { { maxSkew = 1 } }, affinity = { podAntiAffinity = { a = 1 } } }
+  for field, value in pairs(kept) do pod[field] = value end
+  kept.containers = { { name = "web", image = "shop:2", resources = container.resources } }
+  t.equal(require("everyday.internal.job_settings").of(pod, container), kept)
+end)
