@@ -153,8 +153,6 @@ function KeyStep:read()
     for _, entry in ipairs((entries_of(file, self.key))) do
       table.insert(lines, entry.line)
       has_options = has_options and entry.options == (self.options or entry.options)
-      local invalid = not self.is_removal and invalid_option(entry)
-      if invalid then self:warn(("sshd ignores a line of this key, because of its option %q"):format(invalid)) end
     end
   end
   local state = { line = lines[1] and table.concat(lines, "\n") }
@@ -164,6 +162,27 @@ function KeyStep:read()
     state[name] = main and not key_file.is_private(main[name]) and main[name] or self.wanted[name]
   end
   return state
+end
+
+--- Why the step has not reached its goal, although the files are as wanted.
+---@param has_changed boolean
+---@return string?
+function KeyStep:failure(has_changed)
+  self.layout = self.layout or key_layout.read(self.host, self.user)
+  if self.is_removal then
+    return not has_changed and self.layout.said.uid == ""
+      and ("no key of %s was removed, because this user does not exist; check the spelling"):format(self.account) or nil
+  end
+  if self.options then return nil end
+  local invalid
+  for _, file in ipairs((select(2, self:files()))) do
+    for _, entry in ipairs((entries_of(file, self.key))) do
+      invalid = invalid_option(entry)
+      if not invalid then return nil end
+    end
+  end
+  return invalid and ("sshd ignores the key of %s, because of its option %q; give the right ones as `options`")
+    :format(self.account, invalid)
 end
 
 ---@param line any  the attribute
@@ -283,7 +302,13 @@ local function key_step(ctx, host, user, goal)
     read = function() return self:read() end,
     apply = function(_, _, _, current) self:apply(current) end,
     restore = function(_, _, before, current) self:write(self:changes(before, current)) end }
-  return step(ctx, host, ("...%s of %s"):format(goal.key.blob:sub(-16), user), goal.wanted)
+  local name = ("...%s of %s"):format(goal.key.blob:sub(-16), user)
+  local result = step(ctx, host, name, goal.wanted)
+  -- An error would keep a revoked key on the remaining hosts.
+  local fact = ("%s of the key %s on %s"):format(self.is_removal and "removal" or "use", name, hosts.name(host))
+  local failure = ctx:fact(fact, function() return self:failure(result.changed) or false end, { if_unrecorded = false })
+  if failure then ctx:found(failure, nil) end
+  return result
 end
 
 authorized_keys.present = library.fn {
@@ -292,7 +317,8 @@ authorized_keys.present = library.fn {
 Ensure a key among the user's authorized keys, as a ready step. `host` needs root, or that user, and the procedure
 `uses = { ssh = "change" }`. Other keys and comments stay as they are.
 
-- A key that is there with another comment is not changed. Its options stay, unless you give some.
+- A key that is there with another comment is not changed. Its options stay, unless you give some. If
+  sshd ignores the key because of them, the run continues, and ends with exit code 2.
 - A new directory gets the mode 700, and a new file 600. So do those that others may write to, which sshd would ignore.
 - A rollback restores the key's old lines and the modes. It leaves a new file empty.
 - `sshd -T` names the files. A new key goes to ~/.ssh/authorized_keys if sshd reads that, or else to the user's first
@@ -323,7 +349,8 @@ authorized_keys.absent = library.fn {
   doc = [[
 Remove each line with this key, whatever its comment and options, from the user's ~/.ssh/authorized_keys and all files
 that `sshd -T` names. A rollback adds the lines again. Open sessions continue. The step warns if it cannot ask sshd,
-which needs root, or if sshd has an AuthorizedKeysCommand.
+which needs root, or if sshd has an AuthorizedKeysCommand. If the user does not exist and no file has the key, the run
+continues, and ends with exit code 2.
 
 The step refuses to remove the last key of the user that opshost logs in as; a key with a forced command does not count.
 It cannot know whether you have the private half of another key, so try a new key before you remove the old one.]],

@@ -32,7 +32,10 @@ end
 ---@return table[]  the newest first
 local function list_containers(project)
   local listed = project.host:read({ "sh", "-c", CONTAINERS, "sh", project.directory, FORMAT }).stdout
-  if listed:find("^unknown") then warn(project, "`docker ps` has failed, so Compose uses its default files") end
+  if listed:find("^unknown") and project.host:exists(project.directory) then
+    project.ctx:fail(("`docker ps` has failed, so the files of %s are unknown; check that Docker runs, and that this"
+      .. " user may use it"):format(project.directory))
+  end
   local found = {}
   for mark, directory, name, service, status, files, env_files, kept_files, kept_env_files in
     listed:gmatch(("([^|\n]*)|"):rep(8) .. "([^\n]*)") do

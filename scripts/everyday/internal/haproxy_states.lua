@@ -12,22 +12,22 @@ local states = {}
 ---@return boolean has_timed_out
 local function await_sessions(ctx, entry, options, requests)
   if ctx.planning then return false end
-  local old, seen
+  local seen
   local function have_ended()
     local server = entry.read()
-    old = socket.old_sessions(entry.balancer, options.socket, server)
+    local old = socket.old_sessions(entry.balancer, options.socket, server)
     local count = server.sessions + (old or 0)
     seen = ("%s has %d open sessions"):format(layout.label(entry.balancer, server), count)
-    return count == 0 or server.requests > (requests or math.huge),
+    if not old then seen = seen .. ", and HAProxy's old process may have more; to count them, install ss (iproute2)" end
+    return old and count == 0 or server.requests > (requests or math.huge),
       seen .. "; for streams that never end, set `open_sessions` to continue"
   end
   local _, failure = ops.try(function()
     return ops.wait_until(have_ended, { timeout = options.drain_timeout, what = "no open sessions" })
   end, { "wait.timeout" })
-  -- ctx:log is silent in a rollback.
-  if not old then print("warning: the sessions of HAProxy's old process are not counted; install ss (iproute2)") end
   if not failure then return false end
   if options.open_sessions ~= "continue" then error(failure, 0) end
+  -- ctx:log is silent in a rollback.
   print("warning: continuing, although " .. seen)
   return true
 end

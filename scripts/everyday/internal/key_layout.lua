@@ -133,7 +133,6 @@ end
 function key_layout.warnings(layout, is_removal)
   local said, warnings = layout.said, {}
   local function warn(format, ...) table.insert(warnings, format:format(...)) end
-  if is_removal and said.uid == "" then warn "this user does not exist; check the spelling" end
   if said.failure then
     warn("only %s is used, because `sshd -T` failed (%s); it needs root", key_layout.DEFAULT, said.failure)
   end

@@ -78,9 +78,15 @@ exits 5 "a file that sshd cannot read"
 mentions "/etc/ssh/keys/central is not readable for that user"
 keys second --add bob.pub --options no-ptty
 exits 5 "a mistyped option"
-long plan keys.lua --user secnod --remove bob.pub
-exits 0 "a mistyped user"
-warns "the keys of secnod on node2: this user does not exist"
+keys secnod --remove bob.pub
+exits 2 "a mistyped user"
+mentions "no key of secnod on node2 was removed, because this user does not exist"
+on node2 "echo no-ptty $(cat bob.pub) >>/home/second/.ssh/authorized_keys"
+keys second --add bob.pub
+exits 2 "a key that is there with a mistyped option"
+mentions 'sshd ignores the key of second on node2, because of its option "no-ptty"'
+keys second --add bob.pub --options no-pty
+same "the corrected key logs in" "0 bob" "$status $(logins second)"
 keys switcher --login alice --remove bob.pub
 exits 0 "without root"
 warns "only ~/.ssh/authorized_keys is used"
