@@ -192,7 +192,7 @@ pg_has() {
 #   $held    the same while a dump is loaded, so the database with the real name is incomplete
 pg_name_copies() {
   suffix=$database
-  [ ${#suffix} -le 32 ] || suffix=$(printf %.21s_ "$database")$(printf %s "$database" | cksum | cut -d ' ' -f 1)
+  [ ${#suffix} -le 32 ] || suffix=$(printf %.21s_ "$database")$(printf %s "$database" | md5sum | cut -c 1-10)
   before=opshost_before_$1_$suffix after=opshost_after_$1_$suffix held=opshost_held_$1_$suffix
 }
 

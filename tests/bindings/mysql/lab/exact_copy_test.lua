@@ -55,6 +55,8 @@ test("a dump names exactly the tables whose values it changes", function()
     { "FLOAT", "116.40739", "116.407", "FLOAT values of %s are rounded to 6 digits" },
     { "JSON", "JSON_ARRAY(NOW())", "JSON_ARRAY(0.1e0)",
       not is_mariadb and "dates, times or binary strings inside JSON values of %s become text" },
+    { "JSON", "JSON_ARRAY(19.90)", "JSON_ARRAY(19.9e0, 1e2)",
+      not is_mariadb and "decimal numbers inside JSON values of %s lose their trailing zeros" },
     { "TEXT CHARACTER SET cp932", "X'ED40'", "X'FA5C'",
       "characters of %s that have no Unicode code point of their own are replaced" },
     { "ENUM('🚀', 'b')", 1, 2, "ENUM or SET values of %s with emoji or other 4-byte characters are lost" },

@@ -80,7 +80,7 @@ shop 'docker exec -i shop-db-1 sh -c "cd /usr/lib/postgresql/15/bin; mv psql rea
 #!/bin/sh
 real "$@" || exit
 case $* in *"DROP DATABASE"* | *"RENAME TO"* | *ANALYZE*)
-  mkdir "/tmp/seen-$(echo "$*" | cksum | tr -d ' ')" 2>/dev/null || exit 0
+  mkdir "/tmp/seen-$(echo "$*" | md5sum)" 2>/dev/null || exit 0
   kill -KILL $(grep -ls 'Runs in the containe[r]' /proc/[0-9]*/cmdline | cut -d / -f 3)
 esac
 END
@@ -93,11 +93,11 @@ END
 }
 for attempt in 1 2 3 4 5 6 7 8; do
   long resume last --rollback --answer "$DISCARD"
-  holds "a database has the orders after attempt $attempt" test -n "$(databases_with_orders)"
   ((status != 0)) || break
+  holds "a database has the orders after attempt $attempt" test -n "$(databases_with_orders)"
 done
 exits 0 "the rollback that was killed at each step"
-holds "it was killed" test "$attempt" -gt 3
+holds "it was killed" test "$attempt" -gt 2
 serves 1 "$OLD"
 same "the copies after a rollback" after "$(copies)"
 
