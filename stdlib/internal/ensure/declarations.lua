@@ -81,10 +81,9 @@ local function declare_manifests(module, check_context)
     { "manager", "string", "the field manager", default = "opshost" },
     { "take_over", "string[]", 'field managers whose fields may be taken over: { "kubectl" }' },
     { "force", "boolean", "true: take over conflicting fields from any field manager", default = false },
-    { "wait", "boolean", "false: do not wait for rollouts, and do not watch Jobs", default = true },
-    { "patience", "duration", "how long a pod may be unable to start, before the step fails; also how long Jobs are"
-      .. " watched", default = "15s" },
-    { "timeout", "duration", "timeout of each rollout", default = "10m" },
+    { "wait", "boolean", "false: do not wait for rollouts and Jobs", default = true },
+    { "patience", "duration", "how long a pod may be unable to start, before the step fails", default = "15s" },
+    { "timeout", "duration", "timeout of each rollout, and of the Jobs", default = "10m" },
     STEP_NAME,
   })
   module.fn { "manifests",
@@ -95,7 +94,7 @@ local function declare_manifests(module, check_context)
     returns = "any", returns_doc = "a StepResult, with `changed`", effect = "change", repeatable = true, waits = true,
     touches = "the cluster",
     doc = "Ensure that Kubernetes objects are applied, and that their Deployments, StatefulSets and DaemonSets are"
-      .. " rolled out. It fails for a Job that has failed, and leaves out Helm's delete, rollback and test hooks,"
+      .. " rolled out. It waits until its Jobs are complete, and leaves out Helm's delete, rollback and test hooks,"
       .. " unless the manifest has nothing else. An undo restores the old objects as Cluster:undo_apply does, and"
       .. ' waits too. `uses` needs k8s = "destroy"',
     example = [[

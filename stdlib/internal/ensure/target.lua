@@ -75,9 +75,20 @@ end
 ---@param code string
 ---@param what string  "write /etc/hosts"
 ---@param reason string
-function Target:fail(code, what, reason)
-  error(native.new_error(code, ("cannot %s%s: %s"):format(what, self.name and " on " .. self.name or "", reason),
-    { target = self.name }), 0)
+---@param is_certain boolean?  no earlier change of a plan can cure it, so the plan fails
+function Target:fail(code, what, reason, is_certain)
+  local failure = native.new_error(code,
+    ("cannot %s%s: %s"):format(what, self.name and " on " .. self.name or "", reason), { target = self.name })
+  if is_certain and native.is_plan() then native.internal("plan/certain").mark(failure) end
+  error(failure, 0)
+end
+
+---@param default_name string  the kind, and what distinguishes the step from others of its kind
+---@param given table  the options of the call
+---@return string  the last part of the step's path
+function Target:step_key(default_name, given)
+  return given.name or default_name:gsub("%c", function(c) return ("\\%d"):format(c:byte()) end)
+    .. (self.name and " on " .. self.name or "")
 end
 
 ---@param text string

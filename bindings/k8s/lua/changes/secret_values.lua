@@ -108,6 +108,16 @@ function secret_values.lost(manifest, before, after, applied)
   return paths
 end
 
+--- The values of an object at these paths, as far as it has them.
+---@param object table
+---@param paths string[]
+---@return table<string, string>
+function secret_values.at(object, paths)
+  local leaves, values = leaves_of(object), {}
+  for _, path in ipairs(paths) do values[path] = value_of(leaves[path]) end
+  return values
+end
+
 --- Replaces the secrets of a document by empty strings, and returns their paths.
 ---@param manifest table
 ---@param document table
@@ -132,35 +142,20 @@ function secret_values.to_json(document)
   end))
 end
 
---- Puts the values of the object at these paths, and MISSING where it has none or the path is in `lost`.
+--- Puts the known values at these paths, otherwise those of the object, and MISSING where it has none.
 ---@param document table
 ---@param paths string[]
 ---@param object table
----@param lost table<string, true?>
----@param found table<string, true?>  gets the object's values
-function secret_values.fill(document, paths, object, lost, found)
+---@param known table<string, string?>
+---@param found table<string, true?>  gets the object's values that are used
+function secret_values.fill(document, paths, object, known, found)
   if not paths[1] then return end
   local leaves, live = leaves_of(document), leaves_of(object)
   for _, path in ipairs(paths) do
     local value = value_of(live[path])
-    if value then found[value] = true end
-    leaves[path].holder[leaves[path].key] = not lost[path] and value or secret_values.MISSING
+    if value and (known[path] or secret_values.MISSING) == secret_values.MISSING then found[value] = true end
+    leaves[path].holder[leaves[path].key] = known[path] or value or secret_values.MISSING
   end
-end
-
---- For the cluster of a test: a copy of an old document with the object's present values at these paths.
----@param old table
----@param paths string[]
----@param object table
----@return table
-function secret_values.with_present(old, paths, object)
-  local copy = documents.copy(old)
-  local leaves, live = leaves_of(copy), leaves_of(object)
-  for _, path in ipairs(paths) do
-    local leaf, present = leaves[path], live[path]
-    if leaf then leaf.holder[leaf.key] = present and present.holder[present.key] end
-  end
-  return copy
 end
 
 --- True if a value is or contains one of these texts.

@@ -114,7 +114,8 @@ function Undo:settle()
   for _, field in ipairs(work.fields) do
     if field.state == "lost" then
       field.is_kept = true
-      self:cannot_restore(field, "journals do not store secrets, so its old value is unknown")
+      self:cannot_restore(field, "its old value is a secret, and the run has no file secrets-* with it that this user"
+        .. " can read")
     elseif field.state == "foreign" or field.state == "shared" then
       local is_shared = field.state == "shared"
       field.is_kept = not self:meet(field, { is_in_effect = is_shared or nil, can_restore = not field.has_secret or nil,

@@ -3,6 +3,7 @@ local native = ...
 
 local documents = native.internal("k8s/documents")
 local field_paths = native.internal("k8s/changes/field_paths")
+local kept_secrets = native.internal("k8s/changes/kept_secrets")
 local owned_fields = native.internal("k8s/changes/owned_fields")
 local ownership = native.internal("k8s/changes/ownership")
 local secret_values = native.internal("k8s/changes/secret_values")
@@ -19,7 +20,7 @@ local undo_fields = {}
 ---@field name string  ".spec.replicas"
 ---@field old any
 ---@field state "own"|"returned"|"shared"|"foreign"|"lost"|nil  the first three have the step's value. "returned": an
----  earlier attempt of the undo has given it back to its manager. "lost": the old value is a secret
+---  earlier attempt of the undo has given it back to its manager. "lost": the old value is an unknown secret
 ---@field has_secret boolean?  `old` has secrets from the object, and another client may have moved them there
 ---@field is_kept boolean?  the undo leaves it as it is
 
@@ -34,7 +35,7 @@ local undo_fields = {}
 ---@field fields k8s.UndoField[]
 ---@field changed string[]  the names of all fields that the step has changed, also of those with their old value
 ---@field untouched table<string, true?>  the names of the fields that only others have changed
----@field hidden table<string, true?>  secrets that the step has set
+---@field hidden table<string, true?>  secrets that the step has set or replaced
 ---@field is_back boolean?  the manager has applied the old state already, or the step has never sent its change
 
 local get, part, subset = field_paths.get, undo_note.part, field_paths.subset
@@ -42,16 +43,40 @@ local MISSING = { [secret_values.MISSING] = true }
 
 local function data() return native.globals.require("data") end
 
---- The notes with tables in place of JSON, and with the secrets of the object.
+--- The secrets that the step has replaced, as they were before a note's change. An unknown old one is MISSING.
+---@param stored k8s.UndoNote[]
+---@param kept (k8s.KeptSecrets|false)[]
+---@param position integer  of the note; one more for the state after it
+---@param is_result boolean  the object has to do for an unknown one
+---@return table<string, string?>
+local function replaced_secrets(stored, kept, position, is_result)
+  local values = {}
+  local function take(i, side)
+    for _, path in ipairs(stored[i].lost or {}) do
+      values[path] = kept[i] and kept[i][side][path] or not kept[i] and not is_result and secret_values.MISSING or nil
+    end
+  end
+  -- The last one wins: the change that is nearest on the side which the caller wants.
+  for i = 1, is_result and 0 or position - 1 do take(i, "after") end
+  for i = #stored, position, -1 do take(i, "before") end
+  for i = 1, is_result and position - 1 or 0 do take(i, "after") end
+  return values
+end
+
+--- The notes with tables in place of JSON, and with their secrets.
 ---@param item table
 ---@param stored k8s.UndoNote[]
 ---@param now table
 ---@return table[]
----@return table<string, true?>  those secrets
+---@return table<string, true?>  the secrets that come from the object
+---@return table<string, true?>  those that come from the run's files
 local function opened(item, stored, now)
-  local notes, lost, found = {}, {}, {}
-  for _, note in ipairs(stored) do
-    for _, path in ipairs(note.lost or {}) do lost[path] = true end
+  local notes, kept, found, from_files = {}, {}, {}, {}
+  for i, note in ipairs(stored) do
+    kept[i] = kept_secrets.read(note.kept) or false
+    for _, values in pairs(kept[i] or {}) do
+      for _, value in pairs(values) do from_files[value] = value ~= "" or nil end
+    end
   end
   for i, note in ipairs(stored) do
     notes[i] = { fields = data().from_json(note.fields), order = note.order }
@@ -60,10 +85,12 @@ local function opened(item, stored, now)
       -- Older journals have the whole object in place of a document without fields.
       if document.metadata.uid then document, secrets = part(item, document, {}), {} end
       notes[i][name] = document
-      secret_values.fill(document, secrets, now, name == "is" and {} or lost, found)
+      local is_result = name == "is"
+      secret_values.fill(document, secrets, now, replaced_secrets(stored, kept, is_result and i + 1 or i, is_result),
+        found)
     end
   end
-  return notes, found
+  return notes, found, from_files
 end
 
 --- The values before the step of all fields that it has applied or removed.
@@ -229,14 +256,14 @@ end
 ---@param planned string[]?  the fields in which earlier changes of the plan may bring back what the step has left
 ---@return k8s.UndoWork
 function undo_fields.compare(item, manager, stored, now, planned)
-  local notes, secrets = opened(item, stored, now)
+  local notes, secrets, hidden = opened(item, stored, now)
   local own, others = ownership.sets(now, manager)
   local old, sets = old_values(notes), { others = others, taken = ownership.all_taken(stored) }
   -- A later attempt may have removed a field that the first one shared with its earlier owner.
   local document = documents.copy(notes[2] and notes[1].order and old or notes[1].back)
   local applied = part(item, now, own)
   local work = { now = now, old = old, document = document, applied = applied, own = own, known = {}, fields = {},
-    changed = {}, untouched = {}, hidden = {}, sources = { old },
+    changed = {}, untouched = {}, hidden = hidden, sources = { old },
     is_back = not notes[2] and is_equal(notes[1].start, applied) or is_equal(document, applied) }
   for _, note in ipairs(notes) do
     note.seen = part(item, now, note.fields)
@@ -261,7 +288,7 @@ function undo_fields.compare(item, manager, stored, now, planned)
     field.state = state_of(work, field, notes, sets)
     if is_planned and field.state ~= "lost" then field.state = "own" end
     field.has_secret = type(field.old) == "table" and secret_values.has_any(field.old, secrets)
-    if field.state == "lost" then work.hidden = secrets end
+    for secret in pairs(field.state == "lost" and secrets or {}) do hidden[secret] = true end
     table.insert(work.fields, field)
   end)
   document.apiVersion, document.kind = item.document.apiVersion, item.document.kind

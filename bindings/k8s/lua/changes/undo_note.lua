@@ -4,6 +4,7 @@
 local native = ...
 
 local handles = native.internal("k8s/handles")
+local kept_secrets = native.internal("k8s/changes/kept_secrets")
 local noted = native.internal("k8s/changes/noted")
 local one_way = native.internal("k8s/changes/one_way")
 local owned_fields = native.internal("k8s/changes/owned_fields")
@@ -28,6 +29,7 @@ local undo_note = {}
 ---  lack it
 ---@field secrets table<string, string[]>?  for each document, the paths whose values are only in the object
 ---@field lost string[]?  those of them that the change replaces or removes. Older journals have `why` instead
+---@field kept string?  the file with the values of `lost` (kept_secrets.lua); older journals lack it
 ---@field had string?  the set of fields of `start`; older journals lack it
 ---@field owners string?  the entries of managedFields, reduced to the fields that the change takes from them
 
@@ -130,12 +132,6 @@ local function note_of(item, manager, states)
   return native.blanked_place(note) and { why = undo_note.SECRETS } or note
 end
 
----@param paths string[]  of secret_values.lua
----@return string
-function undo_note.lost_secrets(paths)
-  return ("%s (%s)"):format(undo_note.SECRETS, (table.concat(paths, ", "):gsub("/", ".")))
-end
-
 --- Why an undo would not restore the state before this change; nil: it would.
 ---@param item table
 ---@param manager string
@@ -155,7 +151,8 @@ function undo_note.obstacle(item, manager, states)
       undo_note.part(item, before, (owned_fields.of(before, manager))))
   end
   local reasons = one_way.changes(item.kind, before, states.after or item.document)
-  reasons[#reasons + 1] = lost[1] and undo_note.lost_secrets(lost)
+  reasons[#reasons + 1] = lost[1] and not kept_secrets.is_possible()
+    and ("a fleet does not keep its secrets (%s)"):format((table.concat(lost, ", "):gsub("/", "."))) or nil
   return reasons[1] and table.concat(reasons, "; ") .. undo_note.REST
 end
 
@@ -167,7 +164,12 @@ end
 function undo_note.add(item, manager, states)
   local step = not native.is_plan() and native.step_path()
   if not step or not procedure.undos[step] then return nil end
-  return noted.append(undo_note.name(item), note_of(item, manager, states))
+  local note = note_of(item, manager, states)
+  if note.lost and kept_secrets.is_possible() then
+    note.kept = kept_secrets.write(handles.name_of(handles.state_of(item.handle)),
+      { before = secret_values.at(states.before, note.lost), after = secret_values.at(states.after, note.lost) })
+  end
+  return noted.append(undo_note.name(item), note)
 end
 
 --- Call it after the change.

@@ -1,13 +1,16 @@
--- The Jobs among the objects of ensure.manifests. The step does not wait for their end, but a failure must not pass.
+-- The Jobs among the objects of ensure.manifests. The step succeeds only when each one is complete.
 local native = ...
 
 local text = native.internal("front/text")
 local waiting = native.internal("waiting")
 
-local jobs = {}
+local jobs = {
+  --- Set in a test, whose stubs or older recording answer "not found" for a Job that they do not know.
+  may_be_unanswered = false,
+}
 
 -- In seconds.
-local EVERY = 0.25
+local FIRST_PAUSE, LONGEST_PAUSE, LEAST_TTL = 0.25, 2, 10
 
 ---@param object ensure.AppliedObject
 ---@return boolean
@@ -49,25 +52,40 @@ function jobs.raise_failure(cluster, object)
     { detail = { reason = "Failed", lines = {} } }), 0)
 end
 
---- Polls the Jobs until they have ended, and raises for one that fails.
----@param cluster any
+--- Refuses a new Job that Kubernetes may delete before a poll has seen its result.
+---@param target ensure.Target
+---@param document table
+function jobs.check_ttl(target, document)
+  local ttl = (document.spec or {}).ttlSecondsAfterFinished
+  if type(ttl) ~= "number" or ttl >= LEAST_TTL then return end
+  target:fail("ensure.refused", "wait for job/" .. document.metadata.name, ("with ttlSecondsAfterFinished %d it is"
+    .. " deleted before its result can be read; set at least %d, or give `wait = false`"):format(ttl, LEAST_TTL), true)
+end
+
+--- Polls the Jobs until they have ended, and raises for one that does not complete.
+---@param target ensure.Target
 ---@param objects ensure.AppliedObject[]
----@param seconds number
----@return string[]  a warning for each Job whose result is unknown
-function jobs.watch(cluster, objects, seconds)
-  local give_up, warnings = native.now() + seconds, {}
-  for _, object in ipairs(objects) do
-    local state = jobs.state(cluster, object)
-    while state == "running" and native.now() < give_up do
-      native.sleep(EVERY)
-      state = jobs.state(cluster, object)
+---@param timeout number
+function jobs.await(target, objects, timeout)
+  local give_up, pause = native.now() + timeout, FIRST_PAUSE
+  while true do
+    objects = text.map(objects, function(object)
+      local state = jobs.state(target.place, object)
+      if state == "failed" then jobs.raise_failure(target.place, object) end
+      if state == "gone" and not jobs.may_be_unanswered then
+        target:fail("ensure.failed", "wait for job/" .. object.metadata.name,
+          "it was deleted before its result could be read; a resume creates it again")
+      end
+      return state == "running" and object
+    end)
+    if not objects[1] then return end
+    if native.now() >= give_up then
+      target:fail("ensure.failed", "wait for job/" .. objects[1].metadata.name, ("it is still running after %s; a"
+        .. " resume waits again, and `timeout` allows more time"):format(native.duration_text(timeout)))
     end
-    if state == "failed" then jobs.raise_failure(cluster, object) end
-    local unknown = state == "running" and "is still running" or state == "gone" and "is already deleted"
-    warnings[#warnings + 1] = unknown and ("job/%s %s, so its result is unknown. To wait for a Job, use everyday.job")
-      :format(object.metadata.name, unknown) or nil
+    native.sleep(pause)
+    pause = math.min(pause * 2, LONGEST_PAUSE)
   end
-  return warnings
 end
 
 return jobs

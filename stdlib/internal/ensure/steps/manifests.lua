@@ -72,7 +72,7 @@ function Manifests:read()
   if not documents[1] then
     documents = all
   elseif hooks[1] then
-    self.target:warn("these Helm hooks are left out, because they are not part of an installation: "
+    native.log("info", "these Helm hooks are left out, because they are not part of an installation: "
       .. table.concat(hooks, ", "))
     self.manifest = documents
   end
@@ -179,6 +179,9 @@ end
 ---@param step ensure.Step
 function Manifests:apply(step)
   if self.failed_job then jobs.raise_failure(self.cluster, self.failed_job) end
+  for i, object in ipairs(self.options.wait and self.objects or {}) do
+    if object.is_new_job then jobs.check_ttl(self.target, self:read()[i]) end
+  end
   self:report_obstacles(step)
   local known, count = recorded(step)
   local by_key = {}
@@ -195,12 +198,11 @@ function Manifests:apply(step)
     if changes == 0 and native.planned_changes() == 0 then native.plan_remark(step.path, "waits for the rollout") end
     return
   end
+  -- First, because a finished Job may be deleted during a long rollout.
+  if self.options.wait then jobs.await(self.target, self.objects, self.options.timeout) end
   for _, object in ipairs(self.objects) do
     local workload = self:workload(object)
     if workload then workload:wait_rolled_out { timeout = self.options.timeout, patience = self.options.patience } end
-  end
-  for _, warning in ipairs(self.options.wait and jobs.watch(self.cluster, self.objects, self.options.patience) or {}) do
-    self.target:warn(warning)
   end
   step:remember("verified", true)
 end
@@ -229,11 +231,8 @@ function Manifests:undo(step)
     local kept, failure = waiting.try(function()
       return self.cluster:undo_apply(document_of(object), { manager = self.options.manager })
     end, { "k8s.conflict" })
-    -- The cluster of a test reports a lost secret as an error.
-    local secrets = failure and object.is_lost and failure.message:match("journals do not store its secrets.*")
-    if secrets then obstacles.cannot_restore(name_of(object) .. " on " .. self.target.name, secrets) end
-    refusal = refusal or not secrets and failure
-    if kept ~= nil or secrets then is_partial = true end
+    refusal = refusal or failure
+    if kept ~= nil then is_partial = true end
   end
   if refusal then error(refusal, 0) end
   for _, object in ipairs(native.is_plan() and {} or objects) do

@@ -140,6 +140,11 @@ return function(socket)
   context.on_load("procedure/main", report_ending)
   native.internal("test/recording/older_calls").install(link.setup.unmarked, link.setup.revision)
   if link.setup.texts then native.internal("test/recording/file_texts").replay(link.setup.texts) end
+  -- A recording has the plain checksums of its scrubbed texts (recording/file_notes.lua).
+  context.on_load("ensure/paths/privacy", function(privacy)
+    function privacy.argument(name, plain) return name .. plain end
+  end)
+  context.on_load("ensure/steps/manifest_jobs", function(jobs) jobs.may_be_unanswered = true end)
   context.on_load("procedure/questions/doubt", answer_added_questions)
   context.on_load("procedure/records/reads", function(reads) reads.delete = function() end end)
   if link.setup.decides_doubts then context.on_load("procedure/questions/doubt", ask_test_in_doubt) end

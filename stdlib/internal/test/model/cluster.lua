@@ -30,17 +30,12 @@ end
 ---@param target_of fun(site: test.Site, name: string): table
 return function(site, state, target_of)
   -- step and key -> the object before that step; false: there was none
-  local before, is_lost = {}, {}
+  local before = {}
   state.objects, state.failing = {}, {}
   local function compare(item)
     local old = state.objects[item.key]
     item.result.action = not old and "created" or values.difference(old, item.document) and "configured" or "unchanged"
     return item.result
-  end
-  local function loses_secret(item)
-    local old = state.objects[item.key]
-    local lost = old and native.internal("k8s/changes/secret_values").lost(item.document, old, item.document) or {}
-    return lost[1] and lost
   end
   local function set(key, document)
     state.objects[key], state.failing[key] = document or nil, nil
@@ -80,9 +75,7 @@ return function(site, state, target_of)
     diff = function(manifest, options)
       return text.map(items_of(manifest, options), function(item)
         local undo_note = native.internal("k8s/changes/undo_note")
-        local lost = loses_secret(item)
-        item.result.no_undo = lost and undo_note.lost_secrets(lost) .. undo_note.REST
-          or not state.objects[item.key] and undo_note.KEPT[item.document.kind] or nil
+        item.result.no_undo = not state.objects[item.key] and undo_note.KEPT[item.document.kind] or nil
         return compare(item)
       end)
     end,
@@ -91,7 +84,6 @@ return function(site, state, target_of)
         if compare(item).action == "unchanged" then return item.result end
         local own = site.call.part .. "\n" .. item.key
         if before[own] == nil then before[own] = state.objects[item.key] or false end
-        is_lost[own] = is_lost[own] or before[own] and loses_secret(item)
         set(item.key, item.document)
         return item.result
       end)
@@ -100,12 +92,6 @@ return function(site, state, target_of)
       for _, item in ipairs(items_of(manifest, options)) do
         local undo_note = native.internal("k8s/changes/undo_note")
         local own = step_kind.forward(site.call.part) .. "\n" .. item.key
-        if is_lost[own] then
-          set(item.key, native.internal("k8s/changes/secret_values").with_present(before[own], is_lost[own],
-            state.objects[item.key] or {}))
-          return stubs.marker { kind = "error", is_modelled = true, code = "k8s.conflict",
-            message = ("%s cannot be restored: %s"):format(item.key, undo_note.lost_secrets(is_lost[own])) }
-        end
         if before[own] or before[own] == false and not undo_note.KEPT[item.document.kind] then
           set(item.key, before[own])
         end

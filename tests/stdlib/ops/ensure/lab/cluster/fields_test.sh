@@ -65,24 +65,38 @@ chart 2 second-word 2Gi >m.yaml
 run plan --page p.lua
 shows "A rollback cannot undo all of them"
 mentions ".spec.resources.requests.storage cannot shrink again"
-mentions "journals do not store its secrets (.data.password)"
 long run p.lua
 kubectl set env deployment/shop V=7 >/dev/null
 names_the_rest() {
   local field
-  for field in ".data.password of secret shop" ".env[name=DB_PASSWORD] of deployment shop" \
-    ".env[name=V].value of deployment shop" ".spec.resources.requests.storage of persistentvolumeclaim shop"; do
+  for field in ".env[name=V].value of deployment shop" ".spec.resources.requests.storage of persistentvolumeclaim shop"; do
     holds "it names $field" grep -qF -- "$field" <(cat "$TMPDIR/stdout" "$TMPDIR/stderr" | tr -s '\n ' ' ')
   done
 }
 run plan --rollback --obstacles keep last
 names_the_rest
+holds "the plan has no password" test -z "$(grep -hE "(first|second)-word|$(base64 <<<first-word)" "$TMPDIR"/std{out,err})"
 long resume --rollback --obstacles keep last
-exits 7 "passwords, a grown claim and a foreign change"
+exits 7 "a grown claim and a foreign change"
 names_the_rest
-same "the Deployment" "web:1 second-word 7" "$(get deployment '{..image} {..env[*].value}')"
-same "the Secret" "1 $(base64 <<<second-word)" "$(get secret '{.metadata.labels.v} {.data.password}')"
+same "the Deployment" "web:1 first-word 7" "$(get deployment '{..image} {..env[*].value}')"
+same "the Secret" "1 $(base64 <<<first-word)" "$(get secret '{.metadata.labels.v} {.data.password}')"
 same "the claim" "1 2Gi" "$(get pvc '{.metadata.labels.v} {.spec.resources.requests.storage}')"
-holds "the journals have no password" test -z "$(grep -rlE "(first|second)-word|$(base64 <<<second-word)" "$OPSHOST_STATE")"
+holds "the journals have no password" test -z "$(grep -rlE --exclude='secrets-*' \
+  "(first|second)-word|$(base64 <<<first-word)|$(base64 <<<second-word)" "$OPSHOST_STATE")"
+same "the mode of the files that have them" 600 "$(stat -c %a "$OPSHOST_STATE"/runs/*/secrets-* | sort -u)"
 holds "Helm's next upgrade" as_helm < <(chart 7 third-word 3Gi)
+
+chart 3 fifth-word 3Gi >m.yaml
+steps "$(manifests m.yaml "force = true, wait = false")"
+long run p.lua
+chart 3 fourth-word 3Gi | kubectl apply --server-side --field-manager opshost -f - >/dev/null
+long resume --rollback last
+exits 2 "the password was changed again under the same manager"
+mentions "another client has changed it since"
+rm "$OPSHOST_STATE"/runs/*/secrets-*
+long resume --rollback last
+exits 7 "a rollback without the old passwords"
+mentions "the run has no file secrets-* with it"
+same "the Secret" "7 $(base64 <<<fourth-word)" "$(get secret '{.metadata.labels.v} {.data.password}')"
 finish

@@ -28,12 +28,18 @@ same "the Jobs" job.batch/migrate "$(kubectl get jobs -o name)"
 
 kubectl delete job migrate >/dev/null
 { job slow bad pre-install,pre-delete && job wipe web:1 pre-delete && job smoke web:1 test; } >m.yaml
-steps "$(manifests m.yaml)"
+steps "$(manifests m.yaml "timeout = '1s'")"
 afresh
-run run p.lua
-exits 0 "a Job that does not end, and hooks"
-mentions "job/slow is still running, so its result is unknown. To wait for a Job, use everyday.job"
+run run --verbose p.lua
+exits 2 "a Job that does not end, and hooks"
+mentions "it is still running after 1s; a resume waits again"
 mentions "left out, because they are not part of an installation: job/wipe (pre-delete), job/smoke (test)"
+same "the Jobs" job.batch/slow "$(kubectl get jobs -o name)"
+
+job brief web:1 | sed 's/backoffLimit: 0/ttlSecondsAfterFinished: 0/' >m.yaml
+run run p.lua
+exits 5 "a Job whose result would be deleted at once"
+mentions "with ttlSecondsAfterFinished 0 it is deleted before its result can be read"
 same "the Jobs" job.batch/slow "$(kubectl get jobs -o name)"
 
 echo "{apiVersion: v1, kind: ConfigMap, metadata: {name: probe, annotations: {helm.sh/hook: test}}}" >m.yaml

@@ -21,15 +21,13 @@ secret() { echo "{apiVersion: v1, kind: Secret, metadata: {name: login}, stringD
 secret first-word | kubectl apply --server-side --field-manager opshost -f - >/dev/null
 { workload Deployment web:2; secret second-word; } >secret.yaml
 steps "$(manifests secret.yaml)"
-run plan p.lua
-mentions "a rollback cannot restore secret/login: journals do not store its secrets"
 long run p.lua
 exits 0 "a changed Secret"
-holds "the journal lacks it" test -z "$(grep -rlE "second-word|$(printf second-word | base64)" "$OPSHOST_STATE")"
+holds "the journal lacks it" test -z "$(grep -rlE --exclude='secrets-*' "second-word|$(printf second-word | base64)" "$OPSHOST_STATE")"
 long resume --rollback last
-exits 7 "its rollback"
+exits 0 "its rollback"
 same "the other objects" "$before" "$(picture)"
-mentions ".data.password of secret login in steps"
+same "the password" first-word "$(kubectl get secret login -o 'jsonpath={.data.password}' | base64 -d)"
 
 steps "require('ops.ensure').manifests(ctx, require('k8s').connect { context = 'admin' }, 'table', { apiVersion = 'v1',
   kind = 'ConfigMap', metadata = { name = 'dsn', namespace = 'steps' }, data = { dsn = ops.secret.env 'DSN', n = os.getenv 'N' } })"
@@ -37,10 +35,10 @@ for dsn in first-value second-value; do
   N=${#dsn} DSN=$dsn long run p.lua
   exits 0 "a table with a secret"
 done
-mentions "a rollback cannot restore configmap/dsn"
 N=12 DSN=second-value long resume --rollback last
-exits 7 "its rollback"
-holds "the journals lack both values" test -z "$(grep -rlE '(first|second)-value' "$OPSHOST_STATE")"
+exits 0 "its rollback"
+same "the value" first-value "$(kubectl get configmap dsn -o 'jsonpath={.data.dsn}')"
+holds "the journals lack both values" test -z "$(grep -rlE --exclude='secrets-*' '(first|second)-value' "$OPSHOST_STATE")"
 
 echo '{apiVersion: v1, kind: Namespace, metadata: {name: later}}' >namespace.yaml
 steps "$(manifests namespace.yaml) $(manifests new.yaml "namespace = 'later'")"
