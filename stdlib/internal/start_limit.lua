@@ -53,18 +53,20 @@ end
 local function machine_of(unit)
   return type(unit.place) == "table" and "this machine" or tostring(unit.place):sub(2, -2)
 end
+start_limit.machine_of = machine_of
 
---- False if a saved plan lacks the reset, which would end the run. A plan allows every change of an undo.
+--- False if a saved plan lacks this call of systemctl, which would end the run. A plan allows every change of an undo.
 ---@param unit start_limit.Unit
+---@param command string[]
 ---@return boolean
-local function is_allowed(unit)
+function start_limit.is_allowed(unit, command)
   local path = native.step_path()
   if native.is_plan() or not path or step_kind.is_undo(path) then return true end
   local saved_changes = native.internal("plan/saved_changes").list()
   for _, change in ipairs(saved_changes or {}) do
     local attempt = change.step == path and native.step_state(path).attempts
     local argv = attempt and change.sent_in ~= attempt and change.arguments[1]
-    if type(argv) == "table" and argv[2] == "reset-failed" and argv[4] == unit.name
+    if type(argv) == "table" and argv[2] == command[2] and argv[4] == command[4]
       and (tostring(change.subject) .. " "):find(machine_of(unit) .. " ", 1, true) == 1 then
       -- Each attempt may send a planned change once.
       change.sent_in = attempt
@@ -79,8 +81,9 @@ end
 ---@return boolean  false: it has warned instead
 function start_limit.reset(unit)
   local problem = "the saved plan does not have that change"
-  if is_allowed(unit) then
-    local result = try(unit, "run", { "systemctl", "reset-failed", "--", unit.name })
+  local command = { "systemctl", "reset-failed", "--", unit.name }
+  if start_limit.is_allowed(unit, command) then
+    local result = try(unit, "run", command)
     if native.is_plan() or result and result.exit_code == 0 then return true end
     problem = result and result.stderr:gsub("%s+$", "") or "sudo does not allow it"
   end

@@ -14,10 +14,12 @@ local module = declare.module("ops.service", "Services of a machine: start, stop
 with systemd, on others with `service`. `start` and `restart` reset systemd's start limit of a unit that has crashed.
 The unit of an init script is "failed" if it is active but its script reports a dead daemon; this check needs root.
 The error of a failed command or wait ends with the unit's last log lines, if the user may read the journal.
-A start or restart warns if the unit file has changed since the last `systemctl daemon-reload`.]],
+A start or restart first runs `systemctl daemon-reload` if the unit file has changed since the last one.]],
 })
 
 module.error("service.not_found", "the machine has no such service", "correct the name: systemctl list-units")
+module.error("service.stale_unit", "the unit file has changed, and systemd cannot be made to read it",
+  "run `systemctl daemon-reload` on the machine, then resume")
 module.error("service.no_manager", "the machine has neither systemctl nor service",
   "use the commands of its own service manager")
 
@@ -160,14 +162,6 @@ local function start_without_counter(unit, send)
   send()
 end
 
--- systemctl's own warning is on the stderr of a command that succeeds.
-local function warn_if_stale(unit)
-  local shown = start_limit.try(unit, "read", { "systemctl", "--property=NeedDaemonReload", "show", "--", unit.name })
-  if not (shown and shown.stdout:find("NeedDaemonReload=yes", 1, true)) then return end
-  native.warn(("the unit file of the service %s has changed, but systemd starts it with the old settings. Run"
-    .. " `systemctl daemon-reload`, then restart it"):format(unit.name))
-end
-
 local function act(requested)
   return function(place, name, options)
     local manager = manager_of(place, options)
@@ -192,14 +186,14 @@ local function act(requested)
     if restarted and restarted.state ~= "stopped" and restarted.state ~= "failed" then return restarted end
     local function send() call(place, "run", command, options, { repeatable = verb ~= "restart" }) end
     local unit = { place = place, name = name, options = options }
-    local has_crashed, lacks_counter
+    local has_crashed, lacks_counter, has_reloaded
     if systemd and (verb == "restart" or verb == "start" and is_down) then
       has_crashed, lacks_counter = start_limit.has_crashed(unit)
-      -- In a plan, an earlier change may be the daemon-reload.
-      if not native.is_plan() then warn_if_stale(unit) end
+      has_reloaded = native.internal("ensure/unit_files").refresh(unit, verb, is_down)
     end
     service_log.on_failure(unit, verb, has_crashed and function() start_after_crash(unit, verb, send) end
-      or lacks_counter and function() start_without_counter(unit, send) end or send)
+      or lacks_counter and function() start_without_counter(unit, send) end
+      or has_reloaded and function() described(verb .. " the service " .. name, send) end or send)
     if native.is_plan() then return native.unknown("the status of " .. name) end
     local after = status(place, name, options)
     -- systemctl succeeds as soon as the process of a simple unit is forked.
@@ -225,7 +219,7 @@ local function verb(name, doc, says)
     repeatable = name ~= "restart",
     touches = "the machine",
     waits = true,
-    raises = { "service.not_found", "service.no_manager" },
+    raises = { "service.not_found", "service.no_manager", name == "restart" and "service.stale_unit" or nil },
     runs_commands = true,
     doc = doc,
     run = act(name),

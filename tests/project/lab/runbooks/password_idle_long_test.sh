@@ -32,8 +32,7 @@ rolls_back
 on node2 'mkdir /etc/systemd/system/api.service.d
   printf "[Service]\nExecReload=\nExecReload=/bin/true\n" >/etc/systemd/system/api.service.d/deaf.conf'
 run eval 'require("ops.service").restart(require("ssh").connect { host = "node2", as_user = "root" }, "api")'
-mentions "systemd starts it with the old settings"
-on node2 'systemctl daemon-reload'
+says_nothing
 has_both() { [[ $(in_use) == "api1 api1" ]]; }
 wait_until has_both
 long run "${ROTATE[@]}"
