@@ -1,3 +1,5 @@
+#include <sys/stat.h>
+
 #include "bindings/common/argument_checks.hpp"
 #include "bindings/common/new_file_mode.hpp"
 #include "bindings/local/files/downloaded.hpp"
@@ -16,14 +18,23 @@ namespace {
 
 using namespace lua;
 
+mode_t read_umask() noexcept {
+  const mode_t mask = ::umask(0077);
+  ::umask(mask);
+  return mask;
+}
+
+/// Reading the umask sets it, so it is read before any thread exists.
+const mode_t kUmask = read_umask();
+
 // Returns nothing: a plan could not know whether the directory existed.
 Awaitable<void> write_text(Call& call, std::string path, net::SecretText content, WriteFileOptions options) {
-  options.new_file_mode = place::mode_of_new_file(content);
+  options.new_file_mode = place::mode_of_new_file(content) & ~kUmask;
   return write_file(call, std::move(path), net::take_revealed(std::move(content)), std::move(options));
 }
 
 Awaitable<void> append_text(Call& call, std::string path, net::SecretText content, AppendOptions options) {
-  const auto new_file_mode = place::mode_of_new_file(content);
+  const auto new_file_mode = place::mode_of_new_file(content) & ~kUmask;
   return append_file(call, std::move(path), net::take_revealed(std::move(content)), std::move(options), new_file_mode);
 }
 
@@ -121,14 +132,16 @@ void declare_reading(Module& module) {
 void declare_writing(Module& module) {
   module.change("write_file", write_text,
                 {{"path", "the file"}, {"content", "the new content"}, {"options", "mode, owner, group, parents"}},
-                "Replace a file's content atomically: readers see the old or the new content", Says{"write {path}"},
-                Repeatable{}, kWritesFiles, Raises{"local.user_unknown"}, Touches{"this machine", 1},
-                place::checks_path_and_mode(check_file_path));
+                "Replace a file's content atomically: readers see the old or the new content. Without `mode`, the "
+                "umask applies to a new file",
+                Says{"write {path}"}, Repeatable{}, kWritesFiles, Raises{"local.user_unknown"},
+                Touches{"this machine", 1}, place::checks_path_and_mode(check_file_path));
   module.change(
       "append_file", append_text,
       {{"path", "the file"}, {"content", "the text to add, with its own line end"}, {"options", "mode, parents"}},
-      "Append to a file, like >> in a shell; a missing file is created", Says{"append {content} to {path}"},
-      kWritesFiles, Touches{"this machine", 1}, place::checks_path_and_mode(check_file_path));
+      "Append to a file, like >> in a shell; a missing file is created, with the umask unless you give `mode`",
+      Says{"append {content} to {path}"}, kWritesFiles, Touches{"this machine", 1},
+      place::checks_path_and_mode(check_file_path));
   module.change("rename", rename_path,
                 {{"path", "the file, link or directory"},
                  {"new_path", "its whole new path"},

@@ -34,7 +34,7 @@ return procedure.define {
       }, function()
         on:tree("files/nginx", "/etc/nginx")
         on:directory("/etc/nginx/tls", { mode = "0700" })
-        on:copy(p.certificate, "/etc/nginx/tls/site.crt")
+        on:copy(p.certificate, "/etc/nginx/tls/site.crt", { mode = "0644" })
         on:copy(p.key, "/etc/nginx/tls/site.key", { mode = "0600" })
         on:template("templates/site.conf.j2", "/etc/nginx/conf.d/site.conf")
         on:link("/srv/site/current", directory)

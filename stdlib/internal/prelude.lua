@@ -82,10 +82,22 @@ function native.with_noted_results(fn)
   return function(...) return noted(fn(...)) end
 end
 
+--- Shows a write of a secret or a private key to ensure/exposure.lua. `at` is nil for this machine.
+function native.check_exposure(verb, at, path, content, options)
+  local is_text = raw_type(content) == "string"
+  if is_text and native.private_key_mark(content) or raw_type(content) == "userdata" and native.reveal(content) then
+    native.internal("ensure/exposure").check_write(verb, at or base.require("local"), path, content, options)
+  end
+end
+
 --- The host calls this for each waiting function of a module. `change` is its name, if it changes something; then
 --- inputs/sent_secrets.lua sees its arguments first.
 function native.waits(start, change)
+  local separator, verb = (change or ""):match("([.:])(%l+)_file$")
+  local is_write = verb == "write" or verb == "append"
   return function(...)
+    if is_write and separator == "." then native.check_exposure(verb, nil, ...) end
+    if is_write and separator == ":" and raw_type((...)) == "userdata" then native.check_exposure(verb, ...) end
     if change and native.before_change then native.before_change(change, ...) end
     return noted(finish(start(...)))
   end

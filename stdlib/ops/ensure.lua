@@ -60,9 +60,10 @@ local OWNER = {
 }
 local MODE = { { "mode", "string", 'octal; default: unchanged, or "0755" for a new directory' } }
 local FILE = {
-  { "mode", "string", 'octal; default: unchanged. A new file gets "0644", or "0600" with a secret or a private key' },
+  { "mode", "string", 'octal; default: unchanged. A new file gets "0644", or "0600" with a secret or a private key.'
+    .. " Required if a world-readable file gets a secret, and for a new copy of a private source" },
   { "validate", "string[]",
-    'a command that must accept the new file first; "%s" is its path: { "visudo", "-cf", "%s" }' },
+    'a command that must accept the new file first; "%s" is its path: { "visudo", "-cf", "%s" }. A plan runs it too' },
   { "sensitive", "boolean", "true: no diff is shown or recorded", default = false },
   unpack(OWNER),
 }
@@ -144,7 +145,7 @@ declare_step("tree",
     { "delete", "boolean", "true: remove all other entries; they are kept in the backup", default = false },
     { "keep", "string[]", "paths below the directory that `delete` leaves alone, with their content" },
     { "mode", "string", 'of all files; default: unchanged, or "0644" for a new one and "0600" for a private key.'
-      .. " A file is executable if its source is" },
+      .. " Required for a new copy of a private file. A file is executable if its source is" },
     { "directory_mode", "string", 'of all directories; default: unchanged, or "0755" for a new one' },
     { "sensitive", "boolean", "true: no names and diffs are shown or recorded", default = false },
   }, OWNER)
@@ -167,7 +168,7 @@ declare_step("line", "Ensure one line of a text of at most 16MiB",
     .. " replaced" },
     { "regex", "string", "like `match`, but a regular expression (PCRE2)" },
     { "backrefs", "boolean", "true: `line` has groups of the matching line: \\1 or \\g<name> of `regex`, %1 of `match`."
-      .. " No line is added", default = false } },
+      .. " No line is added, so the step is refused without a match", default = false } },
     POSITION, EDIT)
 declare_step("block", "Ensure the lines between two markers", { PATH, { "text", "string|secret", "the lines" } }, "60s",
   { { "marker", "string", "identifies the block; {mark} becomes BEGIN and END", default = "# {mark} opshost" } },
@@ -255,7 +256,8 @@ handle.method { "stopped",
   raises = { "ensure.refused", "service.not_found", "procedure.goal", "answer.needed" },
   doc = "Stop a service, run the body, start the service, and wait until it is healthy. This is a ctx:during block, so"
     .. " a rollback stops and starts the service around its undos. A service that was not running stays stopped, and so"
-    .. " does one whose body has failed",
+    .. " does one whose body has failed. The service keeps running if the run has changed nothing so far, and the body"
+    .. " consists of ready steps that have nothing to do",
   example = 'on:stopped("nginx", {}, function() on:absent("/var/cache/nginx/index") end)',
   run = function(...) return native.internal("ensure/steps/stopped")(...) end,
 }

@@ -14,6 +14,8 @@ module.error("secret.command", "the command for a secret failed or timed out",
   "run the command by hand and repair it")
 module.error("secret.placeholder", "a change contains the placeholder of a secret instead of its value",
   "pass the secret itself, or build the text with ops.secret.format")
+module.error("secret.exposed", "a write would leave a secret in a file that everybody can read; the file is unchanged",
+  "give `mode`, or make the file private first")
 module.error("secret.reference", "a text is not a reference to a secret",
   "write env:NAME, file:PATH, command:PROGRAM ARGUMENT... or input")
 

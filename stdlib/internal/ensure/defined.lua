@@ -75,12 +75,13 @@ function Defined:is_secret(attribute)
 end
 
 --- A misspelt name in `secret` would leave the real attribute unprotected.
-function Defined:warn_of_unused_secrets()
+function Defined:check_secret_names()
   for _, name in ipairs(self.definition.secret or {}) do
     local others = text.map(text.keys(self.wanted), function(other) return not self:is_secret(other) and other end)
     local hint = self.wanted[name] == nil and self.current[name] == nil and native.nearest(name, others) or ""
     if hint ~= "" then
-      native.warn(("the %s has no attribute %q, which `secret` names%s"):format(self.subject, name, hint))
+      frames.fail("usage.argument", ("the %s has no attribute %q, which `secret` names%s"):format(self.subject, name,
+        hint))
     end
   end
 end
@@ -152,6 +153,8 @@ end
 function Defined:reaches(state)
   self.current = self:read()
   local missing = self:differences(self.current, state)
+  local is_undo = native.internal("step_kind").is_undo(native.step_path())
+  if missing ~= "" and rawequal(state, self.wanted) and not is_undo then self:check_secret_names() end
   return missing == "", missing
 end
 
@@ -281,7 +284,6 @@ end
 
 ---@param step ensure.Step
 function Defined:apply(step)
-  self:warn_of_unused_secrets()
   local earlier, is_retry = self.current, self:of_same_subject(step:recall("state before"), "change") ~= nil
   if is_retry then extend(step, "state before attempt", self:state_before()) end
   local before = step:remember("state before", self:state_before())

@@ -46,6 +46,22 @@ function resource.differences(from, to, names)
   return table.concat(parts, ", ")
 end
 
+--- "state is running, not stopped", for the attributes in `names`; empty if they are equal.
+---@param current ensure.Attributes
+---@param expected ensure.Attributes
+---@param names ensure.Attributes
+---@return string
+local function mismatches(current, expected, names)
+  local parts = {}
+  for name in pairs(names) do
+    if expected[name] and current[name] ~= expected[name] then
+      parts[#parts + 1] = ("%s is %snot %s"):format(name, current[name] and current[name] .. ", " or "", expected[name])
+    end
+  end
+  table.sort(parts)
+  return table.concat(parts, "; ")
+end
+
 --- "a, b, c and 7 more"
 ---@param names string[]
 ---@return string
@@ -84,7 +100,7 @@ function resource.goal(target, spec)
   end
   local function reaches(attributes)
     current = read()
-    local missing = resource.differences(current, attributes, wanted)
+    local missing = mismatches(current, attributes, wanted)
     return missing == "", missing
   end
   local function apply(step)

@@ -132,8 +132,9 @@ end
 ---@return table  StepResult
 return function(target, default_name, given, ...)
   local goals = { ... }
-  local key = given.name or default_name:gsub("%c", function(c) return ("\\%d"):format(c:byte()) end)
-    .. (target.name and " on " .. target.name or "")
+  local key = target:step_key(default_name, given)
+  local trial = records.trials[native.fiber()]
+  if trial then return trial(key, goals) end
   if given.name and run.dropped and run.dropped.is_edited and goals[1].is_path and not goals[2] then
     key = native.internal("ensure/resume/corrected_path")(key, goals[1].subject)
   end

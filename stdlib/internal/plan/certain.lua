@@ -10,7 +10,7 @@ local certain = {
   passed = {},
 }
 
-local MISTAKES = { ["secret.placeholder"] = true }
+local MISTAKES = { ["secret.placeholder"] = true, ["secret.exposed"] = true }
 for name in ("definition outside name path_used step_in_step step_in_look not_boolean not_data secret no_value"
   .. " value_too_long"):gmatch("%S+") do
   MISTAKES["procedure." .. name] = true

@@ -17,26 +17,34 @@ function saved_changes.list()
   return known
 end
 
+---@param change table
+---@param path string
+---@return boolean
+local function is_of_step(change, path)
+  return change.step == path or native.planned_text_here(change.step or "") == path
+end
+
 --- False if the run is held to a plan that has no change in this step.
 ---@param path string
 ---@return boolean
 function saved_changes.allow_step(path)
   local changes = not native.is_plan() and saved_changes.list()
   for _, change in ipairs(changes or {}) do
-    if change.step == path or native.planned_text_here(change.step or "") == path then return true end
+    if is_of_step(change, path) then return true end
   end
   return not changes
 end
 
 --- Whether a command of the plan has this word. Of a long one, the plan has only the checksum.
 ---@param word string
+---@param path string?  only the commands of this step count
 ---@return boolean
-function saved_changes.has_word(word)
+function saved_changes.has_word(word, path)
   local changes = not native.is_plan() and native.step_path() and saved_changes.list()
   -- The checksum is that of the word without its secrets.
   local checksum = native.sha256(native.redact_as_stored(word))
   for _, change in ipairs(changes or {}) do
-    for _, argument in ipairs(change.arguments) do
+    for _, argument in ipairs((not path or is_of_step(change, path)) and change.arguments or {}) do
       for _, planned in ipairs(type(argument) == "table" and argument or {}) do
         if planned == word or type(planned) == "table" and planned.sha256 == checksum then return true end
       end

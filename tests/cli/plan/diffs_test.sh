@@ -126,14 +126,14 @@ diff_is 'set -e' 'rm -r data' '< x'
 
 (umask 077 && echo 'db:5432:*:u:hunter2' >.pgpass)
 printf '%s\n' 'requirepass hunter2' 'proxy_pass app;' >f
-page "passwords without a name and an equals sign" 'on:line(".pgpass", "# note") on:file("f", "")'
+page "passwords without a name and an equals sign" 'on:line(".pgpass", "# note", { name = "note" }) on:file("f", "")'
 diff_is '.pgpass: no diff, because the file is private and its name suggests credentials' '- requirepass ***' \
   '- proxy_pass app;'
 
 printf '%s\n' 'export PIN=hunter2' '  - 1234' 'dsn = app/hunter2@db' 'workers = 4' >f
 printf '%s\n' 'export LANG=C' '  - web1' 'dsn = app@db' 'workers = 8' 'PIN={{ pin }}' >f.j2
 PIN=new page "a template whose secrets move to other lines" \
-  'on:template("f.j2", "f", { vars = { pin = require("ops").secret.env "PIN" } })'
+  'on:template("f.j2", "f", { vars = { pin = require("ops").secret.env "PIN" }, mode = "0644" })'
 diff_is '- export ***' '-   - ***' '- dsn = ***' '- workers = 4' '+ export LANG=C' '+   - web1' '+ dsn = app@db' \
   '+ workers = 8' '+ PIN=***'
 finish

@@ -382,7 +382,8 @@ same "their list" $'A rollback does not undo\n  b\n  all changes after "switch" 
 printf '%s\n' 'workers = 8' 'auth = {{ pin | b64encode }}' 'user bob none' 'user eve {{ pin }}' '{{ pin | upper }} x' >app.j2
 printf '%s\n' 'workers = 4' 'auth = b2xk' 'user eve old' 'OLD x' >app.conf
 PIN=new page_of "a template with a secret" <<'END'
-require("ops.ensure").on(ctx, machine):template("app.j2", "app.conf", { vars = { pin = require("ops").secret.env "PIN" } })
+require("ops.ensure").on(ctx, machine):template("app.j2", "app.conf", { mode = "0644",
+  vars = { pin = require("ops").secret.env "PIN" } })
 END
 same "its diff has neither the old nor the new secret" '- workers = 4
 - auth = ***

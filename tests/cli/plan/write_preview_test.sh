@@ -78,7 +78,7 @@ printf '%s\n' swordfish 'port 1' >private.conf
 plans 'machine.edit("private.conf", function(text) return (text:gsub("1", "2")) end, { backup = ".bak" })'
 shows '+port 2'
 hides swordfish
-plans 'machine.write_file("app.conf", ops.secret.hide(TEXT))'
+plans 'machine.write_file("app.conf", ops.secret.hide(TEXT), { mode = "0644" })'
 hides 'port = 8'
 WORD=swordfish plans 'ops.secret.env("WORD") machine.write_file("app.conf", TEXT .. "word swordfish\n")'
 shows '+word ***'

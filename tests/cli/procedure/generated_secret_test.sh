@@ -11,7 +11,7 @@ ctx:step("one", { run = function() machine.write_file("one", password) end,
   undo = function() machine.write_file("undone", machine.exists("plain") and "" or password) end })
 ctx:require("ready", function() return machine.exists("ready") ~= nil end)
 ctx:step("two", { run = function() machine.write_file("two", password) end })
-on:setting(os.getenv("PWD") .. "/app.cnf", "client.password", password)'
+on:setting(os.getenv("PWD") .. "/app.cnf", "client.password", password, { mode = "0600" })'
 procedure "$body"
 
 # Runs until the precondition fails, and sets `file`.

@@ -157,6 +157,14 @@ exits 2 "forbid_skips, and a key that revert would keep"
 same "revert is not offered" false "$(jq .error.detail.can_revert "$TMPDIR/stdout")"
 has redis.conf 'port 2\nhz 3\n'
 
+put rules 'listen 80\ndeny 10.0.0.1\nlog on\nroot /srv\nallow all\n'
+edits 'on:line("rules", "deny 10.0.0.1", { absent = true })'
+put rules 'allow all\nlisten 80\nlog on\nroot /srv\n'
+run resume last --rollback --obstacles revert
+exits 7 "a line whose neighbours are in another order"
+said "lines were reordered, so the step's line would not get its old position among them"
+has rules 'allow all\nlisten 80\nlog on\nroot /srv\n'
+
 # The new file is validated. Its check kills the first rollback.
 put redis.conf 'port 1\n'
 cat >validate <<'END'

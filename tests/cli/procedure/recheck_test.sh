@@ -59,7 +59,7 @@ exits 0 "another argument that asks for the same state is no edit"
 says_nothing
 
 export SECRET=hunter2
-fails_on_b "on:file(host .. '/conf', require('ops').secret.env 'SECRET')" "printf hunter2 >a/conf"
+fails_on_b "on:file(host .. '/conf', require('ops').secret.env 'SECRET', { mode = '0644' })" "printf hunter2 >a/conf"
 same "the secret or its checksum in the journal" "" \
   "$(grep -e hunter2 -e "$(printf hunter2 | sha256sum | cut -c 1-12)" state/runs/*/journal.jsonl)"
 SECRET=hunter3 run resume last

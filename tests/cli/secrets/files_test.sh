@@ -24,7 +24,7 @@ echo "grep -e '-----BEGIN PRIVATE KEY-----' /etc/ssl/*" >script
 echo old >existing
 steps 'for _, name in ipairs { "key", "certificate", "account", "script" } do on:copy(name, name .. ".new") end
   on:template("key", "rendered") on:file("both", machine.read_file "certificate" .. machine.read_file "key")
-  on:copy("key", "shared", { mode = "0640" }) on:copy("key", "existing")'
+  on:copy("key", "shared", { mode = "0640" }) on:copy("key", "existing", { mode = "0644" })'
 run plan --page p.lua
 exits 10 "a plan with keys"
 holds "it has the mode" grep -qE 'key.new.*mode 0600' "$TMPDIR/stdout"
@@ -32,7 +32,11 @@ run run p.lua
 exits 0 "their run"
 same "the modes" "600 644 600 644 600 600 640 644" \
   "$(stat -c %a {key,certificate,account,script}.new rendered both shared existing | paste -sd ' ')"
-same "the warning" existing "$(sed -n 's/.*warning: \(.*\) gets a secret and stays world-readable.*/\1/p' "$TMPDIR/stderr")"
+echo old >existing
+steps 'on:copy("key", "existing")'
+run run p.lua
+exits 5 "a key for a file that everybody can read"
+same "that file" old "$(cat existing)"
 
 printf '%s\n' '# valid login shells' /bin/sh >shells
 echo swordfish >passwords.txt

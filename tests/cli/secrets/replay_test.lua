@@ -43,7 +43,7 @@ local CASES = {
 
 local function record(verb, body, text)
   machine.run { "rm", "-rf", "f", "state" }
-  if text then machine.write_file("f", text) end
+  if text then machine.write_file("f", text, { mode = body:find("ops.secret") and "0640" }) end
   local procedure = procedures.write(START .. body)
   local result = procedures.opshost(verb, "--verbose", "--record", procedure .. ".rec", procedure)
   t.truthy(result.stderr:find("review the file before you share it"), result.stderr)

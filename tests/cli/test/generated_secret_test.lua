@@ -40,7 +40,7 @@ local here = machine.read({ "pwd", "-P" }).stdout:match("[^\n]+")
 local local_file = procedures.write(([[local password = ctx:secret("password")
   ctx:manual("console", { text = "Enter it." })
   require("ops.ensure").on(ctx, require "local"):setting(%q, "client.password", password)]]):format(here .. "/app.cnf"))
-machine.write_file("app.cnf", "[client]\nuser = app\n")
+machine.write_file("app.cnf", "[client]\nuser = app\n", { mode = "0600" })
 local recorded = procedures.opshost("run", "--record", "app.rec", "--answer", "console=done", local_file)
 
 t.test("a recording is replayed without the value", function(site)

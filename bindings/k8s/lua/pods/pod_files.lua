@@ -64,6 +64,7 @@ module.method("Pod", { "write_file",
   doc = "Replace a file's content: readers see the old or the new content. A link becomes a file. Needs `sh`, `cat` "
     .. "and `head` in the container",
   run = function(self, path, content, options)
+    native.check_exposure("write", self, path, content, options)
     local secret = native.reveal(content)
     local is_private = secret
       or type(content) == "string" and native.internal("secrets/classifier").has_private_key(content)

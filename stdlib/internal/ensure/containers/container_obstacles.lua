@@ -126,7 +126,7 @@ end
 function container_obstacles.report_stopped(step, provider)
   local reason = ("depends on %s, and stays stopped until a rollback restores that one"):format(provider.name)
   if is_replaced_by_run(provider) then
-    step.target:warn(("the container %s %s"):format(step.name, reason))
+    native.log("info", ("the container %s %s"):format(step.name, reason))
   else
     resource_obstacles.cannot_restore(step.target, "the container " .. step.name, "it " .. reason)
   end

@@ -40,7 +40,6 @@ function content.goal(target, path, options, make, own)
   if options.validate and not table.concat(options.validate, " "):find("%s", 1, true) then
     target:fail("usage.argument", "write " .. path, '`validate` needs "%s" for the new file: { "visudo", "-cf", "%s" }')
   end
-  local has_warned = false
   return path_goal(target, path, options, { what = own.what or ("write " .. path), follow = true,
     script = own.script or scripts.FILE, limit = own.limit or states.SMALL, reversible = own.reversible,
     want = function(state, refuse, _, step)
@@ -48,10 +47,7 @@ function content.goal(target, path, options, make, own)
       local wanted = make(state, refuse, step)
       wanted.needs_privacy = not options.mode and wanted.detail ~= state.detail and (wanted.is_secret
         or wanted.content and native.internal("secrets/classifier").has_private_key(wanted.content))
-      if wanted.needs_privacy and tonumber(state.mode or 0) % 10 >= 4 and not has_warned then
-        has_warned = true
-        native.warn(path .. ' gets a secret and stays world-readable; set `mode`, such as "0600"')
-      end
+      wanted.is_removal = options.absent
       wanted.args = wanted.args or {}
       for _, word in ipairs(options.validate and { "validate", unpack(options.validate) } or {}) do
         table.insert(wanted.args, word)

@@ -184,6 +184,40 @@ function line_reversal.in_scope(scope, old, new, current)
   return result
 end
 
+--- The numbers at which each line occurs, without blank lines and comments.
+---@param whole string
+---@return table<string, integer[]?>
+local function numbers_by_line(whole)
+  local numbers = {}
+  for number, line in ipairs(content.lines(whole).lines) do
+    local trimmed = line:match("^%s*([^#;%s].*)$")
+    if trimmed then numbers[trimmed] = text.append(numbers[trimmed] or {}, { number }) end
+  end
+  return numbers
+end
+
+--- False if a restored line is on the other side of a line than before the edit, such as `deny` below `allow all`.
+---@param old string
+---@param current string
+---@param result string  `current` without the edit
+---@return boolean
+function line_reversal.keeps_order(old, current, result)
+  local before, now, after = numbers_by_line(old), numbers_by_line(current), numbers_by_line(result)
+  local places, restored = {}, {}
+  for line, numbers in pairs(after) do
+    for i, number in ipairs(#numbers == #(before[line] or {}) and numbers or {}) do
+      places[#places + 1] = { before = before[line][i], after = number }
+      restored[#restored + 1] = #numbers > #(now[line] or {}) and places[#places] or nil
+    end
+  end
+  for _, own in ipairs(restored) do
+    for _, other in ipairs(places) do
+      if (other.before < own.before) ~= (other.after < own.after) then return false end
+    end
+  end
+  return true
+end
+
 --- True if a line that the edit has added is gone, and somebody has added another one with the same first word. That
 --- may be the same line with another value, or in other quotes.
 ---@param old string

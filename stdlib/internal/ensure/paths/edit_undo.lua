@@ -16,6 +16,7 @@ local text = native.internal("front/text")
 ---@field name string  for messages, without a value: 'the key "port"'
 ---@field apply fun(text: string, refuse: fun(reason: string)): string
 ---@field take_back fun(old: string, new: string, current: string): string?, ensure.ReversalProblem?
+---@field is_ordered boolean?  the meaning of its lines may depend on their order among the others
 ---@field is_plain_line boolean?  nothing identifies the line once somebody has edited it
 
 ---@class ensure.Reversible
@@ -26,7 +27,8 @@ local text = native.internal("front/text")
 
 local edit_undo = {}
 
-local PROBLEMS = { changed = "somebody else has changed %s too", ambiguous = "%s cannot be restored unambiguously" }
+local PROBLEMS = { changed = "somebody else has changed %s too", ambiguous = "%s cannot be restored unambiguously",
+  moved = "lines were reordered, so %s would not get its old position among them" }
 local ATTRIBUTES = { { "mode", "mode" }, { "uid", "owner" }, { "gid", "group" } }
 
 ---@param step ensure.Step
@@ -108,8 +110,12 @@ function edit_undo.prepare(target, step, edit, now, timeout)
     local is_rewritten = part.is_plain_line and not is_chosen(step)
       and native.internal("ensure/content/line_reversal").may_be_rewritten(old, new, whole)
     if is_rewritten then return nil, PROBLEMS.changed:format(part.name) end
-    whole, problem = attempt(part.take_back, old, new, whole)
+    local edited = whole
+    whole, problem = attempt(part.take_back, old, new, edited)
     if not whole then return nil, PROBLEMS[problem]:format(part.name) end
+    if part.is_ordered and not native.internal("ensure/content/line_reversal").keeps_order(old, edited, whole) then
+      return nil, PROBLEMS.moved:format(part.name)
+    end
   end
   local wanted = { type = "file", content = whole, detail = native.sha256(whole), mode = current.mode,
     uid = current.uid, gid = current.gid, owner = current.owner, group = current.group,

@@ -5,6 +5,7 @@ local backups = native.internal("ensure/paths/backups")
 local check_arguments = native.internal("ensure/paths/path_arguments")
 local frames = native.internal("procedure/frame")
 local rejected = native.internal("procedure/records/rejected")
+local privacy = native.internal("ensure/paths/privacy")
 local probe = native.internal("ensure/paths/probe")
 local states = native.internal("ensure/paths/states")
 local undo = native.internal("ensure/paths/path_undo")
@@ -16,6 +17,7 @@ local upload = native.internal("ensure/content/upload")
 ---@field stdin string?  for a script that gets the content by itself
 ---@field url string?  from which it does so
 ---@field needs_privacy boolean?  the content is a secret, or has a private key
+---@field is_removal boolean?  an edit that only removes its secret
 ---@field keeps_attributes boolean?  the script cannot change them
 ---@field is_incomplete boolean?  the path has this state, but lacks a part of its content
 ---@field inherits ("acl"|"setgid")?  a new path keeps the mode that the kernel gives it; with "acl", `mode` is a guess
@@ -67,16 +69,21 @@ end
 ---@param options table
 ---@return string[]
 local function arguments(path, found, wanted, options)
-  local old = states.digest(found.state)
-  if old == "secret" or old == "absent" and found.is_uncertain then
-    old = tostring(native.unknown("state of " .. path))
+  local function from(digest)
+    local is_unknown = digest == "secret" or digest == "absent" and found.is_uncertain
+    return is_unknown and tostring(native.unknown("state of " .. path)) or digest
   end
-  local args = { wanted.type, path, "from=" .. old }
-  if wanted.detail then args[#args + 1] = "to=" .. states.digest(wanted) end
+  local hidden = privacy.digest(path, wanted)
+  local args = { wanted.type, path,
+    privacy.argument("from=", from(states.digest(found.state)), from(privacy.digest(path, found.state))) }
+  if wanted.detail then args[#args + 1] = privacy.argument("to=", states.digest(wanted), hidden) end
   for _, field in ipairs { "mode", "owner", "group" } do
     if options[field] then args[#args + 1] = field .. "=" .. options[field] end
   end
-  for _, word in ipairs(wanted.args or {}) do args[#args + 1] = word end
+  for _, word in ipairs(wanted.args or {}) do
+    args[#args + 1] = hidden and word == "source=" .. wanted.detail
+      and privacy.argument("source=", wanted.detail, hidden) or word
+  end
   return args
 end
 
@@ -162,10 +169,17 @@ return function(target, path, options, spec)
 
   ---@param step ensure.Step
   local function apply(step)
+    local reason = wanted.type == "file" and not options.mode and privacy.refusal(found.state, wanted)
+    if reason then target:fail("ensure.refused", spec.what, reason, not found.is_uncertain) end
+    local doubt = options.validate and wanted.type == "file" and native.is_plan()
+      and native.internal("ensure/content/validation")(target, found, wanted, options)
+    if doubt then native.plan_remark(step.path, "not validated: " .. doubt) end
     local is_untouched = not native.is_plan() and frames.no_return() and not rejected.may_have_changed(step.path)
     local old, backup = found.state, backups.choose(target, step, found.own_uid)
     local function digest(state)
-      return options.sensitive and state.type == "file" and "secret" or states.digest(state)
+      local plain = states.digest(state)
+      local is_hidden = options.sensitive and state.type == "file" or (privacy.digest(path, state) or plain) ~= plain
+      return is_hidden and "secret" or plain
     end
     local before = step:remember("before", { path = found.path, top = found.top, state = states.text(old),
       digest = digest(old), to = digest(wanted), no_diff = wanted.is_secret, stamp = old.stamp })
@@ -174,7 +188,8 @@ return function(target, path, options, spec)
         before.path, found.path))
     end
     local input, content = supply(target, wanted, backup, options.timeout)
-    local diff, kept_diff, page_diff = states.diffs(path, old, wanted)
+    local diff, kept_diff, page_diff = states.diffs(path, old, wanted,
+      native.internal("plan/saved_diffs").has(path))
     local ids = old.type == "absent" and found or wanted
     local header = table.concat({ backup, found.path, undo.stage(before.top, backup), before.top, states.line(old),
       ids.uid or "", ids.gid or "", old.type == "absent" and wanted.inherits and "inherit" or wanted.mode or "",

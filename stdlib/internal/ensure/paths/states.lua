@@ -98,26 +98,32 @@ end
 ---@param path string
 ---@param old ensure.State
 ---@param new ensure.State
+---@param is_saved boolean?  a saved plan of an earlier release has the diff, and the run has to make the same
 ---@return string?
 ---@return string?
 ---@return string?
-function states.diffs(path, old, new)
+function states.diffs(path, old, new, is_saved)
   if new.type ~= "file" or old.detail == new.detail or native.in_sensitive_step() then return nil end
   if new.is_secret and not new.masked or old.is_secret then return path .. ": the text is a secret\n" end
   if new.content == "" and old.type ~= "file" then return path .. ": an empty file\n" end
-  local classifier, is_private = native.internal("secrets/classifier"), false
+  local classifier, is_private, is_word = native.internal("secrets/classifier"), false, false
   for _, state in ipairs(old.type == "file" and { old, new } or { new }) do
     local text = state.content
     if not text or #text > states.SMALL or text:find("\0", 1, true) then
       return path .. ": binary or large content differs\n"
     end
     is_private = is_private or classifier.is_private(state.mode)
+    is_word = is_word or classifier.is_private(state.mode) and text:find("^[^%s=]+=*%s*$") ~= nil
   end
   local file_diff = native.internal("secrets/file_diff")
   local reason = file_diff.objection(path, old.content or "", new.content, is_private)
   if reason then
     return path .. ": " .. reason .. "\n", path .. ": " .. reason .. "\n",
       native.internal("plan/page_diff").of_certificates(path, old.content or "", new.content)
+  end
+  if is_word and not is_saved then
+    local line = path .. ": no diff, because the file is private and has only one word, which may be a password\n"
+    return line, line
   end
   if new.masked then
     local diff, for_page = native.internal("ensure/content/secret_diff")(path, old.content or "", new.content,

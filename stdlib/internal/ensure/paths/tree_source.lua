@@ -29,7 +29,7 @@ local known = {}
 ---@return ensure.TreeEntry
 local function read_entry(directory, info, number)
   local entry = { name = info.name, type = info.type, path = directory .. "/" .. info.name, size = info.size or 0,
-    detail = info.target, number = number }
+    detail = info.target, number = number, mode = info.mode }
   local problem = (info.name .. (info.target or "")):find("%c") and "has a control character in its name or target"
     or not text.find({ "file", "directory", "link" }, info.type) and "is not a file, directory or link"
   if problem then frames.fail("ensure.refused", ("%s %s"):format(native.printable(entry.path), problem)) end
@@ -42,6 +42,15 @@ local function read_entry(directory, info, number)
   return entry
 end
 
+---@param entries ensure.TreeEntry[]
+---@param digests table<ensure.TreeEntry, string?>  they replace the checksums of these entries
+---@return string
+function tree_source.checksum(entries, digests)
+  return native.sha256(table.concat(text.map(entries, function(entry)
+    return ("%s\t%s\t%s\t%s\n"):format(entry.name, entry.type, entry.is_executable, digests[entry] or entry.detail)
+  end)))
+end
+
 ---@param directory string  absolute
 ---@return ensure.TreeSource
 function tree_source.open(directory)
@@ -51,13 +60,12 @@ function tree_source.open(directory)
     return ("%s %s %s %.9f %s\n"):format(info.name, info.mode, info.size or 0, info.modified, info.target or "")
   end))
   if (known[directory] or {}).listing == listing then return known[directory].tree end
-  local tree, lines = { path = directory, size = 0, modified = 0, entries = {} }, {}
+  local tree = { path = directory, size = 0, modified = 0, entries = {} }
   for i, info in ipairs(list) do
     local entry = read_entry(directory, info, i)
     tree.entries[i], tree.modified = entry, math.max(tree.modified, info.modified)
-    lines[i] = ("%s\t%s\t%s\t%s\n"):format(entry.name, entry.type, entry.is_executable, entry.detail)
   end
-  tree.sha256 = native.sha256(table.concat(lines))
+  tree.sha256 = tree_source.checksum(tree.entries, {})
   known[directory] = { listing = listing, tree = tree }
   return tree
 end

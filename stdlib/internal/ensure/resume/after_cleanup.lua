@@ -98,7 +98,7 @@ local function verdict_of(target, goal, own, step)
   if causes.reverted == "surely" and not (causes.keeps_content and has_other_text) then return nil end
   if causes.later_step or match and match.is_incomplete then return "ask" end
   if has_other_text then
-    native.warn(('a clean-up or somebody else has changed %s since the step "%s", so that step runs again')
+    native.log("info", ('a clean-up or somebody else has changed %s since the step "%s", so that step runs again')
       :format(own.subject, step.path))
   end
 end

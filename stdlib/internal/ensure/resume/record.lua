@@ -25,7 +25,11 @@ local text = native.internal("front/text")
 ---@field parts string[]?  the packages of a package step, unless they are too many
 ---@field left { name: string, digest: string }[]?  the attributes that the step has set
 
-local record = {}
+local record = {
+  --- fiber -> what its ready steps call instead of running (idle_body.lua)
+  ---@type table<any, (fun(key: string, goals: ensure.Goal[]): table)?>
+  trials = {},
+}
 
 --- The journal replaces a field of more than 8 KiB by its size.
 local MOST_ATTRIBUTES, MOST_PARTS = 40, 100

@@ -54,18 +54,14 @@ return function(target, from, path, options)
   end
   if options.strip < 0 then target:fail("usage.argument", what, "`strip` must not be negative") end
   local step, open = source_step(from, false)
-  local has_warned = false
   --- True if the step has to add members again.
-  local function needs_repair(state, found, own, members)
+  local function needs_repair(state, found, members)
     -- Without a stamp the state is a planned one.
     local missing = state.stamp and missing_members(target, found.path, members, options.timeout) or {}
-    local is_allowed = missing[1] ~= nil and (not own or native.internal("plan/saved_changes").allow_step(own.path))
-    if missing[1] and not has_warned then
-      has_warned = true
-      target:warn(("%s lacks these members of %s%s: %s"):format(path, from,
-        is_allowed and "" or ", and the saved plan has no change for that", resource.short_list(missing)))
-    end
-    return is_allowed
+    if not missing[1] then return false end
+    native.log("info", ("%s%s lacks these members of %s: %s"):format(path, target.name and " on " .. target.name or "",
+      from, resource.short_list(missing)))
+    return true
   end
   return step(target, "archive " .. path, options, path_goal(target, path, options, {
     what = what, script = scripts.UNPACK, undo_script = scripts.REMOVE, follow = true,
@@ -97,7 +93,7 @@ return function(target, from, path, options)
       end
       local archive = check_tar(readable, options.strip, options.timeout)
       local members = archive.members
-      local is_repair = is_there and needs_repair(state, found, own, members)
+      local is_repair = is_there and needs_repair(state, found, members)
       if found.own_uid == "0" and (is_repair or not is_there) then check_privileges(members, options, refuse) end
       return { type = "directory", holds = marker, source = file, members = not is_there and members or state.members,
         keeps_attributes = is_there, is_incomplete = is_repair, unmodelled = is_repair and path or nil,

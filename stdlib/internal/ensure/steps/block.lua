@@ -91,7 +91,7 @@ return function(target, path, given, options)
     end
     return file.text()
   end
-  local part = { name = "the step's block", apply = edit, take_back = function(...)
+  local part = { name = "the step's block", apply = edit, is_ordered = true, take_back = function(...)
     return native.internal("ensure/content/line_reversal").in_scope(scope_of(opening, closing), ...)
   end }
   return step(target, name, options, content.edit_goal(target, path, options, is_secret, edit, { part }))

@@ -1,8 +1,12 @@
 -- Ensure:line: a file has a line, or does not have it.
 local native = ...
 
+local classifier = native.internal("secrets/classifier")
 local content = native.internal("ensure/content/content")
+local frames = native.internal("procedure/frame")
 local line_match = native.internal("ensure/content/line_match")
+local run = native.internal("procedure/run")
+local saved_changes = native.internal("plan/saved_changes")
 local step = native.internal("ensure/step")
 
 --- The numbers of the matching lines that the new line replaces.
@@ -43,14 +47,13 @@ local function expanded(text, matches, template)
 end
 
 --- The edit of a step with `backrefs`. Without a matching line there are no groups, so it adds no line.
----@param path string
+---@param is_finished fun(): boolean  an earlier process has finished the step without a change
 ---@param template ensure.LineTemplate
 ---@param matches fun(line: string): boolean
 ---@param options table
 ---@param reject fun(reason: string)
 ---@return fun(text: string, refuse: fun(reason: string)): string
-local function edit_with_references(path, template, matches, options, reject)
-  local has_warned = false
+local function edit_with_references(is_finished, template, matches, options, reject)
   return function(text, refuse)
     local new, changed = expanded(text, matches, template)
     local _, again = expanded(new, matches, template)
@@ -66,12 +69,9 @@ local function edit_with_references(path, template, matches, options, reject)
     end
     local mistake = options.match and line_match.mistake(options.match, lines)
     if mistake then reject(mistake) end
-    if not has_warned then
-      has_warned = true
-      native.warn(("%s: no line matches %s, so the file is unchanged"):format(path,
-        native.describe(options.match or options.regex)))
-    end
-    return text
+    if is_finished() then return text end
+    return refuse(("no line matches %s, and none is its result; correct the pattern, or leave out `backrefs` to add"
+      .. " the line"):format(native.describe(options.match or options.regex)))
   end
 end
 
@@ -95,18 +95,31 @@ return function(target, path, given, options)
     reject("`match` is a Lua pattern, in which % escapes: write %s, %d, %. and %-; got " .. native.describe(match))
   end
   local name = ("line %s %s%s"):format(path, options.absent and "without " or "", pattern or line)
+  local own_path = frames.path(target:step_key(name, options))
+  local function recorded() return run.mode ~= "plan" and native.step_state(own_path) or nil end
+  -- A rollback, and a run or a saved plan that has this name already, have to find their step.
+  local function is_known()
+    return run.rolls_back or run.mode == "settle" or recorded()
+      or run.mode == "run" and saved_changes.list() and saved_changes.allow_step(own_path)
+  end
+  if not pattern and not options.name and classifier.is_password_file(path, false) and not is_known() then
+    reject("the line of a password file cannot be part of the step's name; give `match` or `name`")
+  end
   local function make_step(edit, is_own)
     local part = content.line_part("the step's line", edit, is_own)
-    part.is_plain_line = true
+    part.is_plain_line, part.is_ordered = true, true
     return step(target, name, options, content.edit_goal(target, path, options, is_secret, edit, { part }))
   end
   if options.backrefs then
     ---@cast matches function
     local template = native.internal("ensure/content/back_references")(line, options, reject)
-    return make_step(edit_with_references(path, template, matches, options, reject),
+    local function is_finished()
+      local state = recorded()
+      return state ~= nil and state.finished and not state.changed
+    end
+    return make_step(edit_with_references(is_finished, template, matches, options, reject),
       function(old) return matches(old) or template.could_give(old) end)
   end
-  local has_warned = false
   local function edit(text, refuse)
     local file, matching, is_there = content.lines(text), {}, false
     for i, old in ipairs(file.lines) do
@@ -123,10 +136,6 @@ return function(target, path, given, options)
     if not is_there then
       local at = content.insertion_point(file.lines, options, refuse)
       file.splice(at, at - 1, { line })
-    elseif matching[1] and not has_warned then
-      has_warned = true
-      native.warn(("%s: the comment in line %d matches and is kept, because the file already has the new line"):format(
-        path, matching[#matching]))
     end
     return file.text()
   end

@@ -5,9 +5,11 @@ local during = native.internal("procedure/steps/during")
 local frames = native.internal("procedure/frame")
 local other_units = native.internal("ensure/other_units")
 local resource = native.internal("ensure/resource")
+local run = native.internal("procedure/run")
 local service_log = native.internal("service_log")
 local start_limit = native.internal("start_limit")
 local step_facts = native.internal("procedure/steps/step_facts")
+local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
 local waiting = native.internal("waiting")
 local service = native.globals.require("ops.service")
@@ -87,6 +89,26 @@ function Service:health_check(check)
   end
 end
 
+local has_run_changed = false
+
+--- True if a new block needs no stop. After an earlier change it does, because its restart may put that into effect.
+---@param body function
+---@return boolean
+function Service:is_idle(body)
+  if run.rolls_back or run.resume_plan or native.step_path() or native.is_read_only() then return false end
+  if run.mode == "plan" then
+    if native.planned_changes() > 0 then return false end
+  elseif run.mode ~= "run" or native.recorded("fact", step_kind.phase_of(self.path)) then
+    return false
+  else
+    has_run_changed = has_run_changed or native.sent_changes(0)[1] ~= nil
+    -- Parallel hosts may reach their changes in another order than in the saved plan.
+    local enter = step_kind.of_block(self.path, "enter")
+    if has_run_changed and native.internal("plan/saved_changes").allow_step(enter) then return false end
+  end
+  return native.internal("ensure/idle_body").is_idle(self.path, body) and self:status().state == "running"
+end
+
 ---@param target ensure.Target
 ---@param name string
 ---@param options table  EnsureStoppedOptions
@@ -96,10 +118,15 @@ return function(target, name, options, body)
   resource.check_name(target, "service", name)
   local label = options.name or text.join(" on ", name .. " stopped", target.name)
   local path = frames.path(label)
-  local is_recorded = native.internal("procedure/run").mode ~= "plan"
+  local is_recorded = run.mode ~= "plan"
   local unit = setmetatable({ target = target, place = target.place, name = name, path = path,
     options = { as_user = target.options.as_user, timeout = math.max(options.timeout, LEAST_COMMAND_TIMEOUT) },
     dependents = is_recorded and step_facts.read(path, "other units") or {} }, Service)
+  if unit:is_idle(body) then
+    if run.mode == "plan" then return frames.within(label, body) end
+    -- In this phase the block is entered only if one of its steps has to run after all.
+    native.append("fact", { path = step_kind.phase_of(path), value = "ended" }, true)
+  end
   return during(label, {
     active = function() return (unit:is_stopped()) end,
     has_crashed = function() return unit:has_crashed() end,

@@ -5,14 +5,26 @@ local content = native.internal("ensure/content/content")
 local model = native.internal("ensure/model")
 local parameters = native.internal("ensure/kernel_parameters")
 local resource = native.internal("ensure/resource")
+local resource_obstacles = native.internal("ensure/resource_obstacles")
 local step = native.internal("ensure/step")
 
 local DEFINITIONS = "definitions:\n"
--- After the value come the lines of configuration files that may define the parameter, as FILE:LINE.
+-- After the value come the lines of configuration files that may define the parameter, as FILE:LINE. A file hides those
+-- with its name in later directories. systemd reads /etc/sysctl.conf only through a link in one of them.
 local READ = [[
 [ -f "$1" ] || fail 74 "the kernel has no such parameter"; cat "$1"; echo definitions:
-grep -sHF -- "${1##*/}" /etc/sysctl.d/*.conf /run/sysctl.d/*.conf /usr/local/lib/sysctl.d/*.conf \
-  /usr/lib/sysctl.d/*.conf /lib/sysctl.d/*.conf /etc/sysctl.conf || :
+names=/ is_linked=
+for file in /etc/sysctl.d/*.conf /run/sysctl.d/*.conf /usr/local/lib/sysctl.d/*.conf /usr/lib/sysctl.d/*.conf \
+  /lib/sysctl.d/*.conf /etc/sysctl.conf; do
+  case $names in */"${file##*/}"/*) continue;; esac
+  names=$names${file##*/}/
+  if [ -L "$file" ]; then
+    real=$(readlink -f "$file") || :; printf '%s -> %s\n' "$file" "$real"
+    [ "$real" != /etc/sysctl.conf ] || is_linked=yes
+  fi
+  grep -sHF -- "${1##*/}" "$file" || :
+done
+[ -n "$is_linked" ] || [ ! -d /run/systemd/system ] || echo "a boot ignores /etc/sysctl.conf"
 ]]
 -- Arguments: patterns. Prints PATH=VALUE.
 local READ_COUPLED = [[
@@ -53,17 +65,26 @@ end
 ---@param name string
 ---@param value string
 ---@param own string  the step's file
----@return string?  the file that overrides it
----@return string?  its value there
-local function find_override(target, definitions, name, value, own)
+---@return string?  why the parameter would have another value after a boot
+local function problem_at_boot(target, definitions, name, value, own)
+  if own == "/etc/sysctl.conf" and definitions:find("a boot ignores /etc/sysctl.conf\n", 1, true) then
+    return "this system does not read /etc/sysctl.conf at a boot; give a `file` in /etc/sysctl.d"
+  end
+  local links, planned = {}, model.of(target).paths
+  for link, real in definitions:gmatch("([^:\n]+) %-> ([^\n]*)") do links[link] = real end
   local own_rank = own == "/etc/sysctl.conf" and "99-sysctl.conf" or own:match("[^/]*$")
   local last, last_rank, last_value
   for file, line in definitions:gmatch("([^:\n]+):([^\n]*)") do
     local rank, given = file == "/etc/sysctl.conf" and "\255" or file:match("[^/]*$"), value_in(line, name)
-    local is_later = file ~= own and rank > own_rank and (file == last or rank > (last_rank or ""))
-    if given and is_later and not model.of(target).paths[file] then last, last_rank, last_value = file, rank, given end
+    local real = links[file] or file
+    local is_later = real ~= (links[own] or own) and rank > own_rank and (file == last or rank > (last_rank or ""))
+    if given and is_later and not planned[file] and not planned[real] then
+      last, last_rank, last_value = file, rank, given
+    end
   end
-  if last_value ~= value then return last, last_value end
+  return last and last_value ~= value and ("%s sets it to %s, which overrides %s at a boot or with `sysctl --system`;"
+    .. " remove that line first%s"):format(last, last_value, own,
+    last ~= "/etc/sysctl.conf" and ", or give a `file` whose name sorts after that one" or "") or nil
 end
 
 ---@param target ensure.Target
@@ -103,28 +124,26 @@ end
 ---@param options table
 ---@return ensure.Goal
 local function running_goal(target, name, value, options)
-  local path, has_warned = parameters.path(name), false
+  local path, problem = parameters.path(name), nil
   local function write(script, to, current, more, ...)
     target:change { script = script, args = { "sysctl", path, to, ... }, touches = path, timeout = options.timeout,
       what = ("set %s (%s -> %s)%s"):format(name, current.value, to, more) }
   end
-  return resource.goal(target, {
+  local goal = resource.goal(target, {
     subject = "kernel parameter " .. name, touches = path, wanted = { value = value },
     read = function(touches)
       local output = target:read { script = READ, args = { "sysctl", path }, what = "read " .. name, touches = touches }
       local current, definitions = output:match("^(.-)" .. DEFINITIONS .. "(.*)$")
-      local file, other = find_override(target, definitions or "", name, value, options.file)
-      if file and not has_warned and not native.rolling_back() then
-        has_warned = true
-        target:warn(("%s sets %s to %s, which overrides %s at a boot or with `sysctl --system`; remove that line,"
-          .. " or give that file as `file`"):format(file, name, other, options.file))
-      end
+      problem = problem_at_boot(target, definitions or "", name, value, options.file)
       return { value = parameters.normalized(name, current or output) }
     end,
     apply = function(current, own)
       local is_new = current.value ~= value
       local loss = is_new and parameters.loss(name, value)
-      if loss then target:warn(loss) end
+      if loss and native.is_plan() then
+        local note = native.internal("plan/notes").steps[own.path]
+        note.irreversible, note.restores_part = loss, true
+      end
       write(SET, value, current, is_new and record_coupled(target, own, name, value) or "")
     end,
     restore = function(before, current, own)
@@ -133,6 +152,8 @@ local function running_goal(target, name, value, options)
         words[#words + 1], words[#words + 2] = other, coupled[other]
       end
       write(WRITE, before.value, current, words[1] and " and the parameters that it has changed" or "", unpack(words))
+      local loss = before.value ~= value and parameters.loss(name, value)
+      if loss then resource_obstacles.cannot_restore(target, "the IPv6 addresses and routes", loss) end
     end,
     has_rest = function(own)
       local before = own:recall("coupled parameters")
@@ -142,6 +163,14 @@ local function running_goal(target, name, value, options)
       return false
     end,
   })
+  local check = goal.check
+  goal.compare = check
+  function goal.check(own)
+    local reached, seen = check(own)
+    if problem then target:fail("ensure.refused", "set " .. name, problem, model.is_complete()) end
+    return reached, seen
+  end
+  return goal
 end
 
 ---@param target ensure.Target

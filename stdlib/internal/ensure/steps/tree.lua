@@ -4,7 +4,9 @@ local native = ...
 local backups = native.internal("ensure/paths/backups")
 local check_arguments = native.internal("ensure/paths/path_arguments")
 local model = native.internal("ensure/model")
+local privacy = native.internal("ensure/paths/privacy")
 local probe = native.internal("ensure/paths/probe")
+local saved_changes = native.internal("plan/saved_changes")
 local scripts = native.internal("ensure/paths/tree_scripts")
 local source_step = native.internal("ensure/content/source_step")
 local states = native.internal("ensure/paths/states")
@@ -28,6 +30,7 @@ local BATCH = 16 * 1024 * 1024
 ---@field found ensure.Probe  of the directory
 ---@field own_gid string
 ---@field changes ensure.TreeChange[]
+---@field private_files ensure.TreeEntry[]  those that are private on the target after the step
 local Tree = {}
 Tree.__index = Tree
 
@@ -158,10 +161,12 @@ function Tree:check(source)
   end
   local wanted = { [root] = self:wanted({ type = "directory" }, found.state) }
   add(root, wanted[root])
+  self.private_files = {}
   for _, entry in ipairs(source.entries) do
     local path = root .. "/" .. entry.name
     wanted[path] = self:wanted(entry, now[path] or ABSENT, wanted[probe.parent(path)])
     add(path, wanted[path], entry)
+    if entry.type == "file" and not wanted[path].mode:find("[4-7]$") then table.insert(self.private_files, entry) end
   end
   for _, path in ipairs(options.delete and self:surplus(now, wanted) or {}) do add(path, { type = "absent" }) end
   table.sort(changes, function(one, other) return one.path < other.path end)
@@ -210,13 +215,15 @@ end
 ---@return string?
 function Tree:diffs(listing)
   if native.in_sensitive_step() then return nil end
+  local is_saved = self.private_files[1] and saved_changes.has_word("source=" .. self.source.sha256, native.step_path())
+    and self:masked_checksum() ~= nil
   local shown, kept, page = { listing }, { listing }, { listing }
   for _, change in ipairs(self.changes) do
     local entry = change.entry
     if change.from.content and entry and entry.type == "file" and entry.size <= states.SMALL then
       local name = self.path .. "/" .. entry.name
       local diff, kept_diff, page_diff = states.diffs(name, change.from,
-        { type = "file", mode = change.to.mode, detail = entry.detail, content = tree_source.content(entry) })
+        { type = "file", mode = change.to.mode, detail = entry.detail, content = tree_source.content(entry) }, is_saved)
       shown[#shown + 1], kept[#kept + 1] = diff, kept_diff
       page[#page + 1] = diff and entry.name .. ":\n" .. (page_diff or diff):gsub("^%-%-%- [^\n]*\n%+%+%+ [^\n]*\n", "")
     end
@@ -224,10 +231,38 @@ function Tree:diffs(listing)
   return table.concat(shown), table.concat(kept), table.concat(page)
 end
 
+--- Refuses to make a secret, or a private entry of the source, readable for everybody.
+function Tree:check_privacy()
+  for _, change in ipairs(self.options.mode and {} or self.changes) do
+    local entry, reason = change.entry, nil
+    if entry and entry.type == "file" and (entry.has_private_key or privacy.is_private(entry)) then
+      reason = privacy.refusal(change.from, { type = "file", mode = change.to.mode, detail = entry.detail,
+        source = entry, content = entry.size <= states.SMALL and tree_source.content(entry) or nil })
+    elseif entry and entry.type == "directory" and change.from.type ~= "directory" and privacy.is_private(entry)
+      and not self.options.directory_mode then
+      reason = ('its source %s is private (mode %s), but everybody could read the copy; give `directory_mode`, such as'
+        .. ' "0700" or "0755"'):format(entry.path, entry.mode)
+    end
+    if reason then self.target:fail("ensure.refused", "write " .. change.path, reason, not self.found.is_uncertain) end
+  end
+end
+
+--- The checksum of the source without the secrets of its private files; nil: they have none.
+---@return string?
+function Tree:masked_checksum()
+  local digests = {}
+  for _, entry in ipairs(self.private_files) do
+    digests[entry] = entry.size <= privacy.LARGEST
+      and privacy.digest(entry.name, { type = "file", mode = "600", content = tree_source.content(entry) }) or nil
+  end
+  return next(digests) and tree_source.checksum(self.source.entries, digests) or nil
+end
+
 ---@return string[]  what a saved plan compares
 function Tree:arguments()
   local options, found = self.options, self.found
-  local args = { "tree", self.path, "source=" .. self.source.sha256, "from=" .. (found.is_uncertain
+  local source = privacy.argument("source=", self.source.sha256, self:masked_checksum())
+  local args = { "tree", self.path, source, "from=" .. (found.is_uncertain
     and tostring(native.unknown("state of " .. self.path)) or tree_changes.digest(self.changes, found.path)) }
   for _, field in ipairs { "mode", "directory_mode", "owner", "group", "delete" } do
     if options[field] then args[#args + 1] = field .. "=" .. tostring(options[field]) end
@@ -238,6 +273,7 @@ end
 ---@param step ensure.Step
 function Tree:apply(step)
   local target, found = self.target, self.found
+  self:check_privacy()
   local backup = backups.choose(target, step, found.own_uid)
   local fact = step:remember("tree",
     { path = found.path, top = found.state.type == "absent" and found.top or found.path })

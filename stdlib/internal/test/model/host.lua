@@ -43,7 +43,8 @@ local VERBS = { start = "running", stop = "stopped", restart = "running", reload
 local CRASHES, SOURCE = "--property=Result,NRestarts", "--property=SourcePath"
 --- The probes that older recordings and stubs lack.
 local OPTIONAL = { [CRASHES] = true, [SOURCE] = true, ["new services"] = true, transaction = true, oneshot = true,
-  ["other units"] = true, ["coupled parameters"] = true, members = true, ["--property=NeedDaemonReload"] = true }
+  ["other units"] = true, ["coupled parameters"] = true, members = true, ["--property=NeedDaemonReload"] = true,
+  validate = true }
 
 ---@param site test.Site
 ---@param state table

@@ -13,6 +13,7 @@ local values = native.internal("secrets/values")
 ---@field wanted { key: string, [integer]: string }[]  the texts of each key, in order
 ---@field states { content: string, real: string[], is_secret: boolean? }[]  `real`: its checksum and its digest
 ---@field scrubbed string[][]  the content of each state, in a list of its own
+---@field plain table<string, string?>  by step and argument: that argument with the plain checksum
 ---@field digest fun(state: ensure.State): string
 local FileNotes = {}
 FileNotes.__index = FileNotes
@@ -59,7 +60,7 @@ end
 ---@param keep fun(text: string): boolean  false: the recorder has given up
 ---@return test.FileNotes
 function FileNotes.new(scrubber, keep)
-  local self = setmetatable({ scrubber = scrubber, wanted = {}, states = {}, scrubbed = {} }, FileNotes)
+  local self = setmetatable({ scrubber = scrubber, wanted = {}, states = {}, scrubbed = {}, plain = {} }, FileNotes)
   local by_key, noted = {}, {}
   file_texts.watch(function(key, text, path, old, is_secret)
     if not keep(text) then return text end
@@ -88,6 +89,14 @@ function FileNotes.new(scrubber, keep)
       return digest
     end
   end)
+  context.on_load("ensure/paths/privacy", function(privacy)
+    local argument = privacy.argument
+    function privacy.argument(name, plain, hidden)
+      local word = argument(name, plain, hidden)
+      self.plain[(native.step_path() or "") .. "\n" .. word] = name .. plain
+      return word
+    end
+  end)
   return self
 end
 
@@ -97,6 +106,11 @@ end
 function FileNotes:forms(calls)
   for _, call in ipairs(calls) do
     if call.call:find("read_file$") then self:hide_password_file(call.args[1], call.result) end
+    -- A masked checksum depends on the real secrets, which a replay lacks.
+    local argv = type(call.args[1]) == "table" and call.args[1][1] == "ops.ensure" and call.args[1] or {}
+    for i, word in ipairs(argv) do
+      argv[i] = type(word) == "string" and self.plain[(call.part or "") .. "\n" .. word] or word
+    end
   end
   for i, state in ipairs(self.states) do self.scrubbed[i] = { state.content } end
   return { self.wanted, self.scrubbed }

@@ -110,6 +110,8 @@ end
 --- Makes a mocked run use the `texts` of a recording's header.
 ---@param recorded { key: string, places: test.Place[][] }[]  for each key, the places in each of its texts
 function file_texts.replay(recorded)
+  -- The mode of a file may have been corrected since the recording, and a replay exposes nothing.
+  context.on_load("ensure/exposure", function(exposure) exposure.is_exempt = function() return true end end)
   local by_key, calls = {}, {}
   for _, entry in ipairs(recorded) do by_key[entry.key] = entry.places end
   file_texts.watch(function(key, text)

@@ -104,7 +104,7 @@ test("a secret can be the input, a variable and the content of a file", function
   end)
 end)
 
-test("a new file with a secret or a private key is private; an existing file and a given mode stay", function()
+test("a new file with a secret or a private key is private; an existing public one needs a mode", function()
   local function framed(kind) return ("-----BEGIN %s-----\nQUJDREVG\n-----END %s-----\n"):format(kind, kind) end
   local private = { ops.secret.hide("every-place-secret"), framed "OPENSSH PRIVATE KEY", framed "PGP PRIVATE KEY BLOCK",
     framed "CERTIFICATE" .. framed "PRIVATE KEY", framed "OpenVPN Static key V1", "AGE-SECRET-KEY-1QQQQQQ\n",
@@ -116,7 +116,11 @@ test("a new file with a secret or a private key is private; an existing file and
     end
     for i, content in ipairs(private) do t.equal({ i, mode_after("private" .. i, content) }, { i, "600\n" }) end
     t.equal(mode_after("public", framed "CERTIFICATE"), "644\n")
-    t.equal(mode_after("public", private[1]), "644\n")
+    place.write_file(folder .. "/public", "old\n")
+    for i = 1, 2 do t.raises("secret.exposed", nil, function() mode_after("public", private[i]) end) end
+    t.equal(place.read_file(folder .. "/public"), "old\n")
+    t.equal(mode_after("public", private[2], { mode = "0644" }), "644\n")
+    t.equal(mode_after("public", "# an edit\n" .. private[2]), "644\n")
     t.equal(mode_after("shared", private[1], { mode = "0640" }), "640\n")
   end)
 end)

@@ -8,9 +8,10 @@ readme=$OPSHOST_SOURCE/README.md
 etc=$(mktemp -d /dev/shm/opshost-readme.XXXXXX)
 trap 'rm -rf "$etc"' EXIT
 printf 'events {\n    worker_connections 768;\n}\n' >"$etc/nginx.conf"
+ln -s /bin/true "$etc/nginx"
 chmod -R a+rX "$etc"
 sed s/768/4096/ "$etc/nginx.conf" >nginx.conf
-sed -n '/^-- nginx.lua/,/^```/p' "$readme" | sed "\$d; s|/etc/nginx|$etc|" >nginx.lua
+sed -n '/^-- nginx.lua/,/^```/p' "$readme" | sed "\$d; s|/etc/nginx|$etc|; s|\"nginx\", \"-t\"|\"$etc/nginx\", \"-t\"|" >nginx.lua
 
 mkdir -p ~/.ssh
 cat >~/.ssh/config <<END

@@ -18,6 +18,20 @@ refuses() {
 }
 refuses "on:file(dir .. '/motd', 'x', { validate = { 'sh', '-c', 'echo bad line; exit 3', '%s' } })" ensure.invalid \
   "cannot write $dir/motd: sh rejects the new content with exit code 3: bad line"
+CHECKED="on:file(dir .. '/motd', 'x', { validate = { 'grep', 'first', '%s' } })"
+steps "$CHECKED"
+run plan p.lua
+exits 2 "a plan runs validate"
+mentions "grep rejects the new content with exit code 1 [ensure.invalid]"
+steps "on:directory(dir .. '/included') $CHECKED"
+run plan --page p.lua
+exits 10 "a plan in which an earlier change may cure the file"
+shows "not validated: grep rejects the new content"
+steps "on:file(dir .. '/motd', 'x', { validate = { 'not-installed', '%s' } })"
+run plan --page p.lua
+exits 10 "a plan without the program"
+shows "not validated: not-installed"
+same "what the plans have left" "" "$(find "$TMPDIR" -name motd)"
 refuses "on:file(dir .. '/motd', 'x', { validate = { 'true' } })" usage.argument 'needs "%s"'
 refuses "on:template('conf.j2', dir .. '/motd')" template.undefined "conf.j2:1"
 echo '{% include "other" %}' >include.j2

@@ -166,6 +166,7 @@ done
 
 steps 'account(ctx, "things", "ann", { pin = ops.secret.env "NEW_PASSWORD" })'
 printf winter-2030 >things/ann.pin
+chmod 600 things/ann.pin
 export RESTORES=winter-2030
 run plan --page p.lua
 shows "account ann: pin (secret)"

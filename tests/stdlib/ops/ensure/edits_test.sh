@@ -28,7 +28,6 @@ refuses() {
 edits f 'Debug on\n<Admin>\nDebug off\n' "on:line(path, 'Debug off', { match = '^Debug on' })" 'Debug off\n<Admin>\nDebug off\n'
 edits f 'Debug on\n#Debug on\nDebug on\n' "on:line(path, 'Debug off', { match = 'Debug on' })" 'Debug off\n#Debug on\nDebug off\n'
 edits f '#Debug on\nDebug off\n' "on:line(path, 'Debug off', { match = '^#Debug' })" '#Debug on\nDebug off\n'
-mentions "the comment in line 1 matches and is kept"
 edits f '# Port 22\nx\n' "on:line(path, 'Port 2', { regex = [[^(#\s*)?Port\b]] })" 'Port 2\nx\n'
 edits f 'a-b\n\xff a-c\nd\n' "on:line(path, '', { regex = 'a-(b|c)$', absent = true })" 'd\n'
 # Nothing else is there that the pattern could have missed.
@@ -61,7 +60,7 @@ edits a.ini '[global]\npid = 1\n\n; pools\ninclude=pool.d/*\n' "on:setting(path,
 edits a.ini 'include=more\n' "on:setting(path, 'k', 2)" 'k=2\ninclude=more\n'
 refuses a.ini '[s]\nenabled = false\n' "on:setting(path, 's.enabled', true)" "true writes the name alone"
 PASSWORD=new-secret edits a.ini '[s]\nu = a\np = b\n' \
-  "on:setting(path, 's.u', 'c', { also = { ['s.p'] = require('ops.secret').env 'PASSWORD' } })" '[s]\nu = c\np = new-secret\n'
+  "on:setting(path, 's.u', 'c', { also = { ['s.p'] = require('ops.secret').env 'PASSWORD' }, mode = '0600' })" '[s]\nu = c\np = new-secret\n'
 refuses a.ini '[s]\nu = a\nk = "old"\n' "on:setting(path, 's.u', 'c', { also = { ['s.k'] = 'a\"b' } })" "the new one contains a quote"
 
 edits f 'A="x" # 5%\r\n' "on:line(path, [[A=\"\\g<old> q\\\\\"\\2]], { regex = [[^A=\"(?!.*q)(?<old>.*)\"(.*)]], backrefs = true })" \
@@ -70,7 +69,8 @@ edits f 'server a:80\nserver b:80\n' "on:line(path, 'server %1:81 5%%', { match 
   'server a:81 5%\nserver b:81 5%\n'
 edits f 'Xms1g -Xmx2g\n#Xms2g\n' "on:line(path, [[Xms4g\\1]], { regex = [[Xms\\d+g( .*)?]], backrefs = true })" 'Xms4g -Xmx2g\n#Xms2g\n'
 edits f 'a=1\n' "on:line(path, [[a=\\1 %1]], { regex = '^a=(.)' })" 'a=\\1 %1\n'
-refuses f 'b=1\n' "on:line(path, [[a=\\1]], { regex = '^c=(.)', backrefs = true })" 'no line matches "^c=(.)", so the file is unchanged'
+refuses f 'b=1\n' "on:line(path, [[a=\\1]], { regex = '^c=(.)', backrefs = true })" 'no line matches "^c=(.)", and none is its result'
+exits 5 "a pattern without a line"
 refuses f 'a=1\n' "on:line(path, [[\\1 -x]], { regex = '^(a=.*)', backrefs = true })" \
   "a second run would change line 1 again; use a pattern that matches only the old line, or that gives the same line again"
 refuses f 'a=1\n' "on:line(path, [[\\2]], { regex = '^(a)', backrefs = true })" 'the line refers to the group 2, which "^(a)" does not have'
@@ -85,7 +85,7 @@ edits redis.conf 'save 9 1\nport 1\ninclude a\nlimit a 1\nlimit b 1\n' \
 refuses redis.conf 'save 9 1\nsave 3 10\n' "on:setting(path, 'save', '1 1')" '"save" has different values in the lines 1, 2'
 refuses redis.conf 'port 1\n' "on:setting(path, 'port', '1\\nbind *')" "the value must be one line"
 refuses redis.conf 'port 1\rbind a\r' "on:setting(path, 'port', 2)" "a line ends in a carriage return alone"
-PASSWORD='a "b' edits redis.conf '' "on:setting(path, 'requirepass', require('ops.secret').env 'PASSWORD')" 'requirepass "a \\"b"\n'
+PASSWORD='a "b' edits redis.conf '' "on:setting(path, 'requirepass', require('ops.secret').env 'PASSWORD', { mode = '0644' })" 'requirepass "a \\"b"\n'
 edits sshd_config 'Port=22 # old\nBanner a\n# guests\nMatch User a\n  Banner b\n  MaxSessions 1\n' \
   "on:setting(path, 'port', 23) on:setting(path, 'MaxSessions', 5) on:setting(path, 'Banner', nil, { absent = true })" \
   'Port=23 # old\nMaxSessions 5\n# guests\nMatch User a\n  Banner b\n  MaxSessions 1\n'

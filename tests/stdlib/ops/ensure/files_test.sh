@@ -67,15 +67,13 @@ afresh
 echo password=old-horse >"$dir/login"
 export WORD=correct-horse-battery
 steps "on:file(dir .. '/key', ops.secret.format('%s\n', ops.secret.env('WORD')))
-  on:setting(dir .. '/my.cnf', 'client.word', ops.secret.env('WORD'))
+  on:setting(dir .. '/my.cnf', 'client.word', ops.secret.env('WORD'), { mode = '0644' })
   on:file(dir .. '/login', '') on:file(dir .. '/empty', '')
   on:file(dir .. '/motd', 'horse', { sensitive = true })"
 run plan --details --save secret.json p.lua
 cp "$TMPDIR/stdout" page
 run run --verbose --as-planned secret.json p.lua
 exits 0 "secrets"
-same "the warning of a readable file" "$dir/my.cnf gets a secret and stays world-readable; set \`mode\`, such as \"0600\"" \
-  "$(sed -n '/world-readable/s/.*warning: //p' "$TMPDIR/stderr")"
 same "the file" "$WORD 600" "$(cat "$dir/key") $(stat -c %a "$dir/key")"
 same "who has the secret or its checksum" "" "$(grep -lE "horse|$(sha256sum <"$dir/key" | cut -c1-16)" page secret.json \
   "$TMPDIR/stderr" "$OPSHOST_STATE"/runs/*/journal.jsonl)"

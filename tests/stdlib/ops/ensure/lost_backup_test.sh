@@ -18,7 +18,7 @@ reset() {
   rm -rf "$dir" "$backups"
   mkdir -p "$dir"/{empty,data}
   echo rows >"$dir/data/table"
-  echo password=winter-2030 >"$dir/login"
+  echo password=winter-2030 | install -m 600 /dev/stdin "$dir/login"
   echo hello >"$dir/motd"
 }
 picture() { (cd "$dir" && find . -printf '%p %m\n' | sort && grep -r '' . | sort); }
@@ -43,7 +43,7 @@ done
 backup=$(echo "$backups"/*/*)
 mv "$backups" "$scratch/moved"
 stops_with no_backup "a deleted backup"
-mentions "cannot restore $dir/login: the backup $backup is missing. Before the step it was a file, 0644"
+mentions "cannot restore $dir/login: the backup $backup is missing. Before the step it was a file, 0600"
 run plan --rollback last
 mentions "[ensure.no_backup]"
 mv "$scratch/moved" "$backups"

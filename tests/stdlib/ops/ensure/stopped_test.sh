@@ -137,4 +137,33 @@ run resume last
 exits 0 "a resume checks again, without a restart"
 logged "stop migrate start-new"
 
+# again BODY [BEFORE]: the program is new already.
+again() {
+  procedure_2 'local on, names = require("ops.ensure").on(ctx, machine), { "program" }
+'"${2:-}"'
+on:stopped("shop", {}, function() for _, name in ipairs(names) do on:file(name, "new\n", { name = name }) end '"$1"' end)
+ctx:step("last", { repeatable = true, done = function() return not machine.exists "fail-last" end, run = function() sh "last" end })'
+}
+echo new >program
+echo running >unit
+again ''
+run plan p.lua
+exits 0 "the plan of a body with nothing to do is empty"
+fails_at last
+run resume last
+exits 0 "its run is resumed"
+logged "last"
+again 'on:file("other", "x")'
+run run p.lua
+logged "stop start-new"
+again '' 'on:file("configuration", "x")'
+run run p.lua
+same "an earlier change may need the restart" "stop start-new" "$(xargs <log)"
+for code in 'assert(machine.read_file "unit" == "stopped\n")' 'names[#names + 1] = "x"'; do
+  again "$code"
+  run run p.lua
+  exits 0 "other code in the body"
+  logged "stop start-new"
+done
+
 finish

@@ -43,8 +43,7 @@ rm -r "$dir"/app/{lib,logs,bin/shop}
 echo edited >"$dir/app/config"
 ln -s ../team "$dir/app/logs"
 run run --as-planned complete.json p.lua
-exits 0 "a saved plan without the repair"
-mentions "app lacks these members of shop.tar, and the saved plan has no change for that: bin/shop, lib, "
+exits 5 "a saved plan without the repair"
 is_repaired() {
   holds "deleted members are back" diff -r -x config -x logs -x .opshost-archive release "$dir/app"
   same "an edit, and what a link leads to" "edited" "$(cat "$dir/app/config" && ls "$dir/team")"

@@ -86,7 +86,7 @@ steps "for _, name in ipairs { 'windows', 'unicode', 'unix' } do on:archive(name
 run run p.lua
 exits 0 "archives of other programs"
 rm "$dir/windows/bin/größe"
-run run p.lua
+run run --verbose p.lua
 mentions "lacks these members of windows.zip: bin/größe"
 same "names, modes and links" "unicode/中 644 1
 unix/link 777 512

@@ -62,7 +62,7 @@ cat >render.lua <<'END'
 local machine, ops = require "local", require "ops"
 local file = "roles/app/" .. ops.args[1]
 local text = ops.template.render(machine.read_file(file), {}, { host = "lone", file = file })
-machine.write_file("opshost/" .. file:match("[^/]*$"), text)
+machine.write_file("opshost/" .. file:match("[^/]*$"), text, { mode = "0600" })
 print(type(text))
 END
 for source in "${sources[@]}"; do

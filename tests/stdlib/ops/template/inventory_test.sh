@@ -20,7 +20,7 @@ cat >render.lua <<'END'
 local machine, ops = require "local", require "ops"
 local host = ops.inventory.hosts()[1]
 local text = ops.template.render(ops.args[1], host.vars, { host = host.name })
-machine.write_file("out", text)
+machine.write_file("out", text, { mode = "0600" })
 print(type(text))
 END
 export SHOP_PASSWORD=hunter2-example SHOP_SITE=east

@@ -47,7 +47,7 @@ cat >render.lua <<'END'
 local data, machine, ops = require "data", require "local", require "ops"
 local file = "roles/app/templates/app.j2"
 local text = ops.template.render(machine.read_file(file), data.from_yaml(ops.args[1]), { host = "web1", file = file })
-machine.write_file("out", text)
+machine.write_file("out", text, { mode = "0600" })
 print(type(text))
 END
 

@@ -80,9 +80,24 @@ is_dead() { ! there 'pgrep -fx "/bin/sleep 5555"' >/dev/null; }
 wait_until is_dead
 steps "on:service('fx-legacy') on:service('fx-once') on:sysctl('net.ipv4.ip_default_ttl', 65)"
 long run p.lua
+exits 5 "a parameter that a later file sets"
+mentions "/etc/sysctl.d/zzz-fx-late.conf sets it to 70, which overrides /etc/sysctl.d/zz-opshost.conf"
+there 'rm /etc/sysctl.d/zzz-fx-late.conf'
+long resume last
 exits 0 "a dead daemon and a oneshot unit"
-mentions "/etc/sysctl.d/zzz-fx-late.conf sets net.ipv4.ip_default_ttl to 70, which overrides /etc/sysctl.d/zz-opshost.conf"
 same "the daemon's processes, and the unit's runs" "1 1" "$(there 'pgrep -cfx "/bin/sleep 5555"; wc -l </run/fx-once' | xargs)"
 long resume last --rollback --yes
 exits 0 "their rollback"
+
+sleeper() { printf '[Service]\\nExecStart=/bin/sleep %s\\n' "$1"; }
+there "printf '$(sleeper 5601)' >/etc/systemd/system/fx-edited.service; systemctl daemon-reload; systemctl start fx-edited"
+steps "ctx:handler('restart', { run = function() require('ops.service').restart(place, 'fx-edited', { as_user = 'root' }) end },
+  function() on:file('/etc/systemd/system/fx-edited.service', '$(sleeper 5602)') end)"
+run plan --save unit.json p.lua
+long run --as-planned unit.json p.lua
+exits 0 "a restart after the unit file has changed"
+holds "it has the new settings" there 'pgrep -fx "/bin/sleep 5602"'
+long resume last --rollback --yes
+holds "and the old ones after the rollback" there 'pgrep -fx "/bin/sleep 5601"'
+there 'systemctl stop fx-edited'
 finish
