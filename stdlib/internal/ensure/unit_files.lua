@@ -11,27 +11,55 @@ local unit_files = {}
 
 local RELOAD = { "systemctl", "daemon-reload" }
 
---- True if a ready step of the plan changes the file of the unit or of its template, or a drop-in.
 ---@param unit start_limit.Unit
+---@return string
+local function target_id(unit) return type(unit.place) == "table" and "local" or tostring(unit.place) end
+
+--- True for the file of the unit or of its template, a drop-in, or a whole directory of units.
+---@param unit start_limit.Unit
+---@param path string
 ---@return boolean
-local function is_planned(unit)
-  local is_local = type(unit.place) == "table"
-  local target = { place = unit.place, kind = is_local and "local" or "Host", options = {},
-    id = is_local and "local" or tostring(unit.place) }
-  local name = unit.name:find("%.%l+$") and unit.name or unit.name .. ".service"
-  local files = { [name] = true, [unit.name .. ".service"] = true, [name:gsub("@.*%.", "@.")] = true }
-  for path in pairs(model.of(target).paths) do
-    local entry = path:match("/systemd/system/([^/]+)")
-    if entry and files[entry:gsub("%.d$", "")] then return true end
+local function defines(unit, path)
+  local entry = path:match("/systemd/system/([^/]+)")
+  if not entry then return path:find("/systemd/system/?$") ~= nil end
+  entry = entry:gsub("%.d$", "")
+  for _, name in ipairs { unit.name, unit.name .. ".service" } do
+    if entry == name or entry == name:gsub("@.*%.", "@.") then return true end
   end
   return false
 end
 
+--- True if a ready step of the plan changes the unit's definition.
+---@param unit start_limit.Unit
+---@return boolean
+local function is_planned(unit)
+  local target = { place = unit.place, kind = "Host", id = target_id(unit), options = {} }
+  for path in pairs(model.of(target).paths) do
+    if defines(unit, path) then return true end
+  end
+  return false
+end
+
+--- True in an undo if a ready step of the run has changed the unit's definition.
+---@param unit start_limit.Unit
+---@return boolean
+local function may_be_restored(unit)
+  local prefix = native.redact_as_stored(target_id(unit)) .. " "
+  for _, step in ipairs(step_kind.is_undo(native.step_path()) and native.recorded_steps("") or {}) do
+    for _, subject in ipairs(step.changed and step.subjects or {}) do
+      if subject:sub(1, #prefix) == prefix and defines(unit, subject) then return true end
+    end
+  end
+  return false
+end
+
+--- systemd notices only a file that is newer than the one which it has read, and a restored file has its old time.
 ---@param unit start_limit.Unit
 ---@return boolean
 local function is_stale(unit)
   local shown = start_limit.try(unit, "read", { "systemctl", "--property=NeedDaemonReload", "show", "--", unit.name })
-  return shown ~= nil and shown.stdout:find("NeedDaemonReload=yes", 1, true) ~= nil
+  local answer = shown and shown.stdout:match("NeedDaemonReload=(%l+)")
+  return answer == "yes" or answer == "no" and may_be_restored(unit)
 end
 
 --- Reloads systemd if the file of the unit has changed. Call it before a start or restart.
