@@ -103,14 +103,12 @@ function Member:wants_tls()
   return false
 end
 
---- The option `tls` for its client port; nil: that has no TLS. Without `zk_ca_file` or `zk_tls` the server is not
---- verified, which is no worse than a port without TLS.
+--- The option `tls` for its client port; nil: that has no TLS.
 ---@return table?
 function Member:tls()
   if not (self.layout or { has_tls = self:wants_tls() }).has_tls then return nil end
   local vars = self.vars
-  local verify = is_on(vars.zk_ca_file or vars.zk_tls)
-  if vars.zk_tls_verify ~= nil then verify = is_on(vars.zk_tls_verify) end
+  local verify = vars.zk_tls_verify == nil or is_on(vars.zk_tls_verify)
   -- A tunnel has another address than the certificate.
   return { ca = vars.zk_ca_file, cert = vars.zk_cert_file, key = vars.zk_key_file, verify = verify,
     server_name = vars.zk_server_name or self.address }

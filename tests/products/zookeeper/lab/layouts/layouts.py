@@ -168,12 +168,14 @@ def tls_only(trial):
     on("zoo3", f"echo secureClientPortAddress=127.0.0.1 >>{site.config}")
     site.boot()
 
+    site.expect(2, "zk_ca_file", "status")
+    site.set_variables(f"zk_ca_file={pem}")
     text = site.expect(2, "requires a client certificate", "status").text
     trial.check("quorum" not in text and "zookeeper.re" not in text, "status reports a lost quorum")
     site.refuses("it requires TLS on port 2182", "restart")
     text = site.opshost("zk", ",".join(f"{ADDRESS[name]}:2182" for name in NAMES[:2])).text
     trial.check("requires TLS" in text and "quorum: unknown" in text, "opshost zk does not name TLS")
-    site.set_variables(f"zk_cert_file={pem}")
+    site.set_variables(f"zk_cert_file={pem}", "zk_tls_verify=False")
     site.expect(0, "", "status")
 
     site.set_variables(f"zk_cert_file={pem}", f"zk_ca_file={pem}", "zk_sasl_user=app", f"zk_sasl_password=file:{password}")
