@@ -134,10 +134,10 @@ function validation.is_unconfirmed(entry, key) return (unconfirmed[entry] or {})
 ---@param procedure string
 ---@param refuses boolean  false: the run has begun, and must be able to finish
 local function check_own_hooks(site, procedure, refuses)
-  local search_in, own = native.internal("site/step_names"), native.internal("procedure/steps/step_hooks")
+  local search_in, own = native.internal("site/step_names"), native.internal("site/hook_entries")(site.steps, procedure)
   local whole = select(4, search_in(procedure))
   for _, entry in ipairs(names.sorted(site.steps)) do
-    local search = text.find(own.entries_for(procedure), entry) and whole
+    local search = text.find(own, entry) and whole
       or whole.modules[entry] and select(4, search_in(entry))
     unconfirmed[entry] = {}
     for _, key in ipairs(search and names.sorted(site.steps[entry]) or {}) do

@@ -33,19 +33,10 @@ local entries_by_procedure = {}
 --- The names in `steps` that mean this procedure, which is a module name or an absolute path.
 ---@param procedure string
 ---@return string[]
-function step_hooks.entries_for(procedure)
+local function entries_for(procedure)
   if entries_by_procedure[procedure] then return entries_by_procedure[procedure] end
-  local function path_of(name)
-    local script = not name:find("%.lua$") and native.find_script(name)
-    return script and native.absolute_path(script.file) or name
-  end
-  local path, entries = path_of(procedure), {}
-  for _, name in ipairs(names.sorted(run.site.steps)) do
-    local ending = "/" .. name:gsub("^%./", "")
-    if path_of(name) == path or path:sub(-#ending) == ending then
-      entries[#entries + 1], matched[name] = name, matched[name] or {}
-    end
-  end
+  local entries = native.internal("site/hook_entries")(run.site.steps, procedure)
+  for _, name in ipairs(entries) do matched[name] = matched[name] or {} end
   entries_by_procedure[procedure] = entries
   return entries
 end
@@ -59,7 +50,7 @@ local function hooks_for(name, key, is_tentative)
   local frame, entries, seen, hooks = frames.current(), {}, {}, {}
   -- A hook's own steps have no hooks, but those of a procedure that it calls have.
   while frame and not frame.hook do
-    for _, entry in ipairs(frame.is_procedure and step_hooks.entries_for(frame.procedure) or {}) do
+    for _, entry in ipairs(frame.is_procedure and entries_for(frame.procedure) or {}) do
       if not seen[entry] then table.insert(entries, 1, entry) end
       seen[entry] = true
     end
@@ -356,7 +347,7 @@ end
 --- Names the keys that no step has matched, at the end of a plan or a run. A key that matches a name in the source may
 --- be for a step of a side branch. Any other key makes the run exit with 2.
 function step_hooks.report_unmatched()
-  step_hooks.entries_for(run.procedure)
+  entries_for(run.procedure)
   for _, entry in ipairs(names.sorted(matched)) do
     for _, key in ipairs(names.sorted(run.site.steps[entry])) do
       local message = ("%s: %q matched no step of %s in this %s"):format(file.path, key, entry, run.mode)
