@@ -49,10 +49,18 @@ asks() {
   mentions "$1"
 }
 
+# all_commands: the last report, and what `show` prints if the report refers to it.
+all_commands() {
+  local id
+  cat "$TMPDIR/stderr"
+  id=$(sed -nE 's/.*opshost show ([^ ]+). has more commands.*/\1/p' "$TMPDIR/stderr" | tail -n 1)
+  [[ -z $id ]] || "$OPSHOST" show "$id"
+}
+
 # answers WORD: runs the first printed command that ends with this answer.
 answers() {
   local line
-  line=$(grep -oE "opshost (resume|cleanup) [0-9].*[= ]$1'?\$" "$TMPDIR/stderr" | head -n 1) || true
+  line=$(all_commands | grep -oE "opshost (resume|cleanup) [0-9].*[= ]$1'?\$" | head -n 1) || true
   holds "it offers $1" test -n "$line"
   eval "run ${line#opshost }"
 }

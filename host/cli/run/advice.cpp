@@ -32,7 +32,10 @@ std::string fitting(const std::string& advice, std::string_view message) {
   if (auto other = without_stderr(advice, message); !other.empty()) return other;
   const auto resume = advice.find(", then resume");
   for (const std::string_view instead : {std::string_view(", then plan again"), kNeedsNewRun}) {
-    if (resume != std::string::npos && message.ends_with(instead)) return advice.substr(0, resume).append(instead);
+    if (resume == std::string::npos || !message.ends_with(instead)) continue;
+    const auto fitted = advice.substr(0, resume).append(instead);
+    // The message may end with the same sentence, which has a capital letter there.
+    return message.ends_with(fitted.substr(1)) ? std::string() : fitted;
   }
   const auto claim = advice.find("; the message suggests a similar one");
   const bool shows =

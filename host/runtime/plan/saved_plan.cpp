@@ -131,7 +131,10 @@ class Saver {
     fields.emplace_back("at", change.at);
     if (change.unless_so) fields.emplace_back("unless_so", true);
     add_order(fields, change);
-    for (const auto& name : form.open()) open_.push_back("change " + std::to_string(change.number) + ": " + name);
+    // The page of the plan has the names of the steps, and no numbers.
+    const auto label = change.step.empty() ? "change " + std::to_string(change.number)
+                                           : "in the step \"" + safe_line(change.step) + "\"";
+    for (const auto& name : form.open()) open_.push_back(label + ": " + name);
     return fields;
   }
 

@@ -303,7 +303,9 @@ std::string SignedPlan::refusal(const Sent& sent) {
     if (!fits(planned.arguments, sent.arguments) || !fits(planned.subject, sent.subject)) continue;
     const auto which = "the plan " + name_ + " has " + call + " as change " + std::to_string(planned.number);
     if (made_.is_made(index)) return which + " and no more, and that was made already; it was not sent again";
-    if (made_.is_late(index)) return which + ", before one that was made already; it was not sent";
+    if (made_.is_late(index))
+      return which +
+             ", but the run has already made a later one, so the order of hosts or steps differs; it was not sent";
     return which + difference_of_place(planned, sent) + "; it was not sent";
   }
   const auto which = "change " + std::to_string(nearest + 1) + " of the plan " + name_;

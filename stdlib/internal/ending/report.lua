@@ -6,6 +6,7 @@ local failures = native.internal("ending/failure")
 local hosts = native.internal("ending/hosts")
 local next_commands = native.internal("history/next_commands")
 local Run = native.internal("history/run")
+local shortlist = native.internal("ending/shortlist")
 local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
 
@@ -69,15 +70,27 @@ local function command_lines(commands)
   return text.map(commands, function(one) return one.purpose:gsub("^%l", string.upper) .. ": " .. one.command end)
 end
 
+---@param facts ending.Facts
+---@return boolean
+local function is_host_down(facts)
+  return text.map(next_commands.codes_of(facts.error or {}), function(code)
+    return NO_ACCESS[code] or code:find("%.unreachable$")
+  end)[1] ~= nil
+end
+
 --- Adds a sentence about the run, with the first command on its line.
 ---@param lines string[]
+---@param run history.Run
+---@param facts ending.Facts
 ---@param sentence string
----@param commands history.NextCommand[]
-local function add_commands(lines, sentence, commands)
+---@param all history.NextCommand[]
+local function add_commands(lines, run, facts, sentence, all)
+  local commands, left_out = shortlist.of(all, shortlist.MOST, facts.tried_rollback or is_host_down(facts))
   local rest = command_lines(commands)
   local is_short = commands[1] and #commands[1].purpose <= 25 and not commands[1].purpose:find("^or ")
   lines[#lines + 1] = text.join(" ", sentence, is_short and table.remove(rest, 1))
   text.append(lines, rest)
+  lines[#lines + 1] = shortlist.hint(run, left_out)
 end
 
 ---@param run history.Run
@@ -144,7 +157,7 @@ end
 ---@param has_hosts boolean
 ---@return string[]
 local function state_lines(run, facts, has_hosts)
-  local lines, cleanups = {}, {}
+  local lines, cleanups, message = {}, {}, facts.error and facts.error.message or ""
   local lists_doubts = facts.is_terminal and facts.error and not (has_hosts or facts.rolling_back or run.rolled_back)
   add_list(lines, "Also in doubt: ", text.map(lists_doubts and run.steps or {}, function(step)
     local is_own = step.is_undo or step_kind.is_cleanup(step.path)
@@ -164,7 +177,7 @@ local function state_lines(run, facts, has_hosts)
     local block = step_kind.left_block(cleanup.path)
     if not block then
       table.insert(cleanups, cleanup.path)
-    elseif not text.find(ended, block) then
+    elseif not text.find(ended, block) and not message:find(('Somebody has ended "%s"'):format(block), 1, true) then
       local is_in_ended_block = text.map(ended, function(outer) return text.starts(block, outer .. "/") end)[1]
       table.insert(is_in_ended_block and unchecked or in_effect, block)
     end
@@ -206,7 +219,8 @@ local function after_correction(commands)
     if position == 1 then
       purpose = "after you have corrected the script" .. (one.is_answer and ", " .. one.purpose or "")
     end
-    return { action = one.action, purpose = purpose, command = one.command:gsub(" %-%-edited", "") .. " --edited" }
+    return { action = one.action, purpose = purpose, command = one.command:gsub(" %-%-edited", "") .. " --edited",
+      is_answer = one.is_answer, is_by_hand = one.is_by_hand }
   end)
 end
 
@@ -218,8 +232,7 @@ end
 local function useful_commands(run, facts, failure)
   local commands = next_commands.for_people(run, facts.error)
   if not failure then return commands end
-  local codes = next_commands.codes_of(facts.error or {})
-  local is_down = text.map(codes, function(code) return NO_ACCESS[code] or code:find("%.unreachable$") end)[1]
+  local is_down = is_host_down(facts)
   local is_of_input = failure.is_bug or failure.error.code == "ssh.local_file" or failure.error.code:find("^template%.")
     or failure.error.code:find("^secret%.")
   local targets = run.start.targets or {}
@@ -250,18 +263,39 @@ end
 
 --- The commands that answer a question, and those that go round it. The same command without an answer would ask again.
 ---@param lines string[]
----@param named string
+---@param run history.Run
 ---@param facts ending.Facts
----@param answers string[]
+---@param named string
+---@param answers string[]  the end of the error's message
 ---@param commands history.NextCommand[]
-local function add_answers(lines, named, facts, answers, commands)
+local function add_answers(lines, run, facts, named, answers, commands)
+  local asked, base = next_commands.asked(run, lines[1])
+  local left_out = {}
+  if base and facts.kind ~= "refusal" and text.starts(answers[1], "There is no terminal to ask what") then
+    -- After `retry` and `skip`, the rollback is needed more often than a third answer.
+    local most = shortlist.MOST - (asked[1].choices[1] == "retry" and asked[1].choices[2] == "skip" and 1 or 0)
+    answers, left_out = native.internal("history/offers").lines(asked, base, most)
+  end
   lines[#lines + 1] = named .. " is waiting for an answer [answer.needed]."
   text.append(lines, answers)
-  text.append(lines, command_lines(text.map(commands, function(one)
+  local room = shortlist.MOST - #text.map(answers, function(line) return line:find("^ .*opshost ") end)
+  local kept, others = shortlist.of(text.map(commands, function(one)
     return one.purpose:find("^or ") and not one.is_answer
       and not (facts.tried_rollback and one.action == "rollback")
       and not (one.action == "cleanup" and facts.own_command:find(" cleanup ", 1, true)) and one
-  end)))
+  end), room)
+  text.append(lines, command_lines(kept))
+  lines[#lines + 1] = shortlist.hint(run, text.append(left_out, others))
+end
+
+--- The command with the option that confirms a question; nil: there is no such option.
+---@param facts ending.Facts
+---@param question ending.Error
+---@return string?
+local function confirming_line(facts, question)
+  local detail = question.detail or {}
+  local purpose = detail.edited_inputs and "To continue anyway" or "To answer yes"
+  return detail.option and ("%s: %s %s"):format(purpose, facts.own_command, detail.option)
 end
 
 --- The state of the run in one sentence, and the next commands.
@@ -284,23 +318,20 @@ local function add_ending(lines, run, facts, failure, has_hosts)
   end
   local is_untouched = facts.tried_rollback and not facts.rolling_back
   if is_untouched and not message:find("Nothing was [cu]") then add("Nothing was undone.") end
-  if failure and failure.answers then
-    local asked, base = next_commands.asked(run, lines[1])
-    local is_of_engine = base and text.starts(failure.answers[1], "There is no terminal to ask what")
-    local answers = is_of_engine and native.internal("history/offers").lines(asked, base) or failure.answers
-    return add_answers(lines, named, facts, assert(answers), commands)
-  end
-  local option = failure and failure.error.code == "answer.needed" and (failure.error.detail or {}).option
-  if option then return add(("To answer yes: %s %s"):format(facts.own_command, option)) end
+  if failure and failure.answers then return add_answers(lines, run, facts, named, failure.answers, commands) end
+  local confirmation = failure and failure.error.code == "answer.needed" and confirming_line(facts, failure.error)
+  if confirmation then return add(confirmation) end
   local offers = failure and failure.error.code == "procedure.refused" and (failure.error.detail or {}).offers
   if offers then
     local base = facts.unfinished and command(run, "resume") or facts.own_command
-    return add_commands(lines, named .. (facts.unfinished and " is not finished." or " has changed nothing."),
-      text.map(offers, function(offer) return { purpose = offer.purpose, command = base .. " " .. offer.options } end))
+    local sentence = named .. (facts.unfinished and " is not finished." or " has changed nothing.")
+    return add_commands(lines, run, facts, sentence, text.map(offers, function(offer)
+      return { action = "resume", purpose = offer.purpose, command = base .. " " .. offer.options }
+    end))
   end
-  if facts.state == "done" then return add_commands(lines, named .. " is still done.", commands) end
+  if facts.state == "done" then return add_commands(lines, run, facts, named .. " is still done.", commands) end
   if not facts.unfinished then
-    return add_commands(lines, named .. " has changed nothing; fix the cause, then run it again.", commands)
+    return add_commands(lines, run, facts, named .. " has changed nothing; fix the cause, then run it again.", commands)
   end
   -- host/cli/run/advice.hpp has both texts.
   if not run.owed[1] and facts.error and facts.error.code == "procedure.tolerated"
@@ -310,7 +341,7 @@ local function add_ending(lines, run, facts, failure, has_hosts)
   if not run.owed[1] and message:find("End this run with `opshost abandon", 1, true) then
     return add(named .. " is not finished.")
   end
-  add_commands(lines, named .. " is not finished.", commands)
+  add_commands(lines, run, facts, named .. " is not finished.", commands)
   local skipped = facts.ended_as == "partial" and text.map(run.pending, function(work) return work.host end) or {}
   if skipped[1] then add("If a skipped host is gone for good: " .. abandon) end
   local held = table.remove(text.map(run:records_of("start", "session"), function(record)
@@ -348,8 +379,7 @@ LINES["end"] = function(run, facts)
     native.log("info", ("the run %s is rolled back: %s"):format(run.id, quoted(facts.undone,
       facts.is_terminal and MOST_NAMED or nil)))
   end
-  add_list(lines, named .. " is rolled back, but no `undo` ran for these steps. Their changes remain, unless a clean-up"
-    .. " reverted them: ", facts.not_undone)
+  add_list(lines, named .. " is rolled back. It has left out the steps without an `undo`: ", facts.not_undone)
   if facts.rolled_back and facts.by_hand[1] then
     lines[#lines + 1] = ("%s is rolled back, except for manual steps: %s. Undo them by hand"):format(named,
       quoted(facts.by_hand))
@@ -362,9 +392,12 @@ LINES["end"] = function(run, facts)
       quoted(text.map(run.owed, function(cleanup) return cleanup.path end)),
       runnable[1] and " Run it with: " .. command(run, "cleanup") or "")
     text.append(lines, owed_errors(run))
+    add_list(lines, "Possibly still in effect: ", text.map(run.owed, function(one)
+      return not ((one.error or {}).detail or {}).has_ended and step_kind.left_block(one.path)
+    end))
   elseif facts.unfinished and (facts.is_terminal or (next_commands.for_people(run)[1] or {}).is_answer) then
     -- After a clean-up the run itself may wait for a resume.
-    add_commands(lines, ("The run %s is not finished."):format(run.id), next_commands.for_people(run))
+    add_commands(lines, run, facts, ("The run %s is not finished."):format(run.id), next_commands.for_people(run))
   end
   return lines
 end
@@ -382,9 +415,9 @@ function LINES.refusal(run, facts)
   local failure = failures.describe(run, facts, {})
   local lines = failure.lines
   if failure.answers then
-    add_answers(lines, "The run " .. run.id, facts, failure.answers, {})
+    add_answers(lines, run, facts, "The run " .. run.id, failure.answers, {})
   elseif facts.error.code == "answer.needed" then
-    lines[#lines + 1] = detail.option and ("To answer yes: %s %s"):format(facts.own_command, detail.option)
+    lines[#lines + 1] = confirming_line(facts, facts.error)
   else
     lines[#lines + 1] = advice_line(run, failure)
     local edited = detail.needs_edited and " --edited" or ""
@@ -397,8 +430,8 @@ function LINES.refusal(run, facts)
       for _, one in ipairs((detail.needs_edited or facts.own_command:find(" --edited", 1, true)) and commands or {}) do
         one.command = one.command:gsub(" %-%-edited", "") .. " --edited"
       end
-      add_commands(lines, ("The run %s is %s."):format(run.id, facts.unfinished and "not finished" or "still done"),
-        commands)
+      add_commands(lines, run, facts,
+        ("The run %s is %s."):format(run.id, facts.unfinished and "not finished" or "still done"), commands)
     elseif detail.later_runs then
       lines[#lines + 1] = "To roll back anyway: " .. facts.own_command .. " --ignore-later-runs" .. edited
     end
@@ -415,16 +448,25 @@ function LINES.locked(run, facts)
     or facts.error.message:match("^(.*)%. Run its pending")
   local commands = text.map(next_commands.for_people(run), function(one) return one.action ~= "skip" and one end)
   if run.owed[1] and not text.find(commands, "cleanup", "action") then
-    commands[#commands + 1] = { purpose = "or only run its pending clean-ups", command = command(run, "cleanup") }
+    commands[#commands + 1] = { action = "cleanup", purpose = "or only run its pending clean-ups",
+      command = command(run, "cleanup") }
   end
-  commands[#commands + 1] = { purpose = "or keep its changes, and free its hosts",
+  commands[#commands + 1] = { action = "abandon", purpose = "or keep its changes, and free its hosts",
     command = command(run, "abandon") .. " --reason TEXT" }
-  for _, offer in ipairs(detail.offers or {}) do
-    commands[#commands + 1] = { purpose = offer.purpose, command = facts.own_command .. " " .. offer.options }
-  end
-  return text.append({ ("opshost: %s [%s]"):format(text.join(": ", facts.at, what), facts.error.code),
+  local offers = detail.offers or {}
+  local likely = text.find(offers, true, "is_likely") or offers[1]
+  local kept, left_out = shortlist.of(commands, shortlist.MOST - (likely and 1 or 0))
+  -- An answer without a run's id may still be needed for another run.
+  local own = detail.has_other_holders and facts.own_command
+    or facts.own_command:gsub(" %-%-if%-locked[ =]%l+%f[ %z]", "")
+  kept[#kept + 1] = likely and { purpose = likely.purpose, command = own .. " " .. likely.options }
+  text.append(left_out, text.map(offers, function(offer) return offer ~= likely and offer.options end))
+  local lines = text.append({ ("opshost: %s [%s]"):format(text.join(": ", facts.at, what), facts.error.code),
     text.join("\n", detail.reason, "End that run first; `" .. command(run, "show") .. "` shows where it stopped.") },
-    command_lines(commands))
+    command_lines(kept))
+  lines[#lines + 1] = left_out[1] and ("Other choices: %s. See `opshost help runs`."):format(
+    table.concat(text.unique(left_out), ", "))
+  return lines
 end
 
 ---@param facts ending.Facts

@@ -12,6 +12,7 @@ local text = native.internal("front/text")
 ---@field purpose string  "to continue", "or roll back with"
 ---@field command string
 ---@field is_answer boolean?  it is one of several that answer a question
+---@field is_by_hand boolean?  it says that the operator has made a failed change
 
 local next_commands = {}
 
@@ -184,7 +185,8 @@ local function with_answers(run, open, plain, is_first)
   if list[1] and is_first and run.step[list[1].questions[1].path] then
     return text.map(list, function(one)
       local own = purpose_of(run, one, questions[2] ~= nil)
-      return own and { action = plain.action, purpose = own, command = command .. one.options, is_answer = true }
+      return own and { action = plain.action, purpose = own, command = command .. one.options, is_answer = true,
+        is_by_hand = one.word == "skip" and one.questions[1].has_failed }
     end)
   end
   local question = list[1] and list[1].questions[1]

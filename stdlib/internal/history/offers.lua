@@ -84,17 +84,26 @@ end
 --- The end of a question without a terminal. ending/failure.lua looks for its first line.
 ---@param questions procedure.OpenQuestion[]
 ---@param command string  that continues the run
----@return string[]
-function offers.lines(questions, command)
+---@param most integer?  commands; default: all
+---@return string[] lines
+---@return string[] left_out  the answers that get no command
+function offers.lines(questions, command, most)
   local lines = { "There is no terminal to ask what to do. Check the state, then run one of these commands:" }
-  for _, one in ipairs(offers.of(questions)) do
-    lines[#lines + 1] = ("  %-10s %s"):format(one.word, offers.meaning(one, questions[2] ~= nil))
-    lines[#lines + 1] = (" "):rep(13) .. command .. one.options
+  local all, left_out, count = offers.of(questions), {}, 0
+  for _, one in ipairs(all) do
+    -- `skip-rest` is rarely right, so it makes room for a later answer.
+    if most and (count == most or one.word == "skip-rest" and #all > most) then
+      left_out[#left_out + 1] = questions[2] and "answers for single steps" or one.word
+    else
+      count = count + 1
+      lines[#lines + 1] = ("  %-10s %s"):format(one.word, offers.meaning(one, questions[2] ~= nil))
+      lines[#lines + 1] = (" "):rep(13) .. command .. one.options
+    end
   end
   local option = questions[1].option
   lines[#lines + 1] = text.join("; ", "--answer may be repeated",
     option and ("--%s WORD answers this kind of question"):format((option:gsub("_", "-"))))
-  return lines
+  return lines, left_out
 end
 
 return offers

@@ -49,7 +49,7 @@ end
 ---@return table?
 function old_content.ask(steps, ask)
   local message = "These inputs have changed after finished steps had used them:\n" .. listing(steps, MOST_LISTED)
-    .. "\nOnly steps inside an unfinished handler would run again. The others would keep the old content."
+    .. "\nA resume applies your edit only where the step's handler is unfinished. The other steps need a new run."
   local answer, fields = ask(message .. "\nResume with the edited inputs?"), { detail = { edited_inputs = true } }
   if answer == nil then
     fields.detail.option = "--edited"

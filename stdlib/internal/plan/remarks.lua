@@ -115,7 +115,9 @@ function remarks.add(model, entry)
     model.has_failing_part = true
     model.shown_errors[said] = true
   elseif entry.kind == "unknown" then
-    add("?", text.join(": ", name, "not planned from here, because " .. said:match("[^\n]*")), said:match("\n(.*)"))
+    local reason = said:match("[^\n]*"):gsub("^.- of (%S+) after change %d+ (is not known before the run)",
+      "the result of %1 %2: an earlier step may create or change what it reads")
+    add("?", text.join(": ", name, "not planned from here, because " .. reason), said:match("\n(.*)"))
   elseif entry.kind == "manual" then
     add("!", "by hand: " .. name, text.find(model.plan.questions, path, "path").text)
   elseif entry.kind == "read" and path == "" or text.starts(said, "as read before")

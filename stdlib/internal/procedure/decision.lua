@@ -31,6 +31,7 @@ local decision = {}
 ---@field state string?  follows 'The step "NAME"'
 ---@field choices string[]  without those that leave the step alone, such as `stop`
 ---@field meanings table<string, string>
+---@field has_one_change boolean?  so far; `retry` and `skip` then do what `restart` and `skip-rest` would
 ---@field has_failed boolean?  its change is known to have failed, so `retry` does not make it twice
 ---@field may_vanish boolean?  the resume first checks the server, and may then need no answer
 
@@ -192,7 +193,7 @@ function decision.about(step)
     end
     if not state then return nil end
     question = { path = step.path, key = decision.key(step.path, step.sent), option = "in_doubt", state = state,
-      choices = choices, meanings = MEANINGS }
+      choices = choices, meanings = MEANINGS, has_one_change = #step.log.calls == 1 and not step.lost_temp }
   end
   question.has_failed = question.option == "in_doubt" and question.choices[1] == "retry" and not step.acted
     and (step.last_result == "failed" or step.last_result == "rejected")

@@ -11,7 +11,7 @@ local LINES = {
   { "SHA}", "{S?SHA}()[%w+/=]+()" },
   -- .pgpass; a DSN of Go; a login of Oracle
   { ":", "^[%w*./_-]+:[%d*]+:[%a*_][%w*_-]*:[%a*_][%w*_.-]*:()[^/%s].*()" },
-  { "@", "[%w_]:()[^%s:/@]+()@%l+%(" }, { "@", "%f[%w_][%w_]+/()[^%s:/@]+()@[%w_.]+%f[%s%z]" },
+  { "@", "[%w_]:()[^%s:/@]+()@%l+%(" }, { "@", "%f[%w_][%w_]+/()[^%s:/@]+()@[%w_][%w_.]*%f[%s%z]" },
   -- HAProxy, Redis, net-snmp, Cisco, Debian's preseed
   { "auth", "^%s*stats%s+auth%s+[^%s:]+:()%S+()" }, { "user", "^%s*user%s+%S+%s.*%s>()%S+()" },
   { "com2sec", "^%s*com2sec6?%s+%S+%s+%S+%s+()%S+()" }, { "createUser", "^%s*createUser%s+%S+%s+%S+%s+()%S.*()" },

@@ -84,10 +84,10 @@ run abandon last --reason test
 procedure 'ctx:step("two", { run = function() machine.write_file("two", "2") end })
 ctx:step("one", { run = function() machine.write_file("one", "1") end })'
 run run --as-planned plan.json p.lua
-refused "another order" 'p.lua:5: local.write_file: the plan plan.json has local.write_file("one", "1") as change 1, before one that was made already; it was not sent'
+refused "another order" 'p.lua:5: local.write_file: the plan plan.json has local.write_file("one", "1") as change 1, but the run has already made a later one, so the order of hosts or steps differs; it was not sent'
 mentions "opshost plan --resume RUN --save RUN.json"
 run resume last
-refused "and a resume does not make up for it" '/PWD/p.lua:5: local.write_file: the plan plan.json has local.write_file("one", "1") as change 1, before one that was made already; it was not sent'
+refused "and a resume does not make up for it" '/PWD/p.lua:5: local.write_file: the plan plan.json has local.write_file("one", "1") as change 1, but the run has already made a later one, so the order of hosts or steps differs; it was not sent'
 run abandon last --reason test
 
 procedure "$two"
@@ -169,8 +169,8 @@ exits 10 "a plan with values that only the run knows"
 says <<'END'
 The plan is saved. `opshost run --as-planned plan.json` stops before the first change that is not in it.
 These values are unknown until run time, so they match any value:
-  change 2: stdout of change 1
-  change 3: a name that differs in each run
+  in the step "note": stdout of change 1
+  in the step "temporary": a name that differs in each run
 END
 run run --as-planned plan.json p.lua
 exits 0 "they fit"

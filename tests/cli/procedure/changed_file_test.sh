@@ -22,7 +22,7 @@ repaired() {
   asks "is about to overwrite $PWD/conf on this machine" --in-doubt retry --yes
 }
 has() { same "the file $1" "$2" "$(cat "$1")"; }
-offers() { same "the answers" "$1" "$(grep -oE "^ +opshost resume [0-9].*=[a-z-]+'?$" "$TMPDIR/stderr" | sed -E "s/.*=//; s/'//" | xargs)"; }
+offers() { same "the answers" "$1" "$("$OPSHOST" show last | sed -nE 's/.* \(([a-z-]+)\): .*opshost resume .*/\1/p' | xargs)"; }
 
 echo "== the question"
 COPIED="$READ"'; machine.run { "cp", "conf", "conf.bak" }; sh "stop"; '"$WRITE"

@@ -54,7 +54,7 @@ run run p.lua
 exits 2 "the body fails"
 mentions 'Still in effect: "a/drained"'
 mentions 'Still in effect: "a/drained"'
-mentions 'Or only end what is still in effect: '
+mentions 'has more commands: --skip-host, cleanup.'
 logged "out-a up-a"
 run show last
 holds "show names it" grep -qF 'a/drained: "drained" stays in effect' "$TMPDIR/stdout"

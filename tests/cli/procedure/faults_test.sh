@@ -291,10 +291,8 @@ opshost: the run RUN of /PWD/hold.lua on a is not finished (interrupted) and has
 End that run first; `opshost show RUN` shows where it stopped.
 If the command has not taken effect, send it again: opshost resume RUN --answer hold@1=retry
 If it has, continue after it: opshost resume RUN --answer hold@1=skip
-Or only run its pending clean-ups: opshost cleanup RUN
-Or keep its changes, and free its hosts: opshost abandon RUN --reason TEXT
 Or run beside it, and resume it later: opshost run steps.lua --target a --if-locked beside:RUN
-Or run its pending clean-ups, abandon it, and start in its place: opshost run steps.lua --target a --if-locked replace:RUN
+Other choices: cleanup, abandon, --if-locked replace:RUN. See `opshost help runs`.
 SAYS
 first=$(id)
 run cleanup "$first"

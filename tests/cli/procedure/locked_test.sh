@@ -17,7 +17,8 @@ states() { same "the states" "$1" "$("$OPSHOST" runs --json | jq -r 'map(.state)
 # follow ANSWER: runs the printed command.
 follow() {
   local line
-  line=$(grep -oE "opshost (run|resume) .*--if-locked $1:.*" "$TMPDIR/stderr")
+  line=$(grep -oE "opshost (run|resume) .*--if-locked $1:.*" "$TMPDIR/stderr") ||
+    line="$(sed -nE 's/.*: (opshost run .*) --if-locked .*/\1/p' "$TMPDIR/stderr") $(grep -oE -e "--if-locked $1:[0-9-]+" "$TMPDIR/stderr")"
   eval "run ${line#opshost }"
 }
 work='ctx:step("first", function() sh("first") end) ctx:step("work", function() sh("work") end)'
@@ -59,6 +60,7 @@ fails_at work
 run run p.lua --if-locked replace
 exits 5 "after an unrepeatable change"
 mentions '"first" has sent an unrepeatable change, and its procedure does not have `replaceable = true`'
+holds "the next command has one answer" grep -qE 'p.lua --if-locked replace:[0-9-]+$' "$TMPDIR/stderr"
 follow replace
 exits 0 "the operator names the run"
 on_hosts 'ctx:step("work", { repeatable = true, run = function() sh("work") end })'

@@ -138,7 +138,7 @@ procedure "$guarded"
 run plan p.lua
 exits 5 "a guard that does not hold, and nothing may alter that"
 first_line 'opshost: p.lua:6: the guard "a replica is there" does not allow local.write_file("stopped", ""); nothing was sent. Make its condition true, then plan again [procedure.guard]'
-same "its advice" 'What to do: make its condition true, then plan again.' "$(tail -n 1 "$TMPDIR/stderr")"
+same "its advice is not repeated" 1 "$(grep -c 'then plan again' "$TMPDIR/stderr")"
 touch stopped
 run plan p.lua
 exits 0 "a guard asks nothing where there is nothing to change"
@@ -158,7 +158,6 @@ run plan p.lua
 exits 5 "a precondition that does not hold: a plan leaves nothing to resume"
 says <<'END'
 opshost: p.lua:4: the precondition "room" does not hold; seen: "full"; nothing that depends on it was started. Make it true, then plan again [procedure.require]
-What to do: make it true, then plan again.
 END
 
 # Clean-ups are planned --------------------------------------------------------------------------------------------------------

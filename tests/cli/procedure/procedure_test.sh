@@ -196,7 +196,7 @@ exits 0 "what has an undo is taken back"
 holds "that is" test ! -e undone -a -d kept
 hide_ids
 says <<'SAYS'
-opshost: the run RUN is rolled back, but no `undo` ran for these steps. Their changes remain, unless a clean-up reverted them: "kept"
+opshost: the run RUN is rolled back. It has left out the steps without an `undo`: "kept"
 SAYS
 rmdir kept
 rm -f f1 f2 f3

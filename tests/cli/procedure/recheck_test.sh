@@ -30,10 +30,10 @@ same "the question" "opshost: These inputs have changed after finished steps had
   a value of the script, of its settings or of its environment
     a/conf
     b/conf
-Only steps inside an unfinished handler would run again. The others would keep the old content.
+A resume applies your edit only where the step's handler is unfinished. The other steps need a new run.
 There is no terminal to confirm this; restore the inputs, or resume with --edited [answer.needed]" \
   "$(head -n 6 "$TMPDIR/stderr" | sed -E '1s|/.*p.lua:[0-9]+: ||')"
-holds "the command that answers it" grep -qx 'To answer yes: opshost resume last --edited' "$TMPDIR/stderr"
+holds "the command that answers it" grep -qx 'To continue anyway: opshost resume last --edited' "$TMPDIR/stderr"
 shown .state failed
 touch b/fails
 VALUE=right on_terminal resume last <<<yes

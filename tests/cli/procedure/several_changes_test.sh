@@ -29,11 +29,16 @@ There is no terminal to ask what to do. Check the state, then run one of these c
              opshost resume RUN --answer three@2=retry
   skip       the unfinished change is done: continue after it
              opshost resume RUN --answer three@2=skip
-  restart    run the whole step again, including its finished changes
-             opshost resume RUN --answer three@2=restart
-  skip-rest  you have done the rest by hand: treat the whole step as done
-             opshost resume RUN --answer three@2=skip-rest' \
-  "$(sed -E 's#^opshost: [^ ]*p\.lua#opshost: p.lua#; s#OPSHOST_STATE=[^ ]* ##; /=skip-rest/q' "$TMPDIR/stderr")"
+--answer may be repeated; --in-doubt WORD answers this kind of question
+`opshost show RUN` has more commands: restart, skip-rest.' \
+  "$(sed -E 's#^opshost: [^ ]*p\.lua#opshost: p.lua#; s#OPSHOST_STATE=[^ ]* ##; /has more commands/q' "$TMPDIR/stderr")"
+on_terminal resume last <<<stop
+menu() { sed -nE 's/^  (retry|skip|restart|skip-rest)  .*/\1/p' "$TMPDIR/stdout" | xargs; }
+same "the menu after a finished change" "retry skip restart skip-rest" "$(menu)"
+procedure_2 'ctx:step("one", function() machine.run { "false" } end)'
+run run p.lua
+on_terminal resume last <<<stop
+same "the menu of a step with one change" "retry skip" "$(menu)"
 
 for answer in "retry a b c" "skip a c" "restart a a b c" "skip-rest a"; do
   procedure_2 "$three"

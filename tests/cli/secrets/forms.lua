@@ -97,6 +97,7 @@ forms.harmless = {
   "echo $PASS | chpasswd", "echo bob | grep -f - /etc/passwd", "echo 1 | sudo -n tee a",
   "openssl rsa -passin env:KEY_PASS", 'user_agent="shop"', "X-Request-Id: 17",
   "id = 0b6c7a52-4d0e-4b5e-9d5c-2f6f0f1e2d3c", "image: library/nginx@sha256:" .. ("0123456789abcdef"):rep(4),
+  "Source: pg_ctlcluster/postgresql@.service",
 }
 
 --- A long line that repeats one of these makes the classifier begin many matches.

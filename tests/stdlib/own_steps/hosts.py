@@ -248,14 +248,14 @@ class Site:
         self.interrupted.set()
         return text
 
-    async def look(self, words, extra=None):
+    async def look(self, words, extra=None, as_text=False):
         """Runs `opshost WORDS --json`, without a line in the log. `extra`: for its environment."""
         environment = {"HOME": self.work, "TMPDIR": f"{self.folder}/tmp", "OPSHOST_STATE": f"{self.work}/state",
                        "SITE": self.folder, "PATH": f"{self.folder}/bin:/usr/bin:/bin", "LC_ALL": "C.UTF-8",
                        "OPSHOST_SSH_TRANSPORT": "openssh", **(extra or {})}
         if self.has_files:
             environment["WITH_FILES"] = "yes"
-        json_flag = [] if words[0] == "abandon" else ["--json"]
+        json_flag = [] if as_text or words[0] == "abandon" else ["--json"]
         self.interrupted = asyncio.Event()
         self.process = await asyncio.create_subprocess_exec(
             f"{self.folder}/bin/opshost", words[0], *json_flag, *words[1:], stdin=DEVNULL, stdout=PIPE, stderr=PIPE,

@@ -87,11 +87,14 @@ class Operator:
             self.site.apply("by hand", host, command)
         return answer
 
-    def answer(self, result):
+    async def answer(self, result):
         """The printed command with a true answer to the question; None: the operator cannot check the host now."""
         if is_obstructed(result):
             return self.answer_obstacles(result)
         lines = re.findall(r"^(?: +|To answer \w+: +)opshost (.* --.*)$", result.text.replace(" --json", ""), re.M)
+        if "has more commands" in result.text:
+            shown = await self.site.look(["show", "last"], as_text=True)
+            lines += re.findall(r" \([a-z-]+\): +opshost (.* --answer .*)$", shown.text, re.M)
         printed = {words[-1].rpartition("=")[2]: words for words in map(shlex.split, reversed(lines))}
         check(printed, "stuck", "the question has no command that answers it")
         words = shlex.split(lines[0])
@@ -129,7 +132,7 @@ class Operator:
         for _ in range(MOST_ANSWERS + 1):
             result = await self.opshost(words)
             asks = result.code == 3 or is_obstructed(result)
-            if not asks or until_fault and self.site.was_hit or not (words := self.answer(result)):
+            if not asks or until_fault and self.site.was_hit or not (words := await self.answer(result)):
                 return result
             self.count_printed()
         raise Violation("stuck", "the answers do not end the questions")

@@ -1,4 +1,5 @@
 """One generated procedure, from its first run to the verdict of the hosts' log."""
+import re
 import shlex
 import signal
 from dataclasses import dataclass
@@ -74,6 +75,8 @@ class Incident:
         self.processes += 1
         self.transcript.append(f"$ {f'OPSHOST_KILL_AT={kill_at} ' if kill_at else ''}opshost {shlex.join(arguments)}")
         self.code, self.output = process.run([self.binary, *arguments], self.folder, kill_at, answer)
+        if more := re.search(r"show (\S+)` has more commands", self.output):
+            self.output += process.run([self.binary, "show", more[1]], self.folder)[1]
         self.transcript.append(f"{self.output}exit code {self.code}")
         self.is_news = True
         entries = self.show_log()

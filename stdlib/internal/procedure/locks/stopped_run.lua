@@ -16,6 +16,7 @@ local text = native.internal("front/text")
 ---@field target string?  nil: it locks the procedure (same_run.lua)
 ---@field is_shared boolean
 ---@field old history.Run
+---@field has_others boolean?  further runs lock this one
 ---@field has_allowed boolean  it has named this procedure in ctx:allow_beside
 ---@field answer "beside"|"replace"|nil
 
@@ -106,11 +107,14 @@ end
 ---@return string
 local function describe(holder)
   local old = holder.old
-  local owed = text.map(old.owed, function(cleanup) return cleanup.path end)
+  local left_block = native.internal("step_kind").left_block
+  local blocks = text.map(old.owed, function(cleanup) return left_block(cleanup.path) end)
+  local owed = text.map(old.owed, function(cleanup) return not left_block(cleanup.path) and cleanup.path end)
   local has_ended = old.state == "done" or old.state == "rolled_back"
   local place = holder.target and "on " .. holder.target or "with the same parameters"
   return ("the run %s of %s %s %s"):format(old.id, old.start.procedure, place, text.join(" and ",
     not has_ended and ("is not finished (%s)"):format(old.state_text),
+    blocks[1] and ("has left %s in effect"):format(quoted(blocks)),
     owed[1] and "has the pending clean-up " .. quoted(owed)))
 end
 
@@ -120,12 +124,14 @@ end
 ---@param reason string?
 ---@param answers string[]
 local function refuse(holder, open, reason, answers)
+  local _, general = lock_answer.given(holder.run)
+  local likely = text.find(answers, general or "") or is_same_procedure(holder.old) and "replace" or "beside"
   local offers = text.map(answers, function(answer)
     local words = text.map(open, function(one)
       return not obstacle(one.old, answer) and ("--if-locked %s:%s"):format(answer, one.run)
     end)
-    return #words == #open
-      and { purpose = "or " .. meaning_of(answer, holder.old), options = table.concat(words, " ") }
+    return #words == #open and { purpose = "or " .. meaning_of(answer, holder.old), options = table.concat(words, " "),
+      is_likely = answer == likely }
   end)
   local program, summary = native.program_for_runs(), table.concat(text.map(open, describe), "; ")
   reason = reason or not holder.target and ('A new run would repeat the change of "%s".')
@@ -138,8 +144,9 @@ local function refuse(holder, open, reason, answers)
     lines[#lines + 1] = ("%s: %s %s"):format(offer.purpose:gsub("^o", "O"), command, offer.options)
   end
   if not run.id then native.internal("history/refusals").add(holder.old, run.procedure) end
+  local detail = { summary = summary, reason = reason, offers = offers, has_other_holders = holder.has_others }
   error(native.new_error("procedure.unfinished", table.concat(lines, "\n"),
-    { target = holder.target, detail = { summary = summary, reason = reason, offers = offers } }), 0)
+    { target = holder.target, detail = detail }), 0)
 end
 
 ---@param holder procedure.Holder
@@ -165,8 +172,13 @@ local function decide(holder)
     or not general and lock_answer.can_ask() and ask(holder)
   local answer = named or general or "stop"
   if answer == "stop" then return nil, nil end
-  local reason = obstacle(holder.old, answer) or not named and needs_operator(holder.old, answer)
+  local reason = obstacle(holder.old, answer)
   if reason then return nil, ("The answer `%s` is refused for %s: %s."):format(answer, holder.run, reason) end
+  reason = not named and needs_operator(holder.old, answer)
+  if reason then
+    return nil, ("`--if-locked %s` must name this run, as in `%s:%s`, because %s."):format(answer, answer, holder.run,
+      reason)
+  end
   return answer, nil
 end
 
@@ -220,7 +232,7 @@ return function(found, take)
   local ids = text.unique(text.map(found, function(holder) return holder.run end))
   local holders = text.map(ids, function(id) return text.find(found, id, "run") end)
   for _, holder in ipairs(holders) do
-    holder.old = read(holder.run)
+    holder.old, holder.has_others = read(holder.run), holders[2] and true
     local allowed = text.map(holder.old:records_of("mark"), function(mark) return mark.path:match("^allows (.*)") end)
     holder.has_allowed = text.map(allowed, is_this_procedure)[1] ~= nil
     if holder.old.is_running and not holder.has_allowed then

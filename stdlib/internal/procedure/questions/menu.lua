@@ -9,6 +9,9 @@ local text = native.internal("front/text")
 
 local menu = {}
 
+--- The answers about a whole step, and their counterparts about one change.
+local FOR_ONE_CHANGE = { restart = "retry", ["skip-rest"] = "skip" }
+
 --- The error with which host/cli/run/procedure_run.cpp starts a resume with these options.
 ---@param options string[]
 ---@return table
@@ -56,6 +59,7 @@ end
 function menu.ask(step, question, shown)
   local frame = step.frame or native.internal("procedure/frame").current()
   local entries = text.map(question.choices, function(word)
+    if question.has_one_change and text.find(question.choices, FOR_ONE_CHANGE[word] or "") then return nil end
     -- A plan continues with the first choice, and nothing would differ the next time.
     return not (word == "again" and run.resume_plan) and { word = word, meaning = question.meanings[word] }
   end)

@@ -197,7 +197,8 @@ TEST_CASE("a change after which a later one was made comes too late") {
   Signed run({planned("", "a", {}), planned("", "b", {1}), planned("", "c", {2})});
   CHECK(run.send("b") == "sent");
   CHECK(run.send("a") ==
-        "the plan p.json has bench.put(\"a\") as change 1, before one that was made already; it was not sent");
+        "the plan p.json has bench.put(\"a\") as change 1, but the run has already made a later one, so the order of "
+        "hosts or steps differs; it was not sent");
 }
 
 TEST_CASE("changes at the same time may overtake each other") {

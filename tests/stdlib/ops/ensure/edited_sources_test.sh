@@ -52,7 +52,7 @@ same "the question" "opshost: These inputs have changed after finished steps had
   $PWD/source
     a/template out/a
     b/template out/b
-Only steps inside an unfinished handler would run again. The others would keep the old content.
+A resume applies your edit only where the step's handler is unfinished. The other steps need a new run.
 There is no terminal to confirm this; restore the inputs, or resume with --edited [answer.needed]" \
   "$(head -n 6 "$TMPDIR/stderr")"
 on_terminal resume last <<<n

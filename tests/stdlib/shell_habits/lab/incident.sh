@@ -34,6 +34,7 @@ operate() {
   echo "\$ opshost $*"
   long "$@"
   cat "$TMPDIR/stdout" "$TMPDIR/stderr" | tee last_output
+  if grep -q 'has more commands' last_output; then "$OPSHOST" show last | tee -a last_output; fi
 }
 
 # failing_run FILE ARGUMENT...: has its own state, because an earlier incident may still lock the hosts.

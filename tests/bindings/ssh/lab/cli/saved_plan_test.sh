@@ -43,7 +43,7 @@ exits 10 "a file that the run makes first"
 says <<'END'
 The plan is saved. `opshost run --as-planned plan.json` stops before the first change that is not in it.
 These values are unknown until run time, so they match any value:
-  change 2: content of release.tar
+  in the step "copy": content of release.tar
 END
 run run --inventory north.ini --as-planned plan.json p.lua
 exits 0 "every content of it fits"
