@@ -53,6 +53,20 @@ for fan_out in rolling each; do
   restarts "1 1 1"
 done
 
+scenario "ctx:group('trust', function() ctx:each(p.hosts, {}, function(host) on:file(host .. '/ca', '') end) end)
+  ctx:group('use', function() ctx:rolling(p.hosts, {}, deploy) end)"
+run run p.lua
+dies b
+run plan --rollback last --skip-host b
+holds "a plan lists the question about two loops" grep -qF 'b would keep "use/b", and "trust/b"' "$TMPDIR/stdout"
+run resume last --rollback --skip-host b --yes
+exits 3 "a rollback asks before it takes the other hosts two loops away"
+serves "new new new"
+run resume last --rollback --skip-host b --answer "$(grep -o 'use/b (earlier loop)@[0-9a-f]*=continue' "$TMPDIR/stderr")"
+exits 7 "the answer"
+serves "old new old"
+holds "undoes the earlier loop, too" test ! -e a/ca
+
 scenario "if ctx:rolling(p.hosts, {}, deploy).failed[1] then on:file('shared/degraded', '') end"
 dies b
 run run p.lua

@@ -4,13 +4,20 @@ local native = ...
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local replay = native.internal("procedure/past/replay")
+local step_kind = native.internal("step_kind")
+local text = native.internal("front/text")
+
+---@class procedure.SkippedItem
+---@field path string
+---@field host string
+---@field loop string  the path of the group that has its loop
 
 local skips = {
   ---@type table<string, true?>
   hosts = {},
   ---@type table<string, true?>  by the path of the step, without "undo: "
   steps = {},
-  ---@type { path: string, host: string }[]  the items that this process has left out
+  ---@type procedure.SkippedItem[]  the items that this process has left out
   items = {},
   ---@type table<string, true?>  the paths of the recorded steps in them
   steps_of_items = {},
@@ -71,6 +78,56 @@ function skips.check_items(list)
     lagging[#lagging + 1] = lags_since[name] and not skips.finished_items[frames.path(name)] and name or nil
   end
   if lagging[1] and not frames.replaying_for_cleanup() then confirm_next_loop(lagging) end
+end
+
+--- The skipped items that a rollback leaves pending, in the order of the script.
+---@return procedure.SkippedItem[]
+function skips.items_to_undo()
+  return text.map(skips.items, function(item)
+    local prefix = item.path .. "/"
+    local has_cleanup = text.map(native.owed_cleanups(), function(path) return text.starts(path, prefix) end)[1]
+    local has_open_undo = text.find(native.recorded_steps(step_kind.undo_of(prefix)), false, "finished")
+    return (has_cleanup or has_open_undo or replay.steps_with_work(prefix)[1]) and item
+  end)
+end
+
+---@param entries procedure.Undo[]
+---@return table<string, true?>  the loops in which they undo a step
+local function loops_of(entries)
+  local loops = {}
+  for _, entry in ipairs(entries) do
+    local frame = not entry.block_action and entry.frame
+    while frame do
+      if frame.is_item then loops[frame.parent.path] = true end
+      frame = frame.parent
+    end
+  end
+  return loops
+end
+
+--- The question of a rollback that would take the other hosts two loops away from a skipped one; nil: it would not.
+---@param entries procedure.Undo[]
+---@return procedure.Asked?
+function skips.rollback_question(entries)
+  local items, loops = skips.items_to_undo(), loops_of(entries)
+  local latest, is_named, hosts, lines = {}, {}, {}, {}
+  for i = #items, 1, -1 do
+    local item = items[i]
+    local kept = latest[item.host]
+    if kept and loops[item.loop] and not is_named[item.host] then
+      is_named[item.host], hosts[#hosts + 1] = true, item.host
+      lines[#lines + 1] = ('%s would keep "%s", and "%s" of an earlier loop too.\n'):format(item.host, kept, item.path)
+    end
+    latest[item.host] = kept or item.path
+  end
+  if not hosts[1] then return nil end
+  local names, path = table.concat(hosts, ", "), latest[hosts[1]] .. " (earlier loop)"
+  return { path = path, key = ("%s@%s"):format(path, native.sha256(names):sub(1, 4)),
+    text = ("%sAfter their rollback, the other hosts may no longer work with %s. The safe way is to repair %s, and"
+      .. " then: %s resume %s --rollback\n")
+      :format(table.concat(lines), names, names, native.program_for_runs(), run.id),
+    choices = { "continue" }, in_tests = "continue",
+    meanings = { continue = ("the other hosts may be two loops behind %s"):format(names) } }
 end
 
 local UNDOS_SKIPPED = "undos were skipped"
@@ -145,7 +202,7 @@ end
 ---@return any
 function skips.leave_out_item(host, fn)
   local frame = frames.current()
-  table.insert(skips.items, { path = frame.path, host = host })
+  table.insert(skips.items, { path = frame.path, host = host, loop = frame.parent.path })
   native.visit_within(frame.path)
   for _, step in ipairs(native.recorded_steps(frame.path .. "/")) do
     skips.steps_of_items[step.path] = true

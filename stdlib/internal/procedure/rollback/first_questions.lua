@@ -9,6 +9,7 @@ local irreversible = native.internal("procedure/rollback/irreversible")
 local no_return = native.internal("procedure/steps/no_return")
 local planned = native.internal("procedure/plans/planned")
 local run = native.internal("procedure/run")
+local skips = native.internal("procedure/questions/skips")
 local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
 
@@ -68,7 +69,10 @@ end
 --- The questions whether the rollback may begin at all.
 ---@param entries procedure.Undo[]
 ---@return procedure.Asked[]
-local function about_passing(entries) return text.append(no_return.questions(), { irreversible.question(entries) }) end
+local function about_passing(entries)
+  local questions = text.append(no_return.questions(), { irreversible.question(entries) })
+  return text.append(questions, { skips.rollback_question(entries) })
+end
 
 --- An automatic rollback first restores what it can. It asks only about a point of no return or an irreversible step.
 ---@param entries procedure.Undo[]

@@ -162,16 +162,6 @@ local function all_undos()
   return list
 end
 
----@return { path: string, host: string }[]
-local function skipped_items()
-  return text.map(skips.items, function(item)
-    local prefix = item.path .. "/"
-    local has_cleanup = text.map(native.owed_cleanups(), function(path) return text.starts(path, prefix) end)[1]
-    local has_open_undo = text.find(native.recorded_steps(step_kind.undo_of(prefix)), false, "finished")
-    return (has_cleanup or has_open_undo or replay.steps_with_work(prefix)[1]) and item
-  end)
-end
-
 local WITHOUT_HOSTS = "the rollback leaves out hosts that have passed a point of no return"
 
 --- True if each point of no return that the run has passed is inside the item of a skipped host.
@@ -230,7 +220,7 @@ return function(after_failure)
   local refusal = check_point_of_no_return()
   check_commands_ended(after_failure)
   check_reached(after_failure)
-  local list = { undos = {}, without_undo = {}, skipped = skipped_items() }
+  local list = { undos = {}, without_undo = {}, skipped = skips.items_to_undo() }
   for _, undo in ipairs(remaining(all_undos())) do
     local path = step_kind.forward(undo.path)
     if not skips.steps[path] then
