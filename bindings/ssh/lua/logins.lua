@@ -20,6 +20,10 @@ local handles = setmetatable({}, { __mode = "v" })
 ---@type table<any, true?>
 local is_closed = setmetatable({}, { __mode = "k" })
 local all_handles = native.internal("weak_list").new()
+--- The handles that `find` has made, by host. Equal arguments share a connection, so such a handle must not outlast the
+--- script's next ssh.connect: a check for a new login would pass over the old connection.
+---@type table<string, any>
+local copies = setmetatable({}, { __mode = "v" })
 
 --- Called with a handle that the script is about to close.
 ---@type fun(handle: any)?
@@ -49,6 +53,11 @@ function logins.watch(connect, methods)
     all_handles:add(handle)
     if type(given) == "table" and rawget(given, "is_jump_host") then return handle end
     local name = logins.name_of(handle)
+    local copy = copies[name]
+    if logins.is_open(copy) then
+      close(copy)
+      is_closed[copy] = true
+    end
     given_of[handle], handles[name] = given, handle
     if (native.frame() or 0) ~= 0 then given_for[name] = given end
     return handle
@@ -80,7 +89,11 @@ function logins.names() return native.internal("front/text").keys(handles) end
 ---@return any
 function logins.find(name)
   if logins.is_open(handles[name]) then return handles[name] end
-  return given_for[name] and native.globals.require("ssh").connect(given_for[name])
+  for _, handle in ipairs(logins.open_handles()) do
+    if given_of[handle] and logins.name_of(handle) == name then return handle end
+  end
+  copies[name] = given_for[name] and native.globals.require("ssh").connect(given_for[name])
+  return copies[name]
 end
 
 --- The options with which a later process can connect in the same way; nil: that needs a secret.

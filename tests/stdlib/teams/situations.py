@@ -368,6 +368,23 @@ def behind_a_jump_host(site):
 
 
 @situation
+def a_record_keeps_no_closed_connection_open(site):
+    """A check after a firewall change needs a new login. Ann keeps her working handle open, and Bob does not."""
+    for operator, between in (("ann", ""), ("bob", "host:close()")):
+        edit(site, operator, "      ctx:during(", """local function client_port()
+          local session = ssh.connect { host = name, connect_timeout = "15s" }
+          local port = session:read({ "printenv", "SSH_CLIENT" }).stdout
+          session:close()
+          return port
+        end
+        ctx:require("a new login works", function() return client_port() ~= "" end) %s
+        ctx:during(""" % between)
+        edit(site, operator, "install(ctx, host, name, p.release)\n        end", """end
+          ctx:require("each login is new", function() return client_port() ~= client_port() end)""")
+        expect_silence(site.deploy(operator, 2, "--hosts", "web1"))
+
+
+@situation
 def a_lost_run_owes_a_reload(site):
     site.style = "handler"
     site.deploy("runner", 2, fault="web2 reload fail")
