@@ -463,6 +463,35 @@ run resume last
 exits 0 "until the service is healthy"
 logged "stop up start stop unup start"
 
+service 'stopped({ verify_after_leave = true, timeout = 0, verify = function() return machine.exists "down" == nil end },
+  function() on:file("conf", "bad\n") end)'
+sed -i 's/machine.delete "down"/if machine.read_file "conf" ~= "bad\\n" then & end/' p.lua
+run run p.lua --on-failure rollback
+exits 2 "an automatic rollback starts a service that has just failed to start"
+logged "stop start start"
+holds "and the service is back" test ! -e down
+
+echo "== a state that ends during the undos"
+service 'stopped({ verify = function() return true end }, function()
+  ctx:step("up", { run = function() sh "up" end, undo = function() sh "unup" machine.delete "down" end })
+end)'
+run run p.lua
+asks 'may have reverted the undos' --rollback
+run cleanup last
+exits 3 "a clean-up does not settle that question"
+
+echo "== an inner enter in doubt"
+service 'stopped({ verify = is_replica }, function()
+  ctx:during("drained", { enter = function() sh "drain" end, leave = function() sh "undrain" end, verify = is_replica },
+    function() step "up" end)
+end)'
+run run p.lua
+touch fail-drain
+run resume last --rollback
+rm -f fail-drain down
+asks 'drained (enter) (2)' --rollback
+holds "the rollback asks before it stops the service" test ! -e down
+
 echo "== printed commands"
 service 'restarted(function()
   if machine.read_file "conf" ~= "new\n" then on:file("conf", "new\n") end

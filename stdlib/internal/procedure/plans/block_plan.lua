@@ -57,6 +57,9 @@ function block_plan.enter(block, prefix, round)
     block.is_planned_unless_so = not answer or nil
     if answer ~= "keep" then return {} end
   end
+  -- An interrupted repeatable `enter` starts afresh, whatever `active` says.
+  local begun = prefix ~= "" and block.options.repeatable and block:recorded_step("enter", round)
+  if begun and begun.changed and not begun.finished and not begun.acted then is_active = false end
   if is_active and not may_change then
     local is_own = prefix ~= "" and block:is_pending()
     planned.tell(path, is_own and "still in effect" or block.is_found_in_effect and "already in effect"

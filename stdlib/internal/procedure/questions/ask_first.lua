@@ -44,7 +44,9 @@ local function stand_in(path)
   local forward_path = step_kind.forward(path)
   local block = described(path).is_of_block and step_kind.block_of(path, "leave")
   if skips.steps[block and step_kind.of_block(block, "leave") or forward_path] then return nil end
-  local recorded = run.dropped and run.dropped.recorded(forward_path)
+  -- No script has the name of a block's step, and a rollback wants only blocks that it has reached.
+  local is_reached = run.rolls_back and described(path).is_of_block
+  local recorded = not is_reached and run.dropped and run.dropped.recorded(forward_path)
   if recorded and native.internal("procedure/present/dropped_check").has_lost_name(recorded) then return nil end
   local record = native.step_state(path)
   return { path = path, api = record.api, frame = frame, is_taken_on = true, sent_before = record.sent }

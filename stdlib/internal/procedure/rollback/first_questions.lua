@@ -24,6 +24,9 @@ local function about_unfinished_steps(entries, blocks)
   for position, entry in ipairs(entries) do
     -- The first undo asks by itself before it sends anything.
     is_wanted[entry.path] = position > 1 and not entry.block_action and not entry.options.is_ready_step
+    local rounds = position > 1 and entry.enters and entry.enters:rounds() or {}
+    local last = rounds[#rounds]
+    if last and not last.leave then is_wanted[last.enter_prefix .. entry.enters:step_path("enter", #rounds)] = true end
   end
   for _, block in ipairs(blocks) do
     local round = block:round_to_finish()

@@ -66,7 +66,9 @@ end
 local function known_answer(block)
   local given = doubt.given_for(question_of(block))
   if given then return given end
-  return block:has_crashed() and "end" or nil
+  -- Only on:stopped can distinguish a crash from a stop.
+  local has_failed_to_start = block.is_starting and not block.options.has_crashed
+  return (has_failed_to_start or block:has_crashed()) and "end" or nil
 end
 
 ---@param block procedure.Block

@@ -57,6 +57,8 @@ local raw_pcall, raw_error = native.pcall, error
 ---@field awaits_task boolean?  this process has ordered a manual task inside it
 ---@field is_foreign boolean?  this process has found the state, and has not made it its own
 ---@field is_found_in_effect boolean?  in a rollback, although the run has left it (rollback/found_state.lua)
+---@field is_starting boolean?  this process has called `leave`, and the `verify` after it has not passed
+---@field private attempted_before_rollback integer?
 ---@field is_found_ended boolean?  `active` is false, although the run has not left it
 ---@field private entering userdata?  a latch for other fibers of its body
 ---@field private values table<integer, { value: any }?>  what `enter` has returned in this process, by round
@@ -445,7 +447,7 @@ function Block:verify()
   if not check then return end
   self:run_step("verify", 1, nil, { done = expiry.checked(self, check), roots = { done = check }, run = function() end,
     is_wait = true, reuses_verify = not self.options.verify_undo })
-  if run.mode == "rollback" then expiry.confirm_undos(self) end
+  if is_undone then expiry.confirm_undos(self) end
 end
 
 --- Raises unless the operator gives the question's one answer.
@@ -539,6 +541,11 @@ function Block:question_before_leaving(has_failed)
   local recorded = text.append(native.recorded_steps(self.path .. "/"),
     native.recorded_steps(step_kind.undo_of(self.path .. "/")))
   local attempted = decision_facts.last_attempt_in(self.path, recorded, not is_rollback, run.rules)
+  -- A rollback may finish an inner `enter` of the run, which must not outdate the answer that it got at its start.
+  if run.mode == "rollback" then
+    attempted = self.attempted_before_rollback or attempted
+    self.attempted_before_rollback = attempted
+  end
   local question = decision.about_block(self.path, attempted) --[[@as procedure.Asked]]
   question.text = ('The work inside "%s" has failed or was interrupted, and the block has no `verify` that could show'
     .. " whether it is safe to leave.\n"):format(self.path)

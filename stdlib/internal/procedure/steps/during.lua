@@ -141,8 +141,10 @@ local function finish(block)
   -- The service has crashed after its start, and the operator has removed the cause.
   local was_left = is_verified_last and block:rounds()[1] and not block:open_rounds()[1]
   if was_left and block:has_crashed() then block:adopt() end
+  block.is_starting = is_verified_last and block:open_rounds()[1] ~= nil
   attempt(block, "leave", block.leave)
   attempt(block, "verify", block.verify_left)
+  block.is_starting = nil
   block:set_phase("ended")
 end
 

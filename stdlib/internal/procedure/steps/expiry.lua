@@ -80,7 +80,7 @@ function expiry.checked(block, check)
   end
 end
 
---- Call it in a rollback after `verify`.
+--- Call it after `verify` in a rollback, or in the clean-up of a stopped one.
 ---@param block procedure.Block
 function expiry.confirm_undos(block)
   local has_undone = false
