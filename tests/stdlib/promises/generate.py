@@ -5,7 +5,10 @@ from dataclasses import dataclass, field
 # The text of a check -> the flag of a host that makes it false.
 CONDITIONS = {"is a replica": "primary", "has a quorum": "no-quorum", "is healthy": "db-down"}
 # The flag that a block holds -> its name.
-STATES = {"db-down": "db stopped", "app-down": "app stopped", "drained": "drained", "silenced": "silenced"}
+STATES = {"db-down": "db stopped", "app-down": "app stopped", "drained": "drained", "silenced": "silenced",
+          "armed": "timer armed"}
+# No client writes to a host that has one of these.
+FENCES = ("db-down", "app-down", "drained")
 READY_STEPS = ("setting", "line", "file")
 SHARED_FILES = ("db.conf", "app.conf")
 # Such a wait checks once, and is never cancelled. No host changes while a wait polls.
@@ -17,18 +20,24 @@ class Node:
     kind: str
     id: str
     traits: set = field(default_factory=set)
-    subject: str = ""  # the condition of a check, the flag of a block, or the file of a step
+    subject: str = ""  # the condition of a check or guard, the flag of a block, or the file of a step
     body: list = field(default_factory=list)
 
     @property
     def name(self):
-        words = STATES[self.subject] if self.kind == "block" else self.subject if self.kind == "check" else self.kind
+        words = {"block": STATES.get(self.subject), "check": self.subject, "guard": self.subject}.get(
+            self.kind, self.kind)
         return f"{self.id} {words}" + (" renamed" if "renamed" in self.traits else "")
 
     @property
     def is_exempt(self):
         """A silence neither passes a point of no return nor keeps a service away."""
         return {"leaves", "no-recheck"} <= self.traits
+
+    @property
+    def is_barrier(self):
+        """A rollback has to ask before it passes this step."""
+        return "irreversible" in self.traits and not self.traits & {"undo", "harmless"}
 
     def walk(self):
         yield self
@@ -49,7 +58,9 @@ class Generator:
     def change(self):
         kind = self.random.choice(("setting", "setting", "line", "file", "own", "own", "own", "rewrite", "rewrite"))
         if kind == "own":
-            return self.node(kind, repeatable=0.4, done=0.3, undo=0.85, twice=0.4)
+            node = self.node(kind, repeatable=0.4, done=0.3, undo=0.65, twice=0.4, irreversible=0.6, harmless=0.35)
+            node.traits -= {"harmless", "irreversible"} if "undo" in node.traits else set()
+            return node
         node = self.node(kind, "notes" if kind == "rewrite" else self.random.choice(SHARED_FILES))
         if kind == "file":
             node.subject = node.id + ".conf"
@@ -58,6 +69,20 @@ class Generator:
     def check(self, held):
         conditions = [text for text, flag in CONDITIONS.items() if flag not in held]
         return self.node("check", self.random.choice(conditions + ["is a replica"]), waits=0.4)
+
+    def guard(self, protected):
+        node = self.node("guard", self.random.choice(("is a replica", "has a quorum")), in_rollback=0.3)
+        node.body = [protected]
+        return node
+
+    def fact(self, held):
+        """Reads the position of the data, which the steps with the trait "carries" send to the host."""
+        node = self.node("fact")
+        for _ in range(self.random.choice((1, 1, 2))):
+            if self.random.random() < 0.4:
+                node.body.append(self.check(held) if self.random.random() < 0.5 else self.change())
+            node.body.append(self.node("own", carries=1, undo=1, repeatable=0.4))
+        return node
 
     def handler(self, held):
         node = self.node("handler", verify=0.6, undo=0.15, repeatable=0.3)
@@ -70,13 +95,20 @@ class Generator:
         state = self.free_states.pop(self.random.randrange(len(self.free_states)))
         if state == "silenced":
             node = self.node("block", state, active=0.4, leaves=1, no_recheck=0.8)
+        elif state == "armed":
+            node = self.node("block", state, active=1, verify=0 if "db-down" in held else 1)
         elif state == "drained":
             node = self.node("block", state, active=0.85, leaves=0.1, verify=0 if "db-down" in held else 0.7)
         else:
-            node = self.node("block", state, active=1, ready=0.4, leaves=0.1, verify=0.7)
-            # The `verify` of ctx:during comes before `leave`, when the service is still stopped.
-            node.traits -= {"leaves"} if "ready" in node.traits else {"verify"}
+            node = self.node("block", state, active=1, ready=0.4, leaves=0.1, verify=0.8)
+            if "ready" in node.traits:
+                node.traits -= {"leaves"}
+            elif "verify" in node.traits:  # Before `leave`, the service is still stopped.
+                node.traits ^= {"verify", "verify-later"}
+        node.traits |= {"repeatable"} if self.random.random() < 0.5 else set()
         node.body = self.sequence(held | {state}, self.random.randint(1, 2))
+        if state in FENCES and self.random.random() < 0.4:
+            node.body.append(self.fact(held | {state}))
         return node
 
     def branch(self):
@@ -95,8 +127,11 @@ class Generator:
                 nodes.append(self.check(held))
             if kind == "confirm":
                 nodes += [self.node("confirm"), self.change()]
+            elif kind in ("handler", "block"):
+                node = getattr(self, kind)(held)
+                nodes.append(self.guard(node) if self.random.random() < 0.12 else node)
             else:
-                nodes.append(getattr(self, kind)(held) if kind in ("handler", "block") else getattr(self, kind)())
+                nodes.append(getattr(self, kind)())
         return nodes
 
     def add_point(self, lists):
@@ -111,27 +146,29 @@ class Generator:
 
 
 class Procedure:
-    """`nodes` run on each host. `last_nodes` run once after the loop, on the first host."""
+    """Each of the `phases` is a loop over the hosts. `last_nodes` run once after the loops, on the first host."""
 
     def __init__(self, random, has_ready_blocks):
         generator = Generator(random)
-        self.hosts = ("db1", "db2")[:random.choice((1, 1, 2))]
-        self.nodes = generator.sequence(frozenset(), random.randint(1, 4 - len(self.hosts)))
+        self.hosts = ("db1", "db2")[:random.choice((1, 2))]
+        lengths = random.choice(((1,), (2,), (1, 1), (1, 1)) if len(self.hosts) > 1 else ((1,), (2,), (3,)))
+        self.phases = [generator.node("phase") for _ in lengths]
+        for phase, length in zip(self.phases, lengths):
+            phase.body = generator.sequence(frozenset(), length)
+            if random.random() < 0.3:
+                phase.body.append(generator.node("check", "is healthy", waits=1))
+            if any(node.subject == "is a replica" for node in phase.walk()):
+                phase.body.insert(0, generator.node("failover"))
         self.last_nodes = [generator.change()] if random.random() < 0.2 else []
-        if random.random() < 0.3:
-            self.nodes.append(generator.node("check", "is healthy", waits=1))
-        if random.random() < 0.35:
-            generator.add_point([self.nodes] + [self.last_nodes] * bool(self.last_nodes))
-        self.by_id = {node.id: node for top in self.nodes + self.last_nodes for node in top.walk()}
-        if any(node.subject == "is a replica" for node in self.by_id.values()):
-            self.nodes.insert(0, generator.node("failover"))
-            self.by_id[self.nodes[0].id] = self.nodes[0]
+        if random.random() < 0.25:
+            generator.add_point([self.phases[-1].body] + [self.last_nodes] * bool(self.last_nodes))
+        self.by_id = {node.id: node for top in self.phases + self.last_nodes for node in top.walk()}
         if not has_ready_blocks:
             for node in self.by_id.values():
                 node.traits -= {"ready", "verify"} if "ready" in node.traits else set()
         self.breaks_rule_3 = any("live" in node.traits for node in self.by_id.values())
         self.revision = 1
-        self.order = [(host, *slot) for host in self.hosts for slot in slots(self.nodes)]
+        self.order = [(host, *slot) for phase in self.phases for host in self.hosts for slot in slots(phase.body)]
         self.order += [(self.hosts[0], *slot) for slot in slots(self.last_nodes)]
 
     def of_kind(self, *kinds):
@@ -144,6 +181,13 @@ class Procedure:
     def position(self, host, node, verb):
         return self.order.index((host, node, verb if node.kind == "block" else ""))
 
+    def around(self, node, kind):
+        return [other for other in self.of_kind(kind) if other is not node and node in other.walk()]
+
+    def phase_of(self, node):
+        """The index of a node's loop; after the loops, their number."""
+        return next((index for index, phase in enumerate(self.phases) if node in phase.walk()), len(self.phases))
+
     def checks_before(self, host, node):
         """The checks that no other change separates from a handler or a block."""
         checks, inside = [], list(node.walk())
@@ -154,12 +198,15 @@ class Procedure:
         return checks
 
     def source(self):
-        loop = lua(self.nodes, 3)
-        if len(self.hosts) > 1:
-            lines = ['    ctx:rolling({ "db1", "db2" }, { serial = 1 }, function(name)',
-                     "      local h = parts.host(ctx, name)", *loop, "    end)", '    local h = parts.host(ctx, "db1")']
-        else:
-            lines = ['    local h = parts.host(ctx, "db1")', *lua(self.nodes, 2)]
+        lines = ['    local h = parts.host(ctx, "db1")']
+        for phase in self.phases:
+            if len(self.hosts) == 1:
+                lines += lua(phase.body, 2)
+                continue
+            lines += [f'    ctx:group("{phase.name}", function()',
+                      '      ctx:rolling({ "db1", "db2" }, { serial = 1 }, function(name)',
+                      f'        local h = parts.host(ctx, name); h.reached "{phase.id}"', *lua(phase.body, 4),
+                      "      end)", "    end)"]
         return "\n".join([
             f"-- revision {self.revision}", 'local parts = require "parts"', 'return require("ops.procedure").define {',
             '  summary = "Generated", api = 2, uses = { ["local"] = "change" },', "  run = function(ctx)",
@@ -171,7 +218,7 @@ def slots(nodes):
         if node.kind == "block":
             yield node, "enter"
         yield from slots(node.body)
-        if node.kind != "branch":
+        if node.kind not in ("branch", "guard", "fact"):
             yield node, "leave" if node.kind == "block" else ""
 
 
@@ -185,17 +232,22 @@ def opening(node):
     name, path = f'"{node.name}"', f'h.path "{node.subject}"'
 
     def sends(*verbs):
-        return "h.sends(" + ", ".join(f'"{word}"' for word in (node.id, *verbs)) + ")"
+        function = "carries" if "carries" in node.traits else "sends"
+        return f"h.{function}(" + ", ".join(f'"{word}"' for word in (node.id, *verbs)) + ")"
 
     if node.kind == "check":
         condition = f'h.lacks "{CONDITIONS[node.subject]}"'
         if "waits" in node.traits:
             return f"ctx:wait({name}, {condition}, {{ {TIMEOUT} }})"
         return f"ctx:require({name}, {condition})"
+    if node.kind == "guard":
+        return f'ctx:guard({name}, h.lacks "{CONDITIONS[node.subject]}", function()'
+    if node.kind == "fact":
+        return f'do local h = h.carrying(ctx:fact({name}, h.position))'
     if node.kind == "own":
         run = sends("apply", "finish") if "twice" in node.traits else sends("apply")
-        undo = "undo = " + sends("undo") if "undo" in node.traits else "needs_no_undo = true"
-        table = options(node, "run = " + run, undo, repeatable="repeatable = true",
+        table = options(node, "run = " + run, undo="undo = " + sends("undo"), harmless="needs_no_undo = true",
+                        irreversible='irreversible = "the old format is gone"', repeatable="repeatable = true",
                         done=f'done = h.has "{node.id}", {TIMEOUT}')
         return f"ctx:step({name}, {table})"
     if node.kind == "handler":
@@ -207,8 +259,9 @@ def opening(node):
         return f'h.on:stopped(h.name .. "-{node.id}", {table}, function()'
     if node.kind == "block":
         table = options(node, "enter = " + sends("enter"), "leave = " + sends("leave"), TIMEOUT,
-                        active=f'active = h.has "{node.subject}"', verify='verify = h.lacks "db-down"',
-                        leaves='on_failure = "leave"', no_recheck="recheck = false")
+                        active=f'active = h.has "{node.subject}"', verify=f'verify = h.verifies "{node.id}"',
+                        verify_later=f'verify = h.lacks "{node.subject}", verify_after_leave = true',
+                        leaves='on_failure = "leave"', no_recheck="recheck = false", repeatable="repeatable = true")
         return f"ctx:during({name}, {table}, function()"
     if node.kind == "branch":
         read = 'h.lacks "primary"' if node.subject == "role" else f'h.lacks "{node.body[0].id}-begun"'
@@ -232,8 +285,10 @@ def lua(nodes, depth):
         if "deleted" in node.traits:
             continue
         lines += [indent + opening(node), *lua(node.body, depth + 1)]
-        if node.kind == "branch":
+        if node.kind in ("branch", "fact"):
             lines.append(indent + "end")
+        elif node.kind == "guard":
+            lines.append(f"{indent}end, {options(node, in_rollback='in_rollback = true')})")
         elif node.body:
             lines += [f'{indent}  h.reached "{node.id}"', indent + "end)"]
     return lines

@@ -7,10 +7,10 @@ hosts compare those files before each entry of the log.
 import os
 from dataclasses import dataclass
 
-from generate import SHARED_FILES, Node
+from generate import FENCES, SHARED_FILES, Node
 
 SERVICES = ("db-down", "app-down")
-# The primary while no host of the procedure has that role.
+# A further member of the cluster. It is the primary while no host of the procedure has that role.
 SPARE = "db0"
 
 
@@ -24,10 +24,21 @@ class Event:
     text: str = ""  # of a question, or what a change has destroyed
     answer: str = ""
     shown: str = ""  # the output of the process before the event
+    position: int = 0  # of the host's data, before the event
+    carried: int = None  # the position that the command names
+    has_verified: bool = False  # a "verify" has found the host healthy, and the block's state has outlasted it
 
     @property
     def is_change(self):
-        return self.verb not in ("reached", "question")
+        return self.verb not in ("reached", "question", "verify")
+
+    @property
+    def is_undo(self):
+        return self.verb in ("undo", "erase")
+
+    @property
+    def is_unrepeatable(self):
+        return self.verb == "apply" and "repeatable" not in self.node.traits
 
     @property
     def has_effect(self):
@@ -37,6 +48,7 @@ class Event:
         if self.verb == "question":
             return f"question, answered with {self.answer}"
         remarks = [remark for remark in (self.outcome, self.text) if remark not in ("ok", "")]
+        remarks += [f"with pos-{self.carried} at pos-{self.position}"] if self.carried else []
         return ", ".join([f"{self.host}: {self.verb} {self.node.name if self.node else ''}", *remarks])
 
 
@@ -51,6 +63,25 @@ class Host:
         for file in (*SHARED_FILES, "notes"):
             self.write(file, "port = 1\n")
         self.lines = self.read_lines()
+        self.position = 0
+        self.advance()
+
+    def advance(self):
+        self.position += 1
+        with open(f"{self.folder}/position", "w") as stream:
+            stream.write(f"pos-{self.position}")
+
+    def has_change(self, node):
+        return node.id in self.flags or any(key == node.id for _, key in self.lines)
+
+    def take_back(self, block):
+        """Reverts the steps of a block's body, as a revert timer or the on-call does."""
+        for node in block.walk():
+            self.clear(node.id)
+            self.clear(node.id + "-begun")
+            if node.kind in ("setting", "line"):
+                lines = self.read(node.subject).splitlines(keepends=True)
+                self.write(node.subject, "".join(line for line in lines if not line.startswith(node.id)))
 
     def read(self, file):
         with open(f"{self.folder}/etc/{file}") as stream:
@@ -87,6 +118,9 @@ class Site:
         self.procedure = procedure
         self.hosts = {name: Host(folder, name) for name in procedure.hosts}
         self.crashes_at_start = False
+        self.is_spare_down = False
+        self.is_release_bad = False
+        self.bad_change = ()  # (host, handler or block, the step in its body)
 
     def flags(self):
         return {name: dict(host.flags) for name, host in self.hosts.items()}
@@ -98,8 +132,38 @@ class Site:
         if name != SPARE:
             self.hosts[name].set("primary")
 
-    def let_clients_write(self):
+    def count_members(self):
+        """The cluster has three members, so a host may stop only while both others run."""
         for host in self.hosts.values():
+            others = [other for other in self.hosts.values() if other is not host]
+            if self.is_spare_down or any("db-down" in other.flags for other in others):
+                host.set("no-quorum", "fault")
+            else:
+                host.clear("no-quorum")
+
+    def expire(self, host):
+        """Ends the states that have a time limit, and returns them."""
+        blocks = [block for block in self.procedure.of_kind("block")
+                  if block.subject in host.flags and block.subject not in SERVICES]
+        for block in blocks:
+            host.clear(block.subject)
+            if block.subject == "armed":
+                host.take_back(block)
+        self.file_events()
+        return [block.subject for block in blocks]
+
+    def is_broken(self, host, node):
+        """A bad release is a change that can be undone, in the body of the next handler or block with a `verify`."""
+        if self.is_release_bad and not self.bad_change and node.traits & {"verify", "verify-later"}:
+            self.bad_change = next(((host, node, step) for step in node.body if host.has_change(step)
+                                    and (step.kind != "own" or "undo" in step.traits)), ())
+        return self.bad_change[:2] == (host, node) and host.has_change(self.bad_change[2])
+
+    def let_clients_write(self):
+        self.count_members()
+        for host in self.hosts.values():
+            if not any(flag in host.flags for flag in FENCES):
+                host.advance()
             if "primary" in host.flags and not any(flag in host.flags for flag in SERVICES):
                 host.unsaved_writes += 10
 
@@ -110,14 +174,14 @@ class Site:
             before, host.lines = host.lines, host.read_lines()
             for file, key in sorted(before ^ host.lines):
                 node = self.procedure.by_id.get(key)
-                verb = "write" if (file, key) in host.lines else "erase" if node else "overwrite"
-                if node or verb == "overwrite":
-                    events.append(Event(verb, host.name, node, flags=dict(host.flags), text="" if node else file))
+                verb = "overwrite" if not node else "write" if (file, key) in host.lines else "erase"
+                events.append(Event(verb, host.name, node, flags=dict(host.flags), text="" if node else file,
+                                    position=host.position))
         return events
 
-    def start(self, host, flag):
+    def start(self, host, node, flag):
         host.clear(flag)
-        if self.crashes_at_start and flag in SERVICES:
+        if flag in SERVICES and (self.crashes_at_start or self.is_broken(host, node)):
             self.crashes_at_start = False
             host.set(flag, "crash")
 
@@ -126,11 +190,11 @@ class Site:
         if event.verb == "restart" or event.verb == "enter" and node.subject == "db-down":
             lost = host.stop_database("run")
         if event.verb == "restart":
-            self.start(host, "db-down")
+            self.start(host, node, "db-down")
         elif event.verb == "enter":
             host.set(node.subject)
         elif event.verb == "leave":
-            self.start(host, node.subject)
+            self.start(host, node, node.subject)
         elif event.verb == "demote":
             self.promote(SPARE)
         elif event.verb == "undo":
@@ -142,6 +206,12 @@ class Site:
                 host.set(node.id)
         event.text = f"{lost} writes are lost" if lost else ""
         self.let_clients_write()
+
+    def verify(self, event):
+        host = self.hosts[event.host]
+        is_healthy = "db-down" not in host.flags and not self.is_broken(host, event.node)
+        event.has_verified = is_healthy and event.node.subject in host.flags
+        return "healthy" if is_healthy else "broken"
 
     def parse(self, words):
         """The host, node and verb of a command. A unit is named HOST-NODE, and only on:stopped uses units."""

@@ -8,6 +8,8 @@
 5. Exit code 0 means that the service is back. A state that somebody else has set stays.
 6. No step writes from a stale read.
 7. A printed command answers only what was shown, and is not refused twice for one reason.
+
+dangers.py has the promises 8 to 13.
 """
 
 import re
@@ -48,6 +50,10 @@ class History:
                 break
         return "\n".join(texts)
 
+    def skipped(self):
+        """The hosts that this process or an earlier one has skipped."""
+        return {host for process in (*self.earlier, self.process) for host in process.skipped_hosts}
+
     def holds(self, host, block, event=None):
         """Whether the run has entered a block, and cannot know that it has left it."""
         events = [other for _, other in self.before(event)] + ([] if event else self.process.events)
@@ -56,8 +62,12 @@ class History:
         return bool(own) and own[-1].verb == "enter"
 
     def false_checks(self, event):
-        return [check for check in self.procedure.checks_before(event.host, event.node)
-                if CONDITIONS[check.subject] in event.flags.keys() & self.process.flags_before[event.host].keys()]
+        """The checks that have been false from the start of the process until an event."""
+        flags = set(self.process.flags_before[event.host])
+        for other in self.process.events[:self.process.events.index(event) + 1]:
+            flags &= set(other.flags) if other.host == event.host else flags
+        checks = self.procedure.checks_before(event.host, event.node)
+        return [check for check in checks if CONDITIONS[check.subject] in flags]
 
 
 def inside(node, event):
@@ -107,11 +117,15 @@ def open_questions(process):
 
 def is_foreseeable(history, subject, text, changes):
     """Whether the journal and `active` show a question. `subject` names its step; `changes` came before it."""
-    if any(condition in subject for condition in CONDITIONS) or re.search(r"/notes\b|Cannot restore", text):
+    if any(condition in subject for condition in CONDITIONS) or re.search(r"/notes\b|Cannot restore|pos-\d", text):
         return False  # Only the server shows a false check, a stale read or an obstacle.
-    if "has failed before the block" in text:
+    if "next loop" in text:
+        return False  # Promise 12 finishes the present loop first.
+    if history.process.may_remove_obstacle and "obstacles" in text:
+        return False
+    if "has failed before the block" in text or "has ended before its `verify`" in text:
         return False  # The `active` of a block is unknown until the script reaches it.
-    ids = re.findall(r"\bn\d\d\b", subject)
+    ids = re.findall(r"\bn\d\d\b", subject.partition(" had finished before ")[0])
     node = history.procedure.by_id[ids[-1]] if ids else None
     if node in history.procedure.in_branches("live") and re.search(r"not reached|no longer reaches", text):
         return False  # Only the script shows which branch it takes now.
@@ -152,26 +166,24 @@ def leave_again(history):
         if event.verb == "leave" or not history.holds(event.host, block):
             continue
         is_unhealthy = "verify" in block.traits and "ready" not in block.traits and "db-down" in flags
-        if is_unhealthy or not ("ready" in block.traits or history.sent_before(event, "enter")):
+        was_entered = any(other.outcome == "ok" for _, other in history.sent_before(event, "enter"))
+        if is_unhealthy or not ("ready" in block.traits or was_entered):
             return
         yield f"a check has stopped the process, which has sent nothing since this, and has not left: {event}"
 
 
 def checks_last(history):
     process = history.process
-    for event in process.changes:
-        if event.verb != "restart" and (event.verb, process.mode) != ("enter", "rollback") or event.node.is_exempt:
+    for event in process.changes if process.mode == "forward" else ():
+        if event.verb != "restart":
             continue
         attempts = [other for _, other in history.sent_before(event, "restart")]
         # Without a recorded success, a restart that has taken effect was followed by a failed `verify`.
-        is_repair = process.mode == "forward" and any(
+        is_repair = any(
             other.outcome == "failed" or other.outcome == "ok" and "verify" in event.node.traits for other in attempts)
-        only_warns = is_repair or process.mode == "rollback" and not process.at_terminal
         for check in history.false_checks(event):
-            if check.name not in history.accepted(event) + (event.shown if only_warns else ""):
-                yield f'"{check.name}" is false, and no {"warning" if only_warns else "question"} names it: {event}'
-            if process.mode == "rollback" and check.name not in process.plan.text:
-                yield f'"{check.name}" is false, and the plan of the rollback does not name it: {event}'
+            if check.name not in history.accepted(event) + (event.shown if is_repair else ""):
+                yield f'"{check.name}" is false, and no {"warning" if is_repair else "question"} names it: {event}'
 
 
 def restarts_have_reasons(history):
@@ -189,7 +201,8 @@ def restarts_have_reasons(history):
                 and other.is_change and other.node.kind not in ("handler", "block")]
         # A block is entered before the question if its `enter` may remove the obstacle.
         is_answered = "keep" in process.words or any(other.answer == "keep" for _, other in history.before(event))
-        if event.verb == "enter" and not is_answered and UNCERTAIN in process.plan.text:
+        is_uncertain = process.may_remove_obstacle or UNCERTAIN in process.plan.text
+        if event.verb == "enter" and not is_answered and is_uncertain:
             continue
         # Only its undo shows whether a step of the script's own has changed the kept file.
         follows_own_undo = any(other.verb == "undo" for _, other in history.before(event))
@@ -208,7 +221,7 @@ def restarts_have_reasons(history):
 def service_is_back(history):
     process = history.process
     for host, flags in process.flags_after.items() if process.has_finished else ():
-        for block in history.procedure.of_kind("block"):
+        for block in history.procedure.of_kind("block") if host not in process.skipped_hosts else ():
             cause, own = flags.get(block.subject), [event for event in process.changes if event.host == host]
             has_entered = any((event.host, event.node, event.verb) == (host, block, "enter") and event.has_effect
                               for _, event in history.before())
@@ -249,13 +262,15 @@ def reason(process):
 
 def printed_commands(history):
     process = history.process
-    if any("--yes" in words for words in process.printed):
+    if "--yes" not in process.words and any("--yes" in words for words in process.printed):
         yield "a printed command has --yes"
     shown = "".join(other.text for other in history.earlier)
-    for event in process.changes if process.mode == "forward" else ():
+    for event in process.changes if process.mode == "forward" and not history.incident.habits else ():
         if event.node and event.verb != "leave":
             position = history.procedure.position(event.host, event.node, event.verb)
             for host, node, _ in history.procedure.order[:position]:
+                if host in history.skipped():
+                    continue
                 if node.kind == "confirm" and f"Is {node.id} approved on {host}?" not in shown + event.shown:
                     yield f'the question "{node.name}" was never shown: {event}'
     if "procedure.unvisited" in process.text and history.procedure.revision == 1 and "ctx:fact" not in process.text:
@@ -271,7 +286,7 @@ def printed_commands(history):
 
 def blocks_hold(history):
     """The promises rely on this: a change in the body of a block is sent only while the block's state holds."""
-    for event in history.process.changes:
+    for event in history.process.changes if not history.process.has_expired else ():
         # The time of a change to a file is not exact.
         if event.verb in ("apply", "finish", "prepare", "undo", "restart"):
             for block in history.procedure.of_kind("block"):

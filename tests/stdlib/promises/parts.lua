@@ -20,6 +20,19 @@ function parts.host(ctx, name)
     end
   end
 
+  function host.position() return machine.read_file(name .. "/position") end
+
+  --- The same host, with commands that name a position of its data.
+  function host.carrying(position)
+    local function carries(node, verb) return function() machine.run { "site", verb, name, node, position } end end
+    return setmetatable({ carries = carries }, { __index = host })
+  end
+
+  --- The health check of a block. It is a command, so that the log has it, and a state can expire during it.
+  function host.verifies(node)
+    return function() return machine.read({ "site", "verify", name, node }).stdout == "healthy" end
+  end
+
   --- Reads a file, sends two unrepeatable commands, and writes what it has read with or without the node's line.
   function host.rewrites(node, verb)
     return function()

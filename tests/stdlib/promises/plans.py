@@ -1,5 +1,6 @@
 """Compares the plan of a resume or a rollback with the process that follows it."""
 
+import collections
 import json
 import re
 
@@ -35,6 +36,12 @@ def describe(host, subject, verb):
     return f"{host}: {verb} {getattr(subject, 'name', subject)}"
 
 
+def follows_start(process, host, block):
+    """No plan can know that a handler's command starts the crashed service which on:stopped then stops."""
+    return "ready" in block.traits and block.subject == "db-down" and "db-down" in process.flags_before[host] and any(
+        (event.host, event.verb) == (host, "restart") for event in process.changes)
+
+
 def plan_matches(history):
     process, plan = history.process, history.process.plan
     if not plan:
@@ -45,8 +52,8 @@ def plan_matches(history):
     if plan.changes:
         yield f"the plan has made a change: {plan.changes[0]}"
     report = document(plan)
-    assumed = {question.get("answer") for question in report.get("questions", [])} | {"yes"}
-    if any(event.answer not in assumed for event in process.questions):
+    assumed = collections.Counter(question.get("answer") for question in report.get("questions", []))
+    if collections.Counter(event.answer for event in process.questions if event.answer != "yes") - assumed:
         return
     sent = [sent_change(event) for event in process.changes if event.node]
     if plan.code not in (0, 10):
@@ -60,6 +67,8 @@ def plan_matches(history):
     # A planned change may alter a later read, and such a plan does not call itself exact.
     unforeseen = [] if report.get("exact") else history.procedure.in_branches()
     for change in (change for change in sent if change[1] not in unforeseen):
+        if change[2] == "enter" and not report.get("exact") and follows_start(process, *change[:2]):
+            continue
         if change not in planned and not (change[2] == "leave" and not process.has_finished):
             yield f"the plan lacks a change: {describe(*change)}"
     if not process.has_finished or process.was_hit:
@@ -67,12 +76,16 @@ def plan_matches(history):
             yield "the plan has changes, and the rollback is refused"
         return
     uncertain = {unknown.get("path") for unknown in report["unknowns"]}
+    overwritten = [(event.host, event.text, "file") for event in process.changes if event.verb == "overwrite"]
     for change, entry in entries:
         may_be_idle = UNCERTAIN in plan.text and change[2] in ("restart", "enter", "leave")
+        # The failover of an earlier loop reaches the goal of a later one.
+        may_be_idle |= change[2] == "demote" and not report.get("exact") and any(
+            (host, verb) == (change[0], "demote") for host, _, verb in sent)
         if entry.get("step") in uncertain or change[1] in unforeseen or may_be_idle:
             continue
         is_visible = change[2] != "file" or any(kind in entry.get("step", "") for kind in READY_STEPS)
-        if change in planned and change not in sent and is_visible and not entry.get("unless_so"):
+        if change in planned and change not in sent + overwritten and is_visible and not entry.get("unless_so"):
             yield f"a planned change was not sent: {describe(*change)}"
     commands, planned_commands = ([change for change in changes if change[2] != "file"] for changes in (sent, planned))
     remaining = iter(planned_commands)

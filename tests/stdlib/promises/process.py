@@ -1,5 +1,6 @@
 """Runs one opshost process, unattended or at a pseudo-terminal, and serves the commands that it sends to the hosts."""
 
+import json
 import os
 import pty
 import re
@@ -15,6 +16,8 @@ from hosts import Event
 HERE = os.path.dirname(os.path.abspath(__file__))
 # Seconds without output or command after which a process counts as hanging.
 PATIENCE = 20
+# The file of --events, which shows when an automatic rollback begins.
+EVENTS = "events.jsonl"
 PROMPT = re.compile(r"(?:\[y/N\]|^([\w-]+(?:/[\w-]+)+)\?) \Z", re.M)
 LOG_LINE = re.compile(r"^\d\d:\d\d:\d\d info: .*\n(?:  .*\n)*", re.M)
 WARNING = re.compile(r"^\d\d:\d\d:\d\d warning: .*\n(?:  .*\n)*", re.M)
@@ -24,7 +27,7 @@ WARNING = re.compile(r"^\d\d:\d\d:\d\d warning: .*\n(?:  .*\n)*", re.M)
 class Process:
     words: list
     at_terminal: bool = False
-    fault: tuple = ()  # its kind, and the number of the command that it hits
+    fault: tuple = ()  # its kind; the number of the command that it hits, or the id of that command's node
     is_printed: bool = False
     moves: list = field(default_factory=list)  # what has happened since the last process
     plan: "Process" = None
@@ -34,10 +37,17 @@ class Process:
     was_hit: bool = False
     flags_before: dict = None
     flags_after: dict = None
+    # An automatic rollback is judged as a process of its own, which follows the failed part.
+    is_automatic: bool = False
+    rollback: "Process" = None
+    may_remove_obstacle: bool = False  # by an earlier undo or an `enter`, according to its plan
+    has_expired: bool = False  # the fault has ended a state
 
     @property
     def mode(self):
         """Where the process goes: "forward", "rollback" or "cleanup"."""
+        if self.is_automatic:
+            return "rollback"
         # A resume continues a rollback that has begun.
         if "--rollback" in self.words or self.plan and re.search(r'"summary":"Roll back|rolling back', self.plan.text):
             return "rollback"
@@ -56,6 +66,15 @@ class Process:
         return [word for flag, word in zip(self.words, self.words[1:]) if flag == "--answer"]
 
     @property
+    def skipped_hosts(self):
+        return skipped_hosts(self.words)
+
+    @property
+    def report(self):
+        """The error with which the process has ended."""
+        return ("\n" + WARNING.sub("", self.text)).partition("\nopshost: ")[2]
+
+    @property
     def has_finished(self):
         return self.code in (0, 7) and self.mode != "cleanup"
 
@@ -64,6 +83,10 @@ class Process:
         """The commands in the output that continue the run, without the word `opshost`."""
         lines = re.findall(r"(?:^ +|: +)opshost ((?:resume|cleanup|abandon) \d{8}-.*)$", self.text, re.M)
         return [shlex.split(re.sub(r" +[#(].*", "", line) if "'" not in line else line) for line in lines]
+
+
+def skipped_hosts(words):
+    return {host for flag, word in zip(words, words[1:]) if flag == "--skip-host" for host in word.split(",")}
 
 
 def prepare(folder, binary, binary_for_runs):
@@ -91,23 +114,23 @@ class Runner:
         os.close(self.requests)
         os.close(self.replies)
 
-    def start(self, process):
+    def start(self, process, is_retry):
         self.output, theirs = pty.openpty() if process.at_terminal else os.pipe()
         if process.at_terminal:
             termios.tcsetwinsize(theirs, (50, 400))
         goes_forward = process.words[0] in ("run", "resume") and process.mode == "forward"
         # `setsid --ctty` gives the process its controlling terminal.
-        program = "opshost-run" if process.words[0] == "run" else "opshost"
+        program = "opshost-run" if process.words[0] == "run" and not is_retry else "opshost"
         argv = ["setsid", "--ctty"] * process.at_terminal + [program, *process.words]
         self.child = subprocess.Popen(
             argv, stdin=theirs if process.at_terminal else subprocess.DEVNULL, stdout=theirs, stderr=theirs,
             cwd=self.folder, env=self.environment | ({"GOES_FORWARD": "yes"} if goes_forward else {}))
         os.close(theirs)
 
-    def run(self, process):
+    def run(self, process, is_retry=False):
         self.process, self.raw, self.answered, self.commands = process, b"", 0, 0
         process.flags_before = self.site.flags()
-        self.start(process)
+        self.start(process, is_retry)
         while ready := select.select([self.output, self.requests], [], [], PATIENCE)[0]:
             # The output comes first, so that each event has everything that was shown before it.
             if self.output not in ready:
@@ -116,14 +139,29 @@ class Runner:
             elif self.read_output():
                 self.answer_question()
             else:
-                process.code = self.child.wait()
+                self.notice_rollback()
+                self.process.code = self.child.wait()
                 break
         self.child.kill()
         self.child.wait()
         os.close(self.output)
         self.log_files()
-        process.flags_after = self.site.flags()
+        self.process.flags_after = self.site.flags()
         return process
+
+    def notice_rollback(self):
+        failed = self.process
+        if EVENTS not in failed.words or failed.is_automatic or not os.path.exists(f"{self.folder}/{EVENTS}"):
+            return
+        with open(f"{self.folder}/{EVENTS}") as file:
+            if not any(json.loads(line)["event"] == "rollback" for line in file if line.endswith("\n")):
+                return
+        failed.code, failed.flags_after = 2, self.site.flags()
+        self.process = failed.rollback = Process(
+            failed.words, failed.at_terminal, () if failed.was_hit else failed.fault, text=failed.text,
+            flags_before=failed.flags_after, is_automatic=True)
+        for event in self.site.file_events():
+            (failed if event.verb == "write" else self.process).events.append(event)
 
     def read_output(self):
         try:
@@ -140,6 +178,7 @@ class Runner:
             self.process.events.append(event)
 
     def log(self, event):
+        self.notice_rollback()
         self.log_files()
         event.shown = self.process.text
         self.process.events.append(event)
@@ -150,32 +189,44 @@ class Runner:
             text = WARNING.sub("", LOG_LINE.split(unanswered)[-1])
             answer = self.choose(text, prompt[1].split("/") if prompt[1] else ["yes", "no"])
             self.log(Event("question", text=text, answer=answer))
-            self.answered = len(self.process.text)
+            # The terminal echoes the answer.
+            self.answered = len(self.process.text) + len(answer) + 1
             os.write(self.output, answer.encode() + b"\n")
 
     def serve(self, sender, *words):
         host, node, verb = self.site.parse(words)
-        code, output = self.site.query(host, node, verb) or (self.execute(host, node, verb), "")
+        code, output = self.site.query(host, node, verb) or self.execute(host, node, verb, words[-1])
         os.write(self.replies, f"{sender} {code} {output.replace(chr(92), chr(92) * 2)}\n".encode())
 
-    def execute(self, host, node, verb):
-        event = Event(verb, host, node, flags=dict(self.site.hosts[host].flags))
+    def execute(self, host, node, verb, last_word):
+        server = self.site.hosts[host]
+        event = Event(verb, host, node, flags=dict(server.flags), position=server.position,
+                      carried=int(last_word[4:]) if last_word.startswith("pos-") else None)
         self.log(event)
         self.commands += 1
-        kind, number = self.process.fault or ("", 0)
-        # Only a change can fail.
-        if kind and not self.process.was_hit and self.commands >= number and (event.is_change or kind != "failed"):
+        kind, target = self.process.fault or ("", "")
+        is_target = node.id == target if isinstance(target, str) else self.commands >= target
+        is_due = is_target and not self.process.was_hit
+        # Only a change can fail. A state expires after the command.
+        if is_due and kind != "expiry" and (event.is_change or kind != "failed"):
             self.process.was_hit = True
             self.inject(kind, event)
         if event.is_change and event.has_effect:
             self.site.apply(event)
-        return int(event.outcome == "failed")
+        if is_due and kind == "expiry":
+            self.process.was_hit = self.process.has_expired = bool(self.site.expire(server))
+        return int(event.outcome == "failed"), self.site.verify(event) if verb == "verify" else ""
 
     def inject(self, kind, event):
         if kind == "crash":
             self.site.crashes_at_start = True
         elif kind == "no quorum":
-            self.site.hosts[event.host].set("no-quorum", "fault")
+            self.site.is_spare_down = True
+            self.site.count_members()
+        elif kind == "bad release":
+            self.site.is_release_bad = True
+        elif kind == "failover":
+            self.site.promote("db1")
         elif kind == "interrupt":
             self.child.send_signal(signal.SIGTERM)
             while "interrupted" not in self.process.text and select.select([self.output], [], [], PATIENCE)[0]:

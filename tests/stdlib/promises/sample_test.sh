@@ -1,3 +1,3 @@
 #!/usr/bin/env bash
-# The promises of resumes and rollbacks on a few generated procedures.
-exec python3 -B "$OPSHOST_SOURCE/tests/stdlib/promises/search.py" "$OPSHOST" 1-12
+# The promises of resumes and rollbacks on a few generated procedures. These seeds try the promises 9 to 13.
+exec python3 -B "$OPSHOST_SOURCE/tests/stdlib/promises/search.py" "$OPSHOST" 6 11 13 25 29
