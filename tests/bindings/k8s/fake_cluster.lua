@@ -27,7 +27,8 @@ local function certificates()
       "-CAcreateserial",
       "-days", "2", "-extfile", path "names", "-out", path(name .. ".pem"))
   end
-  machine.write_file(path "server.pem", machine.read_file(path "server.pem") .. machine.read_file(path "server.key"))
+  machine.write_file(path "server.pem", machine.read_file(path "server.pem") .. machine.read_file(path "server.key"),
+    { mode = "0600" })
   return folder
 end
 

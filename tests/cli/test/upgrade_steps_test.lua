@@ -154,7 +154,7 @@ end
 
 local manifests = write [[require("ops.ensure").manifests(ctx, require("k8s").connect { context = "prod" }, "web",
   { apiVersion = "apps/v1", kind = "Deployment", metadata = { name = "web" }, spec = { replicas = 2 } })]]
-t.test("a rollback restores all fields but a password that was replaced", function(site)
+t.test("a rollback restores all fields, also a password that was replaced", function(site)
   local cluster = site:cluster "prod"
   cluster.objects["configmap/a"] = { data = { password = "first-word", workers = "1" } }
   cluster.objects["configmap/b"] = { data = { password = "other-word", workers = "1" } }
@@ -163,8 +163,8 @@ t.test("a rollback restores all fields but a password that was replaced", functi
       kind = "ConfigMap", metadata = { name = name }, data = { password = "first-word", workers = "2" } })
   end]])
   site:rollback()
-  for _, name in ipairs { "a", "b" } do
-    t.equal(cluster.objects["configmap/" .. name].data, { password = "first-word", workers = "1" })
+  for name, password in pairs { a = "first-word", b = "other-word" } do
+    t.equal(cluster.objects["configmap/" .. name].data, { password = password, workers = "1" })
   end
 end)
 

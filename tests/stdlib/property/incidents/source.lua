@@ -29,7 +29,7 @@ return procedure.define { summary = "Add a line", api = 1, uses = { ["local"] = 
 local READY = {
   file = 'file($at, "value=$value\\n", { name = "$id" })',
   line = 'line($at, "value=$value", { name = "$id", match = "^value=", create = true })',
-  secret = 'line($at, parts.secret_line(), { name = "$id", match = "^password" })',
+  secret = 'line($at, parts.secret_line(), { name = "$id", match = "^password", mode = "0644" })',
   template = 'template("conf.j2", $at, { name = "$id", vars = { step = "$id" } })',
   copy = 'copy("hosts/" .. host .. "/conf", $at, { name = "$id" })',
   link = 'link($at, "release$value", { name = "$id" })',
