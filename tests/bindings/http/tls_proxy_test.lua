@@ -14,7 +14,7 @@ local function certificate(names)
   machine.run({ "openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days",
     "2", "-subj", "/CN=web", "-addext", "subjectAltName=" .. names, "-keyout", file .. ".key", "-out", file })
   local ca = machine.read_file(file)
-  machine.write_file(file, ca .. machine.read_file(file .. ".key"))
+  machine.write_file(file, ca .. machine.read_file(file .. ".key"), { mode = "0600" })
   machine.write_file(file .. ".ca", ca)
   return file
 end
@@ -33,7 +33,7 @@ local function certificate_of_intermediate(names)
   issue(file .. ".other", "other", file .. ".root", signs)
   issue(file, "web", file .. ".ca", "subjectAltName=" .. names)
   machine.write_file(file, machine.read_file(file) .. machine.read_file(file .. ".ca")
-    .. machine.read_file(file .. ".key"))
+    .. machine.read_file(file .. ".key"), { mode = "0600" })
   return file
 end
 

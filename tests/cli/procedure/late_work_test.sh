@@ -3,7 +3,7 @@
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 
-# out_of_order EARLIER LATER: two ready steps, of which the earlier one runs only in the resume. With $stops,
+# out_of_order EARLIER LATER [EXIT_CODE]: two ready steps, of which the earlier one runs only in the resume. With $stops,
 # a first resume fails between the two.
 out_of_order() {
   rm -rf "$OPSHOST_STATE" repaired conf.old
@@ -29,22 +29,22 @@ END
     exits 2 "the first resume"
   fi
   run resume last
-  exits 0 "the resume"
+  exits "${3:-0}" "the resume"
 }
 warns() { holds "it warns: $1" grep -qF -- "$1" "$TMPDIR/stderr"; }
 
 for stops in false true; do
-  out_of_order 'copy(conf, conf .. ".old", { name = "save" })' 'file(conf, "new\n", { name = "write" })'
+  out_of_order 'copy(conf, conf .. ".old", { name = "save" })' 'file(conf, "new\n", { name = "write" })' 2
   same "the copy" new "$(<conf.old)"
   warns "first/a/save (changed by write)"
 
-  out_of_order 'line(conf, "added", { name = "add" })' 'file(conf, "new\n", { name = "write" })'
+  out_of_order 'line(conf, "added", { name = "add" })' 'file(conf, "new\n", { name = "write" })' 2
   same "the file" "new added" "$(xargs <conf)"
   warns "write (by first/a/add)"
 
   # The last late step changes nothing, which must not hide the one before it.
   out_of_order 'line(conf, "added", { name = "add" }) ensure.on(ctx, machine):line(conf, "new", { name = "keep" })' \
-    'file(conf, "new\n", { name = "write" })'
+    'file(conf, "new\n", { name = "write" })' 2
   warns "write (by first/a/add)"
 
   out_of_order 'line(conf, "added", { name = "add" })' 'line(conf, "more", { name = "add more" })'

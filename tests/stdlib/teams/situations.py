@@ -230,7 +230,7 @@ def simultaneous_starts(site):
         edit(site, operator, 'enter = function() gate(name, "drain") end', """enter = function()
           local wait = ': >"$0/here.$1"; until [ -e "$0/here.2" ] && [ -e "$0/here.3" ]; do sleep 0.01; done'
           machine.run { "sh", "-c", wait, site, p.release }
-        end""")
+        end, recheck = false""")  # this `enter` drains nothing, so `active` stays false
     for _ in range(int(os.environ.get("STARTS", "3"))):
         for leftover in [*site.folder.glob("here.*"), *site.folder.glob("web1/.opshost/runs/*")]:
             leftover.unlink()
