@@ -165,7 +165,7 @@ function replacement.review(container, inspected, options)
   end
   local is_needed = options.keep_old == nil and (unlisted or lost[1]) and true or nil
   if is_needed and owner and owner.is_compose and not is_reverting() then
-    local reason = unlisted or "it has the only copy of these files, which are outside of mounts: " .. shown(lost)
+    local reason = unlisted or ("it has the only copy of these files, which are outside of mounts: " .. shown(lost))
     return ("%s. It belongs to %s, so it cannot be kept. Copy the files that you need, and set keep_old = false")
       :format(reason, owner.title)
   end

@@ -25,7 +25,7 @@ test("a cut stdout cannot be read, in a result or an error; its end has another 
   t.equal({ result.stdout, result.stdout_tail }, { "hello\n", nil })
 end)
 
-test("stdout_file: a new file is private, also while it is written; an existing one keeps its mode and links", function()
+test("stdout_file: a new file is private from the start; an existing one keeps its mode and links", function()
   local folder = machine.temp()
   local path = folder .. "/dump"
   machine.run({ "stat", "-c", "%a", folder .. "/.dump.opshost-part" }, { stdout_file = path })

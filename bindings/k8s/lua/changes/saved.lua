@@ -95,8 +95,9 @@ function saved.check_owners(item, is_in_dump)
     .. "it, remove metadata.ownerReferences from the manifest"):format(handles.name_of(handles.state_of(item.handle)),
     owners[1].kind:lower(), owners[1].name, owners[1].uid)
   local has_controller = text.map(owners, function(owner) return owner.controller == true end)[1]
-  if is_in_dump and has_controller or step_kind.reverts(native.step_path() or "") then return native.warn(message) end
-  error(native.new_error("usage.argument", message, { target = item.cluster.name }), 0)
+  local is_allowed = is_in_dump and has_controller or step_kind.reverts(native.step_path() or "")
+  if not is_allowed then error(native.new_error("usage.argument", message, { target = item.cluster.name }), 0) end
+  native.warn(message)
 end
 
 return saved

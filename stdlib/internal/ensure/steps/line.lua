@@ -69,9 +69,11 @@ local function edit_with_references(is_finished, template, matches, options, rej
     end
     local mistake = options.match and line_match.mistake(options.match, lines)
     if mistake then reject(mistake) end
-    if is_finished() then return text end
-    return refuse(("no line matches %s, and none is its result; correct the pattern, or leave out `backrefs` to add"
-      .. " the line"):format(native.describe(options.match or options.regex)))
+    if not is_finished() then
+      refuse(("no line matches %s, and none is its result; correct the pattern, or leave out `backrefs` to add the"
+        .. " line"):format(native.describe(options.match or options.regex)))
+    end
+    return text
   end
 end
 

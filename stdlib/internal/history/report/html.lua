@@ -16,7 +16,7 @@ local html_escape = native.internal("plain_text").html_escape
 ---@param value string|number|{ lines: string }  `lines` keeps its line breaks and tabs
 ---@return string|number
 local function escape(value)
-  if type(value) == "number" or native.is_int64(value) then return value end
+  if type(value) == "number" or native.is_int64(value) then return value --[[@as number]] end
   local safe = type(value) == "table" and native.redact(value.lines):gsub("[^\n\t]+", native.printable)
     or native.printable(native.redact(value))
   return html_escape(safe)

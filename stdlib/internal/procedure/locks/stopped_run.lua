@@ -174,7 +174,7 @@ local function decide(holder)
   if answer == "stop" then return nil, nil end
   local reason = obstacle(holder.old, answer)
   if reason then return nil, ("The answer `%s` is refused for %s: %s."):format(answer, holder.run, reason) end
-  reason = not named and needs_operator(holder.old, answer)
+  reason = not named and needs_operator(holder.old, answer) or nil
   if reason then
     return nil, ("`--if-locked %s` must name this run, as in `%s:%s`, because %s."):format(answer, answer, holder.run,
       reason)

@@ -59,7 +59,7 @@ end
 function call_results.of(call, called, on_missing)
   if called.result == "nothing" then return end
   local result = recorded_result(call)
-  local value = result and native.guard_cut_stdout(result.value)
+  local value = native.guard_cut_stdout(result and result.value)
   local lacks_output = not call.is_helper and call.changes[1].lacks_output
   local is_record = called.result == "object" and type(value) == "table"
   -- The journal has only the name of a handle.

@@ -150,7 +150,7 @@ exits 0 "a command that is not repeatable"
 logged "migrate:new"
 run resume --rollback last
 exits 0 "a rollback does not repeat it either"
-mentions 'It has left out the steps without an `undo`: "migrate"'
+mentions "It has left out the steps without an \`undo\`: \"migrate\""
 logged "migrate:new"
 run plan --page p.lua
 shows "2 changes. A rollback undoes 1 of them."
