@@ -112,7 +112,7 @@ refusal() {
 }
 # not_held NAME SEEN: the message of a precondition.
 not_held() {
-  echo "the precondition \"$1\" does not hold; seen: \"$2\"; nothing that depends on it was started. Make it true, then resume or run again [procedure.require]"
+  echo "the precondition \"$1\" does not hold; seen: \"$2\"; nothing that depends on it was started. Find out why before you correct it, then resume or run again [procedure.require]"
 }
 
 # holds "what" COMMAND...: any other condition. If it fails on the output of a run, that output is shown, indented, so that

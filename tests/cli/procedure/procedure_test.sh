@@ -330,7 +330,7 @@ run run p.lua
 exits 5 "a precondition"
 hide_ids
 says <<'SAYS'
-opshost: p.lua:4: the precondition "never" does not hold; seen: 3; nothing that depends on it was started. Make it true, then resume or run again [procedure.require]
+opshost: p.lua:4: the precondition "never" does not hold; seen: 3; nothing that depends on it was started. Find out why before you correct it, then resume or run again [procedure.require]
 The run RUN has changed nothing; fix the cause, then run it again.
 SAYS
 procedure 'local asked = 0

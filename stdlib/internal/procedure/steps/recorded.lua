@@ -103,7 +103,7 @@ end
 
 local function fail_precondition(path, seen)
   fail("procedure.require", 'the precondition "' .. path .. '" does not hold' .. seen_text(seen)
-    .. "; nothing that depends on it was started. Make it true" .. way_on("resume or run again"))
+    .. "; nothing that depends on it was started. Find out why before you correct it" .. way_on("resume or run again"))
 end
 
 recorded.fail_precondition, recorded.boolean_answer = fail_precondition, boolean_answer

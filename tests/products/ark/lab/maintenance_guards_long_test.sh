@@ -49,7 +49,7 @@ refused() {
 }
 # unmet NAME SEEN: how it says that a precondition does not hold.
 unmet() {
-  echo "the precondition \"$1\" does not hold; seen: \"$2\"; nothing that depends on it was started. Make it true, then resume or run again [procedure.require]"
+  echo "the precondition \"$1\" does not hold; seen: \"$2\"; nothing that depends on it was started. Find out why before you correct it, then resume or run again [procedure.require]"
 }
 # as_said_by plan | run MESSAGE: a plan leaves nothing to resume.
 as_said_by() {

@@ -52,7 +52,7 @@ set_property metadb_password "$LAB_BARE_DATABASE_PASSWORD"
 too_early() {
   install run --steps "$1"
   refused "$1 before $2" <<END
-the precondition "the step $2 was run before" does not hold; seen: "ark1: $3; ark2: $3; ark3: $3"; nothing that depends on it was started. Make it true, then resume or run again [procedure.require]
+the precondition "the step $2 was run before" does not hold; seen: "ark1: $3; ark2: $3; ark3: $3"; nothing that depends on it was started. Find out why before you correct it, then resume or run again [procedure.require]
 END
 }
 
