@@ -103,7 +103,7 @@ exits 5 "--checkout with a wrong directory"
 said "has none of the files of the run"
 run resume last --rollback --checkout .
 exits 0 "--checkout accepts that"
-said "no \`undo\` ran for these steps"
+said "It has left out the steps without an \`undo\`"
 has mine/ops/ready.txt mine
 has server/trace "sent withdrawn"
 
