@@ -139,7 +139,7 @@ another server is healthy. Call it before the first change, so that a wrong name
         end
       end
       return true
-    end, { in_rollback = false })  -- each drain has its own check
+    end, { recheck = false })  -- each drain has its own check, and this one would count the run's own drains
   end,
 }
 
