@@ -151,7 +151,7 @@ function Watch:send(send)
   end, { "ssh.exit", "ssh.timeout" })
   if not failure then return end
   local found = last_error(self)
-  if found and found.is_error then
+  if found and (found.is_error or failure.message:find("\nThe service ", 1, true)) then
     -- This replaces the journal's last lines, which ops.service has added, and which include earlier starts.
     failure.message = ("%s\nThe service on %s did not start. %s"):format(failure.message:gsub("\nThe service .*", ""),
       self.name, quoted(found))
