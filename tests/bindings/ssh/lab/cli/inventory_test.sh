@@ -98,6 +98,6 @@ exits 4 "through a gateway that does not answer"
 holds "it went that way" grep -qF '127.9.0.2:1' "$TMPDIR/stderr"
 run eval --inventory site/hosts 'print(require("ssh").connect({ host = "db1" }):alive())'
 exits 4 "a sign of life through it"
-holds "it says that the way is cut" grep -q "the route to it is down: $LAB_SSH_KEY_USER@127.9.0.2:1" "$TMPDIR/stderr"
+holds "it says that the way is cut" grep -q "$LAB_SSH_KEY_USER@127.9.0.2:1: connect: .*on the way to" "$TMPDIR/stderr"
 
 finish
