@@ -37,8 +37,10 @@ class History:
         return [(process, other) for process, other in self.before(event)
                 if (other.host, other.node) == (event.host, event.node) and other.verb in verbs]
 
-    def accepted(self, event):
-        """The text of the questions that the operator has accepted before an event, since the site last changed."""
+    def accepted(self, event, subject=""):
+        """The text of the questions that the operator has accepted before an event, since the site last changed.
+
+        With `subject`, only a change of that state counts."""
         texts, processes = [], [*self.earlier, self.process]
         for index in reversed(range(len(processes))):
             process = processes[index]
@@ -46,7 +48,7 @@ class History:
             texts += [other.text for other in events if other.verb == "question" and other.answer not in ("stop", "no")]
             if index and process.answers:
                 texts.append(processes[index - 1].text)
-            if any("the operator" not in move for move in process.moves):
+            if any("the operator" not in move and subject in move for move in process.moves):
                 break
         return "\n".join(texts)
 
@@ -244,7 +246,8 @@ def service_is_back(history):
     for event in process.changes:
         is_visible = event.verb == "leave" and "active" in event.node.traits
         if is_visible and event.flags.get(event.node.subject) == "colleague":
-            if not history.holds(event.host, event.node, event) and event.node.name not in history.accepted(event):
+            is_accepted = event.node.name in history.accepted(event, event.node.subject)
+            if not history.holds(event.host, event.node, event) and not is_accepted:
                 yield f"a colleague's state was ended without a question: {event}"
 
 

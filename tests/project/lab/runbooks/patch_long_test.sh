@@ -61,7 +61,7 @@ exits 2 "a rollback that does not repair it"
 on node1 'hostname >/srv/www/index.html'
 holds "the host has stayed out of the pool" wait_until has_pool "node1=DRAIN node2=UP"
 long resume last --rollback --yes
-mentions "no \`undo\` ran"
+mentions "It has left out the steps without an \`undo\`"
 is_in_service "ii 2 ii 1"
 stop_client
 finish
