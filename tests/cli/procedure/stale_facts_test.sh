@@ -259,4 +259,17 @@ run resume last
 exits 2 "the late host overwrites a later step"
 mentions "its order has given these steps a wrong result"
 
+echo "== a repeated step that finds nothing to change"
+script 'held({}, function() ctx:step("upgrade", { repeatable = true, run = function()
+  if not machine.exists "upgraded" then sh("upgrade") machine.write_file("upgraded", "") end
+  machine.stat "booted"
+end }) end)'
+run run p.lua
+exits 2 "the step fails after its changes"
+rm held
+touch booted
+run resume last
+exits 0 "the resume ends"
+logged upgrade
+
 finish

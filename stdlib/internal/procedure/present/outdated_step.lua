@@ -95,6 +95,7 @@ local function reopen(step, record, block)
   native.log("info", ('the step "%s" runs again, because "%s" was left since'):format(step.path, block.path))
   undo_order.keep(step.path, record)
   native.append("attempt", { path = step.path, api = 2 })
+  step.runs_again = true
   return true
 end
 
@@ -110,7 +111,8 @@ function outdated_step.after_continuing(step)
   local record, gap, block = native.step_state(step.path), step.frame.block:last_gap()
   local is_unchecked = steps.is_own(step.options) and not step.options.done and record.state ~= "skipped"
   local is_old = block and is_unchecked and record.changed and record.last_change < gap
-  if not is_old or doubt.is_decided(step.path) then return false end
+  -- If its second run has found nothing to change, its last change is still the old one.
+  if not is_old or step.runs_again or doubt.is_decided(step.path) then return false end
   native.append("mark", { path = late_end_mark(step.path) })
   return reopen(step, record, block)
 end
