@@ -252,9 +252,7 @@ class Drawing {
     const auto room = width_ - std::min(width_, for_time);
     const auto left = shorten(name, room);
     const auto used = display_width(left);
-    // The action of a command is often its last argument, as in psql ... -c "PAUSE app".
-    const bool shows_command = text.find("run({\"") != std::string::npos;
-    const auto right = shows_command ? shorten_middle(text, room - used) : shorten(text, room - used);
+    const auto right = shorten(text, room - used);
     const auto blanks = room - used - display_width(right);
     auto drawn = styled(left, name_style, color_) + styled(right, text_style, color_);
     if (!time.empty()) drawn += std::string(blanks + for_time - time.size(), ' ') + time;
