@@ -14,6 +14,9 @@ local path_obstacles = {}
 
 local MOST_PATHS = 80
 
+--- Linux takes file times from a clock that advances in ticks of at most this many seconds.
+local CLOCK_TICK = 0.01
+
 --- %Z has whole seconds, and %z the fraction, which BusyBox may leave at zero.
 local CHANGE_TIMES = [[for path; do stat -c '%Z %z' "$path" 2>/dev/null || echo; done]]
 
@@ -37,7 +40,7 @@ local function change_times(target, paths, timeout)
   for i = 1, #paths do
     local whole, fraction = (lines[i] or ""):match("^(%d+) %S+ [%d:]+(%.?%d*)")
     if not whole then return nil, 1 end
-    seconds[i], precision = tonumber(whole .. fraction), fraction:find("[1-9]") and 0 or precision
+    seconds[i], precision = tonumber(whole .. fraction), fraction:find("[1-9]") and CLOCK_TICK or precision
   end
   return seconds, precision
 end

@@ -54,12 +54,12 @@ steps "on:line(dir .. '/.pgpass', 'db:5432:*:shop:swordfish', { create = true, m
 run run p.lua
 mentions "the line of a password file cannot be part of the step's name; give \`match\` or \`name\`"
 
-echo "word=$WORD" | tee "$dir/own" >"$dir/has"
+echo "word=$WORD" >"$dir/has"
 steps "on:copy('plain', dir .. '/conf') on:line(dir .. '/has', $SECRET, { match = '^word=', absent = true })
   ctx:step('chmod first', { run = function()
-    machine.write_file(dir .. '/late', 'x') machine.chmod(dir .. '/own', '0600') machine.write_file(dir .. '/own', $SECRET)
-  end, undo = function() machine.write_file(dir .. '/late', $SECRET) machine.chmod(dir .. '/own', '0644')
-    machine.write_file(dir .. '/own', '') end })"
+    machine.write_file(dir .. '/late', 'x') machine.chmod(dir .. '/has', '0600') machine.write_file(dir .. '/has', $SECRET)
+  end, undo = function() machine.write_file(dir .. '/late', $SECRET) machine.chmod(dir .. '/has', '0644')
+    machine.write_file(dir .. '/has', '') end })"
 run plan p.lua
 exits 10 "a private source without a secret, the removal of a secret, and a chmod before the write"
 run run p.lua
