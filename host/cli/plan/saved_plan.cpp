@@ -32,6 +32,13 @@ Option as_planned_option(RunOptions& options) {
           .behind = Behind::unless_flag};
 }
 
+Option without_plan_option(RunOptions& options) {
+  return {.name = "--without-plan",
+          .value_name = "",
+          .doc = "continue without the run's saved plan; the journal records who has done so",
+          .set = [&options](const std::string&) { options.without_plan = true; }};
+}
+
 void take_saved_plan(std::vector<std::string>& words, RunOptions& options, const std::string& script_text) {
   const auto word = std::find_if(words.begin(), words.end(), [](const std::string& candidate) {
     return candidate == kAsPlanned || candidate.starts_with(std::string(kAsPlanned) + "=");

@@ -11,6 +11,7 @@ namespace opshost::cli {
 
 /// --as-planned. `options` must outlive the option.
 Option as_planned_option(RunOptions& options);
+Option without_plan_option(RunOptions& options);
 
 /// Behind a script's name, --as-planned is an option of opshost if its file is a saved plan. Takes it out of the words
 /// before anything of the script runs: a file of a procedure may make changes while it is loaded, and a plain script

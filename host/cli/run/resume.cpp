@@ -262,13 +262,6 @@ int continue_run(const std::string& name, const std::string& mode, const Session
                            });
 }
 
-Option without_plan_option(RunOptions& options) {
-  return {.name = "--without-plan",
-          .value_name = "",
-          .doc = "continue without the run's saved plan; the journal records who has done so",
-          .set = [&options](const std::string&) { options.without_plan = true; }};
-}
-
 /// Sorts the options of `resume`: the usual ones first, the others by the situation in which an operator needs them.
 void group_by_situation(std::vector<Option>& options) {
   const std::vector<std::pair<const char*, std::vector<const char*>>> situations{

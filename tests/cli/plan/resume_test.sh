@@ -230,6 +230,8 @@ mentions "prints the commands that continue that run"
 run resume last --without-plan --as-planned plan.json
 exits 1 "both options"
 touch fail.sign
+run plan --resume last --without-plan
+exits 10 "the plan of that resume"
 run resume last --without-plan
 exits 2 "it has left the plan"
 rm fail.sign
