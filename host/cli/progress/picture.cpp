@@ -189,6 +189,19 @@ Style style_for(const Part& part) {
 /// Blanks secrets before the text is shortened: half of one would not be found.
 std::string shown(const std::string& text) { return printable(redact(text)); }
 
+/// The action of a long command is often its last word, as in `psql ... -c "PAUSE app"`. Keeps that and the program.
+std::string without_middle_words(const std::string& text) {
+  constexpr std::string_view kBetween = R"(", ")";
+  constexpr std::size_t kLeastSaved = 12;
+  const auto begin = text.find(R"(({")");
+  const auto end = text.find(R"("})", begin);
+  if (end == std::string::npos) return text;
+  const auto first = text.find(kBetween, begin);
+  const auto last = text.rfind(kBetween, end);
+  if (first > end || last < first + kLeastSaved) return text;
+  return text.substr(0, first) + R"(", …, ")" + text.substr(last + kBetween.size());
+}
+
 /// The time at the end of a line; "": none to tell.
 std::string time_text(const Part& part, TimePoint now) {
   if (part.before || part.state == State::waiting || part.state == State::already) return {};
@@ -252,7 +265,7 @@ class Drawing {
     const auto room = width_ - std::min(width_, for_time);
     const auto left = shorten(name, room);
     const auto used = display_width(left);
-    const auto right = shorten(text, room - used);
+    const auto right = shorten(display_width(text) > room - used ? without_middle_words(text) : text, room - used);
     const auto blanks = room - used - display_width(right);
     auto drawn = styled(left, name_style, color_) + styled(right, text_style, color_);
     if (!time.empty()) drawn += std::string(blanks + for_time - time.size(), ' ') + time;

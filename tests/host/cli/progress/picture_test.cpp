@@ -87,6 +87,9 @@ TEST_CASE("steps: over, running, waiting for their goal") {
         "  databases  1 done, 1 running                                           1m21s\n"
         "    ark/RO   done                                                        1m12s\n"
         "    ark/RW   Container:stop() on container ark-RW of engine tcp://ark…      9s\n");
+  run.tree.step_at("databases/ark/RW")->call.text =
+      R"(Host:run({"psql", "-XAt", "-v", "ON_ERROR_STOP=1", "-p", "6432", "-c", "PAUSE app"}, {timeout = "10m"}) on db1)";
+  CHECK(run.picture().find(R"(Host:run({"psql", …, "PAUSE app"}, )") != std::string::npos);
   run.tree.see("databases/ark/RW", "running");
   CHECK(run.picture().find("    ark/RW   waits; last seen: running ") != std::string::npos);
 }
