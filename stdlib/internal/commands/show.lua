@@ -140,6 +140,7 @@ local function lines_of(run)
     end))
   end
   section("not restored", run:not_restored_lines())
+  section("irreversible", run:irreversible_lines())
   section("not rolled back", native.screen() and run:remains() or {})
   local compared = run:comparison()
   section("differences", text.map(compared.differences, comparison.line))

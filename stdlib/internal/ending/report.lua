@@ -133,12 +133,21 @@ local function typed_lines(run, facts)
   return text.append({ "What was typed at the repair prompt is not rolled back; undo it by hand:" }, lines)
 end
 
+---@param title string
+---@param entries string[]
+---@return string[]  empty without entries
+local function section(title, entries)
+  local lines = text.map(entries, function(line) return "  " .. line end)
+  return lines[1] and text.append({ title }, lines) or lines
+end
+
 ---@param run history.Run
 ---@return string[]
-local function not_restored_lines(run)
-  local lines = text.map(run:not_restored_lines(), function(line) return "  " .. line end)
-  return lines[1] and text.append({ "Not restored:" }, lines) or lines
-end
+local function not_restored_lines(run) return section("Not restored:", run:not_restored_lines()) end
+
+---@param run history.Run
+---@return string[]
+local function irreversible_lines(run) return section("Undone, but irreversible:", run:irreversible_lines()) end
 
 --- ", except for ...": refers to the lists above it that have changes which are still in place.
 ---@param run history.Run
@@ -191,7 +200,7 @@ local function state_lines(run, facts, has_hosts)
   for _, work in ipairs(run.pending) do
     lines[#lines + 1] = ('Pending: "%s", skipped by %s'):format(work.path, work.by)
   end
-  return text.append(lines, not_restored_lines(run))
+  return text.append(text.append(lines, irreversible_lines(run)), not_restored_lines(run))
 end
 
 ---@param run history.Run
@@ -380,6 +389,7 @@ LINES["end"] = function(run, facts)
       facts.is_terminal and MOST_NAMED or nil)))
   end
   add_list(lines, named .. " is rolled back. It has left out the steps without an `undo`: ", facts.not_undone)
+  text.append(lines, irreversible_lines(run))
   if facts.rolled_back and facts.by_hand[1] then
     lines[#lines + 1] = ("%s is rolled back, except for manual steps: %s. Undo them by hand"):format(named,
       quoted(facts.by_hand))

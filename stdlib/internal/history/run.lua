@@ -287,6 +287,15 @@ function Run:not_restored_lines()
   return text.unique(text.map(self:not_restored(), function(one) return text.join(": ", one.what, one.reason) end))
 end
 
+--- What the undos of `irreversible` steps could not restore, after a finished rollback.
+---@return string[]
+function Run:irreversible_lines()
+  return text.unique(text.map(self.rolled_back and self:records_of("mark") or {}, function(mark)
+    local step = self.step[mark.path:match("^partly irreversible: (.*)") or false]
+    return step and step.changed and step.undone and native.printable(("%s: %s"):format(step.path, mark.what))
+  end))
+end
+
 --- What a finished rollback has left: steps without an undo, the warnings of ready steps, and the work of people.
 ---@return string[]
 function Run:remains()

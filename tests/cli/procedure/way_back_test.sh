@@ -147,6 +147,15 @@ run resume last --rollback --json
 exits 0 "needs_no_undo lets the rollback pass"
 same "so does the report" '["promote"]' "$(jq -c .not_undone "$TMPDIR/stdout")"
 
+service "${switch/irreversible =/undo = function() sh \"unpromote\" end, irreversible =}"
+run run p.lua
+run resume last --rollback
+exits 0 "an irreversible step with an undo is undone without a question"
+mentions 'Undone, but irreversible:'
+mentions '  promote: b takes writes'
+run show last
+shows 'promote: b takes writes'
+
 echo "== questions come first"
 service 'stopped({}, function()
   for _, name in ipairs { "copy1", "copy2" } do ctx:step(name, { repeatable = true, run = function() sh(name) end }) end

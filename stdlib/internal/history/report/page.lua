@@ -164,6 +164,7 @@ local function add_trouble(page)
   page:add("<p>The rollback has undone %s.</p>\n",
     run.rolled_back and text.counted(#text.map(run.steps, function(step) return step.undone end), "step"))
   add_list(page, "Not restored", run:not_restored_lines())
+  add_list(page, "Irreversible", run:irreversible_lines())
   add_list(page, "Not rolled back", run:remains())
   add_list(page, "Not as the run has left it", differences)
   add_list(page, "Handlers that are still due", due)

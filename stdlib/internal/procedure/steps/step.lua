@@ -423,8 +423,9 @@ local function try_to_run(step, record)
     own = step.frame.block and not step.is_of_block and steps.is_own(step.options) or nil,
     harmless = steps.is_harmless(step.options) or native.internal("procedure/steps/cleanup").before(step.path)
       and true })
-  if step.options.irreversible and not step.options.undo and not step.options.needs_no_undo then
-    native.append("mark", { path = "irreversible: " .. step.path, what = step.options.irreversible })
+  if step.options.irreversible and (step.options.undo or not step.options.needs_no_undo) then
+    local mark = step.options.undo and "partly irreversible: " or "irreversible: "
+    native.append("mark", { path = mark .. step.path, what = step.options.irreversible })
   end
   local function work(tracker)
     step.tracker = tracker
