@@ -166,7 +166,7 @@ local function complete(ctx, group, roles, p, attempt)
       is_final = true })
     chosen.is_open = chosen.new ~= roles.new or chosen.sources[1] ~= nil
     return chosen
-  end)
+  end, { recheck = true })
   if not final.is_open then return final end
   if final.new ~= roles.new then ctx:log(("%s is the best choice now."):format(final.new)) end
   return complete(ctx, group, final, p, attempt + 1)
@@ -202,7 +202,7 @@ local function replace(ctx, group, found, p, decided_at)
     chosen.rotates = not chosen.lock and not list.contains(locked, chosen.new) and log_rotation.is_due(
       group:get(chosen.new), list.map(chosen.replicas, function(name) return group:get(name) end))
     return chosen
-  end)
+  end, { recheck = true })
   -- It comes first, so that what the replicas lack is in the new log.
   if roles.rotates then log_rotation.rotate(ctx, group:get(roles.new)) end
   roles = complete(ctx, group, roles, p, 1)

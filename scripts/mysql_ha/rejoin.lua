@@ -128,14 +128,14 @@ local function join(ctx, group, target, primary, channel, directory, pair, is_su
     local first = transactions.extra(target, primary)
     if first ~= "" then ops.sleep("500ms") end
     return transactions.lacking(first, tostring(target:value "@@server_id"), primary:executed())
-  end)
+  end, { recheck = true })
   ---@return mysql_ha.Rejoin
   local function decide()
     local result = evidence.decide(group, { procedure = "rejoin", target = target.name })
     if not result.action then ctx:fail(promotion.way_out(group, result.refusal.text)) end
     return assert(result.action)
   end
-  local action = ctx:fact("decision", decide)
+  local action = ctx:fact("decision", decide, { recheck = true })
   -- Otherwise the primary could still apply the target's extra transactions.
   if action.ring and action.ring.is_closed and extra ~= "" then ring.cut(ctx, primary, target, true) end
   -- The rebuild would delete the target's relay log anyway. After any other obstacle, the target still needs that log.

@@ -90,7 +90,7 @@ return procedure.define {
         end
       end
       return final
-    end)
+    end, { recheck = true })
     if plan.has_quorum then
       ctx:found(("the members have started by themselves, and have a quorum. See `%s`"):format(
         ensemble:command("status")))

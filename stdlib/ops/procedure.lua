@@ -410,7 +410,7 @@ module.record("StepResult", "The result of a step", {
 })
 module.record("GuardOptions", "A guard", {
   { "in_rollback", "boolean", "true: a rollback also checks it before every change of an `undo` of the body's steps."
-    .. " Otherwise it checks it only before a handler or block of the body",
+    .. " Otherwise it checks it only before a restart in the body",
     default = false },
 })
 module.record("FactOptions", "A fact", {
@@ -418,7 +418,7 @@ module.record("FactOptions", "A fact", {
   { "if_unrecorded", "any", "its value in the rollback or clean-up of a run that began before this fact was added; "
     .. "without it, the steps after the fact cannot be undone" },
   { "recheck", "boolean", "false: a resume never reads it again, as for a time or a state from before the run's"
-    .. " changes", default = true },
+    .. " changes. Default: true, except in the built-in libraries" },
 })
 module.record("CleanupOptions", "A clean-up", {
   { "timeout", "duration", "how long it may take", default = "60s" },

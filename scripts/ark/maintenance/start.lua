@@ -53,7 +53,7 @@ local function check_other(ctx, world, of)
     end
     local own = database_steps.look_here(world, of)
     return { role = other.role, own = own.role }
-  end)
+  end, { recheck = true })
   local place = of.other.host .. "/" .. of.other.container
   if state.role == "RW" then
     ctx:refuse(("%s was writable on %s before the stop, and now %s is writable. With two primaries the data would "

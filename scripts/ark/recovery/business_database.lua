@@ -124,7 +124,7 @@ local function force_switch(ctx, world, pair, before)
     end
     both.log = instances.switches(platform_of(ctx, world), { pair.own, pair.other })
     return both
-  end)
+  end, { recheck = true })
   -- A primary that was started may be writable again.
   if before.starts and (now.own == "RW" or now.other == "RW") then return end
   if now.own == "unknown" or now.other == "unknown" then

@@ -131,7 +131,7 @@ local function choose_primary(ctx, pair)
   local ahead = own.role and (own.is_started or other.is_started) and not ctx.planning
     and ctx:fact("the last writer", function()
       return (last_writer.ahead(own.server(), other.server()) or {}).name or false
-    end)
+    end, { recheck = true })
   return ahead == own.name and own or ahead == other.name and other or ask_which_writes(ctx, pair)
 end
 

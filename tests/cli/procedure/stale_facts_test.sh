@@ -259,6 +259,17 @@ run resume last
 exits 2 "the late host overwrites a later step"
 mentions "its order has given these steps a wrong result"
 
+echo "== a fact of built-in code"
+for recheck in nil true; do
+  script 'held({}, function() ctx:fact("clock", ops.now, { recheck = '$recheck' }) use("promote", "3") position() end)'
+  lags
+  rm held && printf 3 >replica
+  run resume last --reopened skip
+  [[ $recheck == true ]] || exits 0 "keeps its value by default"
+done
+exits 3 "is read again with recheck"
+mentions 'The fact "held/clock" was read before "held" was entered again'
+
 echo "== a repeated step that finds nothing to change"
 script 'held({}, function() ctx:step("upgrade", { repeatable = true, run = function()
   if not machine.exists "upgraded" then sh("upgrade") machine.write_file("upgraded", "") end

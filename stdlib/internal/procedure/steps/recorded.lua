@@ -46,12 +46,12 @@ local function planned_fact(path, fn, assume)
   return assume
 end
 
---- The facts of the built-in libraries keep a decision, or a state from before their changes. They read positions in
---- steps and waits.
+--- Most facts of the built-in libraries keep a decision, or a state from before their changes, and the copies that
+--- sites have exported do not say so. So a library marks the others with `recheck = true`.
 local function can_be_stale(frame, fn, options)
-  return frames.rechecks(frame) and options.recheck ~= false
-    and not native.internal("step_kind").reverts(native.step_path() or "")
-    and native.internal("procedure/records/source_text").is_of_site(fn)
+  if not frames.rechecks(frame) or native.internal("step_kind").reverts(native.step_path() or "") then return false end
+  if options.recheck ~= nil then return options.recheck end
+  return native.internal("procedure/records/source_text").is_of_site(fn)
 end
 
 function recorded.fact(name, fn, options)
