@@ -364,6 +364,43 @@ on_terminal resume last --rollback --yes <<<stop
 exits 5 "a check before a loop is asked about before any host"
 logged ""
 
+echo "== the restart of a plain step"
+# plain STEPS: rolls a and b behind a check. own(NAME, RUN, UNDO) is a step that sends these words for the host.
+plain() {
+  service 'ctx:rolling({ "a", "b" }, { serial = 1 }, function(name)
+  local function own(step_name, forward, back)
+    ctx:step(step_name, { run = function() sh(forward .. "-" .. name) end, undo = function() sh(back .. "-" .. name) end })
+  end
+  ctx:require("fit", function() return machine.read_file "role" ~= name .. "\n" and own ~= nil end)
+  '"$1"'
+end)'
+}
+for steps in 'own("new", "restart", "old")' 'own("out", "stop", "start") own("in", "start", "stop")' \
+  'ctx:step("edit", { run = function() sh "edit" end, undo = function() sh("restart-" .. name) end })'; do
+  plain "$steps"
+  run run p.lua
+  echo b >role
+  : >log
+  asks 'The precondition "b/fit" does not hold, and the rollback would undo "b/' --rollback
+  same "the hosts that are rolled back" a "$(cut -d- -f2 log | sort -u)"
+done
+answers continue
+logged "restart-a restart-b"
+
+for steps in 'own("column", "add", "drop")' \
+  'ctx:step("out", { run = function() sh "stop" end, undo = function() sh "restart" end })'; do
+  plain "$steps"
+  run run p.lua
+  echo b >role
+  run resume last --rollback
+  exits 0 "the check before any other step stops no rollback"
+done
+
+plain 'own("new", "restart", "old")
+  if name == "b" then ctx:step("break", function() machine.write_file("role", "b\n") end) ctx:fail "it is broken" end'
+run run p.lua --on-failure rollback
+logged "restart-a restart-b old-b old-a"
+
 echo "== no restart without a reason"
 service 'step "first"
 restarted(function() on:file("conf", "new\n") end)

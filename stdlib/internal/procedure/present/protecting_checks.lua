@@ -1,5 +1,5 @@
--- The checks that protect a handler or a block: no other change separates them from it. "It is a replica" holds before
--- the restart of a run, and has to hold before that of a rollback, too. This file finds them, and checks them again.
+-- The checks that protect a handler, a block or a step: no other change separates them from it. "It is a replica" holds
+-- before the restart of a run, and has to hold before that of a rollback, too. This file finds them, and checks again.
 local native = ...
 
 local checks = native.internal("procedure/present/checks")

@@ -6,6 +6,7 @@ local block_undos = native.internal("procedure/rollback/block_undos")
 local idle = native.internal("procedure/rollback/idle")
 local planned = native.internal("procedure/plans/planned")
 local protecting = native.internal("procedure/present/protecting_checks")
+local restarts = native.internal("procedure/rollback/restarts")
 local run = native.internal("procedure/run")
 local skips = native.internal("procedure/questions/skips")
 local step_kind = native.internal("step_kind")
@@ -52,7 +53,7 @@ end
 ---@param entry procedure.Undo
 ---@return number?
 local function restarted_at(entry)
-  local block = entry.enters or entry.handler and entry.frame.block
+  local block = entry.enters or (entry.handler or entry.restarts) and entry.frame.block
   while block and host_of(block.frame) == host_of(entry.frame) do
     if block:is_pending() and not block:is_harmless() then return math.huge end
     block = block.outer
@@ -60,7 +61,7 @@ local function restarted_at(entry)
   local rounds = entry.enters and not entry.enters:is_harmless() and entry.enters:rounds() or {}
   local record = entry.handler and native.internal("procedure/steps/handler").last_round(entry.handler.path)
     or rounds[1] and (rounds[#rounds].leave or rounds[#rounds].enter)
-  return record and record.changed and record.last_change or nil
+  return record and record.changed and record.last_change or entry.restarted_at
 end
 
 --- The entries of the hosts that the run has restarted and then failed on. Outside of a loop nothing tells the servers
@@ -114,13 +115,14 @@ function Preconditions.new(entries, is_automatic)
   -- An offline test answers each question at once.
   local self = setmetatable({ by_host = {}, found = {}, left = {}, left_entries = {},
     postpones = not native.seam and (is_automatic or not native.has_terminal()) }, Preconditions)
+  restarts.mark(entries, host_of)
   local of_loops, is_broken = checks_of_loops(entries), is_automatic and of_broken_hosts(entries) or {}
   local position_of, stretch_from = {}, 1
   for _, entry in ipairs(entries) do position_of[entry.path] = entry.position end
   for position, entry in ipairs(entries) do
     local host, checks = host_of(entry.frame), text.append({}, entry.protecting_checks or {})
     if host ~= "" then stretch_from = position + 1 end
-    if entry.handler or entry.enters and not entry.enters:is_harmless() then
+    if entry.handler or entry.restarts or entry.enters and not entry.enters:is_harmless() then
       text.append(checks, of_loops[loop_of(entry.frame) or false] or {})
     end
     checks = text.map(text.unique(checks), function(check) return check.in_rollback ~= false and check end)
@@ -166,6 +168,7 @@ local function action_of(protection, position)
     local may_end = block and block.is_found_in_effect and native.is_plan() and native.planned_changes() > 0
     local is_in_effect = block and (block.has_worked or block:is_in_effect()) and not may_end
     if entry.position >= position and not idle.is_idle(entry) and not is_in_effect then
+      if entry.restarts then return ('undo "%s", which restarts a service'):format(step_kind.forward(entry.path)) end
       return block and ('enter "%s"'):format(block.path) or ('run the handler "%s"'):format(entry.handler.path)
     end
   end

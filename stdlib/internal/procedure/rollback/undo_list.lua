@@ -29,7 +29,9 @@ local undo_order = native.internal("procedure/records/undo_order")
 ---@field enters procedure.Block?  with `block_action`
 ---@field leaves procedure.Block?  the same
 ---@field undos_inside procedure.Undo[]?  of that block
----@field protecting_checks procedure.Check[]?  of that handler or block
+---@field restarts boolean?  it is the undo of a plain step, and takes a service down (restarts.lua)
+---@field restarted_at integer?  the record of the run's restart that it repeats
+---@field protecting_checks procedure.Check[]?  of that handler, block or restart
 ---@field is_skipped boolean?  it has failed, and the operator has left it pending
 ---@field only_obstacles procedure.Obstacle[]?  the look ahead has met these, and nothing else to restore
 ---@field planned_copies integer?  its planned changes that only save a copy of a kept file

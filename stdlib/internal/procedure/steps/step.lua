@@ -626,6 +626,9 @@ function steps.without_hooks(name, options)
     return keep(step, record)
   end
   if options.undo then run.undos[path] = step end
+  if options.undo and frames.collects_checks(step.frame) then
+    step.protecting_checks = native.internal("procedure/present/protecting_checks").current()
+  end
   if not options.undo and (options.irreversible or options.needs_no_undo) then run.without_undo[path] = options end
   if run.resuming and run.mode == "run" then native.internal("procedure/present/late_work").note_step(step, record) end
   no_return.note_step(path, step.no_return)
