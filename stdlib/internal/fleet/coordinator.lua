@@ -5,6 +5,7 @@ local native = ...
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local cleanup = native.internal("procedure/steps/cleanup")
+local shard_notes = native.internal("procedure/records/shard_notes")
 local shardable = native.internal("procedure/steps/shardable")
 local skips = native.internal("procedure/questions/skips")
 local fan_out = native.internal("fan_out")
@@ -71,7 +72,7 @@ local function assignment_maker(definition, p, request)
         answer_words = given.answer_words, answers_file = given.answers_file,
         resume_command = native.program_for_runs() .. " resume " .. native.run_folder().id,
         skip_hosts = given.skip_hosts, skip_steps = given.skip_steps,
-        obstacles = given.obstacles or not run.rolls_back and "postpone" or nil,
+        obstacles = given.obstacles or not run.rolls_back and run.on_failure == "rollback" and "postpone" or nil,
         in_doubt = is_first and given.in_doubt or nil, reopened = is_first and given.reopened or nil,
         in_try = is_first and given.in_try or nil } } }
     local its = fleet.supplies[number]
@@ -241,6 +242,33 @@ function coordinator.run()
   local results
   results, run.found = ending.results(fleet, "done")
   return results
+end
+
+--- True if a shard may have changed a host.
+function coordinator.has_acted()
+  for number = 1, #fleet.hosts do
+    if native.shard_state(number).has_acted then return true end
+  end
+  return false
+end
+
+--- True if the engine has stopped a shard of this round for a decision.
+function coordinator.awaits_decision()
+  for number, shard in pairs(fleet.shards) do
+    if shard.error and shard_notes.read(number, "decision", true) then return true end
+  end
+  return false
+end
+
+--- The hooks of the site that have matched in the shards; nil: one has not told, because it has skipped a host.
+function coordinator.hook_matches()
+  local all = {}
+  for number = 1, #fleet.hosts do
+    local matches = shard_notes.read(number, "hooks")
+    if not matches then return nil end
+    native.internal("front/text").append(all, matches)
+  end
+  return all
 end
 
 function coordinator.clean_up() make_round(to_clean_up, false) end

@@ -145,19 +145,25 @@ end
 
 -- True if the run only lacks an answer, and has either nothing to undo, or an operator who has just given another one.
 local function can_await_answer(failure)
-  for _, code in ipairs(native.internal("history/next_commands").codes_of(native.to_error(failure))) do
+  failure = native.to_error(failure)
+  for _, code in ipairs(native.internal("history/next_commands").codes_of(run.fleet and failure.cause or failure)) do
     if code ~= "answer.needed" then return false end
   end
-  if run.fleet then return false end
   if run.resuming and not run.options.on_failure and (run.options.answer_words or {})[1] then return true end
+  if run.fleet then return not run.fleet.has_acted() end
   return not next(run.undos) and native.internal("history/run").read(native.run_folder()).change_count == 0
 end
 
+-- True if the engine has stopped the run for a decision, which a rollback must not take for the operator.
+local function awaits_decision()
+  return run.aborted and run.aborted.is_refusal or run.awaits_reopened or run.fleet and run.fleet.awaits_decision()
+end
+
 local function wants_rollback(failure)
-  if run.mode ~= "run" or native.is_stop(failure) or run.aborted and run.aborted.is_refusal then return false end
+  if run.mode ~= "run" or native.is_stop(failure) or awaits_decision() then return false end
   local asks = run.on_failure == "ask" and native.has_terminal()
   if run.on_failure == "rollback" and can_await_answer(failure) then return false end
-  if run.awaits_reopened or run.on_failure ~= "rollback" and not asks or not may_roll_back() then return false end
+  if run.on_failure ~= "rollback" and not asks or not may_roll_back() then return false end
   return not asks or native.internal("procedure/questions/menu").after_failure(failure)
 end
 
@@ -196,20 +202,26 @@ local function raise_both(first, second)
     raw_error(second, 0)
   end
   second = native.to_error(second)
+  -- The error of a fleet has that of its shards as its cause, which decides the exit code.
+  local cause = run.fleet and second.cause or nil
+  local code = (cause or second).code
   local both = native.new_error(second.code, text_of(first)
-    .. (second.code == "procedure.refused" and "\nThe rollback was refused: "
-      or (second.code == "answer.needed" or (second.detail or {}).obstacles) and "\nThe rollback needs a decision: "
+    .. (code == "procedure.refused" and "\nThe rollback was refused: "
+      or (code == "answer.needed" or (second.detail or {}).obstacles) and "\nThe rollback needs a decision: "
       or "\nThe rollback failed, too: ")
     .. (second.at and second.at .. ": " or "") .. said_by(second),
-    { detail = second.detail, maybe_applied = second.maybe_applied, target = second.target })
+    { detail = second.detail, maybe_applied = second.maybe_applied, target = second.target, cause = cause })
   both.at = first.at
   raw_error(both, 0)
 end
 
 local function report_unmatched_hooks()
-  local has_all_steps = run.mode == "plan" or not run.fleet and not run.shard
-  if not run.site.steps or not has_all_steps or skips.items[1] then return end
-  native.internal("procedure/steps/step_hooks").report_unmatched()
+  if not run.site.steps or skips.items[1] then return end
+  local step_hooks = native.internal("procedure/steps/step_hooks")
+  if run.shard then return native.internal("procedure/records/shard_notes").add("hooks", step_hooks.matches()) end
+  local of_shards = {}
+  if run.fleet and run.mode ~= "plan" then of_shards = run.fleet.hook_matches() end
+  if of_shards then step_hooks.report_unmatched(of_shards) end
 end
 
 local function check_earlier_run()
@@ -244,6 +256,7 @@ local function after(definition, p, ok, value)
   end
   if run.aborted then ok, value = false, run.aborted.failure end
   if not ok and run.hook_errors then run.hook_errors.warn(value) end
+  if run.shard and awaits_decision() then native.internal("procedure/records/shard_notes").add("decision", true) end
   if not ok and wants_rollback(value) then
     local undone, second = raw_pcall(roll_back, definition, p)
     if not undone then raise_both(value, second) end

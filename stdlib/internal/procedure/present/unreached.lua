@@ -13,9 +13,9 @@ local text = native.internal("front/text")
 
 local unreached = {}
 
---- The unfinished steps of earlier processes that have sent a change.
+--- The unfinished steps of earlier processes that have sent a change. A coordinator never returns to its own.
 ---@type string[]
-local unfinished = text.map(run.resuming and native.recorded_steps("") or {}, function(step)
+local unfinished = text.map(run.resuming and not run.fleet and native.recorded_steps("") or {}, function(step)
   return step.changed and not step.ever_finished and not step.given_up and step_kind.is_of_script(step) and step.path
 end)
 --- True if this process makes up for earlier work, so that a new step may come before the place where the run stopped.

@@ -346,8 +346,13 @@ end
 
 --- Names the keys that no step has matched, at the end of a plan or a run. A key that matches a name in the source may
 --- be for a step of a side branch. Any other key makes the run exit with 2.
-function step_hooks.report_unmatched()
+---@param of_shards procedure.HookMatch[]  in a fleet, whose coordinator has no steps of the procedure
+function step_hooks.report_unmatched(of_shards)
   entries_for(run.procedure)
+  for _, match in ipairs(of_shards) do
+    matched[match.entry] = run.site.steps[match.entry] and (matched[match.entry] or {})
+    for _, key in ipairs(matched[match.entry] and match.patterns or {}) do matched[match.entry][key] = true end
+  end
   for _, entry in ipairs(names.sorted(matched)) do
     for _, key in ipairs(names.sorted(run.site.steps[entry])) do
       local message = ("%s: %q matched no step of %s in this %s"):format(file.path, key, entry, run.mode)
@@ -360,6 +365,16 @@ function step_hooks.report_unmatched()
       end
     end
   end
+end
+
+---@alias procedure.HookMatch { entry: string, patterns: string[] }
+
+--- The keys that have matched a step of this process, for each procedure in `steps` that has begun.
+---@return procedure.HookMatch[]
+function step_hooks.matches()
+  return text.map(names.sorted(matched), function(entry)
+    return { entry = entry, patterns = names.sorted(matched[entry]) }
+  end)
 end
 
 return step_hooks
