@@ -76,6 +76,7 @@ local function suspects_before(undo, obstacle)
     block = block.outer
   end
   return text.map(text.append({}, undo.undos, undo.position - 1), function(other)
+    if not other.block_action and other.options.is_only_obstacle then return nil end
     if not obstacle.target then return is_own(other) and other end
     local is_candidate = other.block_action and around[other.path] or not other.block_action
       and not other.options.is_handler and not (other.options.is_ready_step and WITHOUT_FILES[other.options.kind])
