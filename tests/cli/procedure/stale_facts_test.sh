@@ -114,6 +114,20 @@ run resume last --in-doubt retry
 run resume last --rollback --yes
 logged "promote 9 undo-3 undo-3"
 
+script 'held({}, function()
+  local last = position()
+  ctx:step("promote", function() sh("promote-" .. last) end)
+end)'
+fails_at promote-3
+rm held && printf 5 >primary
+asks 'recorded: "3"' --answer held/promote@1=retry
+answers follow
+exits 3 "the wait after the fact is repeated"
+printf 9 >primary && printf 9 >replica
+run resume last
+exits 0 "neither a value that has moved on nor the call that has it raises a further question"
+logged promote-9
+
 after_change
 on_terminal resume last --in-doubt retry <<<keep
 exits 0 "keep"

@@ -146,6 +146,17 @@ function continuation.settle_first_change(step, has_goal)
   step.has_failed = nil
 end
 
+--- True if the step's only change was sent before the operator has accepted a new value of a fact. A retry of that
+--- change has the new value, so it is not compared with the recorded call.
+---@param step table
+---@param question procedure.OpenQuestion
+---@return boolean
+local function follows_new_fact(step, question)
+  if not question.has_one_change or step.is_undo then return false end
+  local sent_at = native.step_state(step.path).last_change
+  return native.internal("procedure/present/checks").newer_fact(step.frame, sent_at) ~= nil
+end
+
 --- Decides about a step or an undo that has sent an unrepeatable change, and whose goal does not hold.
 ---@param step table
 ---@param failure any  of the attempt that has just lost a reply
@@ -175,7 +186,7 @@ function continuation.decide(step, failure)
     step.has_failed, step.decided = nil, has_seen_risks and "continue" or nil
     return continuation.decide(step)
   end
-  step.restarts = answer == "restart"
+  step.restarts = answer == "restart" or answer == "retry" and follows_new_fact(step, assert(question))
   if step.restarts or log.is_parallel then return nil end
   return position_in(step, log, answer == "continue" and (step.decided_by == "--in-doubt" or not facts.has_reads))
 end

@@ -152,12 +152,13 @@ local fact_records, latest_fact = {}, 0
 ---@param record integer
 function checks.note_fact(path, record) fact_records[path], latest_fact = record, math.max(latest_fact, record) end
 
---- A fact before the check that has got a new value since.
----@param check procedure.Check
+--- A fact before a check or a step that has got a new value since this record.
+---@param frame table  of the check or step
+---@param record integer
 ---@return string?
-local function newer_fact(check)
-  for _, path in ipairs(latest_fact > check.passed and text.keys(fact_records) or {}) do
-    if fact_records[path] > check.passed and not frames.is_of_other_item(check.frame, path) then return path end
+function checks.newer_fact(frame, record)
+  for _, path in ipairs(latest_fact > record and text.keys(fact_records) or {}) do
+    if fact_records[path] > record and not frames.is_of_other_item(frame, path) then return path end
   end
   return nil
 end
@@ -174,7 +175,7 @@ local function add(check)
   table.insert(lanes.current().checks, check)
   local block = check.frame.block
   if block then table.insert(block.checks, check) end
-  local fact = (not block or block.has_worked) and newer_fact(check)
+  local fact = (not block or block.has_worked) and checks.newer_fact(check.frame, check.passed)
   if fact then check_once(check, { reason = ('It had passed with an earlier value of "%s".'):format(fact) }) end
 end
 

@@ -23,7 +23,7 @@ local stale_facts = {}
 ---@field fn function
 ---@field frame table
 ---@field value any  for a forward run
----@field first_read integer  the record of the value for undos
+---@field value_read integer  the record of that value
 ---@field last_read integer
 ---@field is_followed boolean  undos get another value
 
@@ -33,7 +33,7 @@ local stale_facts = {}
 local function recorded_fact(path, fn)
   local first, followed = native.recorded("fact", path), native.recorded("fact", path .. " (read again)")
   local current, kept = followed or first, native.recorded("mark", "read again: " .. path)
-  return { path = path, fn = fn, frame = frames.current(), value = current.value, first_read = first.record,
+  return { path = path, fn = fn, frame = frames.current(), value = current.value, value_read = current.record,
     last_read = math.max(current.record, kept and kept.record or 0), is_followed = followed ~= nil }
 end
 
@@ -63,12 +63,13 @@ local function cause_of(fact)
   return nil
 end
 
---- A step or manual task after the fact that has sent a change, perhaps with its value.
+--- A step or manual task after the fact that has sent a change, perhaps with its value. The operator has already
+--- answered for the changes with an earlier value.
 ---@param fact procedure.Fact
 ---@return string?
 local function later_change(fact)
   local first
-  for _, change in ipairs(native.sent_changes(fact.first_read)) do
+  for _, change in ipairs(native.sent_changes(fact.value_read)) do
     local path = change.step
     local block = step_kind.block_of(path, "enter") or step_kind.block_of(path, "leave")
     local is_passed = run.claimed["step:" .. (block and step_kind.of_block(block, "enter", 1) or path)]
