@@ -30,10 +30,6 @@ def ids(text):
     return set(re.findall(r"\bn\d\d\b", text))
 
 
-def is_unmarked(node):
-    return node.kind == "own" and not node.traits & {"undo", "harmless", "irreversible"}
-
-
 def course(process):
     return process.mode, process.moves, process.fault, process.flags_before
 
@@ -49,8 +45,7 @@ def stops_without_terminal(history):
             or one.code != other.code for one, other in zip(history.earlier, theirs)):
         return
     for question in twin.questions:
-        nodes = [history.procedure.by_id[id] for id in ids(question.text)]
-        if HARMLESS_QUESTION.search(question.text) or process.mode == "rollback" and any(map(is_unmarked, nodes)):
+        if HARMLESS_QUESTION.search(question.text):
             continue
         # An obstacle is a refusal, with its own exit code and option.
         is_refused = process.code in (2, 5) and any("--obstacles" in words for words in process.printed)
@@ -78,7 +73,8 @@ def failed_host(history, process):
 
 def is_repair(history, host):
     """Whether this is the automatic rollback of a host that the run has restarted, and then failed on."""
-    return history.process.is_automatic and failed_host(history, history.earlier[-1]) in (host, None) and any(
+    is_only_host = len(history.procedure.hosts) == 1
+    return history.process.is_automatic and (is_only_host or failed_host(history, history.earlier[-1]) == host) and any(
         event.host == host and event.verb in ("restart", "enter") and not event.node.is_exempt
         for _, event in history.before())
 
@@ -191,6 +187,19 @@ def facts_are_fresh(history):
                     yield f'"{fact.name}" has changed since "{other}", and no question shows both values: {event}'
 
 
+def follows_once(history):
+    """After `follow`, only a further change with that value is a reason to ask about the fact again."""
+    process = history.process
+    asked = [path for path in open_questions(process) if "(stale)" in path] if process.code == 3 else []
+    for path in asked:
+        for other in [process, *reversed(history.earlier)]:
+            if any(not event.node or event.node.kind != "block" for event in other.changes):
+                break
+            if any(word.startswith(path.partition("@")[0]) and word.endswith("=follow") for word in other.answers):
+                yield f"nothing has used the value that was followed, and the question is asked again: {path}"
+                break
+
+
 def verify_needs_state(history):
     """A block is passed once the process has finished, or has sent a change that follows the block."""
     process, procedure = history.process, history.procedure
@@ -234,5 +243,5 @@ def starts_once(history):
 
 PROMISES = {"promise 8": [stops_without_terminal], "promise 9": [restarts_are_protected, host_stays_whole],
             "promise 10": [asks_before_irreversible, reports_irreversible],
-            "promise 11": [facts_are_fresh, verify_needs_state], "promise 12": [skipped_host_keeps_up],
-            "promise 13": [starts_once]}
+            "promise 11": [facts_are_fresh, follows_once, verify_needs_state],
+            "promise 12": [skipped_host_keeps_up], "promise 13": [starts_once]}

@@ -119,13 +119,15 @@ def open_questions(process):
 
 def is_foreseeable(history, subject, text, changes):
     """Whether the journal and `active` show a question. `subject` names its step; `changes` came before it."""
-    if any(condition in subject for condition in CONDITIONS) or re.search(r"/notes\b|Cannot restore|pos-\d", text):
+    if any(condition in subject for condition in CONDITIONS) or re.search(r"/notes\b|Cannot restore", text):
         return False  # Only the server shows a false check, a stale read or an obstacle.
-    if "next loop" in text:
+    if re.search(r'n\d\d fact(" was read before| \(stale\))', subject):
+        return False  # Promise 11 reads a fact again after the `enter` or the step that has made it stale.
+    if re.search(r"\(next loop\)|^db\d has not finished", subject):
         return False  # Promise 12 finishes the present loop first.
     if history.process.may_remove_obstacle and "obstacles" in text:
-        return False
-    if "has failed before the block" in text or "has ended before its `verify`" in text:
+        return False  # Only the earlier undos show whether the obstacle remains.
+    if "has failed before the block" in text or re.search(r"\(ended[ )]|has ended before its `verify`", subject):
         return False  # The `active` of a block is unknown until the script reaches it.
     ids = re.findall(r"\bn\d\d\b", subject.partition(" had finished before ")[0])
     node = history.procedure.by_id[ids[-1]] if ids else None
@@ -168,6 +170,7 @@ def leave_again(history):
         if event.verb == "leave" or not history.holds(event.host, block):
             continue
         is_unhealthy = "verify" in block.traits and "ready" not in block.traits and "db-down" in flags
+        # After an `enter` that has not finished, the block is still in its first round, which stays.
         was_entered = any(other.outcome == "ok" for _, other in history.sent_before(event, "enter"))
         if is_unhealthy or not ("ready" in block.traits or was_entered):
             return
@@ -223,7 +226,8 @@ def restarts_have_reasons(history):
 def service_is_back(history):
     process = history.process
     for host, flags in process.flags_after.items() if process.has_finished else ():
-        for block in history.procedure.of_kind("block") if host not in process.skipped_hosts else ():
+        is_left_pending = host in process.skipped_hosts and process.code != 0
+        for block in history.procedure.of_kind("block") if not is_left_pending else ():
             cause, own = flags.get(block.subject), [event for event in process.changes if event.host == host]
             has_entered = any((event.host, event.node, event.verb) == (host, block, "enter") and event.has_effect
                               for _, event in history.before())
@@ -265,8 +269,11 @@ def reason(process):
 
 def printed_commands(history):
     process = history.process
-    if "--yes" not in process.words and any("--yes" in words for words in process.printed):
-        yield "a printed command has --yes"
+    for words in process.printed:
+        # The command that confirms an edit is the typed one, with a further option.
+        is_confirmation = words[:len(process.words)] == process.words and "--edited" in words
+        if "--yes" in words and not is_confirmation:
+            yield "a printed command has --yes"
     shown = "".join(other.text for other in history.earlier)
     for event in process.changes if process.mode == "forward" and not history.incident.habits else ():
         if event.node and event.verb != "leave":
@@ -289,11 +296,13 @@ def printed_commands(history):
 
 def blocks_hold(history):
     """The promises rely on this: a change in the body of a block is sent only while the block's state holds."""
-    for event in history.process.changes if not history.process.has_expired else ():
+    for event in history.process.changes:
         # The time of a change to a file is not exact.
         if event.verb in ("apply", "finish", "prepare", "undo", "restart"):
             for block in history.procedure.of_kind("block"):
-                if "active" in block.traits and inside(block, event) and block.subject not in event.flags:
+                # A process cannot notice that a state expires between two of its commands.
+                holds = block.subject in event.flags or (event.host, block.subject) in history.process.expired
+                if "active" in block.traits and inside(block, event) and not holds:
                     yield f'"{block.name}" does not hold: {event}'
 
 

@@ -41,7 +41,7 @@ class Process:
     is_automatic: bool = False
     rollback: "Process" = None
     may_remove_obstacle: bool = False  # by an earlier undo or an `enter`, according to its plan
-    has_expired: bool = False  # the fault has ended a state
+    expired: tuple = ()  # (host, flag) of the states that the fault has ended
 
     @property
     def mode(self):
@@ -214,7 +214,8 @@ class Runner:
         if event.is_change and event.has_effect:
             self.site.apply(event)
         if is_due and kind == "expiry":
-            self.process.was_hit = self.process.has_expired = bool(self.site.expire(server))
+            self.process.expired = tuple((host, flag) for flag in self.site.expire(server))
+            self.process.was_hit = bool(self.process.expired)
         return int(event.outcome == "failed"), self.site.verify(event) if verb == "verify" else ""
 
     def inject(self, kind, event):

@@ -18,18 +18,14 @@ import tempfile
 
 import dangers
 import process
-from incident import WITHOUT_ANSWERS, Incident
-from generate import STATES
+from incident import Incident
+from measures import Tally
 from oracle import PROMISES, History
 from plans import document, plan_matches
 
 RULES = PROMISES | dangers.PROMISES | {"plan": [plan_matches]}
 # A run that an older release has begun keeps its other rules.
 RULES_OF_OLDER_RUNS = {name: RULES[name] for name in ("promise 1", "block", "end", "plan", *dangers.PROMISES)}
-LEAST_SHARE = 0.9
-# A share of fewer stops says too little.
-FEWEST_STOPS = 20
-BACK, STOPPED = "rolled back", "stopped for another reason"
 
 
 def judge(incident, is_older_run):
@@ -43,47 +39,6 @@ def judge(incident, is_older_run):
             for text in (text for function in functions for text in function(history)):
                 broken.setdefault(rule, (index + 1, text))
     return broken
-
-
-def is_first_confirmation(stop, earlier):
-    last_question = stop.text.rpartition("needs an answer: ")[2].partition("\n")[0]
-    return stop.code == 3 and " approved on " in last_question and not any(
-        last_question in other.text for other in earlier)
-
-
-def measure_stops(incident):
-    """Yields the kind of each stop by a fault, and whether the first printed command has ended the stop."""
-    processes = incident.processes
-    for index, (stop, following) in enumerate(zip(processes, processes[1:])):
-        if following.is_automatic or following.skipped_hosts:
-            continue
-        if not stop.was_hit or stop.has_finished or following.was_hit or following.mode == "cleanup":
-            continue
-        if WITHOUT_ANSWERS in following.moves or any(event.answer == "stop" for event in following.questions):
-            continue
-        has_moved = any("the operator" not in move for move in following.moves)
-        kind = "kills" if stop.code < 0 else "stops, and the site has changed" if has_moved else "stops"
-        yield kind, following.has_finished or is_first_confirmation(following, processes[:index + 1])
-
-
-def measure_release(incident, state):
-    """Yields how a failed release has ended. A procedure can rule out an automatic rollback in three ways."""
-    if state == "done":
-        return
-    last = incident.processes[-1]
-    held = [block for block in incident.procedure.of_kind("block")
-            if any(block.subject in flags for flags in last.flags_after.values())]
-    is_back = not any(flag in STATES for flags in last.flags_after.values() for flag in flags)
-    if is_back and (state == "rolled_back" or not any(event.has_effect for event in incident.processes[0].changes)):
-        yield BACK
-    elif "passed the point of no return" in last.text:
-        yield "after a point of no return"
-    elif last.code == 3 and any(event.node and event.node.is_barrier for event in incident.processes[0].changes):
-        yield "after an irreversible step"
-    elif any(not block.traits & {"verify", "verify-later", "leaves"} for block in held):
-        yield "in a block without verify"
-    else:
-        yield STOPPED
 
 
 def transcript(incident):
@@ -124,17 +79,10 @@ def play(seed, programs, memory, has_ready_blocks):
         return {"unattended": unattended.play(), "at a terminal": attended, "as a release": release}, release.release()
 
 
-def reaches_share(count, total, failure):
-    is_reached = total < FEWEST_STOPS or count >= LEAST_SHARE * total
-    if not is_reached:
-        print(f"FAILED: less than {LEAST_SHARE:.0%} of the {failure}")
-    return is_reached
-
-
 def search(options, programs, memory):
     # An older release can be tested, too.
     manual = subprocess.run([f"{programs}/bin/opshost-run", "help", "ops.ensure"], capture_output=True).stdout
-    failures, stops, ended, releases = (collections.Counter() for _ in range(4))
+    failures, tally = collections.Counter(), Tally()
     for seed in seeds_of(options):
         incidents, state = play(seed, programs, memory, b"Ensure:stopped" in manual)
         rules = set()
@@ -146,23 +94,11 @@ def search(options, programs, memory):
             if options.verbose or broken and not options.brief:
                 print(transcript(incident))
                 print(f"To reproduce: python3 -B {process.HERE}/search.py {options.opshost} {seed}", flush=True)
-            for kind, has_ended in () if incident.procedure.breaks_rule_3 else measure_stops(incident):
-                stops[kind] += 1
-                ended[kind] += has_ended
-        for ending in measure_release(incidents["as a release"], state):
-            releases[ending] += 1
-            if ending == STOPPED:
-                print(f"seed {seed}: the automatic rollback has not brought the service back", flush=True)
+        tally.add(seed, incidents.values(), incidents["as a release"], state)
         failures.update([*rules, *["seeds"] * bool(rules)])
     print(f"{len(seeds_of(options))} seeds, {failures.pop('seeds', 0)} failed",
           *(f"{rule}: {count}" for rule, count in sorted(failures.items())), sep="; ")
-    for kind in sorted(stops):
-        print(f"{kind}: {ended[kind]} of {stops[kind]} have ended with the first printed command")
-    print(f"{releases.total()} failed releases", *(f"{kind}: {count}" for kind, count in releases.most_common()),
-          sep="; ")
-    shares = [reaches_share(ended["stops"], stops["stops"], "stops have ended with the first printed command"),
-              reaches_share(releases[BACK], releases[BACK] + releases[STOPPED], "automatic rollbacks have ended")]
-    return not failures and all(shares)
+    return tally.report() and not failures
 
 
 def main():
