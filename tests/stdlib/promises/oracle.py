@@ -133,6 +133,9 @@ def is_foreseeable(history, subject, text, changes):
     node = history.procedure.by_id[ids[-1]] if ids else None
     if node in history.procedure.in_branches("live") and re.search(r"not reached|no longer reaches", text):
         return False  # Only the script shows which branch it takes now.
+    has_succeeded = any(event.node is node and event.carried and event.outcome == "ok" for _, event in history.before())
+    if has_succeeded and "cannot continue by itself, because its call" in text:
+        return False  # Only the function shows that the new value of a fact alters a change that has succeeded.
     if node and node.kind == "confirm":
         if not any(event.verb == "enter" for event in changes):
             return False  # The steps before it come first.
