@@ -111,6 +111,8 @@ end
 function format.scan_log(file, host, each)
   local take, position = reader(file.path, host), 16
   local header = take(16)
+  -- A crash or a full disk can leave any part of the header.
+  if #header < 16 and header:sub(1, 4) == ("ZKLG"):sub(1, #header) then return 0, false, false end
   if header:sub(1, 4) ~= "ZKLG" then return 0, header:find("[^%z]") ~= nil, false end
   while true do
     -- A record: checksum (8 bytes), length (4), the transaction with its zxid at 12 and its time at 20, and "B".

@@ -77,3 +77,11 @@ t.test("a snapshot of 3.4 gets /zookeeper/config, once, and a right checksum", f
   t.equal(addition_to(added), false)
   t.equal(addition_to(backups.empty_snapshot()), false)
 end)
+
+t.test("a log that ends within its header has none, and other bytes there are damage", function()
+  local function scan(content) return { format.scan_log(file("log.1", content), nil, function() end) } end
+  local header = samples.log ""
+  for length = 0, 15 do t.equal(scan(header:sub(1, length)), { 0, false, false }) end
+  t.equal(scan(header), { 0, false, true })
+  t.equal(scan "ZKSN\0\0", { 0, true, false })
+end)

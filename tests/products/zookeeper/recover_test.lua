@@ -235,3 +235,10 @@ t.test("a mounted version-2 of a member that would be emptied is refused before 
   contains(result.error.message, "on zk2 is a link or a mount point")
   t.equal(result.changes, {})
 end)
+
+t.test("a last log that ends within its header is moved aside before the start", function(site)
+  local state, torn = lost_quorum(site), CURRENT .. "log.100000006"
+  state[3].host.files[torn] = "ZKLG\0\0"
+  site:run(RECOVER, yes())
+  t.equal({ state.starts[1], state[3].host.files[torn] }, { "zk3" })
+end)
