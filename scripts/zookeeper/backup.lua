@@ -164,5 +164,6 @@ return procedure.define {
         -- backup.json is written last, so that a restore refuses an interrupted backup.
         machine.write_file(p.to .. "/backup.json", copied.manifest, { mode = "0600" })
       end })
+    ctx:log(("The backup of %s is in %s, and its checksums are verified."):format(member.name, p.to))
   end,
 }

@@ -1,5 +1,6 @@
 """Exports, imports and restores on real servers, judged with kazoo. The arguments name the scenarios."""
 import os
+import re
 import sys
 from collections import Counter
 
@@ -84,6 +85,24 @@ def deleted_subtree(trial):
         trial.check(subtree(session, "/shop") == before, "the imported subtree differs")
         stored = [page.text.encode()] + [path.read_bytes() for path in (trial.folder / "state").rglob("*") if path.is_file()]
         trial.check(not any(b"hunter2" in one for one in stored), "the data of a node is in the plan or the journal")
+
+
+def before_deletion(trial):
+    """The only backup is taken after the deletion."""
+    ensemble.install(trial, VERSION)
+    with ensemble.client() as session:
+        session.add_auth("digest", "owner:secret")
+        fill(session)
+        before = subtree(session, "/shop")
+    with ensemble.client() as session:
+        session.add_auth("digest", "owner:secret")
+        session.delete("/shop", recursive=True)
+        run(trial, 0, "its checksums are verified", "backup", "--to", "late", "--from", ensemble.leader())
+        export = ["export", "--path", "/shop", "--from", "late", "--to", "earlier"]
+        zxid = re.search(r"--before\s+(0x\w+)", run(trial, 5, "/shop is deleted in the logs", *export).text)[1]
+        run(trial, 0, "", *export, "--before", zxid)
+        run(trial, 0, "", "import", "--from", "earlier", "--user", "importer", flags=["--yes"])
+        trial.check(subtree(session, "/shop") == before, "the imported subtree differs")
 
 
 def existing_nodes(trial):
