@@ -20,7 +20,6 @@ local CLIENT_WORDS = { client = true, clients = true, proxy = true, proxies = tr
 ---@field server string  the name of the real server in the inventory, else its address
 ---@field through string  the host that opens the connection
 ---@field problem string?  why it is a mistake
----@field doubt string?  the same, if only the operator knows whether the host has a server of its own
 
 ---@type table<any, table[]>
 local hosts_by_inventory = setmetatable({}, { __mode = "k" })
@@ -130,11 +129,11 @@ function redirects.find(host, address, via)
   local source = inventory and own
     and native.hidden("ops.inventory")["Inventory:sources"](inventory, own.name).variables[variable]
   local redirect = { server = server and server.name or target, through = via }
-  if source and source.is_inherited or not source and is_shared then
-    local route_text = ("%s inherits %s=%s%s, so its connection leads to %s, and not to its own server"):format(
+  local is_inherited = source and source.is_inherited or not source and is_shared
+  -- Names do not always show that a host has a server of its own, so the way to any other host counts.
+  if is_inherited and (server or is_member(own or host)) then
+    redirect.problem = ("%s inherits %s=%s%s, so its connection leads to %s, and not to its own server"):format(
       host.name, variable, address, source and (" from %s:%d"):format(source.file, source.line) or "", redirect.server)
-    redirect.problem = is_member(own or host, server) and route_text or nil
-    redirect.doubt = server and route_text
   end
   return redirect
 end
@@ -168,19 +167,16 @@ local has_warned = {}
 ---@param host table
 ---@param redirect mysql.Redirect
 function redirects.guard(db, host, redirect)
-  if not (redirect.problem or redirect.doubt) then return end
+  if not redirect.problem then return end
   -- A new mysql_host would also change what the roles of an Ansible project configure.
   local variable = rawget(host, "project") and "opshost_mysql_host" or "mysql_host"
   local cure = ("Set %s=%s for the database hosts; if %s is meant, set %s on %s itself"):format(variable,
     redirect.through == host.name and "127.0.0.1" or "{{ ansible_host }}", redirect.server, variable, host.name)
-  if redirect.problem then
-    native.refuse_subject(subject_of(db), ("%s; the change was not sent. %s"):format(redirect.problem, cure))
-    mistakes[db] = ("%s. %s"):format(redirect.problem, cure)
-  end
+  native.refuse_subject(subject_of(db), ("%s; the change was not sent. %s"):format(redirect.problem, cure))
+  mistakes[db] = ("%s. %s"):format(redirect.problem, cure)
   if has_warned[host.name] then return end
   has_warned[host.name] = true
-  native.warn(redirect.problem and ("%s. Answers come from there, and changes are refused"):format(redirect.problem)
-    or ("%s. Queries and changes go there. %s"):format(redirect.doubt, cure))
+  native.warn(("%s. Answers come from there, and changes are refused"):format(redirect.problem))
 end
 
 return redirects

@@ -34,8 +34,11 @@ exits 5 "a topology, which would show one server as several"
 plans node1 "$change"
 reaches "the named server itself" 10.0.0.1
 plans web1 "$change"
-reaches "through a host without a database" 10.0.0.1
-mentions "leads to node1, and not to its own server. Queries and changes go there"
+is_refused "a host whose name shows no database"
+mentions "if node1 is meant, set mysql_host on web1 itself"
+sed -i 's/^web1 .*/& mysql_host=10.0.0.1/' hosts.ini
+plans web1 "$change"
+reaches "through that host, as advised" 10.0.0.1
 
 site cluster alpha beta mysql_host=alpha.example.org
 plans beta "$change"
@@ -43,9 +46,11 @@ is_refused "a member of the same groups"
 site mariadb_servers alpha beta mysql_host=10.0.0.100
 plans beta "$change"
 is_refused "a virtual address"
+plans web1 "$change"
+reaches "a database outside of the inventory, through an application's host" 10.0.0.100
 site production db1 app1 mysql_host=db1
 plans app1 "$change"
-reaches "an application in the group of its database" db1
+is_refused "an application in the group of its database"
 site db db1 db2 mysql_host=localhost mysql_via=db1
 plans db2 "$change"
 is_refused "the loopback address of another member"
