@@ -120,11 +120,8 @@ local function retention_of(file, given)
         fail(file, 'retention.%s must be an age such as "90d" or "12h", got %s; without the key, runs are kept', key,
           native.describe(value))
       end
-      local minutes = tonumber(value:match("^%s*([%d.]+)%s*m%s*$") or "")
-      if minutes then
-        native.warn(('%s: retention.%s = %q means minutes, and a deleted run has no rollback. Write "%gd" for months,'
-          .. ' or "%gs" for minutes'):format(file, key, value, minutes * 30, minutes * 60))
-      end
+      local ambiguity = native.internal("history/filter").ambiguity(value)
+      if ambiguity then fail(file, "retention.%s = %s", key, ambiguity) end
     end
   end
   retention.read_only_runs = retention.read_only_runs or retention.runs

@@ -163,6 +163,8 @@ end
 ---@param matches fun(run: history.Summary): boolean
 ---@return integer  the exit code
 function prune.command(options, matches)
+  local ambiguity = filter.ambiguity(options.prune)
+  if ambiguity then text.fail("usage.option", "--prune %s", ambiguity) end
   local before = filter.time("--prune", options.prune)
   local runs, staying = prune.choose(index.each { is_for_later_changes = true },
     function(run) return run.last_time < before and matches(run) end, options.json and list.json or list.row,

@@ -88,12 +88,13 @@ says_nothing
 same "the latest and the unfinished run stay" "$theirs $latest $unfinished" "$(left | cut -d ' ' -f 1-3)"
 same "with their backups" "$first $latest $unfinished" "$(find ../backups -mindepth 1 -maxdepth 1 -printf '%f\n' | sort | xargs)"
 
-retention 'runs = "3m"'
-began 0 status.lua
-holds "minutes are not months" grep -qF \
-  'retention.runs = "3m" means minutes, and a deleted run has no rollback. Write "90d" for months, or "180s" for minutes' "$TMPDIR/stderr"
+ambiguous='"3m" could mean months or minutes, and a deleted run has no rollback. Write "90d" for months, or "180s" for minutes'
+run runs --prune 3m
+exits 1 "--prune 3m"
+holds "it says why" grep -qF -- "--prune $ambiguous" "$TMPDIR/stderr"
 
-for wrong in 'runs = 90|retention.runs must be an age such as "90d" or "12h", got 90; without the key, runs are kept' \
+for wrong in "runs = \"3m\"|retention.runs = $ambiguous" \
+  'runs = 90|retention.runs must be an age such as "90d" or "12h", got 90; without the key, runs are kept' \
   'runs = "0s"|must be an age' 'run = "1d"|the key "run" of [retention] is unknown' 'containers = "yes"|true or false'; do
   retention "${wrong%|*}"
   run run status.lua
