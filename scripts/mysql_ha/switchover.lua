@@ -224,6 +224,8 @@ local function attempt(ctx, group, p)
   return promotion.with_advice(ctx, group, function()
     if failure then return give_up(ctx, group, roles, p, failure) end
     promote(ctx, group, roles)
+    -- A resume does not repeat the lines of the earlier process, so a late one would say nothing.
+    if not is_fresh then ctx:log(("The switchover from %s to %s is finished."):format(roles.old, roles.new)) end
     return { old = roles.old, new = roles.new }
   end)
 end

@@ -76,7 +76,7 @@ t.test("a resume closes an old primary that somebody has reopened after the prom
   site:at("mysql db2"):once("set_read_only", false, t.error("mysql.lost", { applied = true }))
   site:run(SWITCH, options "procedure.failed")
   model.db1.writable = true
-  site:resume()
+  t.truthy(site:resume().output:find("The switchover from db1 to db2 is finished.", 1, true), "its last line")
   t.equal({ model.roles(), model.db1.source_enabled }, { AFTER, "OFF" })
 end)
 
