@@ -175,6 +175,13 @@ local function is_garbled(value, own, other)
     :format(value, value, other, quoted(own or "binary"))
 end
 
+-- The condition that a JSON value has a decimal number, which compares equal to its double. MySQL 5.7 cannot list the
+-- members of a value, so there only a change of the text shows one.
+local HAS_DECIMAL = (([[@ = # AND (LENGTH(CAST(@ AS CHAR CHARACTER SET utf8mb4)) <> LENGTH(#)
+  /*!80004 OR EXISTS (SELECT 1 FROM JSON_TABLE(JSON_EXTRACT(JSON_ARRAY(@), '$**.*', '$**[*]'), '$[*]'
+    COLUMNS (opshost_member JSON PATH '$')) AS members WHERE JSON_TYPE(opshost_member) = 'DECIMAL') */)]])
+  :gsub("%s+", " "):gsub("#", "CAST(CAST(@ AS CHAR CHARACTER SET utf8mb4) AS JSON)"))
+
 -- These come back from utf8mb4 unchanged.
 local EXACT_CHARSETS = { "utf8", "utf8mb3", "utf8mb4", "latin1", "utf16", "utf16le", "utf32", "binary" }
 local SUSPECTS = COLUMNS .. "extra NOT LIKE '%STORED%' AND extra NOT LIKE '%VIRTUAL%' AND (data_type IN ('float', "
@@ -191,10 +198,8 @@ local CHANGES = {
   { text = "dates, times or binary strings inside JSON values of %s become text", condition = function(column, name)
     return column.type == "json" and ("%s <> CAST(CAST(%s AS CHAR CHARACTER SET utf8mb4) AS JSON)"):format(name, name)
   end },
-  { text = "decimal numbers inside JSON values of %s lose their trailing zeros", condition = function(column, name)
-    local text = ("CAST(%s AS CHAR CHARACTER SET utf8mb4)"):format(name)
-    return column.type == "json" and ("%s = CAST(%s AS JSON) AND LENGTH(%s) <> LENGTH(CAST(%s AS JSON))")
-      :format(name, text, text, text)
+  { text = "decimal numbers inside JSON values of %s become doubles", condition = function(column, name)
+    return column.type == "json" and HAS_DECIMAL:gsub("@", { ["@"] = name })
   end },
   { text = "characters of %s that have no Unicode code point of their own are replaced",
     condition = function(column, name)

@@ -56,7 +56,7 @@ test("a dump names exactly the tables whose values it changes", function()
     { "JSON", "JSON_ARRAY(NOW())", "JSON_ARRAY(0.1e0)",
       not is_mariadb and "dates, times or binary strings inside JSON values of %s become text" },
     { "JSON", "JSON_ARRAY(19.90)", "JSON_ARRAY(19.9e0, 1e2)",
-      not is_mariadb and "decimal numbers inside JSON values of %s lose their trailing zeros" },
+      not is_mariadb and "decimal numbers inside JSON values of %s become doubles" },
     { "TEXT CHARACTER SET cp932", "X'ED40'", "X'FA5C'",
       "characters of %s that have no Unicode code point of their own are replaced" },
     { "ENUM('🚀', 'b')", 1, 2, "ENUM or SET values of %s with emoji or other 4-byte characters are lost" },
@@ -85,6 +85,17 @@ test("a dump names exactly the tables whose values it changes", function()
   mysql.restore(db, path)
   for i, case in ipairs(CASES) do
     t.equal({ case[1], values(i, "lost?") == before[i][1], values(i, "kept") }, { case[1], not case[4], before[i][2] })
+  end
+end)
+
+test("a decimal number is found at any depth of a JSON value", function()
+  if is_mariadb then t.skip "MariaDB stores JSON as text" end
+  if sql("TLS", "SELECT VERSION()"):find "^5" then t.skip "MySQL 5.7 cannot list the members of a JSON value" end
+  for _, value in ipairs { "CAST(19.9 AS JSON)", "JSON_ARRAY(19.9)",
+    "JSON_OBJECT('a', JSON_ARRAY(1, JSON_OBJECT('b', 19.9)))" } do
+    local db = database(("CREATE TABLE price (j JSON); INSERT INTO price VALUES ('[1.5]'), (%s);"):format(value))
+    t.equal({ value, mysql.dump(db, path).losses },
+      { value, { "in the dump, decimal numbers inside JSON values of copied.price become doubles" } })
   end
 end)
 

@@ -18,7 +18,7 @@ fails_early "an account that could not restore the trigger" "which this account 
 shop 'echo lab-root >root.txt'
 
 as_root "CREATE TABLE carts (cart JSON); INSERT INTO carts VALUES (JSON_OBJECT('price', 19.90))"
-refused "a decimal number in JSON" "JSON values of shop.carts lose their trailing zeros" --tag 2
+refused "a decimal number in JSON" "JSON values of shop.carts become doubles" --tag 2
 as_root "UPDATE carts SET cart = '{\"price\": 19.90, \"name\": \"茶\", \"size\": 1e2}';
   SET restrict_fk_on_non_standard_key = OFF; CREATE TABLE kinds (kind INT, KEY (kind)); INSERT INTO kinds VALUES (1);
   CREATE TABLE goods (kind INT, FOREIGN KEY (kind) REFERENCES kinds (kind)); INSERT INTO goods VALUES (1);
