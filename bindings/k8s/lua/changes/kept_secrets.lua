@@ -16,6 +16,9 @@ local CHUNK = 65536
 
 local function data() return native.globals.require("data") end
 
+--- The obstacle of an undo if `is_possible` is false. ensure.manifests refuses such a change.
+kept_secrets.NOT_IN_FLEET = "a fleet does not keep its secrets"
+
 --- The pod of a fleet does not outlive its shard.
 ---@return boolean
 function kept_secrets.is_possible() return not procedure.shard and not (procedure.options or {}).fleet end

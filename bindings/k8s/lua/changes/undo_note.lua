@@ -152,7 +152,7 @@ function undo_note.obstacle(item, manager, states)
   end
   local reasons = one_way.changes(item.kind, before, states.after or item.document)
   reasons[#reasons + 1] = lost[1] and not kept_secrets.is_possible()
-    and ("a fleet does not keep its secrets (%s)"):format((table.concat(lost, ", "):gsub("/", "."))) or nil
+    and ("%s (%s)"):format(kept_secrets.NOT_IN_FLEET, (table.concat(lost, ", "):gsub("/", "."))) or nil
   return reasons[1] and table.concat(reasons, "; ") .. undo_note.REST
 end
 

@@ -164,6 +164,10 @@ function Manifests:report_obstacles(step)
   local sentences = {}
   for _, object in ipairs(self.objects) do
     local obstacle = self.obstacles[object]
+    if obstacle and obstacle:find(native.internal("k8s/changes/kept_secrets").NOT_IN_FLEET, 1, true) then
+      self.target:fail("ensure.refused", "change " .. name_of(object), "a rollback could not restore its secret values,"
+        .. " because the pods of a fleet keep no files; apply this manifest in a run without --on")
+    end
     sentences[#sentences + 1] = obstacle and ("a rollback %s %s: %s"):format(
       object.is_lost and "cannot restore" or "does not delete", name_of(object), obstacle)
     if object.is_lost then self.target:warn(sentences[#sentences]) end

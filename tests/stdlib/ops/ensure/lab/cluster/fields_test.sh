@@ -88,6 +88,16 @@ same "the mode of the files that have them" 600 "$(stat -c %a "$OPSHOST_STATE"/r
 holds "Helm's next upgrade" as_helm < <(chart 7 third-word 3Gi)
 
 chart 3 fifth-word 3Gi >m.yaml
+cat >fleet.lua <<END
+local procedure, machine = require "ops.procedure", require "local"
+return procedure.define { summary = "x", api = 1, shardable = true, uses = { ["local"] = "observe", k8s = "destroy" },
+  params = { hosts = procedure.param.hosts {} },
+  run = function(ctx, p) ctx:each(p.hosts, {}, function() $(manifests m.yaml "force = true") end) end }
+END
+long plan fleet.lua --hosts a --on k8s:admin --shards 1 --image opshost
+exits 5 "a fleet would lose the old password"
+mentions "a rollback could not restore its secret values"
+
 steps "$(manifests m.yaml "force = true, wait = false")"
 long run p.lua
 chart 3 fourth-word 3Gi | kubectl apply --server-side --field-manager opshost -f - >/dev/null
