@@ -5,6 +5,8 @@
 --   "clean-up: PATH"    a clean-up
 --   "BLOCK (enter)"     a step of a block; also "(verify)" and "(leave)". Further rounds end with " (2)", " (3)"
 --   "HANDLER (2)"       a further round of a handler
+local native = ...
+
 local UNDO, CLEANUP = "undo: ", "clean-up: "
 
 local step_kind = { UNDO = UNDO, CLEANUP = CLEANUP }
@@ -31,6 +33,12 @@ function step_kind.is_cleanup(path) return path ~= nil and path:sub(1, #CLEANUP)
 ---@param path string
 ---@return boolean
 function step_kind.reverts(path) return step_kind.is_undo(path) or step_kind.is_cleanup(path) end
+
+--- An undo or a clean-up must reach its end, and so must a script that a rollback runs again to find them.
+---@return boolean
+function step_kind.is_reverting()
+  return step_kind.is_rollback or (native.frame() or 0) ~= 0 and step_kind.reverts(native.step_path())
+end
 
 --- True for a step that the script itself names: no undo, no clean-up, and no step of a block.
 ---@param step { path: string, is_of_block: boolean? }

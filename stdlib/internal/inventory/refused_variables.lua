@@ -37,19 +37,40 @@ function refused_variables.check_login(host, field, given)
   end
 end
 
+--- Why any variable that the host lacks may exist for Ansible.
+local function unread_of(owner)
+  local vaults = rawget(owner, "encrypted")
+  return vaults and ("in the locked vault %s; give its password with --vault-password-file"):format(vaults[1])
+    or (rawget(owner, "template_settings") or {}).unread
+end
+
+--- A script must not take such a variable for nil. The built-in code only probes for optional settings, and an undo
+--- has to reach its end.
+local function check_missing(owner, name, reader)
+  local step_kind = native.internal("step_kind")
+  local is_library = reader:find("^@scripts/") and not native.file_bytes(reader:sub(2), 0, 1)
+  local is_built_in = is_library or reader:find("^=%[opshost%]") or reader == "=[C]"
+  if is_built_in or type(name) ~= "string" or step_kind.is_reverting() then return end
+  raw_error(native.new_error(rawget(owner, "encrypted") and "inventory.encrypted" or "inventory.value",
+    ("%s of %q may be %s"):format(name, owner.name, unread_of(owner)), { target = owner.name }), 0)
+end
+
 local function guarded(owner)
-  local function ask(_, name) return refused_variables.check(owner, name) end
+  local refused = rawget(owner, "refused") or {}
   -- `password` is a field of the host, not of its variables.
   local login = owner.project and "ansible_password" or "password"
-  for name, reason in pairs(owner.refused) do
+  for name, reason in pairs(refused) do
     if name == login or reason.field then
       setmetatable(owner, { __index = function(_, field)
         refused_variables.check_login(owner, field)
-        return field == "password" and ask(owner, login) or nil
+        return field == "password" and refused_variables.check(owner, login) or nil
       end })
     end
   end
-  setmetatable(owner.vars, { __index = ask })
+  setmetatable(owner.vars, { __index = function(_, name)
+    if refused[name] then return refused_variables.check(owner, name) end
+    if unread_of(owner) then check_missing(owner, name, native.get_info(2, "S").source) end
+  end })
 end
 
 local warned = {}
@@ -85,7 +106,7 @@ function refused_variables.prepare(given, inventory)
     ansible_templates.refuse_in_changes(owner)
     ansible_templates.note(rawget(owner, "templates"))
     inventory_by_vars[owner.vars] = inventory
-    if owner.refused then guarded(owner) end
+    if owner.refused or unread_of(owner) then guarded(owner) end
     if owner.refused and inventory then native.internal("inventory/sudo_passwords").remember(owner, inventory) end
     if owner.encrypted then warn_of_encrypted(owner) end
   end

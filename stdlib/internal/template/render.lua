@@ -48,12 +48,6 @@ end
 ---@type table<string, true>
 local warned = {}
 
---- An undo or a clean-up must reach its end, and so must a script that a rollback runs again to find them.
----@return boolean
-local function is_reverting()
-  return step_kind.is_rollback or (native.frame() or 0) ~= 0 and step_kind.reverts(native.step_path())
-end
-
 ---@param text string
 ---@param vars table?
 ---@param options template.Options
@@ -63,7 +57,7 @@ return function(text, vars, options)
     error(native.new_error("usage.argument", 'argument 2 "vars": expected a table, got ' .. type(vars)), 0)
   end
   local rendering = { line = 1, expands_all = options.expand, secrets = {} }
-  rendering.differences = is_reverting() and {} or nil
+  rendering.differences = step_kind.is_reverting() and {} or nil
   rendering.files = options.path and Files.new(options.path, options.open)
   local ok, result = pcall(render, text, vars or {}, options, rendering)
   local read = rendering.role and { unpack(rendering.role.files) } or {}

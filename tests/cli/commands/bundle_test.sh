@@ -54,8 +54,8 @@ cat >north/look.lua <<'LUA'
 print(require "lib.own", require "ark.site", (require("local").read_file("sql/upgrade.sql"):gsub("\n", "")))
 for _, host in ipairs(require("ops.inventory").hosts()) do
   print(host.name, host.address, host.port, host.user, host.via and host.via.name, table.concat(host.groups, ","),
-    host.vars.mysql_port, host.vars.zk_port, host.vars.rack, host.vars.opshost_production,
-    host.vars.limits and require("data").to_json(host.vars.limits))
+    rawget(host.vars, "mysql_port"), rawget(host.vars, "zk_port"), rawget(host.vars, "rack"),
+    rawget(host.vars, "opshost_production"), rawget(host.vars, "limits") and require("data").to_json(host.vars.limits))
 end
 LUA
 export OPSHOST_SCRIPTS=$here/libraries

@@ -136,6 +136,17 @@ run resume last --in-doubt retry
 exits 0 "a resume after a change of the hosts file"
 holds "warns of it" grep -qF "the inventory $PWD/hosts has changed since the run began" "$TMPDIR/stderr"
 
+enter locked
+put hosts web1 web2
+put host_vars/web1/main.yml 'size: 2'
+put host_vars/web1/vault.yml "\$ANSIBLE_VAULT;1.1;AES256" 6162
+show 'h.vars.size, rawget(h.vars, "bind"), require("ops.inventory").host("web2").vars.bind' -i hosts
+prints $'2\tnil\tnil'
+put scripts/own.lua 'print(require("ops.inventory").host("web1").vars.bind or "0.0.0.0")'
+run run -i hosts scripts/own.lua
+exits 2 "a variable that a locked vault may have"
+mentions 'bind of "web1" may be in the locked vault host_vars/web1/vault.yml'
+
 enter warnings
 put inventory/hosts 'web1 via=gw' 'gw ansible_ssh_executable=tsh'
 put inventory/old.ini old1
@@ -146,8 +157,11 @@ put playbooks/group_vars/all.yml 'workers: 8'
 put vars_plugins/cmdb.py ''
 put vars_plugins/version.py 'def get_vars():' '  return {}'
 show h.vars.threads -i ansible.cfg
+exits 2 "a script does not take a variable of a plugin for nil"
+mentions 'threads of "web1" may be set by a plugin'
+show h.vars.via -i ansible.cfg
 exits 0 "one warning has all that a project has and opshost does not follow"
-prints nil
+prints gw
 says <<END
 HH:MM:SS warning: in the project of ansible.cfg:
     ssh_executable (ansible.cfg:4) is not followed; put what that program adds into ssh_args or ~/.ssh/config
