@@ -151,7 +151,7 @@ declare_step("tree",
   }, OWNER)
 declare_step("template", "Ensure that a file equals a rendered Jinja template (ops.template)", { SOURCE, PATH }, "60s",
   { { "vars", "any", "variables; a host of the inventory also has its own" },
-    { "dict_order", '"written"', "has no effect: the dicts of an inventory always keep their order" } }, FILE)
+    { "dict_order", '"written"', "the only order of an inventory's dicts; to sort, use `dictsort`" } }, FILE)
 declare_step("directory", "Ensure a directory and its parents. An undo removes new ones only if they are empty",
   { PATH }, "60s",
   MODE, OWNER)

@@ -29,7 +29,7 @@ module.record("RenderOptions", "How to render a template", {
     .. "inventory_hostname, group_names, groups and hostvars" },
   { "expand", "boolean", "true: templates inside all variables are rendered, not only those from an inventory",
     default = false },
-  { "dict_order", '"written"', "has no effect: the dicts of an inventory always keep their order" },
+  { "dict_order", '"written"', "the only order of an inventory's dicts; to sort, use `dictsort`" },
 })
 
 module.fn { "render",

@@ -58,6 +58,15 @@ renders '{{ primary }} {{ newest }} {{ inner_keys }} {{ hostvars.b.newest }} {{ 
 says_nothing
 renders '{{ releases | first }}' 2.3
 says_nothing
+in_order() {
+  run eval --inventory hosts.ini \
+    "print(require('ops.template').render('{{ releases | first }}', {}, { host = 'a', dict_order = '$1' }))"
+}
+in_order written
+prints 2.3
+in_order sorted
+mentions 'dict_order'
+prints ""
 renders '{{ nothing is defined }}<{{ nothing | default("D") }}>{{ hostvars.b.nothing is none }}' 'True<>True'
 renders '{{ flag }} {{ option }} {{ flag | bool }}' 'false --cache=false False'
 says_nothing
