@@ -157,6 +157,17 @@ escaped_path() { printf '%s' "$path" | sed 's/\\/\\134/g; s/ /\\040/g'; }
 # Hard links are quick, and keep every attribute. But the cp of uutils applies the umask to the linked file.
 clone() { (umask 0; cp -al "$1" "$2") 2>/dev/null || { remove "$2"; cp -a "$1" "$2"; }; }
 own() { [ -z "$uid$gid" ] || chown -h "$uid${gid:+:$gid}" "$@"; }
+# keep_capabilities OLD NEW: a write and a chown drop them, so call it after both. GNU cp needs no setcap.
+keep_capabilities() {
+  [ -f "$1" ] && [ ! -L "$1" ] && [ -x "$1" ] || return 0
+  said=$(cp --attributes-only --preserve=xattr "$1" "$2" 2>&1) && return
+  if has getcap; then
+    held=$(getcap "$1" 2>/dev/null) || :; held=${held#"$1 "}
+    [ -n "$held" ] || return 0
+    said=$(setcap "${held#= }" "$2" 2>&1) || lose_capabilities "$1"
+  else case $said in *security.capability*) lose_capabilities "$1";; esac; fi
+}
+lose_capabilities() { fail 74 "$1 would lose its capabilities; run the step as root, or remove them first: $said"; }
 # Reads names below the current directory, and copies those that exist into the directory $input.
 save_found() {
   mkdir -p "$input"
@@ -223,10 +234,9 @@ receive() {
 --- A copy of the old file has its ACL, label and extended attributes. The arguments after "validate" are a command.
 local FILE = [[
 open_stage
-# A write and a chown drop the capabilities of a file, so neither is done without need.
-detail= capabilities=
+# Only root can restore the capabilities that a write or a chown drops, so neither is done without need.
+detail=
 if [ -f "$path" ] && [ ! -L "$path" ]; then
-  if [ -x "$path" ] && has getcap; then capabilities=$(getcap "$path" 2>/dev/null) || :; fi
   if [ "${expected##* }" = "$sum" ]; then cp -a "$path" "$new"; state "$new"
   else cp -a --attributes-only "$path" "$new" 2>/dev/null || cp -a "$path" "$new"; fi
 elif [ "$mode" = inherit ]; then (umask 022; : >"$new")
@@ -237,6 +247,7 @@ else
   [ ! -e "$new" ] || [ -w "$new" ] || chmod u+w "$new"
   receive "$new"; own "$new"
 fi
+keep_capabilities "$path" "$new"
 set_mode "$mode"
 shift; while [ $# -gt 0 ] && [ "$1" != validate ]; do shift; done
 if [ $# -gt 0 ]; then
@@ -250,15 +261,13 @@ if [ $# -gt 0 ]; then
   attributes=${state#* }; attributes=${attributes% *}
 fi
 save "cp -a" "file $attributes $sum"; commit
-if [ -n "$capabilities" ] && [ -z "$(getcap "$path")" ]; then
-  printf '%s\n' "a new content or owner has removed the capabilities of $capabilities; set them again with setcap"
-fi
 ]]
 scripts.FILE = scripts.FORWARD .. FILE
 
 --- Writes a file in an undo. It saves what is there in the directory that follows the header, and keeps the backup.
 scripts.REVERT = scripts.FORWARD .. [[
 IFS= read -r found
+lose_capabilities() { echo "this user cannot keep the capabilities of $1; set them again with setcap"; }
 save() {
   check "$2"; (input=$found; cd "${path%/*}/"; printf '%s\n' "./${path##*/}" | save_found)
   flush "$new"; check "$2"

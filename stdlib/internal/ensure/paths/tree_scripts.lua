@@ -82,9 +82,19 @@ pick() {
 }
 each() { tr '\n' '\0' | xargs -0 -r "$@"; }
 copy_to() { each sh -c 'cp '"$2"' --parents "$@" "$0"' "$1"; }
+# An empty file holds the capabilities of an executable during its chown.
+chown_in_place() {
+  while IFS= read -r name; do
+    [ -x "$name" ] || { printf '%s\n' "$name" >&3; continue; }
+    rm -f "$stage/holder"; : >"$stage/holder"; chmod u+x "$stage/holder"
+    keep_capabilities "$name" "$stage/holder"; chown -h "$1" "$name"; keep_capabilities "$stage/holder" "$name"
+  done 3>"$stage/plain"
+  each chown -h "$1" <"$stage/plain"
+}
 set_attributes() {
   for attributes in $(pick "$1" attributes | sort -u); do
-    pick "$1 && attributes == \"$attributes\"" | each chown -h "${attributes#*:}"
+    pick "$1 && attributes == \"$attributes\" && !(is_kept && to[1] == \"file\")" | each chown -h "${attributes#*:}"
+    pick "$1 && attributes == \"$attributes\" && is_kept && to[1] == \"file\"" | chown_in_place "${attributes#*:}"
     pick "$1 && attributes == \"$attributes\" && to[1] != \"link\"" | each chmod "0000${attributes%%:*}"
   done
 }
@@ -127,6 +137,8 @@ done <"$stage/uploads"
 pick 'made && from[1] == "file" && to[1] == "file"' |
   copy_to "$stage/new" "--attributes-only --preserve=all --no-preserve=timestamps,links" 2>/dev/null || :
 (cd "$stage/new"; set_attributes made
+  pick 'made && from[1] == "file" && to[1] == "file"' |
+    while IFS= read -r name; do keep_capabilities "$path/$name" "$stage/new/$name"; done
   has_states made '$3' || fail 1 "the content is incomplete, or its source was changed during the copy")
 mkdir -p "$backup/part/old"; cp "$stage/ops" "$backup/part"
 pick '!is_kept && from[1] ~ /file|link/' | copy_to "$backup/part/old" -a

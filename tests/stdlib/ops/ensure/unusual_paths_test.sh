@@ -90,10 +90,20 @@ same "its content" "one two three" "$(xargs <"$dir/log")"
 # cap_net_bind_service=p
 cp /bin/true "$dir/server"
 if xattr "$dir/server" security.capability "os.setxattr(path, name, bytes.fromhex('0000000200040000' + 24 * '0'))"; then
-  steps "on:copy('/bin/true', dir .. '/server', { mode = '0750' })"
-  run run p.lua
-  same "a change of the mode keeps capabilities" "750 True" \
-    "$(stat -c %a "$dir/server") $(xattr "$dir/server" security.capability 'print(name in os.listxattr(path))')"
+  is_capable() { same "$1" True "$(xattr "$dir/server" security.capability 'print(name in os.listxattr(path))')"; }
+  mkdir build
+  cp /bin/echo build/server
+  for step in "copy('/bin/true', dir .. '/server', { mode = '0750' })" "copy('/bin/false', dir .. '/server')" \
+    "tree('build', dir, { mode = '0700' })" "tree('build', dir, { mode = '0750' })"; do
+    steps "on:$step"
+    run run p.lua
+    exits 0 "$step"
+    is_capable "it keeps the capabilities"
+  done
+  steps "on:copy('/bin/true', dir .. '/server')"
+  holds "a user who cannot set them is refused" grep -qF "would lose its capabilities" \
+    <(setpriv --bounding-set -setfcap "$OPSHOST" run p.lua 2>&1)
+  holds "before the change" cmp /bin/echo "$dir/server"
 fi
 
 # The sync of coreutils 8.22 ignores its arguments, and the mv of BusyBox 1.30 has no -T.
