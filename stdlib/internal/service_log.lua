@@ -28,20 +28,6 @@ function service_log.tail(unit)
   return lines[1] and ". Its last log lines:" .. table.concat(lines) or ""
 end
 
---- the paths of the steps that fail with the log themselves
----@type table<string, true?>
-local reporting = {}
-
-function service_log.leave_to_step() reporting[native.step_path()] = true end
-
---- For a unit that has failed although its command has succeeded.
----@param unit start_limit.Unit
----@param verb string
-function service_log.warn(unit, verb)
-  local log = not reporting[native.step_path()] and service_log.tail(unit) or ""
-  if log ~= "" then native.warn(("the service %s has failed after its %s%s"):format(unit.name, verb, log)) end
-end
-
 --- Calls `fn`. The error of a failed command or of a timeout keeps its code and fields, and gets the log.
 ---@param unit start_limit.Unit
 ---@param verb string  "start"

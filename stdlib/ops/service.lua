@@ -14,10 +14,13 @@ local module = declare.module("ops.service", "Services of a machine: start, stop
 with systemd, on others with `service`. `start` and `restart` reset systemd's start limit of a unit that has crashed.
 The unit of an init script is "failed" if it is active but its script reports a dead daemon; this check needs root.
 The error of a failed command or wait ends with the unit's last log lines, if the user may read the journal.
-A start or restart first runs `systemctl daemon-reload` if the unit file has changed since the last one.]],
+A start or restart first runs `systemctl daemon-reload` if the unit file has changed since the last one.
+A start, restart or reload fails if the service is dead afterwards. With systemd it waits a second for that.]],
 })
 
 module.error("service.not_found", "the machine has no such service", "correct the name: systemctl list-units")
+module.error("service.failed", "the service has died right after its start, restart or reload",
+  "correct the cause that its log names, then resume or roll back")
 module.error("service.stale_unit", "the unit file has changed, and systemd cannot be made to read it",
   "run `systemctl daemon-reload` on the machine, then resume")
 module.error("service.no_manager", "the machine has neither systemctl nor service",
@@ -162,6 +165,11 @@ local function start_without_counter(unit, send)
   send()
 end
 
+-- systemctl succeeds as soon as the process of a simple unit is forked, before that has read its configuration.
+local SURVIVAL_SECONDS = 1
+
+local function has_died(found) return found.state == "failed" or found.seen == "activating (auto-restart)" end
+
 local function act(requested)
   return function(place, name, options)
     local manager = manager_of(place, options)
@@ -183,22 +191,28 @@ local function act(requested)
     local command = systemd and { "systemctl", is_dead and verb == "start" and "restart" or verb, "--", name }
       or { manager, name, verb }
     local restarted = verb == "restart" and handled.has_restarted(place, command) and current()
-    if restarted and restarted.state ~= "stopped" and restarted.state ~= "failed" then return restarted end
+    if restarted and restarted.state ~= "stopped" and not has_died(restarted) then return restarted end
     local function send() call(place, "run", command, options, { repeatable = verb ~= "restart" }) end
     local unit = { place = place, name = name, options = options }
     local has_crashed, lacks_counter, has_reloaded
     if systemd and (verb == "restart" or verb == "start" and is_down) then
       has_crashed, lacks_counter = start_limit.has_crashed(unit)
-      has_reloaded = native.internal("ensure/unit_files").refresh(unit, verb, is_down)
+      has_reloaded = native.internal("ensure/unit_files").refresh(unit, verb)
     end
     service_log.on_failure(unit, verb, has_crashed and function() start_after_crash(unit, verb, send) end
       or lacks_counter and function() start_without_counter(unit, send) end
       or has_reloaded and function() described(verb .. " the service " .. name, send) end or send)
     if native.is_plan() then return native.unknown("the status of " .. name) end
-    local after = status(place, name, options)
-    -- systemctl succeeds as soon as the process of a simple unit is forked.
-    if verb ~= "stop" and (after.state == "failed" or after.seen == "activating (auto-restart)") then
-      service_log.warn(unit, verb)
+    if verb == "stop" or verb == "start" and not is_down then return status(place, name, options) end
+    local after = not systemd and status(place, name, options)
+    -- The daemon of an init script may have yet to write its pid file.
+    if not after or has_died(after) then
+      waiting.sleep(SURVIVAL_SECONDS)
+      after = status(place, name, options)
+    end
+    if has_died(after) then
+      error(native.new_error("service.failed", ("the service %s on %s has failed after its %s%s"):format(name,
+        start_limit.machine_of(unit), verb, systemd and service_log.tail(unit) or ": " .. after.seen)), 0)
     end
     return after
   end
@@ -219,7 +233,8 @@ local function verb(name, doc, says)
     repeatable = name ~= "restart",
     touches = "the machine",
     waits = true,
-    raises = { "service.not_found", "service.no_manager", name == "restart" and "service.stale_unit" or nil },
+    raises = { "service.not_found", "service.no_manager", name ~= "stop" and "service.failed" or nil,
+      (name == "start" or name == "restart") and "service.stale_unit" or nil },
     runs_commands = true,
     doc = doc,
     run = act(name),

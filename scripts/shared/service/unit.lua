@@ -1,5 +1,5 @@
 -- A server that a systemd unit or an init script runs.
-local ensure, list, service = require "ops.ensure", require "ops.list", require "ops.service"
+local ensure, list, ops, service = require "ops.ensure", require "ops.list", require "ops", require "ops.service"
 local common = require "shared.service.common"
 
 ---@class shared.Unit : shared.Service
@@ -35,14 +35,21 @@ function Unit:state()
     ("the service %s is %s%s"):format(self.name, status.state, status.seen ~= "" and ": " .. status.seen or "")
 end
 
+--- The caller waits for the server, and finds the cause of a failure in the server's own log.
+---@param verb "start"|"restart"
 ---@param timeout number
-function Unit:start(timeout) service.start(self.host, self.name, { timeout = timeout }) end
+function Unit:launch(verb, timeout)
+  ops.try(function() service[verb](self.host, self.name, { timeout = timeout }) end, { "service.failed" })
+end
+
+---@param timeout number
+function Unit:start(timeout) self:launch("start", timeout) end
 
 ---@param timeout number
 function Unit:stop(timeout) service.stop(self.host, self.name, { timeout = timeout }) end
 
 ---@param timeout number
-function Unit:restart(timeout) service.restart(self.host, self.name, { timeout = timeout }) end
+function Unit:restart(timeout) self:launch("restart", timeout) end
 
 ---@param timeout number
 function Unit:kill(timeout)

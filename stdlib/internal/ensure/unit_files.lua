@@ -4,6 +4,7 @@ local native = ...
 
 local frames = native.internal("procedure/frame")
 local model = native.internal("ensure/model")
+local obstacles = native.internal("procedure/rollback/obstacles")
 local start_limit = native.internal("start_limit")
 local step_kind = native.internal("step_kind")
 
@@ -65,9 +66,8 @@ end
 --- Reloads systemd if the file of the unit has changed. Call it before a start or restart.
 ---@param unit start_limit.Unit
 ---@param verb string
----@param is_down boolean
 ---@return boolean  true: it has sent or planned a change
-function unit_files.refresh(unit, verb, is_down)
+function unit_files.refresh(unit, verb)
   if native.is_plan() then
     if not is_planned(unit) and not is_stale(unit) then return false end
     frames.scoped({ caller = "reload systemd, if the file of the service " .. unit.name .. " has changed",
@@ -83,11 +83,16 @@ function unit_files.refresh(unit, verb, is_down)
   end
   local message = ("the unit file of the service %s has changed, and systemd cannot be reloaded: %s. Run"
     .. " `systemctl daemon-reload` on %s"):format(unit.name, problem, start_limit.machine_of(unit))
-  if not is_down and not step_kind.reverts(native.step_path() or "") then
-    error(native.new_error("service.stale_unit", message .. "; the service was not restarted"), 0)
+  if not step_kind.reverts(native.step_path() or "") then
+    error(native.new_error("service.stale_unit", ("%s; the service was not %sed"):format(message, verb)), 0)
   end
-  -- A service with its old settings is better than one that stays down, or than a rollback that cannot end.
-  native.warn(("%s, and restart the service: this %s uses its old settings"):format(message, verb))
+  -- An undo or a clean-up has to reach its end.
+  message = ("%s, and restart the service: this %s uses the settings that systemd has read last"):format(message, verb)
+  if may_be_restored(unit) then
+    obstacles.cannot_restore("the settings of the service " .. unit.name, message)
+  else
+    native.warn(message)
+  end
   return false
 end
 

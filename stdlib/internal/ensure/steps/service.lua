@@ -114,6 +114,7 @@ local function await(target, name, state, how)
       args = { "oneshot", name }, what = "manage the service " .. name }) == "finished\n"
     -- The daemon of an init script may write its pid file after its unit has become active.
     has_failed = status.state == "failed" and not (state == "running" and status.seen:find("^active"))
+      or state == "running" and status.seen == "activating (auto-restart)"
     return has_finished or has_failed or status.state == state, status.seen
   end
   service_log.on_failure(unit, state == "running" and "start" or "stop", function()
@@ -146,8 +147,8 @@ local function goal_of(target, name, wanted, options)
     if not wanted.state or not to.state or to.state == from.state and not lists_all then return end
     local verb = to.state == "stopped" and "stop" or "start"
     handled.may_be_missing(native.step_path())
-    service_log.leave_to_step()
-    service[verb](target.place, name, how)
+    -- `await` judges the result, because it gives an init script more time.
+    waiting.try(function() service[verb](target.place, name, how) end, { "service.failed" })
     if side_effects then
       native.internal("plan/notes").describe_change { label = verb .. " the service " .. name, detail = side_effects }
     end

@@ -72,7 +72,8 @@ function Service:stop()
 end
 
 function Service:start()
-  service.start(self.place, self.name, self.options)
+  -- The health check reports this failure.
+  waiting.try(function() service.start(self.place, self.name, self.options) end, { "service.failed" })
   for _, unit in ipairs(self.dependents) do service.start(self.place, unit, self.options) end
 end
 

@@ -12,6 +12,7 @@ place="require('ssh').connect { host = '$LAB_NODE1', user = '$LAB_NODES_SSH_USER
 clean() {
   there 'set +e; systemctl stop fragile; systemctl reset-failed fragile; dpkg --purge lab-web lab-web-common
     rm -rf /etc/systemd/system/fragile.service /etc/fragile /etc/lab-web.conf /etc/apt/sources.list.d/web.list /tmp/web
+    rm -f /run/systemd/system/multi-user.target.wants/fragile.service
     systemctl daemon-reload' >/dev/null 2>&1
   rm -rf "$scratch"
 }
@@ -45,6 +46,8 @@ for verb in restart reload; do
     function() on:file('/etc/fragile', 'exit 1') end)"
   run plan --save "$verb.json" p.lua
   run run --as-planned "$verb.json" p.lua
+  exits 2 "a $verb that kills the service"
+  [[ $verb == reload ]] || mentions "has failed after its restart"
   wait_until has ActiveState failed
   run plan --page --rollback last
   shows "reset the start limit of the service fragile"
@@ -71,6 +74,7 @@ run run --as-planned healthy.json p.lua
 exits 2 "a saved plan without the reset"
 same "the changes" 1 "$(changes_sent)"
 mentions "the service fragile has crashed, and its start limit was not reset: the saved plan does not have that change. If it does not start, run \`systemctl reset-failed fragile\` on host $LAB_NODE1, then resume"
+run abandon last --reason "the next run resets the limit"
 
 steps "on:service('fragile')"
 run plan --save crashed.json p.lua
@@ -109,6 +113,38 @@ steps "ctx:step('start', { run = function()
 end })"
 run run p.lua
 exits 0 "a start with a command of the procedure"
+is_up
+
+afresh
+there 'systemctl stop fragile; echo "sleep 0.3; exit 1" >/etc/fragile
+  sed -i "s/^Restart=.*/&\nRestartSec=1h/" /etc/systemd/system/fragile.service; systemctl daemon-reload'
+steps "on:service('fragile')"
+run run p.lua
+exits 2 "a service that dies after systemctl has returned"
+mentions "it has failed after its start"
+
+afresh
+# systemd unloads a stopped unit that nothing refers to.
+there 'systemctl stop fragile; systemctl --runtime add-wants multi-user.target fragile'
+steps "on:service('fragile')"
+run plan --save fresh.json p.lua
+there 'echo "Nice=1" >>/etc/systemd/system/fragile.service'
+run run --as-planned fresh.json p.lua
+exits 2 "a stale unit that the saved plan does not reload"
+mentions "the service was not started [service.stale_unit]"
+holds "it stays down" has SubState dead
+
+afresh
+steps "ctx:handler('apply', { run = $restart },
+  function() on:line('/etc/systemd/system/fragile.service', 'LimitNOFILE=999') end)"
+run run p.lua
+there 'cat >/usr/local/bin/systemctl; chmod +x /usr/local/bin/systemctl' <<'END'
+#!/bin/sh
+[ "$1" != daemon-reload ] && exec /usr/bin/systemctl "$@"
+END
+run resume --rollback last
+there 'rm /usr/local/bin/systemctl'
+exits 7 "a rollback that cannot reload the restored unit"
 is_up
 
 there "printf '[Service]\nType=oneshot\nExecStart=sh -c \"echo bad directive; exit 1\"\n' >/run/systemd/system/dying.service
