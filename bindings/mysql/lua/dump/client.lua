@@ -172,7 +172,12 @@ end
 ---@return any ...
 function client.on_this_machine(fn, ...)
   if native.frame() == 0 or not native.pcall(native.check_callee_uses, { mysql = "change" }) then return fn(...) end
-  return native.internal("procedure/frame").scoped({ uses = { ["local"] = "change", mysql = "change" } }, fn, ...)
+  local frames = native.internal("procedure/frame")
+  -- A guard is checked within the call, and needs the procedure's own modules.
+  local uses = { mysql = "change" }
+  for name, effect in pairs(frames.current().uses or {}) do uses[name] = effect end
+  uses["local"] = "destroy"
+  return frames.scoped({ uses = uses }, fn, ...)
 end
 
 --- Returns also the result of a program that failed. To the journal that is a failure: if opshost is killed meanwhile,
