@@ -333,7 +333,10 @@ function Replay:hint(call)
   if self.command == "plan" and self.header.mode ~= "plan" then
     return "\nA plan makes different reads than a run; record it with `opshost plan --record`."
   end
-  if not entry then return "\nThe recording has no such call." .. self:nearest_change(call) end
+  if not entry then
+    return "\nThe recording has no such call." .. self:nearest_change(call)
+      .. "\nIf a newer opshost or library sends other calls, record it again with --record."
+  end
   if entry.withheld then return "\nThe recording does not hold the answers of a sensitive step." end
   return ("\nThe recording has it only for another state. If no change since then alters the answer, add:\n"
     .. "  site:unchanged(%s, %s)"):format(values.literal(call.alias or call.on), stubs.pattern_of(call))
