@@ -209,7 +209,8 @@ the free space, and tries the dump.
   a rollback loads the dump, and keeps the migrated database if that fails. Copying ends the database's sessions.
 - MySQL and MariaDB: a dump is loaded into a throw-away container of the same image, without a network. Values that
   `mysql.dump` cannot copy are refused. A rollback loads the backup into such a container before it drops the database,
-  and removes that container after the restore. With `mysql`, there are only the checks of `mysql.restore`.
+  and removes that container after the restore. With `mysql`, the container is of `trial_image`, and runs on `host`,
+  which has a copy of the dump in /var/tmp meanwhile.
 
 A rollback first checks that the old images and the backup exist, and dumps the databases to *-rollback.sql.gz. It
 restores no volumes, and repeats no one-shot service; the plan and the rollback name them.
@@ -237,6 +238,8 @@ restores no volumes, and repeats no one-shot service; the plan and the rollback 
     databases = param.strings { doc = "the names of the application's databases" },
     mysql = { type = "any", optional = true,
       doc = 'a connection to use instead of the container, as for an external server. `uses` needs mysql = "destroy"' },
+    trial_image = param.string { optional = true, doc = "with `mysql`: an image of the server's product and version,"
+      .. " to try dumps in. Default: the official one, such as mysql:8.4 or mariadb:10.11. It is pulled if missing" },
     backups = param.string {
       doc = "the directory for dumps, on `host`. With `mysql`: on this machine, or on the connection's `via` host" },
     allow_inexact = param.boolean { default = false,

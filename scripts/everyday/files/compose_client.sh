@@ -90,22 +90,6 @@ mysql_client() {
 mysql_dumper() { client=$dumper && my "$@"; }
 mysql_query() { my --batch --execute="$1" </dev/null; }
 
-mysql_kibibytes() {
-  my_query --execute="SELECT COALESCE(SUM(data_length + index_length), 0) DIV 1024 FROM information_schema.tables
-    WHERE table_schema = '$database'"
-}
-
-# Prints the options that give another server the settings that decide whether a dump loads.
-mysql_settings() {
-  my_query --execute="SHOW GLOBAL VARIABLES WHERE Variable_name IN ('character_set_server', 'collation_server',
-    'explicit_defaults_for_timestamp', 'innodb_default_row_format', 'innodb_file_per_table', 'innodb_page_size',
-    'innodb_strict_mode', 'lower_case_table_names', 'max_allowed_packet', 'max_heap_table_size', 'sql_mode',
-    'sql_require_primary_key', 'disabled_storage_engines', 'innodb_force_primary_key');
-    SELECT DISTINCT 'plugin-load-add', plugin_library FROM information_schema.plugins
-      WHERE plugin_library IS NOT NULL AND plugin_type IN ('STORAGE ENGINE', 'FTPARSER')" |
-    while read -r name value; do printf '%s\n' "--$name=$value"; done
-}
-
 # Prints the tables and views of all databases without their rows, because they may refer to each other.
 mysql_schemas() {
   { mysql_others && echo "other $database"; } | while read -r _ name; do

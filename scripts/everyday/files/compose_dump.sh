@@ -1,7 +1,8 @@
 # shellcheck shell=sh
 # Runs on the Docker host, and keeps the backups of a database that is in a container.
 # Arguments: ACTION DATABASE FILE SERVICE, then the command `docker compose`. FILE ends with DATE-TIME-KIND.sql.gz.
-# stdin defines the functions of mysql.dump_rules, and sets the texts of compose_client.sh and compose_trial.sh.
+# stdin defines the functions of mysql.dump_rules, and sets the texts of compose_client.sh and compose_trial.sh. For
+# MySQL it also sets the server's $version, $kibibytes and $settings.
 #
 #   backup   writes FILE, which gets that name only if it is complete. PostgreSQL also copies the database
 #   try      writes FILE, and removes it. MySQL loads it into a throw-away container
@@ -9,15 +10,24 @@
 #   verify   fails unless the backup is complete
 #   restore  replaces the database with the backup
 #
+# For a server outside of the project, SERVICE is the image of the throw-away container. stdin also sets $schemas, and
+# $copy, which is a copy of FILE on this host.
+#
+#   pull     gets the image, if it is missing
+#   load     loads the copy into a throw-away container
+#   hold     the same, but keeps that container, stopped
+#   release  removes it
+#
 # A line "failure TEXT" on stdout says what it means if the following commands fail.
 set -eu
-action=$1 db=$2 dump=$3 service=$4 client_script="" trial_script=""
+action=$1 db=$2 dump=$3 service=$4 client_script="" trial_script="" version="" kibibytes="" settings=""
+schemas="" copy=""
 shift 4
 umask 077
 eval "$(cat)"
-container=$("$@" ps --quiet -- "$service" | head -n 1)
 stamp=$(printf %s "$dump" | sed 's/.*-\([0-9]*\)-\([0-9]*\)-[a-z]*\.sql\.gz$/\1_\2/')
-trial=opshost-trial-$(pwd | cksum | cut -d ' ' -f 1)-$db
+trial=opshost-trial-$(pwd | cksum | cut -d ' ' -f 1)-$(printf %s "$db" | tr -c 'A-Za-z0-9_.-' _)
+spare=$trial-$stamp
 
 fail() {
   printf '%s\n' "$*" >&2
@@ -57,29 +67,36 @@ mysql_check() {
   restore_database "$db" "$dump" check_only
 }
 
+pull_image() {
+  echo "failure cannot pull $service to try the dump of $db; nothing was dropped. Put an image of the server's product" \
+    "and version on the Docker host under that name, or name one in the option trial_image of compose.upgrade"
+  docker image inspect -- "$service" >/dev/null 2>&1 || docker pull --quiet -- "$service" >/dev/null
+}
+
 # Loads the dump into the container $trial. A dump names its database, and its events would run, so the live server
 # cannot try it.
 mysql_load_trial() {
   echo "failure cannot start a throw-away server to try the dump of $db; nothing was dropped"
   remove_container "$trial"
-  image=$(docker container inspect --format '{{.Image}}' "$container")
-  kibibytes=$(in_server kibibytes) settings=$(in_server settings)
+  image=$service
+  [ -n "$copy" ] || image=$(docker container inspect --format '{{.Image}}' "$container")
   # shellcheck disable=SC2086 # one option in each line
   docker run --detach --name "$trial" --network none --user 0 --no-healthcheck --volume /opshost-trial \
-    --entrypoint sh "$image" -c "$trial_script" trial serve "$kibibytes" $settings >/dev/null
+    --entrypoint sh "$image" -c "$trial_script" trial serve "${copy:+$version}" "$kibibytes" $settings >/dev/null
   until in_trial --execute='SELECT 1' >/dev/null 2>&1; do
     [ "$(docker container inspect --format '{{.State.Running}}' "$trial")" = true ] ||
       fail "$(docker logs --tail 10 "$trial" 2>&1)"
     sleep 1
   done
   # What is missing after errors here fails the load below.
-  in_server schemas </dev/null | in_trial --force --binary-mode >/dev/null 2>&1 || :
+  if [ -n "$copy" ]; then printf %s "$schemas"; else in_server schemas </dev/null; fi |
+    in_trial --force --binary-mode >/dev/null 2>&1 || :
   echo "failure the dump of $db does not load into a throw-away server; nothing was dropped"
   (
     # shellcheck disable=SC2317 # restore_database calls it
     mysql() { in_trial "$@"; }
     # That server has no accounts.
-    restore_database "$db" "$dump" drop_definers
+    restore_database "$db" "${copy:-$dump}" drop_definers
   )
 }
 
@@ -95,14 +112,16 @@ mysql_backup() {
 }
 
 # MySQL cannot rename a database. So a stopped container has the rows from before the drop until the end of the load.
+mysql_hold() {
+  if has_container "$spare"; then return; fi
+  mysql_load_trial
+  docker stop "$trial" >/dev/null
+  docker rename "$trial" "$spare"
+}
+
 mysql_restore() {
-  spare=$trial-$stamp
   mysql_check
-  if ! has_container "$spare"; then
-    mysql_load_trial
-    docker stop "$trial" >/dev/null
-    docker rename "$trial" "$spare"
-  fi
+  mysql_hold
   echo "failure the restore of $db has failed, so it may be incomplete. The stopped container $spare has its rows"
   restore_database "$db" "$dump"
   remove_container "$spare"
@@ -151,6 +170,21 @@ postgresql_restore() {
 
 # --- Actions
 
+trap 'exit 1' HUP INT TERM PIPE
+case $action in pull | load | hold | release)
+  # The command of a killed run may still be working.
+  exec 9<.
+  if command -v flock >/dev/null; then flock 9; fi
+  trap 'rm -f "$copy"; remove_container "$trial"' EXIT
+  case $action in
+    pull) pull_image ;;
+    load) mysql_load_trial ;;
+    hold) mysql_hold ;;
+    release) remove_container "$spare" ;;
+  esac
+  exit
+esac
+container=$("$@" ps --quiet -- "$service" | head -n 1)
 if [ "$action" = verify ]; then
   # A rollback starts a stopped server only later.
   case $(in_server state "$stamp" 2>/dev/null) in copy | restored) ;; *) verify "$dump" ;; esac
@@ -163,7 +197,6 @@ mkdir -p "$(dirname "$dump")"
 exec 9<"$(dirname "$dump")"
 if command -v flock >/dev/null; then flock 9; fi
 trap 'rm -f "$dump.part"; [ "$action" != try ] || rm -f "$dump"; remove_container "$trial"' EXIT
-trap 'exit 1' HUP INT TERM PIPE
 if [ "$action" = rescue ]; then
   exists=$(in_server exists)
   [ "$exists" = 1 ] || exit 0

@@ -1,5 +1,6 @@
 -- Backs up and restores the databases of a Compose application: inside their container, or over a MySQL connection.
 local everyday, list, mysql, ops = require "everyday.library", require "ops.list", require "mysql", require "ops"
+local dump_script = require "everyday.internal.compose_dump"
 local warn_operator = require "everyday.internal.warn_operator"
 
 --- Both kinds have these methods. A `name` is that of a database, and a `path` that of its dump.
@@ -15,13 +16,12 @@ local warn_operator = require "everyday.internal.warn_operator"
 
 local database = {}
 
-local DUMP_TIMEOUT = "6h"
+local DUMP_TIMEOUT = dump_script.TIMEOUT
+
+--- The errors with which a server refuses a query.
+local REFUSED = { "mysql.statement", "mysql.access", "mysql.unknown_table", "mysql.unknown_database" }
 
 local function nothing() end
-
----@param text string
----@return string
-local function quoted(text) return "'" .. text:gsub("'", [['\'']]) .. "'" end
 
 ---@param text string  the output of the client's `check`
 ---@return table<string, string[]>  the values, by the first word of their line
@@ -79,52 +79,31 @@ function database.in_container(project, options)
       { cwd = project.directory, stdin = client_script, accept = "any" })
   end
 
+  local script = dump_script.open(project, service, where)
+
+  local function read(...)
+    return host:read(project:command(client, { ... }),
+      { cwd = project.directory, stdin = client_script, timeout = DUMP_TIMEOUT }).stdout
+  end
+
   ---@param name string
-  ---@param check_values boolean
-  ---@return string[] losses
-  ---@return boolean has_history
-  local function inspect(name, check_values)
-    local function read(...)
-      return host:read(project:command(client, { ... }),
-        { cwd = project.directory, stdin = client_script, timeout = DUMP_TIMEOUT }).stdout
-    end
-    if read("product", name) ~= "mysql\n" then return {}, false end
-    return rules.losses(function(sql, values)
+  ---@return everyday.ComposeQuery?  nil for PostgreSQL
+  local function mysql_query(name)
+    if read("product", name) ~= "mysql\n" then return nil end
+    return function(sql, values)
       -- The only value is the database's name, which the client accepts only without quotes.
       return parse_rows(read("query", name, values and (sql:gsub("%?", "'" .. name .. "'")) or sql))
-    end, name, check_values)
-  end
-
-  local function dump_command(action, name, path)
-    local script = everyday:read "files/compose_dump.sh"
-    return { "sh", "-c", script, "dump", action, name, path, service, unpack(project:command()) }
-  end
-
-  local function dump_input(has_history)
-    return ops.secret.format("client_script=%s trial_script=%s\n%s", quoted(client_script),
-      quoted(everyday:read "files/compose_trial.sh"), rules.shell(has_history))
-  end
-
-  local function send(action, name, path, has_history)
-    local _, failure = ops.try(function()
-      host:run(dump_command(action, name, path),
-        { cwd = project.directory, repeatable = true, timeout = DUMP_TIMEOUT, stdin = dump_input(has_history) })
-    end, { "ssh.exit" })
-    if not failure then return end
-    local result = failure.detail
-    local meaning = ("\n" .. result.stdout):match(".*\nfailure ([^\n]*)")
-    if not meaning then error(failure, 0) end
-    local refusal = rules.refusal(result, name)
-    local seen = refusal and path .. " " .. refusal or result.stderr:gsub("%s+$", ""):gsub("^.*\n(ERROR %d+ )", "%1")
-    ctx:fail(("%s: %s: %s"):format(where, meaning, seen ~= "" and seen or failure.message))
+    end
   end
 
   local function dump(action, name, path)
-    if ctx.planning then return send(action, name, path) end
+    local ask = not ctx.planning and mysql_query(name)
+    if not ask then return script.send(action, name, path) end
+    if action == "restore" then return script.send(action, name, path, dump_script.describe(ask, name)) end
     -- The application may have written other values since the check.
-    local losses, has_history = inspect(name, action == "backup" and not options.allow_inexact)
+    local losses, has_history = rules.losses(ask, name, action == "backup" and not options.allow_inexact)
     if action == "backup" then require_exact(ctx, options, name, losses) end
-    send(action, name, path, has_history)
+    script.send(action, name, path, action == "try" and dump_script.describe(ask, name) or nil, has_history)
   end
 
   local function await(action)
@@ -152,7 +131,8 @@ function database.in_container(project, options)
       ctx:refuse(("%s has no tables in a database %s. Give the application's database; the others are: %s")
         :format(where, name, others[1] and table.concat(others, ", ") or "none"))
     end
-    require_exact(ctx, options, name, (inspect(name, true)))
+    local ask = mysql_query(name)
+    if ask then require_exact(ctx, options, name, (rules.losses(ask, name, true))) end
     return others, report
   end
 
@@ -177,27 +157,110 @@ function database.in_container(project, options)
     start = function() await "started" end,
     await = function() await "login" end,
     dump = dump,
-    verify = function(name, path)
-      local result = host:read(dump_command("verify", name, path),
-        { cwd = project.directory, stdin = dump_input(), accept = "any", timeout = DUMP_TIMEOUT })
-      if result.exit_code ~= 0 then ctx:fail("cannot restore the backup: " .. result.stderr:gsub("%s+$", "")) end
-    end,
-    restore = function(name, path) send("restore", name, path) end,
+    verify = script.verify,
+    restore = function(name, path) dump("restore", name, path) end,
   }
 end
 
----@param ctx any
+---@param name string
+---@return string
+local function identifier(name) return "`" .. name:gsub("`", "``") .. "`" end
+
+--- The tables, functions and views of the other databases, without rows, because a view or a foreign key may need them.
+---@param server any
+---@param name string
+---@return string  SQL
+local function other_schemas(server, name)
+  local parts = { "SET NAMES utf8mb4; SET foreign_key_checks = 0;\nDELIMITER ;;;\n" }
+  local objects = server:query([[SELECT * FROM (SELECT table_schema AS db, table_name AS name,
+      IF(table_type = 'VIEW', 'View', 'Table') AS kind FROM information_schema.tables
+    UNION ALL SELECT routine_schema, routine_name, 'Function' FROM information_schema.routines
+      WHERE routine_type = 'FUNCTION') AS objects
+    WHERE db NOT IN (?, 'mysql', 'sys', 'information_schema', 'performance_schema') ORDER BY kind, db, name]], { name })
+  for _, it in ipairs(objects) do
+    local db = identifier(it.db)
+    -- An object that the account cannot read must not stop the trial, which fails if it lacks something.
+    local rows = ops.try(function()
+      return server:query(("SHOW CREATE %s %s.%s"):format(it.kind, db, identifier(it.name)))
+    end, REFUSED)
+    local statement = rows and rows[1]["Create " .. it.kind]
+    if type(statement) == "string" then
+      table.insert(parts, ("CREATE DATABASE IF NOT EXISTS %s;;;\nUSE %s;;;\n%s\n;;;\n"):format(db, db, statement))
+    end
+  end
+  return table.concat(parts)
+end
+
+--- The options of mysqldump that leave out the views that a failed migration has broken.
+---@param server any
+---@param name string
+---@return string[]
+local function without_broken_views(server, name)
+  local arguments = {}
+  local views = server:query("SELECT table_name AS name FROM information_schema.views WHERE table_schema = ?", { name })
+  for _, view in ipairs(views) do
+    local sql = ("SELECT * FROM %s.%s LIMIT 0"):format(identifier(name), identifier(view.name))
+    if not ops.try(function() return server:query(sql) end, REFUSED) then
+      table.insert(arguments, ("--ignore-table=%s.%s"):format(name, view.name))
+    end
+  end
+  return arguments
+end
+
+---@param project everyday.ComposeProject
 ---@param options table  of compose.upgrade
 ---@return everyday.ComposeDatabase
-function database.on_server(ctx, options)
+function database.on_server(project, options)
+  local ctx, host, rules = project.ctx, project.host, mysql.dump_rules()
   local server, names, timeout = options.mysql, options.databases, options.timeout
+  local function query(sql, values) return server:query(sql, values) end
   local function find(name)
-    return server:query("SELECT 1 FROM information_schema.schemata WHERE schema_name = ?", { name })[1]
+    return query("SELECT 1 FROM information_schema.schemata WHERE schema_name = ?", { name })[1]
   end
   local function answers()
     local _, failure = ops.try(function() find(names[1]) end, { "mysql.unreachable", "mysql.lost" })
     return not failure, failure and failure.message
   end
+
+  --- Gets the image of the throw-away container.
+  ---@param name string
+  ---@param path string
+  ---@return everyday.ComposeDumpScript
+  local function open_trial(name, path)
+    local version = query("SELECT VERSION() AS version")[1].version
+    local product = version:find("MariaDB") and "mariadb" or "mysql"
+    local image = options.trial_image or product .. ":" .. version:match("^%d+%.%d+")
+    local script = dump_script.open(project, image, tostring(server))
+    script.send("pull", name, path)
+    return script
+  end
+
+  --- Loads the dump into a throw-away container on the Docker host.
+  ---@param script everyday.ComposeDumpScript
+  ---@param action "load"|"hold"
+  ---@param name string
+  ---@param path string
+  local function load_trial(script, action, name, path)
+    local facts = dump_script.describe(query, name)
+    if not ctx.planning then facts.schemas = other_schemas(server, name) end
+    -- The script removes the copy.
+    local copy = host:temp { type = "file", prefix = "opshost-trial-", parent = "/var/tmp" }
+    rules.copy(server, path, host, copy, DUMP_TIMEOUT)
+    if not ctx.planning then facts.copy = copy end
+    script.send(action, name, path, facts)
+  end
+
+  -- A rollback that starts again must not replace its first dump, which alone has the later writes.
+  local function rescue(name, path)
+    if not find(name) then return end
+    mysql.dump(server, (path:gsub("%d+%-%d+(%-rollback%.sql%.gz)$", os.date("%Y%m%d-%H%M%S") .. "%1")),
+      { databases = { name }, arguments = without_broken_views(server, name) })
+  end
+
+  local function check_restore(name, path)
+    mysql.restore(server, path, { replace = true, database = name, check_only = true })
+  end
+
   return {
     check = function()
       for _, name in ipairs(names) do
@@ -206,19 +269,30 @@ function database.on_server(ctx, options)
     end,
     await = function() ctx:wait("the database answers", answers, { timeout = timeout, in_rollback = false }) end,
     dump = function(action, name, path)
-      -- A rollback that starts again must not replace its first dump, which alone has the later writes.
-      if action == "rescue" then
-        path = path:gsub("%d+%-%d+(%-rollback%.sql%.gz)$", os.date("%Y%m%d-%H%M%S") .. "%1")
-      end
+      if action == "rescue" then return rescue(name, path) end
+      local trial = action == "try" and open_trial(name, path)
       local result = mysql.dump(server, path, { databases = { name } })
-      if action == "rescue" then return end
       -- mysql.dump has logged them.
       if not (ctx.planning or options.allow_inexact) then require_exact(ctx, options, name, result.losses or {}) end
-      if action == "try" then mysql.restore(server, path, { replace = true, database = name, check_only = true }) end
+      check_restore(name, path)
+      if trial then load_trial(trial, "load", name, path) end
     end,
-    -- mysql.restore reads the whole dump before its first change.
+    -- `restore` checks and loads the whole dump before it drops anything.
     verify = nothing,
-    restore = function(name, path) mysql.restore(server, path, { replace = true, database = name }) end,
+    restore = function(name, path)
+      check_restore(name, path)
+      local script = open_trial(name, path)
+      load_trial(script, "hold", name, path)
+      local _, failure = ops.try(function()
+        mysql.restore(server, path, { replace = true, database = name, timeout = DUMP_TIMEOUT })
+      end, { "mysql.restore", "mysql.timeout" })
+      if failure then
+        warn_operator(ctx, ("%s may be incomplete. The stopped container opshost-trial-* on %s has its rows")
+          :format(name, host))
+        error(failure, 0)
+      end
+      script.send("release", name, path)
+    end,
   }
 end
 

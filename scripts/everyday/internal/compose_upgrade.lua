@@ -145,7 +145,8 @@ end
 ---@param migrate function  the steps after the backup
 return function(project, options, migrate)
   local ctx = project.ctx
-  local database = options.mysql and databases.on_server(ctx, options) or databases.in_container(project, options)
+  local database = options.mysql and databases.on_server(project, options)
+    or databases.in_container(project, options)
   local change = ctx:fact("tag", function() return tag.plan(project, options.services, options.tag) end)
   local images, names = change.images, table.concat(options.databases, ", ")
   -- A plan sees its own edits only of the files directly in the directory.

@@ -45,7 +45,30 @@ local function refusal(result, database)
   return describe and (select(2, describe(result, {}, database)))
 end
 
-module.record("DumpRules", "The parts of `dump` and `restore` that need no connection", {
+---@param db table
+---@param path string  as for mysql.dump
+---@param host table
+---@param target string
+---@param timeout string|number
+local function copy(db, path, host, target, timeout)
+  local route, client = native.internal("mysql/route"), native.internal("mysql/dump/client")
+  local function put(source) host:put(source, target, { mode = "0600", timeout = timeout }) end
+  local via = client.host_for_copies(db)
+  if not via then
+    put(path)
+    return
+  end
+  local here = native.globals.require("local")
+  local folder = client.on_this_machine(here.temp, { parent = "/var/tmp" })
+  local function remove() client.on_this_machine(here.delete, folder, { recursive = true }) end
+  native.internal("waiting").with({ close = remove }, function()
+    local file = folder .. "/dump"
+    via:get(path, file, { as_user = route.user(db), timeout = timeout })
+    put(file)
+  end)
+end
+
+module.record("DumpRules", "The parts of `dump` and `restore` that work on another server", {
   { "losses", "function", "losses(query, database, check_values): what a dump would change, and whether it needs "
     .. "`history`. query(sql, values) returns rows", required = true },
   { "shell", "function", "shell(history): a script that defines `dump_database NAME FILE` and `restore_database NAME "
@@ -53,11 +76,14 @@ module.record("DumpRules", "The parts of `dump` and `restore` that need no conne
     .. "functions mysqldump and mysql", required = true },
   { "refusal", "function", "refusal(result, database): what their exit code says about the dump, or nil",
     required = true },
+  { "copy", "function", "copy(db, path, host, target, timeout): puts a dump of that connection on an SSH host, with "
+    .. "mode 0600. From a `via` host, it passes through /var/tmp of this machine", required = true },
 })
 
 return module.fn { "dump_rules", params = {}, returns = "DumpRules",
   doc = "For libraries: dump and restore a database that only its own clients can reach, as in a container",
   run = function()
-    return { losses = native.internal("mysql/dump/losses").predict, shell = shell, refusal = refusal }
+    return { losses = native.internal("mysql/dump/losses").predict, shell = shell, refusal = refusal,
+      copy = copy }
   end,
 }
