@@ -59,11 +59,23 @@ end
 ---@param stop integer
 function Scrubber:hide_in_line(line, first, stop) self.lines[line] = { first, stop } end
 
+--- The closing quote of "PASSWORD=value", as `docker inspect` prints it, is no part of the secret. JSON needs it.
+---@param text string
+---@param places integer[][]  changed in place
+local function keep_closing_quotes(text, places)
+  for _, place in ipairs(places) do
+    local label = text:sub(math.max(1, place[1] - 200), place[1] - 1)
+    local value = text:sub(place[1], place[2] - 1):match('^(.+)",?$')
+    if value and label:find('"[%w_.-]+=$') then place[2] = place[1] + #value end
+  end
+end
+
 --- Replaces the secrets that can be recognised in this text alone.
 ---@param text string
 ---@return string
 function Scrubber:find(text)
   local places = classifier.find(text, {})
+  keep_closing_quotes(text, places)
   for first, line in (next(self.lines) and text or ""):gmatch("()([^\r\n]+)") do
     local hidden = self.lines[line]
     if hidden then places[#places + 1] = { first + hidden[1] - 1, first + hidden[2] - 1 } end
