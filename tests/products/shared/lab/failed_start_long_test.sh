@@ -33,7 +33,7 @@ unit() {
 unit 'echo "ERROR first: password=hunter2secret"; exit 1'
 exits 2 "a simple unit"
 mentions "Its last error in the journal:"
-mentions "ERROR first: password=***"
+mentions "ERROR first: password= ***"
 
 unit 'echo begins; echo ERROR second; sleep 0.3; exit 1' Restart=always RestartSec=0
 exits 2 "a crash loop"
