@@ -65,6 +65,10 @@
 //             owed, unfinished, syncs, unchanged    `unchanged`: the run keeps the result that it had before
 //   abandon   reason, who                           the run is given up
 //
+// `require`, a `try` that has returned nothing, and `acted` and `end` of a wait or a `repeatable` step without a value
+// are written at once, and synced with the next durable record or after 0.1 s. No change is sent before that sync, so
+// a power cut that loses them leaves the journal of a kill just before them.
+//
 // Clean-ups and undos are recorded as steps, with "clean-up: " or "undo: " before the path.
 //
 // Replay: a resume runs the procedure again from the start. Facts, tries, requires and answers return the recorded

@@ -23,6 +23,7 @@ namespace {
 constexpr std::uint64_t kReserveStep = 256UL * 1024;
 /// Reserved for the end records of steps, clean-ups and the run if the disk is full.
 constexpr std::uint64_t kReserveForEnds = 256UL * 1024;
+constexpr std::chrono::milliseconds kSoon{100};
 
 }  // namespace
 
@@ -110,9 +111,22 @@ void Writer::wait_for_lines(std::unique_lock<std::mutex>& lock) {
   changed_.wait(lock, are_there);
 }
 
+void Writer::sync_when_due(std::unique_lock<std::mutex>& lock) {
+  if (!sync_due_ || broken_) return;
+  changed_.wait_until(lock, *sync_due_, [this] { return ending_ || !inbox_.empty(); });
+  if (std::chrono::steady_clock::now() < *sync_due_) return;
+  busy_ = true;
+  lock.unlock();
+  sync();
+  lock.lock();
+  busy_ = false;
+  changed_.notify_all();
+}
+
 void Writer::work() {
   std::unique_lock lock(mutex_);
   while (true) {
+    sync_when_due(lock);
     wait_for_lines(lock);
     if (inbox_.empty()) return;
     std::vector<Queued> lines = std::exchange(inbox_, {});
@@ -135,9 +149,13 @@ void Writer::write_batch(std::vector<Queued>& lines) {
     if ((copy_ || copy_failure_) && line.room != Room::reserved) need_copy.push_back(told.size());
     told.emplace_back(std::move(line.done), std::move(failure));
     wants_sync = wants_sync || line.until == Until::durable;
+    if (line.until == Until::soon && !sync_due_) sync_due_ = std::chrono::steady_clock::now() + kSoon;
   }
   (void)write_gathered();
-  if (!broken_ && wants_sync) sync();
+  if (!broken_ && wants_sync) {
+    sync();
+    fault_point("journal.synced");  // not in sync(): the points of a run must not depend on its timing
+  }
   if (!broken_ && wants_sync && copy_) send_to_copy();
   if (copy_failure_) {
     for (const auto at : need_copy) told[at].second = copy_failure_;
@@ -158,6 +176,7 @@ void Writer::send_to_copy() {
 
 void Writer::sync() {
   ++syncs_;
+  sync_due_.reset();
   if (::fdatasync(file_.get()) != 0) broken_ = broken("synced", errno);
   // With the first durable record, sync also the names of the journal in the run's folder and of that folder: otherwise
   // a power cut loses the file.
@@ -167,7 +186,6 @@ void Writer::sync() {
     if (failure == 0) failure = sync_folder(std::filesystem::path(folder_).parent_path().string());
     if (failure != 0) broken_ = broken("synced", failure);
   }
-  fault_point("journal.synced");
 }
 
 void Writer::report(std::vector<Told> told) {
@@ -194,7 +212,7 @@ std::optional<Error> Writer::write_line(const Queued& line) {
   if (line.room == Room::outcome) ++outcomes_awaited_;
   if (line.room == Room::reserved && outcomes_awaited_ > 0) --outcomes_awaited_;
   // The batch's last write is soon enough for a line that need not be durable: nobody is told before.
-  const bool may_wait = !line.done || line.until == Until::written;
+  const bool may_wait = !line.done || line.until != Until::durable;
   if (may_wait && gathered_.size() < kLargestRecord) return std::nullopt;
   return write_gathered();
 }

@@ -2,6 +2,7 @@
 // The thread that writes a journal's file. All lines of one turn of the loop are made durable by one fdatasync (group
 // commit).
 #include <atomic>
+#include <chrono>
 #include <condition_variable>
 #include <cstdint>
 #include <functional>
@@ -24,6 +25,7 @@ class CopySender;
 /// When a line counts as done.
 enum class Until : std::uint8_t {
   written,  ///< in the file: survives the death of this process, but not a power cut
+  soon,     ///< as `written`, and the writer syncs it after a tenth of a second if no other line has caused a sync
   durable,  ///< on the disk: survives a power cut
 };
 
@@ -95,6 +97,7 @@ class Writer {
   std::optional<Error> write_gathered();
   std::optional<Error> write_value(const ValueFile& value);
   void sync();
+  void sync_when_due(std::unique_lock<std::mutex>& lock);
   void send_to_copy();
   void wait_for_lines(std::unique_lock<std::mutex>& lock);
   bool has_room(const Queued& line, std::size_t size);
@@ -117,6 +120,7 @@ class Writer {
   bool can_reserve_ = true;
   bool is_named_ = false;  ///< the names of the journal and its folder are durable
   std::string folder_;
+  std::optional<std::chrono::steady_clock::time_point> sync_due_;  ///< for lines with Until::soon
   std::optional<Error> broken_;
   std::unique_ptr<CopySender> copy_;
 

@@ -135,6 +135,8 @@ local function before_change(change, ...)
     end
   end
   if run.unused_secret and run.mode == "run" then run.unused_secret.before_change(step, arguments) end
+  -- Storing the key takes two syncs. They come before the first change, because a later one may be within an outage.
+  if sources[1] and run.mode == "run" then native.internal("inputs/digest").key_id() end
   for _, source in ipairs(sources) do
     for _, value in ipairs(source.values) do
       if use.is_stored(change, arguments, value, source.name) then before_storing(source, step, value) end

@@ -93,7 +93,9 @@ void refuse_secrets(const Value& value) {
                   "secret again where it is used");
 }
 
-int park_on_record(lua_State* state, std::string kind, ValueMap fields, journal::Room room, Value returns) {
+/// `may_sync_later`: a resume without this record only repeats what may be repeated. A copy gets only synced records.
+int park_on_record(lua_State* state, std::string kind, ValueMap fields, journal::Room room, Value returns,
+                   bool may_sync_later = false) {
   if (run_of(state).is_dry()) {
     run_of(state).append(std::move(kind), std::move(fields));
     lua_pushboolean(state, 1);
@@ -105,8 +107,10 @@ int park_on_record(lua_State* state, std::string kind, ValueMap fields, journal:
   const auto wait = std::make_shared<RecordWait>(scheduler);
   wait->returns(std::move(returns));
   scheduler.park(wait);
-  run_of(state).append(std::move(kind), std::move(fields), room,
-                       [wait](const std::optional<Error>& failure) { wait->told(failure); });
+  const bool syncs_later = may_sync_later && run_of(state).copy_target().empty();
+  run_of(state).append(
+      std::move(kind), std::move(fields), room, [wait](const std::optional<Error>& failure) { wait->told(failure); },
+      syncs_later ? journal::Until::soon : journal::Until::durable);
   return kPark;
 }
 
@@ -114,15 +118,15 @@ void append(const std::string& kind, const RawValue& fields, std::optional<bool>
   run_of(fields.state).append(kind, read_fields(fields.state, fields.index), room_for(is_end.value_or(false)), {});
 }
 
-// record(kind, fields, is_end): writes a record and waits until it is durable
+// record(kind, fields, is_end, may_sync_later): writes a record and waits until it is durable
 int record(lua_State* state) {
   return native_body(state, [state] {
     return park_on_record(state, luaL_checkstring(state, 1), read_fields(state, 2),
-                          room_for(lua_toboolean(state, 3) != 0), {});
+                          room_for(lua_toboolean(state, 3) != 0), {}, lua_toboolean(state, 4) != 0);
   });
 }
 
-// record_value(kind, fields, value, is_end) -> the value as it was recorded
+// record_value(kind, fields, value, is_end, may_sync_later) -> the value as it was recorded
 int record_value(lua_State* state) {
   return native_body(state, [state] {
     Value value;
@@ -142,7 +146,7 @@ int record_value(lua_State* state) {
     auto kept = run.keep(value);
     fields.emplace_back("value", std::move(kept));
     return park_on_record(state, luaL_checkstring(state, 1), std::move(fields), room_for(lua_toboolean(state, 4) != 0),
-                          journal::from_journal_form(journal::to_journal_form(value)));
+                          journal::from_journal_form(journal::to_journal_form(value)), lua_toboolean(state, 5) != 0);
   });
 }
 

@@ -130,7 +130,8 @@ function recorded.require(name, fn, options)
   end
   local holds, seen = frames.tracked(frame, path .. " (precondition)", { done = fn }, ask)
   if not holds then fail_precondition(path, seen) end
-  native.record("require", { path = path, seen = seen })
+  -- The next intent syncs it. After a power cut before that, a resume checks again.
+  native.record("require", { path = path, seen = seen }, false, true)
   if not (options.recheck and frames.collects_checks(frame)) then return end
   native.internal("procedure/present/checks").add_precondition(path, native.recorded("require", path), fn, ask,
     options.in_rollback, true)

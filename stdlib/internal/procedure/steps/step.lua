@@ -88,10 +88,18 @@ steps.await = await
 
 -- Records -----------------------------------------------------------------------------------------------------------
 
+-- True if the step's progress can be synced with the next intent. After a power cut before that, a resume repeats it.
+local function may_sync_later(step)
+  if run.mode ~= "run" or step.is_undo then return false end
+  -- The files of a tracker and of stored reads must not get ahead of the journal.
+  if step.tracker or step.has_stored_reads or step.is_taken_on then return false end
+  return (step.options.is_wait or step.options.repeatable) and native.step_state(step.path).may_repeat
+end
+
 -- The change is already made, so drop a value that cannot be recorded instead of failing the step.
-local function record_with(kind, fields, value)
+local function record_with(step, kind, fields, value)
   if value == nil or native.blanked_place(value) then
-    native.record(kind, fields, true)
+    native.record(kind, fields, true, fields.state ~= "skipped" and may_sync_later(step))
     return nil
   end
   return native.record_value(kind, fields, value, true)
@@ -109,7 +117,7 @@ local function finish(step, state, seen, value, by)
   tracked.release_step(step.path)
   if step.tracker and state == "skipped" and not native.step_state(step.path).acted then step.tracker:note_skipped() end
   if step.tracker then frames.shielded(step.tracker.store, step.tracker, true) end
-  record_with("end", { path = step.path, state = state, seen = seen, by = by }, value)
+  record_with(step, "end", { path = step.path, state = state, seen = seen, by = by }, value)
   tracked.unended[step.path] = nil
   continuation.delete_reads(step)
   tell(step, state == "already" and "already done" or state)
@@ -169,7 +177,7 @@ local function act(step, position)
   step.began = native.now()
   tell(step, "begins")
   local value = continuation.attempt(step, position, { unguarded = step.is_unguarded }, step.options.run, step.s)
-  return record_with("acted", { path = step.path }, value)
+  return record_with(step, "acted", { path = step.path }, value)
 end
 
 local function may_retry(step, failure, attempts)

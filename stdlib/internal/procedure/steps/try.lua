@@ -130,7 +130,9 @@ function try.run(name, fn, codes)
   if ok and failure_of_block(path) then raw_error(failure_of_block(path), 0) end
   if ok then
     if run.mode == "plan" then return planned_value(value) end
-    value = native.record_value("try", { path = path, ok = true, failed_hosts = tolerated.record_final(path) }, value)
+    local fields = { path = path, ok = true, failed_hosts = tolerated.record_final(path) }
+    -- The next intent syncs a plain success. After a power cut before that, a resume passes through the body again.
+    value = native.record_value("try", fields, value, false, value == nil and not fields.failed_hosts)
     tolerated.end_try(path, true)
     return value
   end

@@ -65,3 +65,14 @@ TEST_CASE("the outcome of a repeatable change is synced with the next record") {
   CHECK(procedure.run("ctx:step('touch', { run = function() quick.touch('x') end })") == 0);
   CHECK(procedure.journal().syncs() == 5);
 }
+
+TEST_CASE("checks and the ends of repeatable steps are synced with the next intent") {
+  ProcedureRun procedure;
+  CHECK(procedure.run("for i = 1, 20 do\n"
+                      "  ctx:require('check ' .. i, function() return true end)\n"
+                      "  ctx:step('touch ' .. i, { repeatable = true, run = function() quick.touch('x') end })\n"
+                      "end") == 0);
+  // The start, 20 intents and the result; each pause of a busy machine may add one. Synced singly they would be 82.
+  CHECK(procedure.journal().syncs() >= 22);
+  CHECK(procedure.journal().syncs() <= 42);
+}

@@ -146,3 +146,15 @@ TEST_CASE("lines that share a write are all told of its failure") {
   fixture.turn_until([&] { return codes.size() == 3; });
   CHECK(codes == std::vector<std::string>(3, "journal.broken"));
 }
+
+TEST_CASE("a line that is due soon is synced although no other line follows") {
+  Fixture fixture;
+  Writer writer(fixture.io, std::move(fixture.file), 0, 0, "run");
+  bool told = false;
+  writer.append({.record = line("soon"),
+                 .done = [&](const std::optional<Error>& failure) { told = !failure; },
+                 .until = Until::soon});
+  fixture.turn_until([&] { return told; });
+  CHECK(written() == "1 soon\n");
+  while (writer.syncs() == 0) fixture.io.run_one_for(std::chrono::milliseconds(10));
+}
