@@ -60,8 +60,8 @@ mentions "or an option file such as ~/.my.cnf"
 run sql -i own.ini db3 'SELECT 1'
 mentions "opshost reads it on this machine, not on"
 
-printf '%s\n' '[db]' "db1 $SSH" 'db2 address=127.9.0.2' '[web]' 'web1 address=127.9.0.3' '[all:vars]' mysql_via=db1 \
-  mysql_host=localhost mysql_database=logins "${TCP// /$'\n'}" >members.ini
+printf '%s\n' '[db]' "db1 $SSH" 'db2 address=127.9.0.2' '[web]' 'web1 address=127.9.0.3 mysql_host=localhost' \
+  '[all:vars]' mysql_via=db1 mysql_host=localhost mysql_database=logins "${TCP// /$'\n'}" >members.ini
 run sql --yes -i members.ini db2 'UPDATE t SET id = 8'
 mentions "so its connection leads to db1, and not to its own server; the change was not sent"
 for call in 'transaction(function(tx) tx:execute "UPDATE t SET id = 8" end)' 'script("UPDATE t SET id = 8;")'; do
