@@ -5,6 +5,7 @@ local gtid = native.internal("mysql/gtid")
 local relay_log = native.internal("mysql/relay_log")
 local replication = native.internal("mysql/replication")
 local route = native.internal("mysql/route")
+local threads = native.internal("mysql/replica_threads")
 
 local module = native.internal("declare").module("mysql", "MySQL and MariaDB: queries, changes, replication")
 
@@ -49,15 +50,18 @@ module.error("mysql.no_gtid", "the server does not use GTIDs, so its position on
 module.error("mysql.diverged", "the server has transactions that its new primary lacks; nothing was changed",
   "save those transactions and seed the server from a dump, or pass the `position` after which it continues")
 
---- Returns the server, and a function that sends a repeatable statement. Refuses named channels, which MySQL would
---- reset too.
+--- Returns the server, a function that sends a repeatable statement, and the status of the channels. The checks before
+--- the first change share that status, because they run while no server takes writes. Refuses named channels, which
+--- MySQL would reset too.
 ---@param db any
 ---@param options table
 ---@return table
 ---@return fun(sql: string, values: any[]?)
+---@return table[]? statuses  nil: the server does not support the check
 local function prepare(db, options)
   local server = replication.server_of(db, options)
-  for _, status in ipairs(replication.channels(db, options, server)) do
+  local statuses = replication.check_channels(db, server, options)
+  for _, status in ipairs(statuses or replication.channels(db, options, server)) do
     if status.channel ~= "" then
       error(native.new_error("usage.argument",
         ("the server has the replication channel %q, and this function manages only"
@@ -66,7 +70,7 @@ local function prepare(db, options)
   end
   return server, function(sql, values)
     db:execute(sql, values, { repeatable = true, timeout = options.timeout })
-  end
+  end, statuses
 end
 
 --- Stops replication, so that deleting the relay log loses nothing. An applier that somebody has stopped stays stopped:
@@ -74,19 +78,22 @@ end
 ---@param db table
 ---@param server table
 ---@param options table
+---@param statuses table[]? as just read
 ---@param is_elsewhere fun(gtids: string): boolean true if the new primary has these transactions
-local function stop_without_loss(db, server, options, is_elsewhere)
-  local wait = { timeout = options.timeout or 60, every = 0.05 }
+local function stop_without_loss(db, server, options, statuses, is_elsewhere)
+  local wait, both = { timeout = options.timeout or 60, every = 0.05 }, { thread = "both", timeout = options.timeout }
+  ---@param status table?
   ---@return string? description
   ---@return table status
-  local function at_risk()
-    local status = (replication.check_channels(db, server, options) or {})[1]
+  local function at_risk(status)
     if not status then return nil, {} end
     local unapplied, gtids = relay_log.unapplied(db, server, status, options)
+    -- The question to the primary and the wait for the applier take time, so the stop has to read the status again.
+    if unapplied then statuses = nil end
     return unapplied and not (gtids ~= "" and is_elsewhere(gtids)) and unapplied or nil, status
   end
   local unapplied, status = nil, {}
-  if not replication.is_state_unknown() then unapplied, status = at_risk() end
+  if not replication.is_state_unknown() then unapplied, status = at_risk(statuses and statuses[1]) end
   if unapplied and options.discard_relay_log then
     native.warn(("%s: discards transactions that it has received and not applied (%s)"):format(tostring(db), unapplied))
   elseif unapplied and status.applier == "stopped" then
@@ -98,15 +105,15 @@ local function stop_without_loss(db, server, options, is_elsewhere)
       { "wait.timeout", "mysql.replication_broken" })
     if failure then relay_log.refuse(db, status, unapplied, "the applier did not finish: " .. failure.message) end
   end
-  db:stop_replica(replication.limit(options))
+  local stopped = threads.stop(db, server, both, statuses)
   if options.discard_relay_log or native.is_plan() or not status.channel then return end
   -- The primary may have sent more until the stop.
   local was_applying = status.applier ~= "stopped"
-  unapplied, status = at_risk()
+  unapplied, status = at_risk(stopped or (replication.check_channels(db, server, options) or {})[1])
   if not unapplied then return end
   if not was_applying then relay_log.refuse(db, status, unapplied, "replication is stopped now") end
   relay_log.apply(db, server, wait)
-  db:stop_replica(replication.limit(options))
+  threads.stop(db, server, both)
 end
 
 --- Returns a function that queries the transactions of the new primary: on the script's own connection to it, or else
@@ -207,10 +214,10 @@ end
 --- all binary logs again.
 ---@param db table
 ---@param server table
----@param options table
-local function refuse_without_position(db, server, options)
-  local status = not replication.is_state_unknown() and (replication.check_channels(db, server, options) or {})[1]
-  if not status or status.uses_gtid or status.applied_gtid or status.applied.file == "" then return end
+---@param status table?
+local function refuse_without_position(db, server, status)
+  if replication.is_state_unknown() or not status then return end
+  if status.uses_gtid or status.applied_gtid or status.applied.file == "" then return end
   error(native.new_error("mysql.no_gtid", ("the replica is at %s:%s and has no GTID position; nothing was changed. %s")
     :format(status.applied.file, tostring(status.applied.position), server.mariadb
       and "Pass the `position` that BINLOG_GTID_POS() gives for it on the primary" or "Set gtid_purged first"),
@@ -283,7 +290,7 @@ replication.add_method { "replicate_from",
     .. "opshost may query the primary: on a connection that the script has to it, or else with the replication "
     .. "account. Check the result with replica_status",
   run = function(db, primary, options)
-    local server, send = prepare(db, options)
+    local server, send, statuses = prepare(db, options)
     local mode = not server.mariadb
       and db:one("SELECT @@GLOBAL.gtid_mode AS mode", nil, replication.limit(options)).mode
     if mode and mode ~= "ON" then
@@ -298,17 +305,19 @@ replication.add_method { "replicate_from",
     if options.position then
       if not native.is_unknown(options.position) then gtid.subtract("0-0-0", options.position) end
     else
-      refuse_without_position(db, server, options)
+      refuse_without_position(db, server, statuses and statuses[1])
       after_own = server.mariadb and continues_after_own(db, primary, options, history_of_primary)
     end
-    stop_without_loss(db, server, options, function(gtids)
+    -- The primary may have been slow to answer, and a replica goes on receiving meanwhile.
+    if server.mariadb and statuses and statuses[1] then statuses = replication.check_channels(db, server, options) end
+    stop_without_loss(db, server, options, statuses, function(gtids)
       local history = history_of_primary()
       return history ~= nil and gtid.subtract(gtids, history) == ""
     end)
     if options.position then send("SET GLOBAL gtid_slave_pos = ?", { options.position }) end
     if after_own then send("SET GLOBAL gtid_slave_pos = @@gtid_current_pos") end
     send(change_statement(server, primary))
-    db:start_replica { timeout = options.timeout, discard_relay_log = true }
+    send(replication.thread_statement(server, "START", "both"))
   end,
 }
 
@@ -319,8 +328,8 @@ replication.add_method { "reset_replica",
   doc = "Stop replication and forget the primary (RESET REPLICA ALL). It first waits until the replica has applied "
     .. "what it has received, and refuses if the applier is stopped before that",
   run = function(db, options)
-    local server, send = prepare(db, options)
-    stop_without_loss(db, server, options, function() return false end)
+    local server, send, statuses = prepare(db, options)
+    stop_without_loss(db, server, options, statuses, function() return false end)
     send(replication.says_replica(server) and "RESET REPLICA ALL" or "RESET SLAVE ALL")
   end,
 }

@@ -34,11 +34,12 @@ end
 ---@param server table
 ---@param options table
 ---@param checked table? MariaDB: the status of the chosen channel
+---@param statuses table[]? of all channels, if the caller has just read them
 ---@return string?
-local function channel_of(db, server, options, checked)
+local function channel_of(db, server, options, checked, statuses)
   if options.channel then return options.channel end
   if server.mariadb then return checked and checked.channel ~= "" and checked.channel or nil end
-  local statuses = replication.channels(db, options, server)
+  statuses = statuses or replication.channels(db, options, server)
   return #statuses > 1 and chosen(statuses, options).channel or nil
 end
 
@@ -154,6 +155,41 @@ local function end_partial_transaction(db, server, options)
   end
 end
 
+--- Database:stop_replica.
+---@param db table
+---@param server table
+---@param options table
+---@param statuses table[]? of all channels, if the caller has just read them
+---@return table? status  MySQL: after the stop
+local function stop(db, server, options, statuses)
+  local status, denied = statuses and chosen(statuses, options), nil
+  if server.mariadb then
+    if not statuses then status, denied = try_status(db, server, options) end
+  elseif options.thread ~= "io" and not replication.is_state_unknown() then
+    local may_be_partial = not statuses or status and status.io ~= "running"
+    if may_be_partial then end_partial_transaction(db, server, options) end
+  end
+  local result = db:execute(replication.thread_statement(server, "STOP", options.thread,
+    channel_of(db, server, options, status, statuses)), nil, { repeatable = true, timeout = options.timeout })
+  if native.is_plan() then return nil end
+  -- The only sign that a connection with a name was meant.
+  for _, warning in ipairs(denied and not options.channel and result.warnings or {}) do
+    native.warn(("%s: %s; if its connection has a name, pass it as `channel`"):format(tostring(db), warning.message))
+  end
+  if server.mariadb or statuses and not status then return nil end
+  -- After rpl_stop_replica_timeout, MySQL only warns.
+  status = try_status(db, server, options)
+  if not status then return nil end
+  for _, thread in ipairs { "io", "applier" } do
+    if status[thread] ~= "stopped" and (options.thread == "both" or options.thread == thread) then
+      error(native.new_error("mysql.still_running", ("the %s thread has not stopped yet: %s"):format(thread,
+        status[thread .. "_state"] or status[thread]),
+        { target = tostring(db), detail = status, maybe_applied = true }), 0)
+    end
+  end
+  return status
+end
+
 local PARAMS = { { "options", "ReplicaThreadOptions?", "thread and channel" } }
 
 replication.add_method { "start_replica",
@@ -187,30 +223,8 @@ replication.add_method { "stop_replica",
       error(native.new_error("usage.argument", "remove `discard_relay_log`: a stop keeps the relay log. To delete it, "
         .. "pass the option to reset_replica", { target = tostring(db) }), 0)
     end
-    local server, status, denied = replication.server_of(db, options), nil, nil
-    if server.mariadb then
-      status, denied = try_status(db, server, options)
-    elseif options.thread ~= "io" and not replication.is_state_unknown() then
-      end_partial_transaction(db, server, options)
-    end
-    local result = db:execute(replication.thread_statement(server, "STOP", options.thread,
-      channel_of(db, server, options, status)), nil, { repeatable = true, timeout = options.timeout })
-    if native.is_plan() then return end
-    -- The only sign that a connection with a name was meant.
-    for _, warning in ipairs(denied and not options.channel and result.warnings or {}) do
-      native.warn(("%s: %s; if its connection has a name, pass it as `channel`"):format(tostring(db), warning.message))
-    end
-    -- After rpl_stop_replica_timeout, MySQL only warns.
-    status = not server.mariadb and try_status(db, server, options) or nil
-    if not status then return end
-    for _, thread in ipairs { "io", "applier" } do
-      if status[thread] ~= "stopped" and (options.thread == "both" or options.thread == thread) then
-        error(native.new_error("mysql.still_running", ("the %s thread has not stopped yet: %s"):format(thread,
-          status[thread .. "_state"] or status[thread]),
-          { target = tostring(db), detail = status, maybe_applied = true }), 0)
-      end
-    end
+    stop(db, replication.server_of(db, options), options)
   end,
 }
 
-return {}
+return { stop = stop }
