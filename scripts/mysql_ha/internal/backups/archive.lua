@@ -225,6 +225,10 @@ function archive.obstacle(server, is_single)
     return ("the logs of %s do not have all transactions: %s. `opshost run mysql_ha.doctor` names the cure"):format(
       server.name, lacking)
   end
+  if (variables.binlog_storage_engine or "") ~= "" then
+    return ("%s keeps its binary logs in InnoDB (.ibb files), which opshost cannot read. Remove binlog_storage_engine "
+      .. "from its options, and restart it"):format(server.name)
+  end
   local is_new = not server:is_mariadb() and version.compare(variables.version:match("^[%d.]*%d"), "8.2") >= 0
   local status = server.db:one(is_new and "SHOW BINARY LOG STATUS" or "SHOW MASTER STATUS")
   if status.Binlog_Do_DB ~= "" or status.Binlog_Ignore_DB ~= "" then
