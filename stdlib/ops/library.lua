@@ -110,6 +110,23 @@ handle.method { "checks",
 for name in pairs(require("ark.library"):checks()) do print(name) end]],
   run = function(library) return (native.internal("site/file").read_if_module().checks or {})[library.name] or {} end }
 
+handle.method { "remember",
+  params = { { "key", "string", "what the value is about" }, { "value", "any", "plain data, at most 64 KiB as JSON" } },
+  raises = { "journal.not_writable" },
+  doc = "Keep a value in the state directory, for a plain script that a timer runs. That is no change, so it stores no"
+    .. " run. A plan and --observe-only keep nothing. A procedure uses facts and ctx:last instead",
+  example = [[
+require("ark.library"):remember("last poll", { time = os.time() })]],
+  run = function(library, key, value) native.internal("library/memory").remember(library, key, value) end }
+
+handle.method { "recall",
+  params = { { "key", "string", "as for `remember`" } },
+  returns = "any", returns_doc = "nil: no value was kept", raises = { "journal.not_readable", "journal.damaged" },
+  doc = "Get the value that `remember` has kept last",
+  example = [[
+print(require("ark.library"):recall "last poll" ~= nil)]],
+  run = function(library, key) return native.internal("library/memory").recall(library, key) end }
+
 --- Raises unless the field is a table of texts whose keys start with the library's name.
 ---@param library library.Library
 ---@param field string

@@ -247,6 +247,7 @@ module.record("UnfinishedRun", "A run that locks its hosts", {
   { "run", "string", "its id", required = true },
   { "procedure", "string", "the name of its procedure", required = true },
   { "state", "string", "as `opshost runs` shows it", required = true },
+  { "note", "string", "the text of --note with which it began" },
 })
 module.fn { "unfinished",
   params = { { "hosts", "string[]", "names of hosts" } },
@@ -255,7 +256,39 @@ module.fn { "unfinished",
   doc = "List the unfinished runs that lock one of these hosts, for a script that advises a command",
   example = [[
 for _, run in ipairs(require("ops.procedure").unfinished { "web1" }) do print(run.run, run.state) end]],
-  run = function(hosts) return native.locking_runs(hosts) end,
+  run = function(hosts)
+    local runs = native.locking_runs(hosts)
+    for _, one in ipairs(runs) do one.note = native.read_run(native.find_run(one.run)).start.note end
+    return runs
+  end,
+}
+module.fn { "command_line",
+  params = { { "command", "string", 'of opshost, such as "run" or "resume"' },
+    { "words", "string[]", "what follows" } },
+  returns = "string[]", returns_doc = "the program and its arguments, for `local.run`",
+  doc = "Make a command line of this opshost, for a plain script that starts a procedure. `run` and `plan` get the"
+    .. " script's project, inventory, limit, sudo user and script directories",
+  example = [[
+print(table.concat(require("ops.procedure").command_line("run", { "mysql_ha.status" }), " "))]],
+  run = function(command, words)
+    local argv = native.internal("procedure/start/command_line")(command)
+    return table.move(words, 1, #words, #argv + 1, argv)
+  end,
+}
+module.record("Refusal", "Why a plain script does not act", {
+  { "procedure", "string", "the name of the script", required = true },
+  { "summary", "string", "one line about the script", required = true },
+  { "error", "string", "the reason", required = true },
+  { "hosts", "string[]", "the hosts that it concerns", required = true },
+  { "uses", "any", "as of a procedure: what `on_finish` may do beyond the `uses` of site.lua" },
+})
+module.fn { "notify",
+  params = { { "refusal", "Refusal", "what to report" } },
+  returns = "boolean", returns_doc = "false: `on_finish` has failed, or this is a plan or --observe-only",
+  doc = "Call `on_finish` of site.lua as for a refused run, for a plain script that a timer runs",
+  example = [[
+require("ops.procedure").notify { procedure = "watch", summary = "Watch the shop", hosts = {}, error = "it is down" }]],
+  run = function(refusal) return native.internal("procedure/start/notifications").refuse(refusal) end,
 }
 module.fn { "run_id",
   params = {},

@@ -7,14 +7,16 @@ local frames = native.internal("procedure/frame")
 local notifications = {}
 
 local TIMEOUT_SECONDS = 30
+local EXIT_REFUSED = 5
 
 --- Both functions get this table, so `on_start` can leave a value in it.
 local about = {}
 local site, uses = {}, {}
 
 ---@param name "on_start"|"on_finish"
+---@return boolean? has_succeeded
 local function call(name)
-  if not site[name] then return end
+  if not site[name] then return true end
   local detached = native.detach_run(true)
   native.deadline_begin(TIMEOUT_SECONDS)
   local ok, failure = native.pcall(frames.scoped, { uses = uses, step = { path = name, repeatable = true } },
@@ -22,7 +24,7 @@ local function call(name)
     about)
   native.deadline_end()
   native.attach_run(detached)
-  if ok then return end
+  if ok then return true end
   local problem = native.to_error(failure)
   if problem.code == "interrupted" then error(failure, 0) end
   if problem.code == "test.no_answer" then return end
@@ -44,13 +46,26 @@ function notifications.start(hosts)
 end
 
 ---@param ending { id: string?, state: string, exit_code: integer, error: table? }
+---@return boolean? has_succeeded
 function notifications.finish(ending)
   about.id, about.state, about.exit_code = ending.id, ending.state, ending.exit_code
   if ending.error then
     about.error = native.redact(native.internal("procedure/steps/recorded").message(ending.error))
     about.error_code = ending.error.code
   end
-  call("on_finish")
+  return call("on_finish")
+end
+
+--- For ops.procedure.notify.
+---@param refusal { procedure: string, summary: string, error: string, hosts: string[], uses: table? }
+---@return boolean
+function notifications.refuse(refusal)
+  if native.frame() ~= 0 then frames.fail("usage.argument", "only a plain script can call ops.procedure.notify") end
+  if native.is_plan() or native.is_observe_only() then return false end
+  notifications.prepare({ name = refusal.procedure, summary = refusal.summary, uses = refusal.uses }, "run")
+  about.hosts = refusal.hosts
+  return notifications.finish { state = "refused", exit_code = EXIT_REFUSED,
+    error = { code = "procedure.refused", message = refusal.error } } == true
 end
 
 return notifications
