@@ -67,6 +67,7 @@ function M.run(ctx, servers, server, source, rebuild)
   repair.restore(ctx, {
     times = { start = times.attach, catch_up = times.apply, in_sync = times.attach, compare = times.compare },
     repairs = settings.repair.most_transactions, poll = patience.look, threads = threads, compares_all = true,
+    asks_first = true,
     saved_tables = { schema = settings.repair.schema, most = settings.repair.most_saved,
       setting = "settings.mysql_ha.repair.most_saved" },
     rows = {

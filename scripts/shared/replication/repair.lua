@@ -32,10 +32,24 @@ local M = {}
 ---@field require_source fun(ctx: any, server: any, side: table, partner: any)?
 ---@field while_saving fun(ctx: any, server: any, save: function)?  lets the copies be written
 ---@field compares_all boolean?  true: compare all saved tables afterwards, not only that of the refused row
+---@field asks_first boolean?  true: no start precedes the question about a duplicate key whose row still exists
 ---@field unequal fun(ctx: any, server: any, partner: any, name: string)  a table is not verified as equal
 ---@field escalate fun(ctx: any, server: any, state: table, why: string?)  no repair; `why` is nil if none is known
 
 -- Starting ------------------------------------------------------------------------------------------------------------
+
+-- Whether a start would only meet the same duplicate key. It would still count as a change, so a run that then waits
+-- for its answer would keep the locks of the servers.
+---@param policy shared.RepairPolicy
+---@param server shared.ReplicaServer
+---@param partner any
+---@param replication table?
+---@return boolean
+local function has_conflict(policy, server, partner, replication)
+  if not (policy.asks_first and partner and replication and replication.io) then return false end
+  local refused = replication.errno == 1062 and policy.rows.parse(states.exact_error(replication) or "")
+  return refused and policy.rows.compare(server, partner, refused) ~= nil or false
+end
 
 -- Starts the threads until both run, or one stops with an error. `partner`: nil if it is dead, so that the receiver
 -- finds nobody.
@@ -56,7 +70,8 @@ local function start(ctx, policy, server, partner)
       local replication = side.replication
       if both or alone and replication and replication.sql then return true, seen end
       -- An error of before may have passed.
-      return is_started and is_stuck(replication), seen
+      local has_tried = is_started or has_conflict(policy, server, partner, replication)
+      return has_tried and is_stuck(replication), seen
     end,
     run = function()
       server.start()

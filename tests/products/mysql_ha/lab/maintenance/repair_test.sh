@@ -49,6 +49,8 @@ mentions "too much for a copy"
 settings ""
 run run --yes mysql_ha.repair
 mentions "db3 has: text = shown"
+same "the runs that lock a server while the question is open" 0 \
+  "$("$OPSHOST" eval 'print(#require("ops.procedure").unfinished { "db3" })')"
 same "--yes overwrites nothing" shown "$(sql db3 'SELECT text FROM app.item WHERE id = 7')"
 echo '{ "repair db3/replication of db3, 1/the refused row": "replace" }' >answers.json
 killed_in "repair db3/replication of db3, 1/copies/save app.tag in db3" run --answers answers.json mysql_ha.repair
