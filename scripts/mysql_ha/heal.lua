@@ -1,15 +1,16 @@
 -- opshost run mysql_ha.heal [--servers HOSTS]: for a timer. Allows writes on a primary that has restarted read-only.
+-- With the setting heal.failover, it also starts a failover that needs no person.
 -- Exit code 0: a primary is writable. 5: none is, and that needs a person. 2 or 4: an error; the next call tries again.
 --
--- It is no procedure, because an interrupted one would lock the servers until somebody resumes it. Each call decides
--- from the servers alone, and each change can be repeated.
+-- It is no procedure, because an interrupted one would lock the servers until somebody resumes it. Each change
+-- of its own can be repeated, and a failover is a run of its own.
 local list, ops, procedure, zk = require "ops.list", require "ops", require "ops.procedure", require "zk"
 local clients, decision = require "mysql_ha.lib.clients", require "mysql_ha.lib.decision"
 local events, evidence = require "mysql_ha.lib.events", require "mysql_ha.lib.evidence"
 local groups, replication = require "mysql_ha.lib.group", require "mysql_ha.lib.replication"
 local report, restarted = require "mysql_ha.lib.report", require "mysql_ha.internal.restarted"
 local settings = require("mysql_ha.library").settings
-local single = require "mysql_ha.internal.single"
+local single, watcher_of = require "mysql_ha.internal.single", require "mysql_ha.internal.unattended.watcher"
 
 local EXIT_FAILED, EXIT_REFUSED = 2, 5
 local REQUEST = { procedure = "repair" }
@@ -20,6 +21,7 @@ local group = groups.of_arguments(ops.args)
 ---@field refusal string?
 ---@field repair mysql_ha.Repair?
 ---@field members mysql_ha.Member[]?
+---@field exit_code integer?  of a failover
 
 ---@param reason string
 ---@return mysql_ha.Healing
@@ -96,12 +98,58 @@ local function heal_under_lock()
   return found or { refusal = "another run has the lock: " .. busy.message }
 end
 
-if is_serving(group:survey()) then return end
-local result = heal_under_lock()
+--- Whether no server is writable, and the last primary may be one that does not answer.
+---@param survey table
+---@return boolean
+local function may_have_failed(survey)
+  local silent = list.filter(survey.members, function(member) return not member.reachable end)
+  local root = survey.by_name[survey.root or ""]
+  return not survey.writable[1] and silent[1] ~= nil and not (root and root.reachable)
+end
+
+--- The failover starts outside of the ZooKeeper lock, because it takes that lock itself.
+---@param watcher mysql_ha.Watcher
+---@param survey table
+---@param began number  ops.now() before that survey
+---@return mysql_ha.Healing
+local function heal_or_fail_over(watcher, survey, began)
+  -- It may have been killed after the promotion, and before it has moved the clients.
+  local run = watcher:own_run()
+  if run then return watcher:resume(run) end
+  if is_serving(survey) then return {} end
+  if may_have_failed(survey) then return watcher:fail_over(survey, began) end
+  local found = heal_under_lock()
+  if not found.refusal then return found end
+  -- The short outage of a switchover is no reason to page somebody.
+  ops.sleep(settings.times.query)
+  return is_serving(group:survey()) and {} or heal_under_lock()
+end
+
+--- An error is a reason to page somebody too.
+---@param watcher mysql_ha.Watcher
+---@param survey table
+---@param began number
+---@return mysql_ha.Healing
+local function watch(watcher, survey, began)
+  local found, failure = ops.try(function() return heal_or_fail_over(watcher, survey, began) end,
+    { "mysql.*", "ssh.*", "zk.*", "local.*", "wait.timeout", "group.failed" })
+  if not failure then return found end
+  watcher:report(report.printable(failure.message))
+  error(failure, 0)
+end
+
+local began, survey = ops.now(), group:survey()
+local watcher = settings.heal.failover and watcher_of(group, survey)
+if not watcher and is_serving(survey) then return end
+local result = watcher and watch(watcher, survey, began) or heal_under_lock()
 if result.refusal then
-  print("Not healed: " .. report.printable(result.refusal))
+  local refusal = report.printable(result.refusal)
+  print("Not healed: " .. refusal)
+  if watcher then watcher:report(refusal) end
   os.exit(EXIT_REFUSED)
 end
+if result.exit_code then os.exit(result.exit_code) end
+if watcher then watcher:end_outage() end
 if not result.repair then return end
 
 local primary = group:get(result.repair.primary)

@@ -51,6 +51,7 @@ return library.define {
       most_transactions = param.integer { default = 5, doc = "how many transactions one run repairs on a replica" },
     },
     heal = {
+      failover = param.boolean { default = false, doc = "true: heal starts a failover, if that needs no person" },
       max_uptime = param.duration { default = "15m", doc = "how long after its start a primary is still reopened" },
     },
     times = {

@@ -3,6 +3,8 @@
 local data, list, ops = require "data", require "ops.list", require "ops"
 local groups, report = require "mysql_ha.lib.group", require "mysql_ha.lib.report"
 local procedure, version = require "ops.procedure", require "ops.version"
+local rehearsal, unfinished = require "mysql_ha.internal.rehearsal", require "mysql_ha.internal.unfinished"
+local settings = require("mysql_ha.library").settings
 local series = require("mysql_ha.lib.program").series
 
 local is_for_prometheus = list.contains(ops.args, "--prometheus")
@@ -25,10 +27,23 @@ if backups.archive_failed then
   table.insert(state.findings, { command = group:command "archive_logs",
     text = "the last attempt to archive the binary logs has failed" })
 end
+local runs = procedure.unfinished(group.names)
+state.unfinished = runs[1] and runs
+-- They come first, because their locks refuse the commands of the other findings.
+for i, run in ipairs(runs) do table.insert(state.findings, i, unfinished.finding(run)) end
+if settings.heal.failover then
+  local watcher = rehearsal.unattended(group, state.primary and not runs[1])
+  state.watcher = watcher
+  if watcher.obstacle then
+    table.insert(state.findings, { text = "no unattended failover would start, because " .. watcher.obstacle })
+  elseif watcher.obstacle_without_host then
+    state.warnings = state.warnings or {}
+    table.insert(state.warnings, { server = state.primary, text = ("if the host of %s died, no unattended failover "
+      .. "would start, because %s"):format(state.primary, watcher.obstacle_without_host) })
+  end
+end
 state.healthy = #state.findings == 0
 -- Exit code 0 also with problems: a job that keeps only the output of a success would go on reporting health.
 if is_for_prometheus then return print(require "mysql_ha.lib.metrics"(state, group.selected)) end
-local unfinished = procedure.unfinished(group.names)
-state.unfinished = unfinished[1] and unfinished
 print(list.contains(ops.args, "--json") and data.to_json(state) or report.text(state))
 if not state.healthy then os.exit(2) end

@@ -1,5 +1,5 @@
 -- Asks the decision what a failover would do if the primary died now. It only reads.
-local list, mysql = require "ops.list", require "mysql"
+local list, mysql, ops = require "ops.list", require "mysql", require "ops"
 local decision, evidence = require "mysql_ha.lib.decision", require "mysql_ha.lib.evidence"
 local read_older, salvage = require "mysql_ha.internal.log_order", require "mysql_ha.lib.salvage"
 local replay_login, seeded = require "mysql_ha.internal.replay_login", require "mysql_ha.internal.seeded"
@@ -8,7 +8,9 @@ local catch_up, privileges = require "mysql_ha.lib.catch_up", require "mysql_ha.
 local refusing_replicas, settings = require "mysql_ha.internal.refusing", require("mysql_ha.library").settings
 local assumptions, clients = require "mysql_ha.lib.assumptions", require "mysql_ha.lib.clients"
 local replication, secret = require "mysql_ha.lib.replication", require "ops.secret"
-local survivors = require "mysql_ha.internal.survivors"
+local survivors, unfinished = require "mysql_ha.internal.survivors", require "mysql_ha.internal.unfinished"
+local memory, rules = require "mysql_ha.internal.unattended.memory", require "mysql_ha.internal.unattended.rules"
+local server_text = require "shared.internal.server_text"
 
 local rehearsal = {}
 
@@ -78,23 +80,60 @@ function rehearsal.failure_of_run(group, found)
   return nil
 end
 
+---@class mysql_ha.Rehearsed
+---@field facts mysql_ha.Facts  after the death
+---@field action mysql_ha.Failover?
+---@field refusal string?
+
 ---@param group mysql_ha.Group
 ---@param facts mysql_ha.Facts
 ---@param refusing string[]
----@return string  the end of a sentence, and further ones
----@return mysql_ha.Failover?
-local function outcome(group, facts, refusing)
+---@return mysql_ha.Rehearsed
+local function rehearse(group, facts, refusing)
   local result = decision.decide(facts, settings, { procedure = "failover", refusing = refusing })
-  local action = result.action
-  if not action then return ("a failover would be refused: %s."):format(decision.sentence(result.refusal)) end
-  local failure = rehearsal.failure_of_run(group, merge(action, { refusing = refusing }))
-  if failure then return ("a failover would be refused: %s."):format(failure) end
+  if not result.action then return { facts = facts, refusal = decision.sentence(result.refusal) } end
+  local failure = rehearsal.failure_of_run(group, merge(result.action, { refusing = refusing }))
+  return { facts = facts, refusal = failure, action = not failure and result.action or nil }
+end
+
+---@class mysql_ha.Deaths
+---@field primary mysql_ha.Member
+---@field of_server mysql_ha.Rehearsed
+---@field of_host mysql_ha.Rehearsed
+
+---@param group mysql_ha.Group
+---@return mysql_ha.Deaths?  nil: there is no primary
+local function rehearse_deaths(group)
+  local facts = evidence.read(group, { procedure = "failover" })
+  local name = decision.decide(facts, settings).primary
+  local primary = list.filter(facts.members, function(member) return member.name == name end)[1]
+  if not primary then return nil end
+  local refusing = refusing_replicas(topology.names(list.filter(facts.members, function(member)
+    return member ~= primary and member.state == "up"
+  end)))
+  local of_host = rehearse(group, after_death(group, facts, primary), refusing)
+  local log = primary.has_ssh and log_of(group:get(primary.name), primary, facts.members)
+  local of_server = log and rehearse(group, after_death(group, facts, primary, log), refusing) or of_host
+  -- The host of a container has no log for opshost, but answers for the fence.
+  local members = list.map(of_server.facts.members, function(member)
+    return member.name == name and merge(member, { is_fenced = primary.is_fenced }) or member
+  end)
+  return { primary = primary, of_host = of_host,
+    of_server = { facts = merge(of_server.facts, { members = members }), action = of_server.action,
+      refusal = of_server.refusal } }
+end
+
+---@param rehearsed mysql_ha.Rehearsed
+---@return string  the end of a sentence, and further ones
+local function outcome(rehearsed)
+  local action = rehearsed.action
+  if not action then return ("a failover would be refused: %s."):format(rehearsed.refusal) end
   local sentences = { action.new .. " would be promoted.", action.verdict.text }
   for _, warning in ipairs(action.warnings or {}) do table.insert(sentences, ("Warning: %s."):format(warning)) end
   for _, one in ipairs(action.left_behind) do
     table.insert(sentences, ("%s would be left behind, because %s."):format(one.name, one.why))
   end
-  return table.concat(sentences, " "), action
+  return table.concat(sentences, " ")
 end
 
 --- Why transactions that only the log of the primary has might not reach its successor.
@@ -110,24 +149,69 @@ local function doubt_about_replay(server)
     privileges.own_account(server))
 end
 
+---@class mysql_ha.Prospect  Whether `heal` would start a failover.
+---@field polled_at integer?
+---@field is_ready boolean  true: it would if the primary's server died
+---@field obstacle string?  why it would not
+---@field obstacle_without_host string?  why it would not if that server's host died too
+
+---@param group mysql_ha.Group
+---@param deaths mysql_ha.Deaths?
+---@return mysql_ha.Prospect
+local function prospect_of(group, deaths)
+  local known = memory.read(group)
+  local prospect = { polled_at = known.polled_at, is_ready = false }
+  if memory.is_outdated(known) then
+    prospect.obstacle = ("mysql_ha.heal has not polled these servers%s. Start its timer, or use the state directory of "
+      .. "that timer"):format(known.polled_at and os.date("! since %Y-%m-%dT%H:%M:%SZ", known.polled_at) or "")
+  elseif deaths then
+    ---@param death mysql_ha.Rehearsed
+    ---@return string?
+    local function obstacle(death) return death.refusal or rules.obstacle(group, death.facts, death.action, known) end
+    prospect.obstacle, prospect.obstacle_without_host = obstacle(deaths.of_server), obstacle(deaths.of_host)
+    prospect.is_ready = not prospect.obstacle
+  end
+  return prospect
+end
+
+---@param group mysql_ha.Group
+---@param is_possible boolean?  false: the caller has a reason against any failover, so nothing is rehearsed
+---@return mysql_ha.Prospect
+function rehearsal.unattended(group, is_possible)
+  local prospect, failure = ops.try(function()
+    return prospect_of(group, is_possible and rehearse_deaths(group) or nil)
+  end, { "mysql.*", "ssh.*", "group.failed" })
+  return prospect or { polled_at = memory.read(group).polled_at, is_ready = false,
+    obstacle = "its rehearsal has failed: " .. server_text.message(failure.message) }
+end
+
+---@param group mysql_ha.Group
+---@param deaths mysql_ha.Deaths
+---@return string
+local function about_watcher(group, deaths)
+  if not settings.heal.failover then return "Unattended failover is off (settings.mysql_ha.heal.failover)." end
+  local prospect = prospect_of(group, deaths)
+  if prospect.obstacle then return ("No unattended failover would start, because %s."):format(prospect.obstacle) end
+  local start = ("An unattended failover would start if %s died now"):format(deaths.primary.name)
+  if not prospect.obstacle_without_host then return start .. ", also with its host." end
+  return ("%s. If its host died too, none would, because %s."):format(start, prospect.obstacle_without_host)
+end
+
 --- The lines that the doctor prints.
 ---@param group mysql_ha.Group
 ---@return string[]
 function rehearsal.lines(group)
-  local facts = evidence.read(group, { procedure = "failover" })
-  local name = decision.decide(facts, settings).primary
-  local primary = list.filter(facts.members, function(member) return member.name == name end)[1]
-  if not primary then return { "A failover is not rehearsed, because there is no primary." } end
-  local refusing = refusing_replicas(topology.names(list.filter(facts.members, function(member)
-    return member ~= primary and member.state == "up"
-  end)))
-  local without_host = outcome(group, after_death(group, facts, primary), refusing)
-  if not primary.has_ssh then return { ("If %s died now, %s"):format(name, without_host) } end
-  local log = log_of(group:get(primary.name), primary, facts.members)
-  local text, action = outcome(group, after_death(group, facts, primary, log), refusing)
-  local lines = { ("If %s died now, %s"):format(name, text) }
-  lines[2] = action and doubt_about_replay(group:get(action.new))
-  table.insert(lines, "If its host died too, " .. without_host)
+  local run = unfinished.findings(group)[1]
+  if run then return { ("A failover would be refused now, because %s."):format(decision.sentence(run)) } end
+  local deaths = rehearse_deaths(group)
+  if not deaths then return { "A failover is not rehearsed, because there is no primary." } end
+  local lines = { ("If %s died now, %s"):format(deaths.primary.name, outcome(deaths.of_server)) }
+  if deaths.primary.has_ssh then
+    local action = deaths.of_server.action
+    lines[2] = action and doubt_about_replay(group:get(action.new))
+    table.insert(lines, "If its host died too, " .. outcome(deaths.of_host))
+  end
+  table.insert(lines, about_watcher(group, deaths))
   return lines
 end
 

@@ -12,14 +12,17 @@ done
 [ -n "$name" ] || { echo "the host has no container $1" >&2; exit 1; }
 show() { docker inspect --type container --format "$1" -- "$name"; }
 ]]
--- `docker stop` would send SIGTERM first, and a clean shutdown acknowledges the commits that wait for a replica.
--- Docker cannot rename a container that waits for its restart, so that one is killed first.
-local RAISE = FIND .. [[
-halt() { docker kill -- "$name" || [ "$(show '{{.State.Running}}')" = false ]; docker wait -- "$name"; }
+local CAN_RAISE = [[
 owner=$(show '{{index .Config.Labels "com.docker.swarm.task.id"}}{{index .Config.Labels "io.kubernetes.pod.name"}}')
 [ -z "$owner" ] || { echo "Swarm or Kubernetes would replace the container $1" >&2; exit 1; }
 removes=$(show '{{.HostConfig.AutoRemove}}')
 [ "$removes" = false ] || { echo "the container $1 has --rm, so a kill would delete it and its volumes" >&2; exit 1; }
+]]
+-- `docker stop` would send SIGTERM first, and a clean shutdown acknowledges the commits that wait for a replica.
+-- Docker cannot rename a container that waits for its restart, so that one is killed first.
+local RAISE = FIND .. [[
+halt() { docker kill -- "$name" || [ "$(show '{{.State.Running}}')" = false ]; docker wait -- "$name"; }
+]] .. CAN_RAISE .. [[
 if [ "$name" = "$1" ]; then
   policy=$(show '{{or .HostConfig.RestartPolicy.Name "no"}}.{{.HostConfig.RestartPolicy.MaximumRetryCount}}')
   docker rename -- "$1" "$fenced${policy%.0}" || { halt; docker rename -- "$1" "$fenced${policy%.0}"; }
@@ -78,6 +81,14 @@ function container.raise_fence(ctx, server, timeout)
       .. "rejoin, nobody may run `docker compose up`, `start` or `restart` for the project %s there.")
       :format(server.name, server.container, project))
   end
+end
+
+--- Why `raise_fence` would fail; nil: it would not.
+---@param server mysql_ha.Server
+---@return string?
+function container.obstacle_to_fence(server)
+  local result = server:host():read(command(server, FIND .. CAN_RAISE), { accept = "any" })
+  return result.exit_code ~= 0 and (result.stderr:gsub("%s+$", "")) or nil
 end
 
 --- Lifts the fence if there is one, and starts the server.

@@ -59,6 +59,7 @@ local RULES = {
 ---@field disk string?  describes a full disk
 ---@field has_ssh boolean?  its host answers, so its files can be read
 ---@field is_stopped boolean?  its host shows that no server runs
+---@field is_starting boolean?  its host shows a server that does not listen yet, as in crash recovery
 ---@field is_fenced boolean?  its host shows a fence
 ---@field is_unreachable boolean?  its host does not answer by ssh either, so it may only be cut off from opshost
 ---@field older string?  MySQL: what it had before the first transaction in the log of its dead primary

@@ -70,6 +70,12 @@ return function(state, cluster)
       sample(metric[1], metric[3](server, state), label("server", server.name))
     end
   end
+  if state.watcher then
+    declare("unattended_failover_ready", "A crash of the primary's server would start a failover.")
+    sample("unattended_failover_ready", state.watcher.is_ready)
+    declare("watcher_last_poll_timestamp_seconds", "When mysql_ha.heal last polled the servers; 0: never.")
+    sample("watcher_last_poll_timestamp_seconds", state.watcher.polled_at or 0)
+  end
   if state.backups then
     declare("backup_repository_up", "The repository of the backups can be read.")
     sample("backup_repository_up", not state.backups.error)

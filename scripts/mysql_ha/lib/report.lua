@@ -126,13 +126,6 @@ end
 ---@return string
 function report.text(state)
   local lines = { "", state.healthy and "Healthy." or nil }
-  for _, run in ipairs(state.unfinished or {}) do
-    local is_live = run.state == "running" or run.state == "rolling back"
-    local advice = is_live and "wait until it has ended"
-      or ("end it: `opshost show %s` lists the commands"):format(run.run)
-    lines[#lines + 1] = ("The run %s of %s is not finished (%s). Before any other procedure, %s.")
-      :format(run.run, run.procedure, run.state, advice)
-  end
   for _, finding in ipairs(state.findings) do lines[#lines + 1] = "- " .. decision.sentence(finding) end
   for _, warning in ipairs(state.warnings or {}) do lines[#lines + 1] = ("Warning: %s."):format(warning.text) end
   for _, server in ipairs(state.servers) do

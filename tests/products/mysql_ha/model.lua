@@ -11,8 +11,9 @@ local function gtids(count) return UUID .. ":1-" .. count end
 local function status_of(model, own)
   if not own.source then return nil end
   local source = model[own.source]
+  local is_lost = source.is_down and not source.is_heard
   return { channel = "", primary_host = address(own.source), primary_port = 3306, primary_server_id = source.id,
-    primary_uuid = uuid(source), io = not own.receives and "stopped" or source.is_down and "connecting" or "running",
+    primary_uuid = uuid(source), io = not own.receives and "stopped" or is_lost and "connecting" or "running",
     applier = own.applies and "running" or "stopped", lag = 0, delay = own.delay or 0, uses_gtid = true,
     filters = {}, io_error = own.io_error, applier_error = own.applier_error,
     received = { file = "bin.000001", position = 4 }, applied = { file = "bin.000001", position = 4 } }
@@ -66,11 +67,13 @@ local function add_server(site, model, name)
     if of_checks(sql, own) then return of_checks(sql, own)[1] end
     local values = { ["1"] = 1, ["VERSION()"] = own.version, ["@@server_id"] = tonumber(own.id),
       ["@@GLOBAL.read_only"] = own.writable and 0 or 1, ["@@GLOBAL.gtid_executed"] = gtids(own.executed),
-      ["@@GLOBAL.event_scheduler"] = own.event_scheduler or "OFF", ["@@datadir"] = "/var/lib/mysql/" }
+      ["@@GLOBAL.event_scheduler"] = own.event_scheduler or "OFF", ["@@datadir"] = "/var/lib/mysql/",
+      ["@@sync_binlog"] = 1, ["@@innodb_flush_log_at_trx_commit"] = 1 }
     return { value = sql:find("persisted_variables") and 0 or assert(values[sql:match("^SELECT (.*) AS value$")], sql) }
   end)
   on("query", function(sql)
     if of_checks(sql, own) then return of_checks(sql, own) end
+    if own.on_databases and sql == "SHOW DATABASES" then own.on_databases() end
     if own.purged and sql:find("gtid_purged") then return { { purged = gtids(own.purged) } } end
     local clients = acknowledging(model, name)
     local values = sql:find("VARIABLES LIKE") and { source_enabled = own.source_enabled, replica_enabled = "ON" }

@@ -52,7 +52,7 @@ t.test("the old primary stays read-only if the promotion may have been sent", fu
   site:at("mysql db2"):once("set_read_only", false, t.error("mysql.lost", { applied = true }))
   local run = site:run(SWITCH, options "procedure.failed")
   t.truthy(run.error.message:find("`opshost resume " .. run.run .. "`", 1, true), "the command that continues")
-  local status = site:run({ "mysql_ha.status" }, options())
+  local status = site:run({ "mysql_ha.status" }, options "exit")
   t.truthy(status.output:find(run.run .. " of mysql_ha.switchover is not finished", 1, true), "status names the run")
   model.restart "db2"
   site:rollback { fails = "procedure.no_return" }

@@ -46,9 +46,9 @@ def main(scenarios, turns=None, first=None):
     seeds = parse_seeds(os.environ.get("FAULT_SEEDS") or sys.argv[1])
     names, lengths, counts = turns or list(scenarios), {}, Counter()
     chosen = {seed: names[seed % len(names)] for seed in seeds}
-    if first:
+    if first is not None:
         lengths = dict.fromkeys(scenarios, {})
-    for name in first or dict.fromkeys(chosen.values()):
+    for name in dict.fromkeys(chosen.values()) if first is None else first:
         if not passes(name, scenarios[name], 0, lengths.setdefault(name, {}), counts):
             sys.exit(f"{name} fails without a fault")
     failed = [seed for seed, name in chosen.items() if seed and not passes(name, scenarios[name], seed, lengths[name], counts)]

@@ -65,5 +65,6 @@ return function(server, member, directories)
     -- A server that is starting may soon take writes, so a failover has to fence it.
     local starts = output:find("\nstarts\n", 1, true) ~= nil
     member.state, member.is_stopped = runs and "hanging" or "down", not runs and not starts
+    member.is_starting = starts or nil
   end
 end

@@ -10,6 +10,8 @@ end
 if variant.has_power_switch then
   -- Like a power switch. The host may boot again, but without its server.
   hooks["mysql_ha.fence"] = function(failed)
+    -- A test that kills opshost in the hook makes the file `hold`. Like the manual's example, this is not `repeatable`.
+    if variant.has_watcher then machine.run { "sh", "-c", "echo >>fences; while [ -e hold ]; do sleep 0.1; done" } end
     local script = [[rm -f "$LAB_HA_DIR/$0"/etc/rc?.d/S01mysql && "$LAB_COMMAND" kill "$0"]]
     machine.run({ "sh", "-c", script, failed.server }, { repeatable = true })
   end
@@ -25,7 +27,12 @@ return {
     administrators = { "admin", "opshost" },
     lossless = variant.lossless,
     service = variant.has_ssh and "mysql" or nil,
-    times = { query = "2s", statement = "5s", attach = "8s", apply = "10s", start = "60s" },
+    heal = { failover = variant.has_watcher },
+    times = not variant.has_default_times
+      and { query = "2s", statement = "5s", attach = "8s", apply = "10s", start = "60s" } or nil,
   } },
   hooks = hooks,
+  on_finish = variant.has_watcher and function(run)
+    machine.append_file("reports", ("%s %s %s\n"):format(run.procedure, run.state, run.error or ""))
+  end or nil,
 }

@@ -39,6 +39,9 @@ class Site:
     #: Of the routine and the trigger. `owner` has no more privileges than the application.
     definer: str = "owner"
     pool: tuple = ()
+    #: mysql_ha.heal may start a failover.
+    has_watcher: bool = False
+    has_default_times: bool = False
 
     @classmethod
     def draw(cls, random):
@@ -106,6 +109,7 @@ class Site:
         destination = folder / "destination"
         destination.write_text("db1\n")
         variant = {"lossless": self.lossless, "has_ssh": self.has_ssh, "has_power_switch": self.has_power_switch,
+                   "has_watcher": self.has_watcher, "has_default_times": self.has_default_times,
                    "destination": str(destination), "on": os.environ["LAB_HA_ON"], "lab": os.environ["LAB_COMMAND"]}
         shutil.copy(Path(__file__).with_name("site.lua"), folder)
         (folder / "variant.lua").write_text("return {%s}" % ", ".join(f"{k} = {json.dumps(v)}" for k, v in variant.items()))
