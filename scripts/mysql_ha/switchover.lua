@@ -10,7 +10,7 @@ local transactions, writes = require "mysql_ha.lib.transactions", require "mysql
 local readiness, stall = require "mysql_ha.lib.checks.readiness", require "mysql_ha.lib.checks.stall"
 local merge, sessions = require("ops.table").merge, require "mysql_ha.lib.sessions"
 local log_rotation, list = require "mysql_ha.internal.log_rotation", require "ops.list"
-local server_text = require "shared.internal.server_text"
+local server_text, together = require "shared.internal.server_text", require "mysql_ha.internal.together"
 local param = procedure.param
 
 ---@class mysql_ha.Switchover: mysql_ha.Promotion  The first of its replicas is the old primary.
@@ -94,7 +94,10 @@ end
 ---@param roles mysql_ha.Switchover
 ---@return string  what the old primary has and the new one lacks
 local function lacks(group, roles)
-  return transactions.lacking(group:get(roles.old):executed(), roles.id, group:get(roles.new):executed())
+  -- If the new primary answers first, it can only seem to lack more.
+  local of_old, of_new = together(function() return group:get(roles.old):executed() end,
+    function() return group:get(roles.new):executed() end)
+  return transactions.lacking(of_old, roles.id, of_new)
 end
 
 --- Attaches each replica by the address that it had before. A certificate may be valid only for that.
@@ -125,6 +128,8 @@ local function hand_over(ctx, group, roles, p, is_fresh)
     title = "stop writes and events, and end the sessions of clients", repeatable = true,
     impact = ("writes fail until the promotion; after %s the switchover is given up"):format(ops.duration_text(limit)),
     run = function()
+      -- In a resume the outage may have begun already.
+      if is_fresh and not ctx.planning then promotion.read_ahead(group, roles) end
       promotion.require_alone(ctx, group, old)
       if not is_fresh and old:is_writable() then decide_again(ctx, group, roles, p) end
       began = ops.now()

@@ -5,7 +5,7 @@ local clients, events = require "mysql_ha.lib.clients", require "mysql_ha.lib.ev
 local groups = require "mysql_ha.lib.group"
 local settings = require("mysql_ha.library").settings
 local procedure = require "ops.procedure"
-local server_text = require "shared.internal.server_text"
+local server_text, together = require "shared.internal.server_text", require "mysql_ha.internal.together"
 
 local promotion = {}
 
@@ -47,13 +47,40 @@ end
 local progress = setmetatable({}, { __mode = "k" })
 -- The replicas that it has attached before writes began. Attaching one again would discard what it has acknowledged.
 local attached_first = setmetatable({}, { __mode = "k" })
+-- What promotion.read_ahead has found, by server. Each entry is used once: the server's first change outdates it.
+local read_ahead = setmetatable({}, { __mode = "k" })
+
+--- Reads the settings that promotion.prepare needs, while the old primary still takes writes. It reads no state that a
+--- check depends on. After a failure, such as too many connections, the steps read them.
+--- Each server gets two reads at once, which leaves two connections open. A single one would take a round trip for
+--- each switch between reads and changes.
+---@param group mysql_ha.Group
+---@param roles mysql_ha.Promotion
+function promotion.read_ahead(group, roles)
+  local old, new = group:get(roles.old), group:get(roles.new)
+  read_ahead[roles] = ops.try(function()
+    local of_new = together(function() return { semi_sync.read(new) } end, function() return new:is_writable() end)
+    return { [new.name] = { semi_sync = of_new }, [old.name] = replication.read_ahead(group, old, roles) }
+  end, { "mysql.*" })
+end
+
+---@param roles mysql_ha.Promotion
+---@param server mysql_ha.Server
+---@return mysql_ha.ReadAhead?
+local function take_read_ahead(roles, server)
+  local by_name = read_ahead[roles] or {}
+  local found = by_name[server.name]
+  by_name[server.name] = nil
+  return found
+end
 
 ---@param new mysql_ha.Server
 ---@param roles mysql_ha.Promotion
 ---@return boolean  true: semi-sync was switched, so the replicas have to connect again
 local function detach(new, roles)
+  local ahead = take_read_ahead(roles, new)
   if not roles.is_pair then new.db:reset_replica(roles.skips_relay_log and { discard_relay_log = true } or nil) end
-  return semi_sync.set(new, roles.semi_sync or { source_enabled = "OFF" })
+  return semi_sync.set(new, roles.semi_sync or { source_enabled = "OFF" }, ahead and ahead.semi_sync)
 end
 
 --- Attaches replicas in their order, until enough of them acknowledge: with fewer, the first commits would hang. One is
@@ -68,7 +95,9 @@ local function attach_enough(ctx, group, roles)
   for _, name in ipairs(roles.replicas) do
     local server = group:get(name)
     local counts, failure = ops.try(function()
-      if are_new or not replication.follows(server, new) then replication.follow(group, server, new, roles) end
+      if are_new or not replication.follows(server, new) then
+        replication.follow(group, server, new, roles, take_read_ahead(roles, server))
+      end
       attached[name] = name ~= roles.old
       if ctx.planning then return true end
       if roles.semi_sync and not settings.lossless and semi_sync.read(server).replica_enabled ~= "ON" then

@@ -3,7 +3,7 @@ local login, ops = require "mysql_ha.lib.login", require "ops"
 local FAILURES = require("mysql_ha.lib.group").FAILURES
 local semi_sync, transactions = require "mysql_ha.lib.semi_sync", require "mysql_ha.lib.transactions"
 local settings, timeouts = require("mysql_ha.library").settings, require "mysql_ha.internal.timeouts"
-local server_text = require "shared.internal.server_text"
+local server_text, together = require "shared.internal.server_text", require "mysql_ha.internal.together"
 
 local replication = {}
 
@@ -71,22 +71,49 @@ function replication.usual_settings(group, former)
   return former or settings.replication.ca and { tls = true, ca = settings.replication.ca } or nil
 end
 
+--- The settings of a server that replication.follow needs. They can be read before an outage begins.
+---@class mysql_ha.ReadAhead
+---@field own table?  of its present channel
+---@field channel table?  of its future one
+---@field semi_sync table[]
+
+---@param group mysql_ha.Group
+---@param server mysql_ha.Server
+---@param own table?
+---@param how mysql_ha.How
+---@return table?
+local function future_channel(group, server, own, how)
+  return timeouts.fit(server, own or how.channel or replication.usual_settings(group))
+end
+
+---@param group mysql_ha.Group
+---@param server mysql_ha.Server
+---@param how mysql_ha.How
+---@return mysql_ha.ReadAhead
+function replication.read_ahead(group, server, how)
+  local own, variables = together(function() return replication.settings(server) end,
+    function() return { semi_sync.read(server) } end)
+  return { own = own, channel = future_channel(group, server, own, how), semi_sync = variables }
+end
+
 --- Makes a server a read-only replica of `primary`, without waiting for its connection. That deletes its relay log,
 --- so the caller first checks rejoin.obstacle or evidence.needs_relay_log.
 ---@param group mysql_ha.Group
 ---@param server mysql_ha.Server
 ---@param primary mysql_ha.Server
 ---@param how mysql_ha.How?
-function replication.follow(group, server, primary, how)
+---@param ahead mysql_ha.ReadAhead?
+function replication.follow(group, server, primary, how, ahead)
   how = how or { semi_sync = semi_sync.of_primary(primary) }
-  local own, account = not how.is_detached and replication.settings(server) or nil, replication.account()
+  local own, account = ahead and ahead.own, replication.account()
+  if not ahead and not how.is_detached then own = replication.settings(server) end
   -- Read-only comes first: switching semi-sync off would acknowledge the commits that wait for a replica.
   if server:is_writable() then server.db:set_read_only(true) end
   local acknowledges = how.semi_sync ~= nil
   -- A replica of a `lossless` site acknowledges exactly if its primary waits; a failover relies on that.
   local sets_replica = settings.lossless or acknowledges and (not own or server.name == how.old)
   semi_sync.set(server, { source_enabled = server.name ~= how.old and "OFF" or nil,
-    replica_enabled = sets_replica and (acknowledges and "ON" or "OFF") or nil })
+    replica_enabled = sets_replica and (acknowledges and "ON" or "OFF") or nil }, ahead and ahead.semi_sync)
   if how.keeps_channel then
     -- A replica announces semi-sync only when it connects.
     server.db:stop_replica { thread = "io" }
@@ -94,7 +121,7 @@ function replication.follow(group, server, primary, how)
     return
   end
   local source = how.is_way_back and (how.sources or {})[server.name] or { host = primary.address, port = primary.port }
-  local channel = timeouts.fit(server, own or how.channel or replication.usual_settings(group))
+  local channel = ahead and ahead.channel or future_channel(group, server, own, how)
   -- The relay log is discarded only if the primary has all its transactions. Otherwise it may be their last copy.
   server.db:replicate_from({ host = source.host, port = source.port, user = account.user,
     password = account.password, settings = channel },

@@ -28,9 +28,10 @@ end
 --- point, or the first commits could use the old values and succeed without a replica.
 ---@param server mysql_ha.Server
 ---@param wanted table<string, string?>
+---@param known table[]?  both results of semi_sync.read, if the caller has them
 ---@return boolean changed
-function semi_sync.set(server, wanted)
-  local values, names = semi_sync.read(server)
+function semi_sync.set(server, wanted, known)
+  local values, names = unpack(known or { semi_sync.read(server) })
   local order, changed = keys(wanted), false
   for i = #order, 1, -1 do
     local name = order[i]
