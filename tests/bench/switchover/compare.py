@@ -2,6 +2,7 @@
 
 A client tries to write to both servers every millisecond. The outage is the time between the last acknowledgement of db1 and
 the first of db2. The baseline sends the same changes on open connections, with only the reads that they need, and no journal.
+A second row has a round-trip time of 1 ms between opshost or the baseline and the servers.
 With --haproxy, in the group `haproxy` or `haproxy84`, one client writes through the proxy instead, and connects again after an error.
 With --mha there is no semi-sync, which MHA does not move, and Debian's MHA is measured too.
 """
@@ -19,9 +20,11 @@ import pymysql
 
 sys.dont_write_bytecode = True
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "lab/ha"))
+import distance  # noqa: E402
 import topology  # noqa: E402
 
-ROUNDS, TARGET, TOLERANCE = 7, 2.5, 1.3
+ROUNDS, TARGET, TOLERANCE = 7, 2, 1.3
+ROUND_TRIP = 0.001
 OLD, NEW = topology.ADDRESSES["db1"], topology.ADDRESSES["db2"]
 READ_ONLY = 1290
 
@@ -47,7 +50,8 @@ class Writes:
 
 
 def connect(address):
-    return pymysql.connect(host=address, user="app", password="lab-app", database="app", autocommit=True)
+    return pymysql.connect(host=address, user="app", password="lab-app", database="app", autocommit=True,
+                           bind_address=distance.DIRECT)
 
 
 def write(address, writes):
@@ -171,7 +175,8 @@ def measure_proxy(work, program):
           f" without the hook {checked:.0f} ms; load {os.getloadavg()[0]:.1f}", flush=True)
 
 
-def measure(work, program, with_mha):
+def measure(work, program, with_mha, counts=None):
+    """`counts`: of the proxy that adds a round-trip time."""
     semi_sync = not with_mha
     opshost = switchover(work, program, semi_sync)
 
@@ -184,17 +189,34 @@ def measure(work, program, with_mha):
             PERL5LIB=str(work))
 
     sides = [opshost, baseline] + [mha] * with_mha
-    if with_mha:
-        prepare_mha(work)
-    rounds = [[outage(side, semi_sync) for side in sides] for _ in range(ROUNDS)]
+    rounds, sent = [], {side: [] for side in sides}
+    for _ in range(ROUNDS):
+        rounds.append([])
+        for side in sides:
+            rounds[-1].append(outage(side, semi_sync))
+            sent[side] += [(counts.round_trips.value, counts.statements.value)] if counts else []
     ours, bare, *theirs = [statistics.median(times) for times in zip(*rounds)]
     spread = sorted(times[0] for times in rounds)
     name = f"{os.environ['LAB_HA_PRODUCT']} {os.environ['LAB_HA_VERSION']}, {'semi-sync' if semi_sync else 'asynchronous'}"
+    name += f", {ROUND_TRIP * 1000:.0f} ms away" if counts else ""
     missed = ours > bare * TARGET * TOLERANCE
-    print(f"write outage, {name:27} {ours:6.1f} ms ({spread[0]:.0f} to {spread[-1]:.0f}); the statements {bare:.1f} ms:"
+    print(f"write outage, {name:38} {ours:6.1f} ms ({spread[0]:.0f} to {spread[-1]:.0f}); the statements {bare:.1f} ms:"
           f" {ours / bare:.2f} x, target {TARGET} x" + "".join(f"; MHA {time:.1f} ms: {ours / time:.2f} x" for time in theirs)
           + f"; load {os.getloadavg()[0]:.1f}" + ("  MISSED" if missed else ""), flush=True)
+    if counts and min(sent[opshost]) == (0, 0):
+        print("  the round trips are not counted, because opshost's connections have TLS")
+    elif counts:
+        # Polls add round trips on a busy machine, so the fewest are shown.
+        print("  opshost: %d round trips for %d requests; the statements: %d for %d" % (*min(sent[opshost]), *min(sent[baseline])))
     return missed
+
+
+def measure_near_and_far(work, program, with_mha):
+    if with_mha:
+        prepare_mha(work)
+    missed = measure(work, program, with_mha)
+    with distance.added(topology.ADDRESSES.values(), ROUND_TRIP) as counts:
+        return measure(work, program, with_mha, counts) or missed
 
 
 if __name__ == "__main__":
@@ -202,4 +224,4 @@ if __name__ == "__main__":
         if "--haproxy" in sys.argv:
             measure_proxy(pathlib.Path(folder), sys.argv[1])
         else:
-            sys.exit(measure(pathlib.Path(folder), sys.argv[1], "--mha" in sys.argv))
+            sys.exit(measure_near_and_far(pathlib.Path(folder), sys.argv[1], "--mha" in sys.argv))
