@@ -23,10 +23,13 @@ for host in db2 db3; do
   q $host 'STOP SLAVE; START SLAVE'
   wait_until has_received $host db1
 done
-site "$LOGIN, lossless = true, container = 'db'"
+site "$LOGIN, lossless = true, container = 'db', heal = { failover = true }" '["mysql_ha.move_clients"] = function() end'
 
+ha heal
 ha doctor
 exits 0 "the doctor"
+mentions "An unattended failover would start if db1 died now. If its host died too, none would"
+site "$LOGIN, lossless = true, container = 'db'"
 refuses "an upgrade" "whose version comes from its image" upgrade --version 11.8.2 --packages mariadb-server
 started=$(show db3 '{{.State.StartedAt}}')
 ha restart --only db3
