@@ -263,6 +263,8 @@ same "it serves again" db1 "$(writers)"
 fresh
 q db3 "STOP SLAVE; CHANGE MASTER TO MASTER_HOST = '$LAB_HA_DB2'"
 follows "the applier of db3 is stopped"
+exits 3 "--yes starts no applier that somebody has stopped"
+long resume last --answer "start db3=start it"
 exits 0 "a replica of a replica is started"
 
 # The replicas name the primary in a way that the inventory does not have.
