@@ -13,6 +13,7 @@
 #include "host/runtime/journal/fleet/shard_journal.hpp"
 #include "host/runtime/journal/identity.hpp"
 #include "host/runtime/journal/run_state.hpp"
+#include "host/runtime/journal/store/condensed.hpp"
 #include "host/runtime/journal/store/last_run.hpp"
 #include "host/runtime/journal/store/remove_runs.hpp"
 #include "host/runtime/journal/store/run_index.hpp"
@@ -35,7 +36,7 @@ Value decoded(const std::optional<Value>& value) { return value ? journal::from_
 
 /// Fields that may be stored in a file keep their journal form; stored_value reads them.
 Value record_table(const Record& record) {
-  ValueMap fields{{"n", record.number}, {"t", record.time}, {"k", record.kind}};
+  ValueMap fields{{"n", record.number}, {"t", record.time}, {"k", record.kind}, {"order_time", record.order_time()}};
   for (const auto& [name, value] : record.fields) {
     const bool is_stored = name == "value" || name == "params" || name == "hosts" || name == "fleet";
     if (name != "files" && name != "plan")
@@ -54,6 +55,7 @@ Value change_table(const journal::Change& change, const std::string& answered_at
   const Value* tracked = change.note(journal::kTracked);
   return present_fields({{"id", change.id},
                          {"time", change.time},
+                         {"order_time", change.order_time},
                          {"answered_at", answered_at},
                          {"step", change.step},
                          {"subject", change.subject},
@@ -167,6 +169,7 @@ std::string run_json(const Any& table, const std::optional<Any>& commands) {
   const auto document = [](const Record& record) {
     ValueMap members{{"n", record.number}, {"t", record.time}, {"k", record.kind}};
     members.insert(members.end(), record.fields.begin(), record.fields.end());
+    if (!record.later_order_time.empty()) members.emplace_back("order_time", record.later_order_time);
     return members;
   };
   return json_text(
@@ -187,22 +190,23 @@ Any summary_table(const Any& folder) {
                   {"unfinished", run->unfinished},
                   {"owed", text_list(run->owed)},
                   {"pending", journal::pending_list(run->pending)},
-                  {"last_time", run->last_time}};
+                  {"who", journal::from_journal_form(run->who)},
+                  {"last_time", run->last_time},
+                  {"last_order_time", run->last_order_time}};
 }
 
 /// The changes after `since`, latest first, without repetitions. Of a plain script, which can have a million, only the
 /// last ones: then the result is false.
 bool list_calls(const journal::History& history, const std::string& since, ValueList& calls) {
-  constexpr std::size_t kMostOfScript = 1000;
   std::set<std::string> known;
   for (auto at = history.changes().rbegin(); at != history.changes().rend(); ++at) {
     const auto& change = at->second;
-    if (!change.sent() || change.time <= since) continue;
+    if (!change.sent() || change.order_time <= since) continue;
     if (journal::is_fleet(history) && journal::is_coordinator_step(change.step)) continue;
     const bool is_of_server = change.subject.starts_with("mysql ") || change.subject.starts_with("ensemble ");
     if (!known.insert(change.step + "\n" + change.subject + "\n" + (is_of_server ? "" : call_text(change))).second)
       continue;
-    if (is_script(history) && calls.size() == kMostOfScript) return false;
+    if (is_script(history) && calls.size() == journal::kMostCalls) return false;
     const auto step = history.steps().find(change.step);
     auto call = change_table(change, "");
     auto& fields = *call.get_if<ValueMap>();
@@ -228,26 +232,34 @@ ValueList ready_steps(const journal::History& history) {
   return steps;
 }
 
+journal::Condensed footprint_records(const RunFolder& folder, bool is_whole) {
+  const auto start = journal::read_first(folder);
+  if (!is_whole && start && start->field("fleet") == nullptr) return journal::read_condensed(folder);
+  return {.records = journal::records_with_shards(folder), .lacks_calls_until = {}};
+}
+
 /// stdlib/internal/history/footprint.lua describes the fields.
-Any run_footprint(const Any& folder, const std::string& since) {
+Any run_footprint(const Any& folder, const std::string& since, std::optional<bool> is_whole) {
   journal::History history;
   std::vector<std::string> targets;
   ValueList sessions;
   bool by_hand = false;
-  for (const auto& record : journal::records_with_shards(folder_of(folder))) {
+  const auto read = footprint_records(folder_of(folder), is_whole.value_or(false));
+  for (const auto& record : read.records) {
     history.apply(record);
     if (record.kind == "start") targets = journal::targets_of(record);
     if (record.kind == "target") targets.push_back(record.text("name"));
     if (record.kind == "session")
       sessions.emplace_back(ValueMap{{"time", record.time},
+                                     {"order_time", record.order_time()},
                                      {"ignored_runs", text_list(record.texts("ignored_runs"))},
                                      {"rolls_back", history.last_process().tried_rollback}});
-    by_hand = by_hand || (record.kind == "answer" && record.text("kind") == "manual" && record.time > since);
+    by_hand = by_hand || (record.kind == "answer" && record.text("kind") == "manual" && record.order_time() > since);
   }
   std::set<std::string> servers;
   ValueList changes;
   for (const auto& [id, change] : history.changes()) {
-    if (!change.sent() || change.time <= since) continue;
+    if (!change.sent() || change.order_time <= since) continue;
     if (journal::is_fleet(history) && journal::is_coordinator_step(change.step)) continue;
     if (servers.insert(change.subject.substr(0, change.subject.find(kWithin))).second)
       changes.push_back(change_table(change, ""));
@@ -255,7 +267,7 @@ Any run_footprint(const Any& folder, const std::string& since) {
   std::set<std::string> handlers;
   for (const auto& [path, step] : history.steps()) handlers.insert(step.handlers.begin(), step.handlers.end());
   ValueList calls;
-  const bool has_all_calls = list_calls(history, since, calls);
+  const bool has_all_calls = list_calls(history, since, calls) && read.lacks_calls_until <= since;
   return ValueMap{{"targets", text_list(targets)},
                   {"changes", std::move(changes)},
                   {"calls", std::move(calls)},
@@ -330,7 +342,7 @@ void replace_run(const Any& folder, const std::string& successor) {
 Any all_folders() { return list_of(journal::list_runs(), folder_table); }
 Any found_folder(const std::string& name) { return folder_table(journal::find_run(name)); }
 Any unfinished_folder(const std::string& name) { return folder_table(find_unfinished_run(name)); }
-Any hosts_of_run(const Any& folder) { return text_list(journal::read_run(folder_of(folder)).history.hosts()); }
+Any hosts_of_run(const Any& folder) { return text_list(journal::condensed_history(folder_of(folder)).hosts()); }
 Any stored_value(const std::string& folder, const Any& field) { return journal::whole_value(folder, field); }
 bool is_busy(const Any& folder) { return !journal::lock_run(folder_of(folder)); }
 bool was_given_up(const Any& folder) { return journal::is_given_up(folder_of(folder)); }
@@ -351,7 +363,8 @@ void declare_run_tables(lua::Module& natives) {
   natives.observe("read_run", read_run_table, {{"folder"}, {"last_of_script"}}, "The history of a run and its shards");
   natives.observe("run_json", run_json, {{"folder"}, {"commands"}}, "All records as they are stored");
   natives.observe("run_hosts", hosts_of_run, {{"folder"}}, "The hosts that the run locked or changed");
-  natives.observe("run_footprint", run_footprint, {{"folder"}, {"since"}}, "Where the run has worked after that time");
+  natives.observe("run_footprint", run_footprint, {{"folder"}, {"since"}, {"is_whole"}},
+                  "Where the run has worked after that time");
   natives.observe("latest_removed_run", journal::latest_removed_run, {}, "The id of the latest pruned run, or \"\"");
   natives.observe("stored_value", stored_value, {{"path"}, {"field"}}, "A record's field, also if it is in a file");
   natives.observe("replace_run", replace_run, {{"folder"}, {"successor"}}, "Abandon that run for the current one");

@@ -102,6 +102,7 @@ void History::for_each_within(const std::string& group, const std::function<void
 void History::apply(const Record& record) {
   last_number_ = record.number;
   last_time_ = record.time;
+  last_order_time_ = record.order_time();
   const auto& kind = record.kind;
   if (kind == "start") return apply_start(record);
   if (kind == "session") return apply_session(record);
@@ -145,7 +146,8 @@ void History::apply_process(const Record& record) {
   const auto* files = record.field("files");
   if (files != nullptr && files->get_if<ValueList>() != nullptr) files_ = *files->get_if<ValueList>();
   journal_copy_ = record.text("copy");
-  if (const auto* who = record.field("who")) machine_ = text_field(*who, "host");
+  if (const auto* who = record.field("who")) who_ = *who;
+  machine_ = text_field(who_, "host");
   if (record.flag("without_plan")) plan_.reset();
   const auto* plan = record.field("plan");
   if (plan == nullptr) return;
@@ -175,6 +177,7 @@ void History::apply_step(const Record& record) {
     step.path = path;
     step.first_begun = record.number;
     step.began_at = record.time;
+    step.first_order_time = record.order_time();
   }
   step.begun = record.number;
   step.at = record.text("at");
@@ -211,6 +214,7 @@ void History::apply_intent(const Record& record) {
   Change change{.id = record.count("id"),
                 .record = record.number,
                 .time = record.time,
+                .order_time = record.order_time(),
                 .step = record.text("step"),
                 .function = record.text("function"),
                 .subject = record.text("subject"),

@@ -23,6 +23,7 @@ struct Change {
   ChangeId id = 0;
   std::uint64_t record = 0;  ///< number of its intent record
   std::string time;
+  std::string order_time;
   std::string step;
   std::string function;
   std::string subject;
@@ -57,6 +58,7 @@ struct Step {
   std::uint64_t begun = 0;        ///< record
   std::uint64_t first_begun = 0;  ///< the first `step` record
   std::string began_at;           ///< its time
+  std::string first_order_time;   ///< and its order time
   std::string ended_at;
   bool spans_resume = false;  ///< a resume began between these two times
   std::string at;
@@ -152,6 +154,7 @@ class History {
   [[nodiscard]] const Record* start() const { return start_ ? &*start_ : nullptr; }
   [[nodiscard]] std::uint64_t last_number() const { return last_number_; }
   [[nodiscard]] const std::string& last_time() const { return last_time_; }
+  [[nodiscard]] const std::string& last_order_time() const { return last_order_time_; }
 
   Step* step(const std::string& path);
   [[nodiscard]] const std::map<std::string, Step>& steps() const { return steps_; }
@@ -193,6 +196,8 @@ class History {
   [[nodiscard]] const std::string& journal_copy() const { return journal_copy_; }
   /// The machine of the process that began or last continued the run.
   [[nodiscard]] const std::string& machine() const { return machine_; }
+  /// The field `who` of that process.
+  [[nodiscard]] const Value& who() const { return who_; }
   [[nodiscard]] const Record* abandoned() const { return abandoned_ ? &*abandoned_ : nullptr; }
   [[nodiscard]] bool rolling_back() const { return rolling_back_ && !rolled_back_; }
   [[nodiscard]] bool rolled_back() const { return rolled_back_; }
@@ -265,6 +270,8 @@ class History {
   std::vector<Pending> pending_before_;
   std::uint64_t last_number_ = 0;
   std::string last_time_;
+  std::string last_order_time_;
+  Value who_;
   std::string journal_copy_;
   std::string machine_;
   bool rolling_back_ = false;

@@ -30,6 +30,14 @@ std::string crc_text(std::uint32_t crc) {
   return digits;
 }
 
+bool has_right_crc(std::string_view line) {
+  const auto tail = kBeforeCrc.size() + kCrcLength + kAfterCrc.size();
+  if (line.size() < tail || !line.ends_with(kAfterCrc)) return false;
+  const auto body = line.substr(0, line.size() - tail);
+  line.remove_prefix(body.size());
+  return line.starts_with(kBeforeCrc) && line.substr(kBeforeCrc.size(), kCrcLength) == crc_text(crc32c(body));
+}
+
 Value text_form(const std::string& text) { return bytes_form(redact(text, TextKind::stored)); }
 
 Value number_form(double number) {
@@ -160,6 +168,7 @@ std::string encode_unnumbered(const Record& record) {
     append_json_string(text += ',', name);
     append_json_text(text += ':', value);
   }
+  if (!record.later_order_time.empty()) append_json_string(text += ",\"order_time\":", record.later_order_time);
   return text;
 }
 
@@ -173,13 +182,16 @@ std::string numbered(std::uint64_t number, std::string_view unnumbered) {
   return line.append(kBeforeCrc).append(crc).append(kAfterCrc) += '\n';
 }
 
+std::uint64_t intact_number(std::string_view line) {
+  if (!has_right_crc(line) || !line.starts_with(kBeforeNumber)) return 0;
+  std::uint64_t number = 0;
+  std::from_chars(line.data() + kBeforeNumber.size(), line.data() + line.size(), number);
+  return number;
+}
+
 std::optional<Record> decode(std::string_view line) {
   if (line.ends_with('\n')) line.remove_suffix(1);
-  const auto tail = kBeforeCrc.size() + kCrcLength + kAfterCrc.size();
-  if (line.size() < tail) return std::nullopt;
-  const auto body = line.substr(0, line.size() - tail);
-  if (line.substr(body.size()) != std::string(kBeforeCrc) + crc_text(crc32c(body)) + std::string(kAfterCrc))
-    return std::nullopt;
+  if (!has_right_crc(line)) return std::nullopt;
   const auto document = parse_json(line);
   const auto* members = document ? document->get_if<ValueMap>() : nullptr;
   if (members == nullptr || members->size() < 4) return std::nullopt;
@@ -189,6 +201,10 @@ std::optional<Record> decode(std::string_view line) {
   record.kind = record.text("k");
   record.fields.erase(record.fields.begin(), record.fields.begin() + 3);
   record.fields.pop_back();
+  if (!record.fields.empty() && record.fields.back().first == "order_time") {
+    record.later_order_time = bytes_from(record.fields.back().second);
+    record.fields.pop_back();
+  }
   return record;
 }
 
@@ -262,12 +278,13 @@ Value from_journal_form(const Value& value) {
   return reads_as_mark(*map) ? unmarked(*map) : Value(map_from(*map));
 }
 
-std::string utc_now() {
+std::string utc_now() { return record_time(std::chrono::floor<std::chrono::milliseconds>(script_date())); }
+
+std::string record_time(RecordTime moment) {
   using namespace std::chrono;
-  const auto now = floor<milliseconds>(script_date());
-  const auto today = floor<days>(now);
+  const auto today = floor<days>(moment);
   const year_month_day date(today);
-  const hh_mm_ss time(now - today);
+  const hh_mm_ss time(moment - today);
   std::string text = "0000-00-00T00:00:00.000Z";
   const auto put = [&text](std::size_t end, auto number) {
     for (auto rest = static_cast<unsigned>(number); rest > 0; rest /= 10) {

@@ -7,7 +7,8 @@
 //
 // `n` counts from 1 without gaps; `crc` is the CRC-32C of everything before `,"crc"`. A torn last line, or one with a
 // wrong CRC, was never durable: a resume cuts it off. A wrong CRC before the last line means a damaged file, and the
-// run is refused. Paths are names of groups, items and called procedures, joined by "/".
+// run is refused. Paths are names of groups, items and called procedures, joined by "/". A record has `order_time`
+// before its `crc` if that is later than `t` (store/order_time.hpp).
 //
 //   k         fields                                written
 //   start     format, version, procedure, summary,  before anything else
@@ -91,6 +92,7 @@
 // stdlib/internal/procedure/present/reopened.lua decides whether a repetition could destroy the work of later steps.
 // A step that is unfinished when a `try` around it ends is given up. It runs again only if it sent a change, a clean-up
 // has reopened it, and the operator says so.
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -131,8 +133,11 @@ struct Record {
   std::uint64_t number = 0;
   std::string time;  ///< UTC, "2026-03-01T05:02:11.250Z"
   std::string kind;
-  ValueMap fields;  ///< in journal form, see to_journal_form
+  ValueMap fields;                 ///< in journal form, see to_journal_form
+  std::string later_order_time{};  ///< empty: its order time is `time`
 
+  /// Compare this, and print `time`.
+  [[nodiscard]] const std::string& order_time() const { return later_order_time.empty() ? time : later_order_time; }
   /// nullptr: no such field.
   [[nodiscard]] const Value* field(std::string_view name) const;
   /// Not in journal form; "" if there is no such text.
@@ -150,6 +155,8 @@ std::string encode_unnumbered(const Record& record);
 std::string numbered(std::uint64_t number, std::string_view unnumbered);
 /// nullopt: the line is torn, damaged or not a record.
 std::optional<Record> decode(std::string_view line);
+/// The number of the record in a line without its line break; 0: the line is torn or damaged. Much faster than decode.
+std::uint64_t intact_number(std::string_view line);
 
 /// The value in journal form. Secrets are blanked, also by the names of fields. Bytes that are not UTF-8 become
 /// {"$hex": ...}, NaN and infinity {"$number": ...}, and a map with a name that is not UTF-8
@@ -172,6 +179,8 @@ Value map_form(ValueMap map);
 /// The reverse of map_form(): the names as they were, the elements still in their form.
 ValueMap members_of(const ValueMap& form);
 
+using RecordTime = std::chrono::sys_time<std::chrono::milliseconds>;
+std::string record_time(RecordTime moment);
 /// The current time in the format of records.
 std::string utc_now();
 

@@ -13,6 +13,7 @@
 #include "host/runtime/base/secrets/secret.hpp"
 #include "host/runtime/base/text/json_text.hpp"
 #include "host/runtime/base/time.hpp"
+#include "host/runtime/base/virtual_clock.hpp"
 #include "host/runtime/fiber/event.hpp"
 #include "host/runtime/journal/copy/sender.hpp"
 #include "host/runtime/journal/store/shared_files.hpp"
@@ -119,6 +120,7 @@ RunJournal::RunJournal(asio::io_context& io, RunFolder folder, Descriptor lock, 
       history_(std::move(read.history)),
       writer_(std::make_unique<Writer>(io, std::move(file), read.good_bytes, history_.last_number(), folder_.path)) {
   log_for_run(folder_.id);
+  order_.raise_to(history_.last_order_time());
   if (!history_.changes().empty()) last_change_ = history_.changes().rbegin()->first;
   // The start record has at most three value files, every other record one.
   if (history_.last_number() > 0) last_value_file_ = history_.last_number() + 2;
@@ -156,8 +158,15 @@ void RunJournal::keep_copy(std::unique_ptr<CopySender> copy) {
 }
 
 Record RunJournal::new_record(std::string kind, ValueMap fields) {
-  return {
+  Record record{
       .number = history_.last_number() + 1, .time = utc_now(), .kind = std::move(kind), .fields = std::move(fields)};
+  if (virtual_clock) return record;
+  if (record.kind == "start") order_.raise_to(time_of_id(folder_.id));
+  if (record.kind == "session") order_.catch_up();
+  const bool begins = !is_dry() && (record.kind == "start" || record.kind == "session");
+  if (auto order_time = order_.next(record.time, begins); order_time != record.time)
+    record.later_order_time = std::move(order_time);
+  return record;
 }
 
 void RunJournal::append(std::string kind, ValueMap fields) {
@@ -182,7 +191,7 @@ void RunJournal::append(std::string kind, ValueMap fields, Room room, Writer::Do
 
 Awaitable<void> RunJournal::write_for_the_record(std::string kind, ValueMap fields, Room room) {
   Recorded written(io_.get_executor());
-  writer_->append({.record = {.number = 0, .time = utc_now(), .kind = std::move(kind), .fields = std::move(fields)},
+  writer_->append({.record = new_record(std::move(kind), std::move(fields)),
                    .room = room,
                    .done = written.done(),
                    .until = Until::written});
@@ -190,8 +199,7 @@ Awaitable<void> RunJournal::write_for_the_record(std::string kind, ValueMap fiel
 }
 
 void RunJournal::append_for_the_record(std::string kind, ValueMap fields, Room room) {
-  writer_->append(
-      {.record = {.number = 0, .time = utc_now(), .kind = std::move(kind), .fields = std::move(fields)}, .room = room});
+  writer_->append({.record = new_record(std::move(kind), std::move(fields)), .room = room});
 }
 
 Value RunJournal::keep(const Value& value, std::size_t most) {

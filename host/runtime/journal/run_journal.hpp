@@ -6,6 +6,7 @@
 #include "host/runtime/journal/history.hpp"
 #include "host/runtime/journal/journal.hpp"
 #include "host/runtime/journal/sensitive_output.hpp"
+#include "host/runtime/journal/store/order_time.hpp"
 #include "host/runtime/journal/store/run_store.hpp"
 #include "host/runtime/journal/store/target_lock.hpp"
 #include "host/runtime/journal/writer.hpp"
@@ -84,6 +85,7 @@ class RunJournal final : public Journal {
   std::string copy_target_;
   Descriptor lock_;
   History history_;
+  OrderClock order_;
   TargetLocks locks_;
   Destination destination_ = Destination::file;
   ChangeId last_change_ = 0;

@@ -9,6 +9,7 @@ local text = native.internal("front/text")
 --- A change as `show` has it, and what it has touched.
 ---@class history.Call
 ---@field time string
+---@field order_time string  compare this: host/runtime/journal/store/order_time.hpp
 ---@field step string?
 ---@field subject string?
 ---@field call string  for people
@@ -36,12 +37,14 @@ local text = native.internal("front/text")
 ---@field changes table[]  one for each host or server
 ---@field calls history.Call[]  latest first
 ---@field has_all_calls boolean  false: a plain script has too many
+---@field sample history.Footprint?  of a procedure with very many calls, whose `calls` and `subjects` are read only when
+--- they are used. The sample has a few of them for each step and server, so it shows whether that is necessary
 ---@field ready_steps { path: string, subjects: string[], left: ensure.Record? }[]
 ---@field handlers string[]
 ---@field subjects history.Subject[]
 ---@field cwd string  relative paths start there
 ---@field by_hand boolean  a person has done a manual step
----@field sessions { time: string, ignored_runs: string[], rolls_back: boolean }[]
+---@field sessions { order_time: string, ignored_runs: string[], rolls_back: boolean }[]
 
 local footprint = {}
 
@@ -134,12 +137,12 @@ local function subjects_of_call(call, is_of_ready_step)
 end
 
 ---@param folder { id: string, path: string }
----@param since string  only the changes after this time count; "": all
----@return history.Footprint?  nil: the run has no record
-function footprint.read(folder, since)
-  local summary = native.run_summary(folder)
-  if not summary then return nil end
-  local run, ready, is_handler = native.run_footprint(folder, since), {}, {}
+---@param summary table
+---@param since string
+---@param is_whole boolean  false: a large journal is condensed
+---@return history.Footprint
+local function from_journal(folder, summary, since, is_whole)
+  local run, ready, is_handler = native.run_footprint(folder, since, is_whole), {}, {}
   for _, path in ipairs(run.handlers) do is_handler[path] = true end
   run.id, run.summary, run.start, run.subjects = folder.id, summary, summary.start, {}
   run.is_script = run.start.script == true
@@ -167,6 +170,25 @@ function footprint.read(folder, since)
   return run
 end
 
+---@param folder { id: string, path: string }
+---@param since string  only the changes after this order time count; "": all
+---@return history.Footprint?  nil: the run has no record
+function footprint.read(folder, since)
+  local summary = native.run_summary(folder)
+  if not summary then return nil end
+  local condensed = from_journal(folder, summary, since, false)
+  if condensed.has_all_calls or condensed.is_script then return condensed end
+  local run = {}
+  for name, value in pairs(condensed) do run[name] = value end
+  run.sample, run.has_all_calls, run.calls, run.subjects = condensed, true, nil, nil
+  local whole
+  return setmetatable(run, { __index = function(_, name)
+    if name ~= "calls" and name ~= "subjects" then return nil end
+    whole = whole or from_journal(folder, summary, since, true)
+    return whole[name]
+  end })
+end
+
 --- `read` for a journal that may be damaged.
 ---@param folder { id: string, path: string }
 ---@param since string
@@ -185,7 +207,8 @@ end
 ---@param start table
 ---@return { id: string, path: string }[]
 function footprint.runs_after(folder, start)
-  return text.map(native.internal("history/index").changing_runs_since(start.mock and "" or start.t), function(other)
+  local since = start.mock and "" or start.order_time
+  return text.map(native.internal("history/index").changing_runs_since(since), function(other)
     return (other.id > folder.id or other.id < folder.id and not start.mock) and other
   end)
 end

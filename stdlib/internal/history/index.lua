@@ -13,8 +13,8 @@ local native = ...
 ---@field procedures string[]?
 ---@field target string?
 ---@field project string?  the directory of its project file; of a plain script, its working directory
----@field active_after string?  these two compare the time of its last record
----@field ended_before string?
+---@field active_after string?  compares the order time of its last record
+---@field ended_before string?  compares the time of that record
 ---@field after_run string?  the list continues after this id
 ---@field oldest_first true?
 ---@field is_for_later_changes true?  also look for rollbacks by an older opshost

@@ -11,6 +11,8 @@ local text = native.internal("front/text")
 ---@field owed string[]  paths of clean-ups
 ---@field pending table[]  see history.Run
 ---@field last_time string
+---@field last_order_time string
+---@field who table?  of its last process, unless the run has ended
 ---@field process { pid: integer, host: string, user: string }?  of a live run
 
 local list = {}
@@ -35,10 +37,7 @@ function list.each(next_folder, visit)
       -- A run may be killed before its first record.
       if not run then return end
       run.folder = folder
-      if run.state == "running" or run.state == "rolling back" then
-        local sessions = native.internal("history/run").read(folder, 0).sessions
-        run.process = sessions[#sessions].first.who
-      end
+      if run.state == "running" or run.state == "rolling back" then run.process = run.who end
       return visit(run)
     end)
     if ok and failure then break end

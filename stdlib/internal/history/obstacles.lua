@@ -31,7 +31,7 @@ local function ignored_times(run, rolls_back)
   local times = {}
   for _, session in ipairs(run.sessions) do
     if rolls_back or not session.rolls_back then
-      for _, id in ipairs(session.ignored_runs) do times[id] = session.time end
+      for _, id in ipairs(session.ignored_runs) do times[id] = session.order_time end
     end
   end
   return times
@@ -80,7 +80,7 @@ end
 ---@return boolean
 local function blocks_in_turn(own, folder)
   local other = assert(footprint.read(folder, ""))
-  local since = ignored_times(other, true)[own.run.id] or own.run.id > other.id and "" or other.start.t
+  local since = ignored_times(other, true)[own.run.id] or own.run.id > other.id and "" or other.start.order_time
   local overlap = Overlap.new(other, assert(footprint.read(own.folder, since)))
   return conflicts({ run = other, folder = folder, rolls_back = true }, overlap)[1] ~= nil
 end
@@ -138,7 +138,7 @@ return function(folder, options)
   end
   local found = text.map(others, function(other)
     local is_later = other.id > folder.id
-    local later, problem = footprint.try_read(other, ignored_at[other.id] or is_later and "" or start.t)
+    local later, problem = footprint.try_read(other, ignored_at[other.id] or is_later and "" or start.order_time)
     local obstacle = later and obstacle_of(own, other, later)
     if obstacle then return (obstacle.text or options.with_all) and obstacle end
     return problem and is_later and not ignored_at[other.id] and { id = other.id,

@@ -40,12 +40,12 @@ local REASONS = {
 local prune = {}
 
 --- A resume compares the runs that have made changes since its run began, so their journals must stay.
----@return string?  when the oldest unfinished procedure run began, of any project
+---@return string?  the order time at which the oldest unfinished procedure run began, of any project
 local function oldest_open_time()
   local query = { with = { "unfinished" }, without = { "script" }, oldest_first = true, is_for_later_changes = true }
   for folder in index.each(query) do
     local run = index.summary(folder)
-    if run and run.unfinished then return run.start.t end
+    if run and run.unfinished then return run.start.order_time end
   end
 end
 
@@ -83,7 +83,7 @@ function prune.choose(next_folder, is_old, show, with_waiting)
     if reason then return keep(reason) end
     runs[#runs + 1] = { id = run.folder.id, path = run.folder.path, is_changing = run.folder.is_changing,
       last_time = run.last_time, leftovers = kept, shown = show and show(run),
-      is_compared = open_since and run.last_time > open_since and run.start.script ~= true }
+      is_compared = open_since and run.last_order_time > open_since and run.start.script ~= true }
   end)
   local changing, is_needed = text.map(runs, function(run) return run.is_changing and run end), {}
   local folders = text.map(changing, function(run) return { id = run.id, path = run.path } end)

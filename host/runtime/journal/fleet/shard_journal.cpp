@@ -143,6 +143,9 @@ std::vector<Record> records_with_shards(const RunFolder& run) {
   merged.reserve(timed.size());
   for (auto& [time, record] : timed) {
     record.number = merged.size() + 1;
+    // A pod does not know the order time of the state folder.
+    if (!merged.empty() && merged.back().order_time() > record.order_time())
+      record.later_order_time = merged.back().order_time();
     merged.push_back(std::move(record));
   }
   return merged;

@@ -8,6 +8,7 @@
 #include <fstream>
 
 #include "host/runtime/base/error.hpp"
+#include "host/runtime/journal/store/condensed.hpp"
 #include "host/runtime/journal/store/reserve.hpp"
 
 namespace opshost::journal {
@@ -45,7 +46,7 @@ unsigned traits_from_last(const std::optional<Record>& last) {
 /// Not with read_run, whose test for a live process could make a resume find the run busy.
 unsigned traits_from_records(const RunFolder& folder, const Record& start) {
   History history;
-  for (const auto& record : read_records(folder)) history.apply(record);
+  for (const auto& record : read_condensed(folder).records) history.apply(record);
   return (history.has_acted() ? trait::kChanging : 0) | (history.unfinished() ? trait::kUnfinished : 0) |
          (is_status_run(start, history) ? trait::kStatus : 0);
 }
@@ -65,8 +66,9 @@ unsigned read_into(IndexEntry& entry, const RunFolder& folder) {
   entry.project = name_hash(project_directory(*start));
   for (const auto& target : start->texts("targets")) entry.targets |= target_bit(target);
   const auto last = read_last(folder);
-  entry.last_time = last ? time_number(last->time) : UINT64_MAX;
+  entry.last_time = last ? time_number(last->order_time()) : UINT64_MAX;
   auto traits = traits_from_last(last);
+  if (last && last->order_time() != last->time) traits |= trait::kAheadOfClock;
   if (start->flag("script")) traits |= trait::kScript;
   if (start->flag("prompt")) traits |= trait::kScript | trait::kPrompt;
   if (::access((folder.path + "/due-handlers").c_str(), F_OK) == 0) traits |= trait::kHandlersDue;

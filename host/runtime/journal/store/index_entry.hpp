@@ -19,11 +19,12 @@ inline constexpr unsigned kScript = 1U << 4U;       ///< a plain script or a pro
 inline constexpr unsigned kPrompt = 1U << 5U;
 inline constexpr unsigned kStatus = 1U << 6U;  ///< see is_status_run
 inline constexpr unsigned kDone = 1U << 7U;
-inline constexpr unsigned kNoResult = 1U << 8U;    ///< it is in progress, or was killed
-inline constexpr unsigned kUnreadable = 1U << 9U;  ///< damaged, of a newer format, or of another account
-inline constexpr unsigned kNoJournal = 1U << 10U;  ///< the folder is no run, or not yet
-inline constexpr unsigned kTrimmed = 1U << 11U;    ///< its reserve was released
-inline constexpr unsigned kLongName = 1U << 12U;   ///< see index_key
+inline constexpr unsigned kNoResult = 1U << 8U;       ///< it is in progress, or was killed
+inline constexpr unsigned kUnreadable = 1U << 9U;     ///< damaged, of a newer format, or of another account
+inline constexpr unsigned kNoJournal = 1U << 10U;     ///< the folder is no run, or not yet
+inline constexpr unsigned kTrimmed = 1U << 11U;       ///< its reserve was released
+inline constexpr unsigned kLongName = 1U << 12U;      ///< see index_key
+inline constexpr unsigned kAheadOfClock = 1U << 13U;  ///< the time of its last record is earlier than `last_time`
 }  // namespace trait
 
 /// Stored as it is in memory.
@@ -31,7 +32,7 @@ struct IndexEntry {
   std::array<char, 30> key{};  ///< index_key, with zeros after it
   std::uint16_t traits = 0;
   std::uint64_t journal = 0;    ///< digest of the size and the mtime of the journal that the other fields describe
-  std::uint64_t last_time = 0;  ///< time_number of its last record
+  std::uint64_t last_time = 0;  ///< time_number of its last order time
   std::uint32_t procedure = 0;  ///< name_hash
   std::uint32_t project = 0;    ///< name_hash of the project's directory; of a plain script, its working directory
   std::uint32_t targets = 0;    ///< target_bit of each

@@ -18,7 +18,7 @@ namespace opshost::journal {
 namespace {
 
 /// Increase it if an entry gets another layout or meaning.
-constexpr std::uint64_t kIndexVersion = 1;
+constexpr std::uint64_t kIndexVersion = 2;
 
 struct IndexHeader {
   std::uint64_t version = kIndexVersion;

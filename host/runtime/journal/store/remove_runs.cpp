@@ -12,7 +12,9 @@
 #include "host/runtime/base/os/fault_point.hpp"
 #include "host/runtime/base/os/sync_folder.hpp"
 #include "host/runtime/journal/fleet/shard_journal.hpp"
+#include "host/runtime/journal/store/condensed.hpp"
 #include "host/runtime/journal/store/file_lock.hpp"
+#include "host/runtime/journal/store/order_time.hpp"
 #include "host/runtime/journal/store/run_index.hpp"
 #include "host/runtime/journal/store/shared_files.hpp"
 
@@ -56,19 +58,18 @@ void note_latest_removed(const std::vector<HeldRun>& runs) {
 /// The id that a run would have if it had begun with the last change of this one. A resume can make that much later.
 std::string id_at_last_change(const History& history) {
   // The shards of a fleet have journals of their own.
-  auto time = is_fleet(history) || !history.done_by_hand().empty() ? history.last_time() : std::string();
+  auto time = is_fleet(history) || !history.done_by_hand().empty() ? history.last_order_time() : std::string();
   for (const auto& [id, change] : history.changes()) {
-    if (change.sent()) time = std::max(time, change.time);
+    if (change.sent()) time = std::max(time, change.order_time);
   }
-  const auto digits = std::to_string(time_number(time));
-  return digits.size() < 17 ? "" : digits.substr(0, 8) + "-" + digits.substr(8, 6) + "-" + digits.substr(14);
+  return id_at(time);
 }
 
 /// nullopt: the run is busy, or is not as it was chosen.
 std::optional<HeldRun> hold(const OldRun& run) {
   auto lock = lock_run(run.folder);
   if (!lock) return std::nullopt;
-  const auto history = read_run(run.folder).history;
+  const auto history = condensed_history(run.folder);
   if (history.start() == nullptr || history.last_time() != run.last_time || history.unfinished()) return std::nullopt;
   // A prompt never blocks a rollback, so its deletion must not do that either.
   const bool can_block = !history.start()->flag("prompt") && (history.has_acted() || is_fleet(history));

@@ -14,6 +14,7 @@
 
 #include "host/runtime/base/error.hpp"
 #include "host/runtime/journal/store/index_file.hpp"
+#include "host/runtime/journal/store/order_time.hpp"
 
 namespace opshost::journal {
 
@@ -176,8 +177,9 @@ class EntryFilter {
     if (entry.has(trait::kUnreadable)) return true;
     // The shards of a fleet in progress write journals of their own, so its last record may be old.
     const bool is_active = after_ == 0 || entry.last_time > after_ || entry.has(trait::kNoResult);
-    return (with_ == 0 || entry.has(with_)) && is_active && (before_ == 0 || entry.last_time < before_) &&
-           (entry.targets & targets_) == targets_ && (!project_ || entry.project == *project_) &&
+    const bool has_ended = before_ == 0 || entry.last_time < before_ || entry.has(trait::kAheadOfClock);
+    return (with_ == 0 || entry.has(with_)) && is_active && has_ended && (entry.targets & targets_) == targets_ &&
+           (!project_ || entry.project == *project_) &&
            (procedures_.empty() || std::ranges::find(procedures_, entry.procedure) != procedures_.end());
   }
 
@@ -230,6 +232,19 @@ std::optional<RunFolder> first_run(RunQuery query, const std::function<bool(cons
     if (page.size() < query.most) return std::nullopt;
     query.after_run = page.back().folder.id;
   }
+}
+
+std::string latest_indexed_time() {
+  OpenIndex index;
+  index.bring_up_to_date(false);
+  index.save();
+  std::string of_ids;
+  std::uint64_t of_records = 0;
+  for (const auto& entry : std::views::reverse(index.entries())) {
+    if (of_ids.empty() && id_at(entry.name()) == entry.name()) of_ids = time_of_id(entry.name());
+    if (entry.last_time != UINT64_MAX) of_records = std::max(of_records, entry.last_time);
+  }
+  return std::max(of_ids, time_of_id(std::to_string(of_records)));
 }
 
 RunFolder add_to_index(const std::function<RunFolder()>& create) { return OpenIndex().add(create); }

@@ -24,7 +24,7 @@ struct RunQuery {
   std::vector<std::string> procedures{};
   std::string target{};
   std::string project{};       ///< see IndexEntry
-  std::string active_after{};  ///< its last record is later than this time
+  std::string active_after{};  ///< its last record has a later order time than this
   std::string ended_before{};  ///< its last record is earlier than this time
   std::string part_of_id{};    ///< its beginning, or its end after a "-"
   std::string after_run{};     ///< the list continues after this id
@@ -42,6 +42,9 @@ struct FoundRun {
 std::vector<FoundRun> find_runs(const RunQuery& query);
 /// The first run for which `accepts` returns true. Its cost depends on the number of runs before that one.
 std::optional<RunFolder> first_run(RunQuery query, const std::function<bool(const RunFolder&)>& accepts);
+
+/// The latest order time of all ids and last records; "": there is none.
+std::string latest_indexed_time();
 
 /// Calls `create`, which makes one folder in runs/, and notes that folder.
 RunFolder add_to_index(const std::function<RunFolder()>& create);

@@ -4,16 +4,11 @@
 #include <sys/stat.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
-#include <chrono>
-#include <cstdio>
 #include <cstdlib>
-#include <ctime>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
-#include <thread>
 
 #include "host/runtime/base/build_info.hpp"
 #include "host/runtime/base/digest.hpp"
@@ -23,6 +18,7 @@
 #include "host/runtime/base/text/json_text.hpp"
 #include "host/runtime/base/text/names.hpp"
 #include "host/runtime/journal/store/file_lock.hpp"
+#include "host/runtime/journal/store/order_time.hpp"
 #include "host/runtime/journal/store/run_index.hpp"
 #include "host/runtime/journal/store/shared_files.hpp"
 
@@ -52,20 +48,6 @@ std::string wanted_state_folder() {
   throw Error("journal.not_writable",
               "the journal's folder " + path + " cannot be used (" + errno_text(number) +
                   "); free disk space, take ownership of the folder, or set another one with OPSHOST_STATE");
-}
-
-/// The current time, so that ids sort by age: "20260301-050211-250".
-std::string new_id() {
-  using namespace std::chrono;
-  const auto now = system_clock::now();
-  const auto seconds = system_clock::to_time_t(now);
-  std::tm parts{};
-  ::gmtime_r(&seconds, &parts);
-  std::array<char, 32> stamp{};
-  const auto length = std::strftime(stamp.data(), stamp.size(), "%Y%m%d-%H%M%S", &parts);
-  const auto millis = duration_cast<milliseconds>(now.time_since_epoch()).count() % 1000;
-  std::snprintf(stamp.data() + length, stamp.size() - length, "-%03d", static_cast<int>(millis));
-  return stamp.data();
 }
 
 [[noreturn]] void not_readable(const std::string& path, int number) {
@@ -99,32 +81,37 @@ std::string whole_file(const std::string& path) {
   return std::move(text).str();
 }
 
-/// Calls `each` with every complete record and returns their total size in bytes.
-template <class Each>
-std::size_t read_lines(const RunFolder& folder, const std::string& text, Each each) {
-  std::size_t good = 0;
-  std::uint64_t expected = 1;
-  while (good < text.size()) {
-    const auto end = text.find('\n', good);
-    const bool last = end == std::string::npos || end + 1 == text.size();
-    const auto line = std::string_view(text).substr(good, end == std::string::npos ? end : end - good);
-    auto record = end == std::string::npos ? std::nullopt : decode(line);
-    if (record && record->number != expected) record.reset();
-    if (!record && last) return good;
-    if (!record) {
-      throw Error("journal.damaged", "record " + std::to_string(expected) + " of " + folder.path + kJournal +
-                                         " is damaged and others follow it; the run cannot be resumed. Restore the "
-                                         "file, or repair its targets by hand and `opshost abandon` it");
-    }
-    refuse_newer(folder, *record);
-    each(std::move(*record));
-    ++expected;
-    good = end + 1;
-  }
-  return good;
+[[noreturn]] void damaged_at(const RunFolder& folder, std::uint64_t number) {
+  throw Error("journal.damaged", "record " + std::to_string(number) + " of " + folder.path + kJournal +
+                                     " is damaged and others follow it; the run cannot be resumed. Restore the "
+                                     "file, or repair its targets by hand and `opshost abandon` it");
 }
 
 }  // namespace
+
+JournalPlace read_journal_lines(const RunFolder& folder, JournalPlace from,
+                                const std::function<void(std::uint64_t, std::string_view)>& each) {
+  auto file = open_file(folder.path + kJournal);
+  file.seekg(static_cast<std::streamoff>(from.bytes));
+  // At the end of the file, a line has no line break: it is torn, or is being written.
+  for (std::string line; std::getline(file, line) && !file.eof();) {
+    if (intact_number(line) != from.records + 1) {
+      if (file.peek() == std::ifstream::traits_type::eof()) break;
+      damaged_at(folder, from.records + 1);
+    }
+    each(++from.records, line);
+    from.bytes += line.size() + 1;
+  }
+  if (file.bad()) not_readable(folder.path + kJournal, errno);
+  return from;
+}
+
+Record record_in(const RunFolder& folder, std::uint64_t number, std::string_view line) {
+  auto record = decode(line);
+  if (!record) damaged_at(folder, number);
+  refuse_newer(folder, *record);
+  return std::move(*record);
+}
 
 void refuse_newer(const RunFolder& folder, const Record& record) {
   const auto format = record.count("format");
@@ -175,9 +162,10 @@ std::string state_folder() {
 
 namespace {
 
-RunFolder make_run_folder(const std::string& runs) {
+RunFolder make_run_folder(const std::string& runs, std::string latest) {
   while (true) {
-    auto id = new_id();
+    latest = order_time_after(latest);
+    auto id = id_at(latest);
     auto path = runs + "/" + id;
     if (::mkdir(path.c_str(), 0700) == 0) {
       share_folder(path);
@@ -186,8 +174,7 @@ RunFolder make_run_folder(const std::string& runs) {
       share_folder(path + "/values");
       return {std::move(id), std::move(path)};
     }
-    if (errno != EEXIST) not_writable(path, errno);
-    std::this_thread::sleep_for(std::chrono::milliseconds(1));  // another run began in the same millisecond
+    if (errno != EEXIST) not_writable(path, errno);  // else another run has begun in the same millisecond
   }
 }
 
@@ -196,7 +183,8 @@ RunFolder make_run_folder(const std::string& runs) {
 RunFolder new_run_folder() {
   const auto runs = state_folder() + "/runs";
   make_private_folder(runs);
-  return add_to_index([&runs] { return make_run_folder(runs); });
+  const auto latest = latest_order_time();
+  return add_to_index([&] { return make_run_folder(runs, latest); });
 }
 
 std::string runs_folder() { return wanted_state_folder() + "/runs"; }
@@ -256,17 +244,23 @@ void check_process(const RunFolder& folder, History& history) {
 }
 
 ReadRun read_run(const RunFolder& folder) {
-  const auto text = whole_file(folder.path + kJournal);
   ReadRun run;
-  run.good_bytes = read_lines(folder, text, [&run](const Record& record) { run.history.apply(record); });
-  run.torn = run.good_bytes < text.size();
+  const auto apply = [&](std::uint64_t number, std::string_view line) {
+    run.history.apply(record_in(folder, number, line));
+  };
+  std::error_code unreadable;
+  const auto size = fs::file_size(folder.path + kJournal, unreadable);  // first, because a live journal grows
+  run.good_bytes = read_journal_lines(folder, {}, apply).bytes;
+  run.torn = run.good_bytes < size;
   check_process(folder, run.history);
   return run;
 }
 
 std::vector<Record> read_records(const RunFolder& folder) {
   std::vector<Record> records;
-  read_lines(folder, whole_file(folder.path + kJournal), [&](Record record) { records.push_back(std::move(record)); });
+  read_journal_lines(folder, {}, [&](std::uint64_t number, std::string_view line) {
+    records.push_back(record_in(folder, number, line));
+  });
   return records;
 }
 

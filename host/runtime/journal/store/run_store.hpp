@@ -4,6 +4,7 @@
 //
 //   runs/20260301-050211-250/journal.jsonl, values/, lock, pause
 //   targets/NAME        the run that holds the target; locked while a process works on it
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -21,7 +22,7 @@ struct RunFolder {
   std::string path;
 };
 
-/// Creates an empty folder for a new run.
+/// Creates an empty folder for a new run. Its id is greater than those of all earlier runs (order_time.hpp).
 RunFolder new_run_folder();
 
 /// Finds a run by its id, the first or last part of an id, or "last". Throws Error("usage.run") with the nearest ids.
@@ -44,6 +45,19 @@ ReadRun read_run(const RunFolder& folder);
 void refuse_newer(const RunFolder& folder, const Record& record);
 /// All records, unprocessed, for `show --json`.
 std::vector<Record> read_records(const RunFolder& folder);
+
+/// The end of a whole record in a journal.
+struct JournalPlace {
+  std::uint64_t bytes = 0;
+  std::uint64_t records = 0;
+};
+
+/// Calls `each` with the number and the line of every whole record after `from`, and returns the end of the last one.
+/// Throws Error("journal.damaged") and Error("journal.not_readable").
+JournalPlace read_journal_lines(const RunFolder& folder, JournalPlace from,
+                                const std::function<void(std::uint64_t, std::string_view)>& each);
+/// Decodes such a line. Throws Error("journal.damaged") and Error("journal.newer").
+Record record_in(const RunFolder& folder, std::uint64_t number, std::string_view line);
 
 /// The first record, `start`, and the last one, without reading those between. nullopt: the record is incomplete. Both
 /// throw Error("journal.not_readable").

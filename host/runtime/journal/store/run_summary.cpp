@@ -1,5 +1,6 @@
 #include "host/runtime/journal/store/run_summary.hpp"
 
+#include "host/runtime/journal/store/condensed.hpp"
 #include "host/runtime/journal/store/run_index.hpp"
 
 namespace opshost::journal {
@@ -13,26 +14,32 @@ bool has_ended(const Record& last) {
 }
 
 RunSummary from_ends(Record start, const Record& last, const std::string& state) {
-  return {.start = std::move(start), .state = state, .unfinished = false, .owed = {}, .last_time = last.time};
+  return {.start = std::move(start),
+          .state = state,
+          .unfinished = false,
+          .owed = {},
+          .last_time = last.time,
+          .last_order_time = last.order_time()};
 }
 
 std::optional<RunSummary> from_history(const RunFolder& folder) {
-  const auto read = read_run(folder);
-  const auto& history = read.history;
+  const auto history = condensed_history(folder);
   if (history.start() == nullptr) return std::nullopt;
   RunSummary summary{.start = *history.start(),
                      .state = state_text(folder, history),
                      .unfinished = history.unfinished(),
                      .owed = {},
                      .last_time = history.last_time(),
-                     .pending = history.pending()};
+                     .last_order_time = history.last_order_time(),
+                     .pending = history.pending(),
+                     .who = history.who()};
   for (const auto* cleanup : history.owed()) summary.owed.push_back(cleanup->path);
   return summary;
 }
 
 bool has_only_read(const RunFolder& folder, const Record& start) {
   // An empty history has done nothing, so the first test is about `uses` only.
-  return is_status_run(start, History()) && (is_given_up(folder) || is_status_run(start, read_run(folder).history));
+  return is_status_run(start, History()) && (is_given_up(folder) || is_status_run(start, condensed_history(folder)));
 }
 
 }  // namespace

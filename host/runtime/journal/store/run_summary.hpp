@@ -14,11 +14,13 @@ struct RunSummary {
   bool unfinished = false;        ///< see History::unfinished
   std::vector<std::string> owed;  ///< paths of clean-ups
   std::string last_time;          ///< of its last record
+  std::string last_order_time;
   std::vector<Pending> pending{};
+  Value who{};  ///< see History::who; only of a run that has not ended
 };
 
 /// nullopt: the first record is incomplete. Reads only the first and the last record if the run ended and needs no
-/// resume; otherwise all records. Throws the same errors as read_run, except for a damaged run that was abandoned.
+/// resume; otherwise condensed.hpp. Throws the same errors as read_run, except for a damaged run that was abandoned.
 std::optional<RunSummary> read_summary(const RunFolder& folder);
 
 /// The hosts of a run's parameters, from its `start` record. History::hosts has all.

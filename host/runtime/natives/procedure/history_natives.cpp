@@ -45,6 +45,7 @@ std::optional<Fields> step_state(const std::string& path, const Context* context
   step->visited = true;
   return Fields{{"state", step->state},
                 {"began", step->began_at},
+                {"order_time", step->first_order_time},
                 {"verdict", journal::verdict_name(journal::verdict_of(history, *step))},
                 {"finished", step->finished()},
                 {"settled", step->settled()},

@@ -17,6 +17,7 @@
 #include "host/runtime/journal/run_journal.hpp"
 #include "host/runtime/journal/run_start.hpp"
 #include "host/runtime/journal/run_state.hpp"
+#include "host/runtime/journal/store/condensed.hpp"
 #include "host/runtime/journal/store/last_run.hpp"
 #include "host/runtime/journal/store/run_index.hpp"
 #include "host/runtime/journal/store/run_summary.hpp"
@@ -168,7 +169,7 @@ Value locking_runs(const std::vector<std::string>& hosts) {
     try {
       const auto summary = journal::read_summary(folder);
       if (!summary || !summary->unfinished) continue;
-      const auto history = journal::read_run(folder).history;
+      const auto history = journal::condensed_history(folder);
       const auto targets = journal::targets_of(summary->start);
       const bool locks = std::ranges::any_of(hosts, [&](const std::string& host) {
         return std::ranges::find(targets, host) != targets.end() && journal::keeps_lock(history, host);

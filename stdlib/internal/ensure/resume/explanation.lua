@@ -123,8 +123,8 @@ return function(one, found, is_strict)
     if one.goal.parts then table.insert(later.commands, effect) end
   end
   if is_cleaned_up(one) or one.followers[1] and is_work_of_followers(one, found) then return true end
-  local is_changed, other_run = later_changes.of_other_runs(one.state.began, recorded.target, names, has_children,
-    one.goal.is_edit)
+  local is_changed, other_run = later_changes.of_other_runs(one.state.order_time, recorded.target, names,
+    has_children, one.goal.is_edit)
   if is_strict then
     later.commands = text.map(later.commands, function(command) return is_likely_cause(one, command) and command end)
     other_run = nil

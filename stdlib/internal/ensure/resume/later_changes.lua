@@ -85,7 +85,7 @@ local function read_other_runs()
   end)
 end
 
---- What other runs have done after that time.
+--- What other runs have done after that order time.
 ---@param since string
 ---@param target string
 ---@param names string[]  of the subject
@@ -98,7 +98,7 @@ function later_changes.of_other_runs(since, target, names, has_children, is_edit
   local command, machine = nil, effects.machine_of(target)
   for _, other in ipairs(other_runs) do
     for _, call in ipairs(other.calls) do
-      local effect = (call.time >= since or other.start.mock) and call.effect
+      local effect = (call.order_time >= since or other.start.mock) and call.effect
       if effect and effects.machine_of(effect.target) == machine and changes_subject(effect, names, has_children) then
         if not (is_edit and effect.is_edit) then return true end
         command = other.id
