@@ -24,6 +24,13 @@ bool runs_program(const std::string& statement) {
   }
 }
 
+/// True for "KILL 7; KILL 9", which neither needs nor leaves anything in its session.
+bool only_kills(const ScriptSource& source) {
+  const auto* text = std::get_if<std::string>(&source);
+  return text != nullptr && text->starts_with("KILL ") &&
+         text->find_first_not_of("KIL ;0123456789") == std::string::npos;
+}
+
 }  // namespace
 
 std::string Database::client_options(const std::optional<std::string>& ca) const {
@@ -120,7 +127,13 @@ Awaitable<InsertResult> Database::insert_many(Call& call, std::string table, std
 
 Awaitable<ScriptResult> Database::script(Call& call, ScriptSource source, ScriptOptions options) {
   refuse_plain("script");
-  Lease lease = co_await pool_->open_own(call);
+  Lease lease;
+  // A switchover ends sessions while no server takes writes, and a login with TLS would prolong that.
+  if (only_kills(source)) {
+    lease = co_await pool_->acquire(call, Access::read_write);
+  } else {
+    lease = co_await pool_->open_own(call);
+  }
   co_return co_await run_script(call, std::move(lease), std::move(source), std::move(options));
 }
 

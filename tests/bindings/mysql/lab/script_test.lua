@@ -159,3 +159,17 @@ test("parse tells what a script would do", function()
   t.raises("mysql.parse", "line 1: no statement begins with FROBNICATE", function() mysql.parse("FROBNICATE t") end)
   t.equal(#mysql.parse("/*M!999999\\- enable the sandbox mode */ \nSELECT 1;"), 1)
 end)
+
+test("a script that only ends sessions needs no login, also after a session that is gone", function()
+  local victim = support.connect()
+  local id = victim:one("SELECT CONNECTION_ID() AS id").id
+  local function logins() return db:one("SHOW GLOBAL STATUS LIKE 'Connections'").Value end
+  local before = logins()
+  t.raises("mysql.script", "line 1: statement 2 of 2 failed: Unknown thread id: 999999999 [1094 HY000]; statement: "
+    .. "KILL 999999999; the 1 before it took effect and stay",
+    function() db:script(("KILL %d; KILL 999999999"):format(id)) end)
+  t.equal(logins(), before)
+  require("ops").wait_until(function()
+    return db:one("SELECT ID FROM information_schema.PROCESSLIST WHERE ID = ?", { id }) == nil
+  end, { timeout = "30s" })
+end)
