@@ -1,7 +1,7 @@
-"""A proxy that adds a round-trip time between this machine and the lab's database hosts, and counts what a switchover sends.
+"""A proxy that adds a round-trip time on the way to the lab's database hosts, and counts what a switchover sends.
 
-It is transparent, because opshost recognises servers by their addresses. Connections from DIRECT bypass it, and so does the
-replication between the servers.
+It is transparent, because opshost recognises servers by their addresses. Connections from DIRECT bypass it, and so
+does the replication between the servers.
 """
 import contextlib
 import multiprocessing
