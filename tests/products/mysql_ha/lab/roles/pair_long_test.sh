@@ -150,7 +150,7 @@ primary_restarts() {
   q db2 'STOP SLAVE'
   on_replica db1 'INSERT INTO app.t VALUES (2)'
   refuses "the side that lacks a write" "db2 stays read-only: db2 lacks" repair --primary db2 --yes
-  ha repair --primary db1 --yes
+  ha repair --primary db1 --yes --answer 'start db2=start it'
   exits 0 "a repair"
   is_ring db1 "after the repair"
   serves db1 1,2 db2 db3
