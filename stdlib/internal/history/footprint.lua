@@ -37,8 +37,8 @@ local text = native.internal("front/text")
 ---@field changes table[]  one for each host or server
 ---@field calls history.Call[]  latest first
 ---@field has_all_calls boolean  false: a plain script has too many
----@field sample history.Footprint?  of a procedure with very many calls, whose `calls` and `subjects` are read only when
---- they are used. The sample has a few of them for each step and server, so it shows whether that is necessary
+---@field sample history.Footprint?  of a procedure with very many calls or steps, whose LONG_LISTS are read only when
+--- they are used. The sample has some of each server, so it shows whether that is necessary
 ---@field ready_steps { path: string, subjects: string[], left: ensure.Record? }[]
 ---@field handlers string[]
 ---@field subjects history.Subject[]
@@ -47,6 +47,8 @@ local text = native.internal("front/text")
 ---@field sessions { order_time: string, ignored_runs: string[], rolls_back: boolean }[]
 
 local footprint = {}
+
+local LONG_LISTS = { calls = true, subjects = true, ready_steps = true, handlers = true }
 
 --- A path on this machine as it is written, and with the links of its directory resolved as they are now.
 ---@param path string  absolute
@@ -179,11 +181,13 @@ function footprint.read(folder, since)
   local condensed = from_journal(folder, summary, since, false)
   if condensed.has_all_calls or condensed.is_script then return condensed end
   local run = {}
-  for name, value in pairs(condensed) do run[name] = value end
-  run.sample, run.has_all_calls, run.calls, run.subjects = condensed, true, nil, nil
+  for name, value in pairs(condensed) do
+    if not LONG_LISTS[name] then run[name] = value end
+  end
+  run.sample, run.has_all_calls = condensed, true
   local whole
   return setmetatable(run, { __index = function(_, name)
-    if name ~= "calls" and name ~= "subjects" then return nil end
+    if not LONG_LISTS[name] then return nil end
     whole = whole or from_journal(folder, summary, since, true)
     return whole[name]
   end })

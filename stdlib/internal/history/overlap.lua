@@ -47,11 +47,30 @@ local function places_of(run)
   return text.append(text.map(run.targets, places.of_host), text.map(run.changes, place_of))
 end
 
+--- True if the later run has very many calls, and none can be at these places. They are not read then.
+---@param own_places history.Place[]
+---@return boolean
+function Overlap:is_large_and_elsewhere(own_places)
+  local sample, known = self.later.sample, {}
+  if not sample then return false end
+  for _, place in ipairs(own_places) do
+    for _, key in ipairs(self.aliases:keys(place, true)) do known[key] = true end
+    if not place.servers[1] then return false end
+  end
+  local later_places = text.append(places_of(sample), text.map(sample.subjects, function(one) return one.place end))
+  for _, place in ipairs(later_places) do
+    if not place.servers[1] then return false end
+    if text.map(self.aliases:keys(place, false), function(key) return known[key] end)[1] then return false end
+  end
+  return true
+end
+
 --- The later changes to these subjects of the run.
 ---@param own_subjects history.Subject[]
 ---@param rolls_back boolean  an undo may remove a directory that the run has created, with its content
 ---@return table[]
 function Overlap:on_subjects(own_subjects, rolls_back)
+  if self:is_large_and_elsewhere(text.map(own_subjects, function(subject) return subject.place end)) then return {} end
   local by_key, shares_machine = {}, self.own.targets[1] and self.later.targets[1]
   for _, subject in ipairs(own_subjects) do
     for _, key in ipairs(self.aliases:keys(subject.place, true)) do
@@ -104,6 +123,7 @@ end
 ---@return table[]
 function Overlap:with_commands()
   local own, later = self.own, self.later
+  if places_of(own)[1] and self:is_large_and_elsewhere(places_of(own)) then later = assert(later.sample) end
   local commands = later.has_all_calls and text.map(later.calls, function(call) return call.is_command and call end)
   local found = self:on_servers(commands or later.changes)
   local matches = self:matcher(text.map(own.calls, function(call)

@@ -1,11 +1,13 @@
 #include "host/runtime/journal/store/condensed.hpp"
 
 #include <algorithm>
+#include <array>
 #include <filesystem>
 #include <fstream>
 #include <list>
 #include <map>
 #include <memory>
+#include <set>
 #include <unordered_map>
 
 #include "host/runtime/base/text/call_text.hpp"
@@ -18,7 +20,13 @@ namespace {
 /// A smaller journal is read whole. The stored file is renewed when the journal has grown by as much.
 constexpr std::uint64_t kLargeJournal = 1024UL * 1024;
 /// Increase it if other records are kept.
-constexpr std::uint64_t kCondensedVersion = 1;
+constexpr std::uint64_t kCondensedVersion = 2;
+/// The steps of a run with more are left out, too. Its state depends only on its undos.
+constexpr std::size_t kMostSteps = 1000;
+/// As Condensed::lacks_calls_until, for a run that lacks steps: even its latest calls may be of those.
+constexpr std::string_view kEndOfTime = "9999";
+constexpr std::array<std::string_view, 12> kRecordsOfSteps{"step",    "attempt", "acted", "end",  "fact",   "try",
+                                                           "require", "mark",    "group", "item", "source", "handled"};
 
 using NumberedLines = std::map<std::uint64_t, std::string>;
 
@@ -47,6 +55,8 @@ class Condenser {
   void add(std::uint64_t number, std::string_view line) {
     const auto kind = text_between(line, R"(,"k":")", "\"");
     if (kind == "log" || kind == "call" || kind == "return") return;
+    if (kind == "step") ++steps_;
+    if (lacks_steps() && is_of_further_step(kind, line)) return;
     const bool is_of_change = kind == "intent" || kind == "note" || kind == "outcome";
     const std::string id(is_of_change ? text_between(line, R"(,"id":)", ",") : "");
     const auto open = open_.find(id);
@@ -78,12 +88,27 @@ class Condenser {
 
   /// See Condensed::lacks_calls_until.
   [[nodiscard]] std::string lacks_calls_until() const {
+    if (lacks_steps()) return std::string(kEndOfTime);
     const auto intent = latest_dropped_ ? decode(latest_dropped_->intent) : std::nullopt;
     return intent ? intent->order_time() : std::string();
   }
 
  private:
   using Shared = std::shared_ptr<ChangeLines>;
+
+  [[nodiscard]] bool lacks_steps() const { return steps_ > kMostSteps; }
+
+  /// `path` is JSON. One that is not UTF-8 may be any.
+  static bool may_be_undo(std::string_view path) { return !path.starts_with('"') || is_undo(path.substr(1)); }
+
+  /// False for the first step that is left out, which tells the next reader so, and for the first one on each target.
+  bool is_of_further_step(std::string_view kind, std::string_view line) {
+    if (std::ranges::find(kRecordsOfSteps, kind) == kRecordsOfSteps.end()) return false;
+    if (kind != "step") return true;
+    if (may_be_undo(text_between(line, R"(,"path":)", R"(,")"))) return false;
+    const auto subject = text_between(line, R"(,"subjects":[")", "\"");
+    return !targets_.emplace(subject.substr(0, subject.find(subject.starts_with('<') ? "> " : " "))).second;
+  }
 
   void keep(const ChangeLines& change) {
     kept_.emplace(change.number, change.intent);
@@ -126,7 +151,8 @@ class Condenser {
     change->call.append(step).append(subject).append(call_in(intent.substr(0, end_of_call), subject));
     add_latest(change);
 
-    group.append(step).append(subject.substr(0, subject.find(kWithin)));
+    if (!lacks_steps() || may_be_undo(step)) group.append(step);
+    group.append(subject.substr(0, subject.find(kWithin)));
     auto& [first, last] = ends_[group];
     if (!first || change->number < first->number) first = change;
     if (!last || change->number > last->number) last = change;
@@ -148,6 +174,8 @@ class Condenser {
   }
 
   NumberedLines kept_;
+  std::size_t steps_ = 0;
+  std::set<std::string> targets_;                 ///< of the steps after kMostSteps
   std::unordered_map<std::string, Shared> open_;  ///< by id
   std::unordered_map<std::string, std::pair<Shared, Shared>> ends_;
   std::list<Shared> latest_;

@@ -5,6 +5,7 @@
 //   - the first and the last one of each step, server and kind of outcome;
 //   - the last one of each call, with its arguments, but only of the latest kMostCalls calls;
 //   - those that may still be running.
+// Beyond a thousand steps, only the undos stay, and the first step on each target.
 // The result is stored in the file `condensed.jsonl` beside the journal, so the next reader needs only the records that
 // were added. That file may be deleted at any time.
 #include <cstddef>
