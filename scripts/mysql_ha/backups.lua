@@ -5,6 +5,8 @@
 local data, list, ops = require "data", require "ops.list", require "ops"
 local archive, history = require "mysql_ha.internal.backups.archive", require "mysql_ha.internal.backups.history"
 local cluster = require "mysql_ha.internal.backups.cluster"
+local copy_back = require "mysql_ha.internal.backups.copy_back"
+local row_programs = require "mysql_ha.internal.backups.row_programs"
 local repositories = require "mysql_ha.internal.backups.repository"
 local scanner, stop = require "mysql_ha.internal.backups.scanner", require "mysql_ha.internal.backups.stop"
 local printable, size_text = require("mysql_ha.lib.report").printable, require("mysql_ha.lib.seed.data").text
@@ -39,11 +41,25 @@ local function time_of(flag)
   return seconds or error(("--%s: %s"):format(flag, problem), 0)
 end
 
+--- The tables whose foreign keys cascade to a table. No log names the rows of a cascade.
+---@param name string
+---@return string[]?  nil: the primary cannot be asked
+local function parents_of(name)
+  local result = ops.try(function()
+    local primary = group.names[1] and group:survey().primary
+    local server = primary and group:get(primary)
+    return server and server.has_files and server:host():read({ "env", "LC_ALL=C", "perl", "-e",
+      row_programs.text "parents", "--", table.concat(copy_back.client(server), "\n"), name })
+  end, archive.FAILURES)
+  return result and row_programs.labelled(result.stdout, "parent") or nil
+end
+
 ---@return table
 local function find()
-  local database, name = given.table:gsub("`", ""):match("^([^.]+)%.(.+)$")
-  if not database then error(("name the table %q as DATABASE.TABLE"):format(given.table), 0) end
-  local wanted = { database = database, table = name, since = time_of "since" or 0,
+  local name = given.table:gsub("`", "")
+  if not name:find("^[^.]+%..") then error(("name the table %q as DATABASE.TABLE"):format(given.table), 0) end
+  local parents = parents_of(name)
+  local wanted = { table = name, parents = parents or {}, since = time_of "since" or 0,
     before = time_of "until" or (2 ^ 40), text = given.match or "" }
   local archived, failure = ops.try(function()
     return { refusal = repository:obstacle(group) or archive.run(repository, group, catalog, group:survey()).refusal }
@@ -62,6 +78,11 @@ local function find()
   say("%d %s changed %s in the archive of %s.", found.count, found.count == 1 and "transaction has"
     or "transactions have", given.table, windows[1] and table.concat(list.map(windows, stop.window_text), ", and ")
     or "no time")
+  if not parents then
+    say "Cascades were not searched, because root on the primary could not be asked for the table's parents."
+  elseif parents[1] then
+    say("That includes the updates and deletes of %s, which can cascade to it.", table.concat(parents, ", "))
+  end
   if found.count > #found.transactions then
     say("These are the schema changes, the largest, the rarest and the last. --since, --until and --match narrow the "
       .. "search.")

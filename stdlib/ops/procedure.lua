@@ -82,7 +82,7 @@ for _, entry in ipairs {
   { "procedure.failed", "the procedure found a problem", "repair the problem in the message, then resume" },
   { "procedure.differs", "the run or rollback is finished, but a target is not as it has left it",
     "find out who has changed it; start a new run, or after a rollback restore it by hand" },
-  { "procedure.found", "the run is done, and found a problem", "repair the problem in the message, then run it again" },
+  { "procedure.found", "the run is done, and found a problem", "see to the problem in the message; the run is done" },
   { "procedure.tolerated", "some hosts failed, not more than max_fail allows", "repair them, then resume" },
   { "procedure.unvisited", "a resumed run did not reach a step that is already done",
     "read values that decide which steps follow with ctx:fact; correct the script, then resume" },

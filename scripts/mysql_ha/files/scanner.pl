@@ -2,9 +2,11 @@
 #
 #   index LATEST                          what one log contains; LATEST is the highest time that can be true
 #   stop TIME | stop ORIGIN NUMBER        the first transaction from that point on, and its neighbours
-#   find DATABASE TABLE SINCE UNTIL TEXT  the transactions that change a table
+#   find TABLE PARENTS SINCE UNTIL TEXT   the transactions that change a table, or update or delete in its parents
+#   choose TABLES ITEM...                 the transactions of `ORIGIN NUMBER`, and of `ORIGIN NUMBER ORIGIN NUMBER`
 #   cut COUNT                             one relay log with exactly the wanted transactions, which are COUNT
 #
+# A table is DATABASE.TABLE, and a list has one on each line.
 # Standard input has a line for each log: PATH CLOSED, and ORIGIN FIRST LAST for each run of wanted GTIDs.
 use strict;
 
@@ -34,7 +36,7 @@ use constant {
 # How much is printed.
 use constant {
   STATEMENT_BYTES => 300, PARTS_IN_LINE => 4, BEFORE_STOP => 3, AFTER_STOP => 2,
-  SCHEMA_CHANGES => 20, LARGEST => 5, NEWEST => 15, RAREST => 10,
+  SCHEMA_CHANGES => 20, LARGEST => 5, NEWEST => 15, RAREST => 10, KINDS => 20,
   # Limits the memory where hardly two statements are alike.
   KNOWN_SHAPES => 10_000,
 };
@@ -101,6 +103,7 @@ sub read_text {
   } elsif ($type == QUERY or $type == EXECUTE_LOAD_QUERY) {
     my ($thread, $seconds, $name_bytes, $error, $variable_bytes) = unpack "V V C v v", $body;
     my $start = ($type == QUERY ? QUERY_FIXED_BYTES : LOAD_QUERY_FIXED_BYTES) + $variable_bytes;
+    $transaction->{session} //= $thread;
     my ($database, $text) = unpack "a$name_bytes x a*", substr $body, $start;
     push @{$transaction->{statements}}, { database => $database, text => $text } unless $text =~ /^(BEGIN|COMMIT)$/;
   } elsif ($type == ROWS_QUERY or $type == ANNOTATE_ROWS) {
@@ -186,7 +189,7 @@ sub add_to_runs {
   $run->{latest} = $one->{time} if $one->{time} > $run->{latest};
 }
 
-sub print_runs { print "run @$_{qw(origin first last began latest)}\n" for @{$_[0]{all}} }
+sub print_runs { print $_[1] // "run", " @$_{qw(origin first last began latest)}\n" for @{$_[0]{all}} }
 sub statements_of { @{$_[0]{statements} // []} }
 sub rows_of { sort keys %{$_[0]{rows} // {}} }
 sub size_of { $_[0]{to} - $_[0]{from} }
@@ -259,23 +262,38 @@ sub shape_of {
   return $shape;
 }
 
+# Returns a function that says whether a statement, or a text of `rows_of`, concerns one of some tables.
+sub concern_for {
+  my @tests = map {
+    my ($database, $table) = split /\./, $_, 2;
+    my ($names_database, $names_table) = map { qr/(?<![\w\$])\Q$_\E(?![\w\$])/i } $database, $table;
+    sub {
+      return $_[0] =~ / \Q$database.$table\E$/i unless ref $_[0];
+      my ($default, $sql) = @{$_[0]}{qw(database text)};
+      return 1 if $sql =~ $names_table and lc $default eq lc $database;
+      return $sql =~ $names_database && $sql =~ /$names_table|\b(DROP|REPLACE)\s+(DATABASE|SCHEMA)\b/i;
+    };
+  } split /\n/, $_[0];
+  return sub { my ($change) = @_; grep { $_->($change) } @tests };
+}
+
 # Of many transactions, it prints the last schema changes, the largest, the rarest and the newest.
 sub print_changes {
-  my ($pieces, $database, $table, $since, $until, $text) = @_;
+  my ($pieces, $table, $parents, $since, $until, $text) = @_;
   my ($count, $compressed, @schema, @largest, @newest, %shapes) = (0, 0);
-  my ($names_database, $names_table) = map { qr/(?<![\w\$])\Q$_\E(?![\w\$])/i } $database, $table;
-  my $concerns_table = sub {
-    my ($default, $sql) = @{$_[0]}{qw(database text)};
-    return 1 if $sql =~ $names_table and lc $default eq lc $database;
-    return $sql =~ $names_database && $sql =~ /$names_table|\b(DROP|REPLACE)\s+(DATABASE|SCHEMA)\b/i;
+  my ($concerns_table, $concerns_parent) = map { concern_for($_) } $table, $parents;
+  my $may_change = sub {
+    return 1 if $concerns_table->($_[0]);
+    my $can_cascade = ref $_[0] ? $_[0]{text} =~ /\b(UPDATE|DELETE|REPLACE)\b/i : $_[0] !~ /^insert/;
+    return $can_cascade && $concerns_parent->($_[0]);
   };
   for my $piece (@$pieces) {
     walk($piece->{path}, { text => 1 }, sub {
       my ($one) = @_;
       return 0 unless $one->{time} >= $since and $one->{time} < $until and is_wanted($piece, $one);
       $compressed++ if $one->{is_compressed};
-      my @rows = grep { / \Q$database.$table\E$/i } rows_of($one);
-      my @statements = grep { $concerns_table->($_) } statements_of($one);
+      my @rows = grep { $may_change->($_) } rows_of($one);
+      my @statements = grep { $may_change->($_) } statements_of($one);
       return 0 unless @rows or @statements;
       my @texts = map { $_->{text} } @statements;
       return 0 unless $text eq "" or grep { /\Q$text\E/i } @rows, $one->{note} // "", @texts;
@@ -300,6 +318,43 @@ sub print_changes {
   splice @rarest, RAREST if @rarest > RAREST;
   my %lines = map { $_->{position} => $_->{line} } @schema, @largest, @rarest, @newest;
   print "count $count $compressed\n", @lines{sort { $a <=> $b } keys %lines};
+}
+
+# Of a range, it chooses the transactions that change one of the tables, or all. Those of one session and shape are a
+# kind. The runs `alike` have only the first kind, and the GTIDs that are named alone.
+sub print_choice {
+  my ($pieces, $tables, @items) = @_;
+  my ($concerns, $compressed, %alone, %ends_of, %open, %kinds, %all, %alike) = (concern_for($tables), 0);
+  /^(\S+ \S+) (.*)/ ? push @{$ends_of{$1}}, $2 : ($alone{$_} = 1) for @items;
+  for my $piece (@$pieces) {
+    walk($piece->{path}, { text => 1 }, sub {
+      my ($one) = @_;
+      return 0 unless is_wanted($piece, $one);
+      my $gtid = "$one->{origin} $one->{number}";
+      $open{$_} = 1 for @{delete $ends_of{$gtid} // []};
+      my $is_in_range = %open;
+      delete $open{$gtid};
+      if (delete $alone{$gtid}) {
+        add_to_runs($_, $one) for \%all, \%alike;
+        return 0;
+      }
+      return 0 unless $is_in_range;
+      $compressed++ if $one->{is_compressed};
+      return 0 unless $tables eq "" or grep { $concerns->($_) } rows_of($one), statements_of($one);
+      my ($session, $number) = ($one->{session} // "unknown", scalar keys %kinds);
+      my $kind = $kinds{"$session " . shape_of(text_of($one))}
+        //= { number => $number, session => $session, line => line_of("example", $one) };
+      $kind->{count}++;
+      add_to_runs($_, $one) for \%all, $kind->{number} == 0 ? \%alike : ();
+      return 0;
+    });
+  }
+  print "missing $_\n" for sort map { keys %$_ } \%alone, \%ends_of, \%open;
+  print "count ", scalar keys %kinds, " $compressed\n";
+  print "kind $_->{count} $_->{session}\n$_->{line}"
+    for sort { $a->{number} <=> $b->{number} } grep { $_->{number} < KINDS } values %kinds;
+  print_runs(\%all);
+  print_runs(\%alike, "alike");
 }
 
 sub print_relay_log {
@@ -348,7 +403,8 @@ sub piece_of {
 }
 
 my ($mode, @arguments) = @ARGV;
-my %modes = (index => \&print_index, stop => \&print_stop, find => \&print_changes, cut => \&print_relay_log);
+my %modes = (index => \&print_index, stop => \&print_stop, find => \&print_changes, choose => \&print_choice,
+  cut => \&print_relay_log);
 binmode STDOUT;
 $modes{$mode}->([map { piece_of($_) } <STDIN>], @arguments);
 close STDOUT or die "$!\n";

@@ -15,7 +15,7 @@ prints "goes on"
 says <<'SAYS'
 opshost: p.lua:6: the lamp is broken; seen: "dark"
 so is another one [procedure.found]
-What to do: repair the problem in the message, then run it again.
+What to do: see to the problem in the message; the run is done.
 SAYS
 run runs --json
 holds "it is done" grep -q '"state":"done","unfinished":false' "$TMPDIR/stdout"

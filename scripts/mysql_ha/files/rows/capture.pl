@@ -3,26 +3,30 @@
 #
 #   CLIENT WORK RESULT SCHEMA   WORK/accident is their relay log, and RESULT has the GTIDs after them
 #
-# SCHEMA gets the result. `tables` numbers the changed tables. `changes` has each changed row, with the action that
-# would restore it. before_N_TABLE and after_N_TABLE have its values, if it existed then.
+# The lines after __DATA__ have ORIGIN FIRST LAST of the transactions to take back. The others in that log are kept.
+# Without such lines, none is kept.
+#
+# SCHEMA gets the result, which docs/internals/formats.md describes.
 use strict;
 use warnings;
 
 my (undef, $work, $result, $schema) = @ARGV;
-my $COPIES = "${schema}_copies";
+my %chosen;
+for (map { [split] } readline "main::DATA") { push @{$chosen{$_->[0]}}, [@$_[1, 2]] }
+# Creating the copies of a table at a stop of the applier takes about as long as copying so many rows.
+my ($MOST_COPIED_ROWS, $ROWS_OF_STOP) = (100_000_000, 20_000);
 # Other engines keep their rows elsewhere, or lose them at a restart.
 my $OWN_ROWS = qr/^(InnoDB|MyISAM|Aria|ARCHIVE|CSV|ROCKSDB)$/i;
 my $CHANNEL = "FOR CHANNEL 'accident'";
 # A login path of root would override the private server's socket.
 $ENV{MYSQL_TEST_LOGIN_FILE} = "/nonexistent";
+$ARGV[0] .= "\n--init-command=SET sql_log_bin = 0";
 my $lock = enter($work, "capture.lock");
 my ($REPLICA, $SOURCE, $CHANGE) = is_mariadb() || value("SELECT VERSION()") =~ /^(5\.|8\.0\.)/
   ? ("SLAVE", "MASTER", "CHANGE MASTER") : ("REPLICA", "SOURCE", "CHANGE REPLICATION SOURCE");
 
 # The server may have prepared XA transactions, whose locks would block a copy.
 sub run { rows("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED, READ WRITE", "USE " . name($schema), @_) }
-sub copy_of { name($COPIES, "$_[1]_$_[0]{id}") }
-sub fields { my $alias = shift; join ", ", map { field($alias, $_) } @_ }
 
 sub applier_status {
   my $client = join " ", map { quotemeta } split /\n/, $ARGV[0];
@@ -45,42 +49,25 @@ sub attach {
     . (is_mariadb() ? ", MASTER_USE_GTID = no" : "") . " $CHANNEL");
 }
 
+# Applies the transactions before a position of the relay log, or all.
 sub apply {
-  rows("START $REPLICA SQL_THREAD $CHANNEL");
-  while (1) {
+  my ($position) = @_;
+  my $until = $position ? "UNTIL RELAY_LOG_FILE = 'relay-accident.000001', RELAY_LOG_POS = $position" : "";
+  rows(is_mariadb() ? "START SLAVE 'accident' SQL_THREAD $until" : "START $REPLICA SQL_THREAD $until $CHANNEL");
+  for (my $round = 0; ; $round++) {
     my $status = applier_status();
-    $status->{Slave_SQL_Running} eq "Yes" or refuse("the private server cannot apply them: $status->{Last_SQL_Error}");
+    if ($status->{Slave_SQL_Running} ne "Yes") {
+      return if $position and $status->{Relay_Log_Pos} == $position;
+      refuse("the private server cannot apply them: $status->{Last_SQL_Error}");
+    }
     last if $status->{Slave_SQL_Running_State} =~ /has read all relay log/;
-    select undef, undef, undef, 0.2;
+    select undef, undef, undef, $round < 10 ? 0.01 : 0.2;
   }
+  die "the applier has not stopped at the byte $position\n" if $position;
   my $has = value(is_mariadb() ? 'SELECT @@GLOBAL.gtid_slave_pos' : 'SELECT @@GLOBAL.gtid_executed');
   my ($seen, $expected) = map { join ",", sort split /[,\s]+/ } $has, $result;
   $seen eq $expected or die "the copy has the GTIDs $seen instead of $expected\n";
   rows("FLUSH ENGINE LOGS");
-}
-
-# A table for rows of $table, with a number for each. Generated columns become plain ones, so that keys can be checked.
-sub create {
-  my ($name, $table, @indexes) = @_;
-  my @columns = map {
-    name($_->{name}) . " $_->{full_type}" . ($_->{collation} && " COLLATE $_->{collation}") . " NULL";
-  } @{$table->{columns}};
-  my %keys = map {
-    my @parts = map {
-      my $prefix = $_->{prefix} || ($_->{type} =~ /text|blob/ && 100);
-      name($_->{name}) . ($prefix ? "($prefix)" : "");
-    } @$_;
-    "KEY (" . join(", ", @parts) . ")" => 1;
-  } grep { @$_ } @indexes;
-  return "CREATE TABLE $name (" . join(", ", row_id() . " BIGINT AUTO_INCREMENT PRIMARY KEY", @columns, sort keys %keys)
-    . ") ENGINE = InnoDB ROW_FORMAT = DYNAMIC";
-}
-
-sub copy {
-  my ($table, $side) = @_;
-  my $copy = copy_of($table, $side);
-  return "DROP TABLE IF EXISTS $copy", create($copy, $table, $table->{key} ? $table->{key}{parts} : ()),
-    "INSERT INTO $copy SELECT NULL, " . fields("t", @{$table->{columns}}) . " FROM $table->{name} t";
 }
 
 sub with_definition {
@@ -89,63 +76,121 @@ sub with_definition {
     text => $text };
 }
 
+sub is_chosen {
+  my ($origin, $number) = @_;
+  # The runs are in the order of the log.
+  my $runs = $chosen{$origin} // return !%chosen;
+  shift @$runs while @$runs and $runs->[0][1] < $number;
+  return @$runs && $runs->[0][0] <= $number;
+}
+
+# Splits the relay log into stretches of chosen and of kept transactions, each with the names of what it reaches.
+# Also returns what statements that change definitions or accounts reach, and how many of these are chosen.
+sub read_stretches {
+  my ($tables) = @_;
+  my $reach = reacher($tables, [triggers()], foreign_keys());
+  my ($definitions, @stretches, %altered, %prepared, @of_transaction) = (0);
+  each_row("SHOW RELAYLOG EVENTS IN 'relay-accident.000001' $CHANNEL", sub {
+    my ($position, $type, $text) = @_[1, 2, 5];
+    if ($type =~ /^Gtid(?!_list)/) {
+      my @gtid = $text =~ /GTID(?: |_NEXT= ')([\w:-]+)[-:](\d+)/ or die "no GTID in the event at the byte $position\n";
+      my $is_chosen = is_chosen(@gtid) ? 1 : 0;
+      @of_transaction = ();
+      return if @stretches and $stretches[-1]{is_chosen} == $is_chosen;
+      $stretches[-1]{to} = $position if @stretches;
+      push @stretches, { from => $position, to => 0, is_chosen => $is_chosen, names => {} };
+    }
+    @prepared{@of_transaction} = () if $type eq "XA_prepare";
+    return unless $type =~ /^(Table_map|Query|Execute_load_query)/;
+    my @names = map { $_->{name} } $reach->($type eq "Table_map" && $text =~ /\((.*)\)\z/s ? \"$1" : $text);
+    my $statement = $text =~ s{^(use `(?:[^`]|``)*`; )?(\s|/\*.*?\*/)*}{}sr;
+    # Its changes are logged earlier, maybe before this log.
+    push @names, $stretches[-1]{is_chosen} ? keys %prepared : keys %$tables if $statement =~ /^XA COMMIT/i;
+    @{$stretches[-1]{names}}{@names} = ();
+    push @of_transaction, @names;
+    return unless $statement =~ /^(CREATE|ALTER|DROP|RENAME|GRANT|REVOKE|SET\s+PASSWORD)\b(?!.{0,20}\bTEMPORARY\b)/i;
+    $altered{$_} = 1 for @names;
+    $definitions += $stretches[-1]{is_chosen};
+  });
+  return \@stretches, \%altered, $definitions;
+}
+
+# Copies a table, and returns the number of its rows.
+sub copy_exactly {
+  my ($table) = @_;
+  my $checksum = checksum_of("t", @{$table->{columns}});
+  # The statistics of a backup may say that the table is empty. The server would then scan it for each changed row.
+  rows("ANALYZE TABLE $table->{name}") if $table->{engine} eq "InnoDB";
+  my ($source, $copy) = map { $_->[0] } run(copy($table, "before"),
+    map { "SELECT $checksum FROM $_ t" } $table->{name}, copy_of($table, "before"));
+  $copy eq $source or refuse("SQL cannot copy some values of " . title_of($table));
+  return $source =~ s/ .*//r;
+}
+
 # Copies the tables, and notes what the comparison needs to know about the state before.
 sub prepare {
-  rows(map { "DROP DATABASE IF EXISTS " . name($_) } $schema, $COPIES);
+  rows(map { "DROP DATABASE IF EXISTS " . name($_) } $schema, copies_schema());
   my $tables = user_tables();
-  my ($reached, $statements) = reached_tables($tables, "SHOW RELAYLOG EVENTS IN 'relay-accident.000001' $CHANNEL",
-    foreign_keys());
-  my @copied = grep { $_->{engine} =~ $OWN_ROWS } @$reached;
+  my ($stretches, $altered, $statements) = read_stretches($tables);
+  for my $stretch (@$stretches) {
+    $stretch->{tables} = [@$tables{grep { $tables->{$_} } sort keys %{$stretch->{names}}}];
+    $_->{$stretch->{is_chosen} ? "is_reached" : "has_kept"} = 1 for @{$stretch->{tables}};
+  }
+  my @reached = grep { $_->{is_reached} } @$tables{sort keys %$tables};
+  my @copied = grep { $_->{engine} =~ $OWN_ROWS } @reached;
   my $definitions = definitions_of(@copied);
-  rows(map { "CREATE DATABASE " . name($_) . " CHARACTER SET utf8mb4" } $schema, $COPIES);
-  my (@notes, $id);
-  @$_{qw(id text)} = (++$id, $definitions->{name(@$_{qw(schema table)})}) for @copied;
-  run(map { copy(with_definition(@$_{qw(id schema table text)}), "before") } @copied);
-  push @notes, "statements $statements\n" if $statements;
-  push @notes, map { "uncompared " . title_of($_) . "\n" } grep { not $_->{id} } @$reached;
-  write_file("notes", @notes);
-  write_file("tables", map { join(" ", map { unpack "H*", $_ // "" } @$_{qw(id schema table text updated)}) . "\n" }
+  rows(map { "CREATE DATABASE " . name($_) . " CHARACTER SET utf8mb4" } $schema, copies_schema());
+  my ($id, $copied_rows, @stops) = (0, 0);
+  for my $table (@copied) {
+    my $name = name(@$table{qw(schema table)});
+    refuse("the definition of " . title_of($table) . " may change between them, and kept transactions write it too")
+      if $table->{has_kept} and $altered->{$name};
+    @$table{qw(id text)} = (++$id, $definitions->{$name});
+    my $defined = with_definition(@$table{qw(id schema table text)});
+    $table->{rows} = copy_exactly($defined);
+    run(create(copy_of($table, "contested"), $defined)) if $table->{has_kept};
+  }
+  for my $stretch (grep { not $_->{is_chosen} } @$stretches) {
+    my @shared = grep { $_->{id} } @{$stretch->{tables}} or next;
+    push @stops, join(" ", @$stretch{qw(from to)}, map { $_->{id} } @shared) . "\n";
+    $copied_rows += $ROWS_OF_STOP + $_->{rows} for @shared;
+  }
+  refuse("kept transactions write the same tables at " . @stops . " places between them. Telling them apart would copy "
+    . "more than $MOST_COPIED_ROWS rows; take back a shorter range") if $copied_rows > $MOST_COPIED_ROWS;
+  write_file("stops", @stops);
+  write_file("notes", $statements ? "statements $statements\n" : (),
+    map { "uncompared " . title_of($_) . "\n" } grep { not $_->{id} } @reached);
+  write_file("tables",
+    map { join(" ", map { unpack "H*", $_ // "" } @$_{qw(id schema table text updated has_kept)}) . "\n" }
     values %$tables);
 }
 
-sub differences_by_key {
-  my ($table, $before, $after) = @_;
-  my ($copy, $id, @key) = (copy_of($table, "before"), row_id("old"), @{$table->{key}{parts}});
-  my ($old, $new) = map { fields($_, @{$table->{columns}}) } qw(old new);
-  my $same_key = same_key("old", "new", @key);
-  return "INSERT INTO $before SELECT $id, $old FROM $copy old LEFT JOIN $table->{name} new ON $same_key "
-      . "WHERE " . is_absent("new", $key[0]) . " OR NOT (" . same_bytes("old", "new", @{$table->{columns}}) . ")",
-    "INSERT INTO $after SELECT $id, $new FROM $before old STRAIGHT_JOIN $table->{name} new ON $same_key",
-    "SET \@last = (SELECT COALESCE(MAX($id), 0) FROM $before old)",
-    "INSERT INTO $after SELECT \@last := \@last + 1, $new FROM $table->{name} new LEFT JOIN $copy old ON $same_key "
-      . "WHERE $id IS NULL";
+# What `prepare` has noted. Only a copied table has an id and a definition.
+sub noted_tables {
+  return map {
+    my ($id, $database, $table, $text, $updated, $has_kept) = map { pack "H*", $_ } split / /, $_, -1;
+    +{ %{with_definition($id, $database, $table, $text)}, updated => $updated, has_kept => $has_kept };
+  } split /\n/, read_file("tables");
 }
 
-# Without a key, a row is its values. Of equal rows, the surplus of one side has changed.
-sub differences_by_value {
-  my ($table, $before, $after) = @_;
-  my ($groups, $numbers) = map { copy_of($table, $_) } qw(groups numbers);
-  my $hashes = sub {
-    "SELECT " . hash_of("t", @{$table->{columns}}) . " AS hash, $_[1] AS is_after, " . row_id("t") . " AS id FROM "
-      . copy_of($table, $_[0]) . " t";
-  };
-  my ($most) = run(copy($table, "after"), "DROP TABLE IF EXISTS $groups, $numbers",
-    "CREATE TABLE $groups (hash BINARY(32) PRIMARY KEY, old BIGINT, new BIGINT, old_id BIGINT, new_id BIGINT)",
-    "INSERT INTO $groups SELECT hash, SUM(NOT is_after), SUM(is_after), MAX(IF(is_after, 0, id)), "
-      . "MAX(IF(is_after, id, 0)) FROM (" . $hashes->("before", 0) . " UNION ALL " . $hashes->("after", 1) . ") u "
-      . "GROUP BY hash HAVING SUM(NOT is_after) <> SUM(is_after)",
-    "SELECT COALESCE(MAX(ABS(old - new)), 0) FROM $groups");
-  my @statements = ("CREATE TABLE $numbers (n BIGINT PRIMARY KEY)", "INSERT INTO $numbers VALUES (1)");
-  for (my $count = 1; $count < $most->[0]; $count *= 2) {
-    push @statements, "INSERT INTO $numbers SELECT n + $count FROM $numbers";
+# Stops around each stretch of kept transactions that write a copied table. Each step can be repeated after a kill.
+sub apply_all {
+  my %copied = map { $_->{id} => $_ } grep { $_->{id} } noted_tables();
+  add_units([foreign_keys()], grep { $_->{has_kept} } values %copied);
+  my @steps = map {
+    my ($from, $to, @ids) = split;
+    my @tables = @copied{@ids};
+    sub { apply($from); run(map { copy($_, "start") } @tables) },
+      sub { apply($to); run(map { differences($_, "start", copy_of($_, "was"), copy_of($_, "became")) } @tables) },
+      sub { run(map { keep_changes($_) } @tables) };
+  } split /\n/, -e "stops" ? read_file("stops") : "";
+  for my $step ((-e "step" ? read_file("step") : 0) .. $#steps) {
+    $steps[$step]->();
+    write_file("step", $step + 1);
   }
-  my $surplus = sub {
-    my ($into, $side, $more, $less) = @_;
-    return "INSERT INTO $into SELECT \@last := \@last + 1, " . fields("t", @{$table->{columns}}) . " FROM $groups g "
-      . "JOIN " . copy_of($table, $side) . " t ON " . row_id("t") . " = g.${more}_id "
-      . "JOIN $numbers k ON k.n <= g.$more - g.$less";
-  };
-  return @statements, 'SET @last = 0', $surplus->($before, qw(before old new)), $surplus->($after, qw(after new old));
+  apply();
+  my $definitions = definitions_of(values %copied);
+  require_logged_rows(grep { ($definitions->{$_->{name}} // "") eq $_->{text} } @copied{sort keys %copied});
 }
 
 # A unique key is checked for each row, so an UPDATE cannot exchange values. A row whose value another one needs is
@@ -169,16 +214,15 @@ sub compare {
   my ($old_id, $new_id) = (row_id("old"), row_id("new"));
   my ($old_hash, $new_hash) = map { hash_of($_, @{$table->{columns}}) } qw(old new);
   my $insert = "INSERT INTO changes (table_id, row_id, action, before_hash, after_hash) SELECT $table->{id},";
-  my ($count) = run(create($before, $table, @indexes),
-    create($after, $table, $table->{key} ? $table->{key}{parts} : ()),
-    $table->{key} ? differences_by_key($table, $before, $after) : differences_by_value($table, $before, $after),
+  my $changed = "changes c LEFT JOIN $before old ON $old_id = c.row_id LEFT JOIN $after new ON $new_id = c.row_id";
+  my ($count) = run(differences($table, "before", $before, $after, @indexes),
     "$insert $old_id, IF($new_id IS NULL, 'insert', 'update'), $old_hash, IF($new_id IS NULL, NULL, $new_hash) "
       . "FROM $before old LEFT JOIN $after new ON $new_id = $old_id",
     "$insert $new_id, 'delete', NULL, $new_hash FROM $after new LEFT JOIN $before old ON $new_id = $old_id "
       . "WHERE $old_id IS NULL",
-    $table->{key} ? map({ mark_replaced($table, $before, $after, $_) } grep { $_ != $table->{key} } @uniques)
-      : "UPDATE changes c JOIN " . copy_of($table, "groups") . " g ON g.hash = c.after_hash "
-        . "SET c.equal_rows_before = g.old WHERE c.table_id = $table->{id}",
+    map({ mark_replaced($table, $before, $after, $_) } grep { $table->{key} and $_ != $table->{key} } @uniques),
+    $table->{has_kept} ? "INSERT INTO interleaved SELECT c.table_id, c.row_id, " . is_marked($table, "old") . " OR "
+      . is_marked($table, "new") . " FROM $changed WHERE c.table_id = $table->{id}" : (),
     "SELECT COUNT(*) FROM changes WHERE table_id = $table->{id}");
   return "DROP TABLE $before, $after" unless $count->[0];
   return "INSERT INTO tables VALUES ($table->{id}, " . join(", ", map { literal($_) } @$table{qw(schema table)})
@@ -188,19 +232,21 @@ sub compare {
 sub compare_all {
   rows("DROP DATABASE IF EXISTS " . name($schema), "CREATE DATABASE " . name($schema) . " COLLATE utf8mb4_bin");
   my ($now, @copied, @notes) = user_tables();
-  for (split /\n/, read_file("tables")) {
-    my ($id, $database, $table, $text, $updated) = map { pack "H*", $_ } split / /, $_, -1;
-    my ($live, $title) = ($now->{name($database, $table)}, one_line("$database.$table"));
-    push @notes, "redefined $title\n" and next unless $live;
-    push @copied, with_definition($id, $database, $table, $text) and next if $id;
-    refuse("they have changed $title, which none of their statements names")
-      if $live->{engine} =~ $OWN_ROWS and $live->{updated} ne "" and $live->{updated} ne $updated;
+  for my $table (noted_tables()) {
+    my $live = delete $now->{$table->{name}};
+    next if $table->{has_kept} and not $table->{id};
+    push @notes, "redefined " . title_of($table) . "\n" and next unless $live;
+    push @copied, $table and next if $table->{id};
+    refuse("they have changed " . title_of($table) . ", which none of their statements names")
+      if $live->{engine} =~ $OWN_ROWS and $live->{updated} ne "" and $live->{updated} ne $table->{updated};
   }
+  push @notes, map { "created " . title_of($_) . "\n" } grep { $_->{schema} ne copies_schema() } values %$now;
   run("CREATE TABLE tables (table_id INT PRIMARY KEY, table_schema VARCHAR(64), table_name VARCHAR(64), "
       . "definition LONGTEXT) ENGINE = InnoDB",
     "CREATE TABLE changes (table_id INT, row_id BIGINT, action ENUM('insert', 'update', 'replace', 'delete'), "
-      . "before_hash BINARY(32), after_hash BINARY(32), equal_rows_before BIGINT NOT NULL DEFAULT 0, "
-      . "PRIMARY KEY (table_id, row_id)) ENGINE = InnoDB");
+      . "before_hash BINARY(32), after_hash BINARY(32), PRIMARY KEY (table_id, row_id)) ENGINE = InnoDB",
+    "CREATE TABLE interleaved (table_id INT, row_id BIGINT, is_contested BOOL, PRIMARY KEY (table_id, row_id)) "
+      . "ENGINE = InnoDB");
   my ($definitions, @foreign_keys) = (definitions_of(@copied), foreign_keys());
   my @endings;
   for my $table (sort { $a->{id} <=> $b->{id} } @copied) {
@@ -224,7 +270,7 @@ unless (-e "applied") {
   }
   read_file("applying") eq $server
     or die "the private server has restarted while it applied them. Roll this run back, and begin a new one\n";
-  apply();
+  apply_all();
   write_file("applied");
 }
 compare_all() unless -e "captured";

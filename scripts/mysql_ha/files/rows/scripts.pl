@@ -1,58 +1,128 @@
-# Compares the captured rows with the live tables, and writes take-back.sql and review.sql. It runs on the primary,
-# and changes only the schema that capture.pl has filled.
+# Compares the captured rows with the live tables, and writes take-back.sql. Tables without transactions get review.sql.
+# It runs on the primary, and changes only the schema that capture.pl has filled.
 #
 #   CLIENT FOLDER SCHEMA
 #
-# It prints `table RESTORED AS_BEFORE LEFT (REASONS) TABLE` for each table, and `review TABLE`.
+# It prints `table INSERTS UPDATES DELETES AS_BEFORE LEFT (REASONS) TABLE` for each table, `review TABLE`, and
+# `written TABLE` for each table that triggers write.
 use strict;
 use warnings;
 
 my (undef, $folder, $schema) = @ARGV;
-my $IS_PRIMARY = q{CONCAT(@@read_only) IN ('0', 'OFF')};
+sub is_primary { q{CONCAT(@@read_only) IN ('0', 'OFF')} }
 my $lock = enter($folder, "lock");
 # read_only does not stop root, whose writes would be errant transactions.
-value("SELECT $IS_PRIMARY") or die "this server is no longer the primary. Roll this run back, and begin a new one\n";
+value("SELECT " . is_primary())
+  or die "this server is no longer the primary. Roll this run back, and begin a new one\n";
 # Replicas with the format STATEMENT could not log rows.
 my $format = value('SELECT @@binlog_format');
 my $START = ($format eq "MIXED" ? "SET binlog_format = ROW;\n" : "") . "USE " . name($schema);
+my @foreign_keys = foreign_keys();
 
 sub run {
   my $isolation = $format eq "STATEMENT" ? "REPEATABLE READ" : "READ COMMITTED";
   return rows($START, "SET SESSION TRANSACTION ISOLATION LEVEL $isolation", @_);
 }
-sub comment { join "", map { "-- " . one_line($_) . "\n" } @_ }
 sub procedure { "DROP PROCEDURE IF EXISTS $_[0];\nDELIMITER ;;\n$_[1];;\nDELIMITER ;\n" }
-sub column_list { join " ", map { name($_->{name}) . $_->{collation} } @_ }
+sub key_text { join " ", map { name($_->{name}) . $_->{collation} } @_ }
 
-# Why the script leaves a whole table. Triggers are found later, because they depend on the rows.
+# Whether a copy of the former column and the present one show each value alike.
+sub is_alike {
+  my ($former, $present) = @_;
+  return 0 if $former->{collation} ne $present->{collation} or $former->{expression} ne $present->{expression};
+  return index($present->{full_type}, $former->{full_type} =~ s/\)$//r) == 0 if has_members($former);
+  my $family = sub { $_[0]{full_type} =~ s/^\w*int\b.*/integer/r =~ s/^(varchar\b.*|\w*text)/text/r };
+  return $family->($former) eq $family->($present);
+}
+
+# Why the script leaves a whole table.
 sub obstacle_of {
-  my ($table, $live_text) = @_;
-  return "changed definition" if ($live_text // "") ne $table->{text};
-  return "no key" unless $table->{key};
-  return "no transactions" if $table->{engine} ne "InnoDB";
-  return "unique expression" if grep { $_->{has_expression} } @{$table->{uniques}};
+  my ($table) = @_;
+  my $live = $table->{live};
+  unless ($table->{is_unaltered}) {
+    my @keyed = (map({ @{$_->{parts}} } @{$live->{uniques}}),
+      map { columns_named($_->{referenced}) } grep { $_->{parent} eq $table->{name} } @foreign_keys);
+    return "changed definition" unless $table->{is_comparable} and has_columns($table, @keyed);
+    return "changed definition" if grep { not is_alike($table->{column}{$_->{name}}, $_) } @{$table->{columns}};
+  }
+  return "no transactions" if $live->{engine} ne "InnoDB";
+  return "unique expression" if grep { $_->{has_expression} } @{$live->{uniques}};
   return undef;
 }
 
-sub read_tables {
-  my @tables = map { +{ %{parsed($_->[3])}, id => $_->[0], schema => $_->[1], table => $_->[2], text => $_->[3],
-    name => name(@$_[1, 2]) } } run("SELECT * FROM tables ORDER BY table_id");
-  my $definitions = definitions_of(@tables);
-  for my $table (@tables) {
-    my $text = $definitions->{$table->{name}};
-    my $live = $table->{live} = parsed($text // "");
-    $table->{obstacle} = obstacle_of($table, $text);
-    $table->{shared} = [grep { $live->{column}{$_->{name}} } @{$table->{columns}}];
-    $table->{is_complete} = !grep { ($live->{column}{$_->{name}}{type} // "") ne $_->{type} } @{$table->{shared}};
-    $table->{is_complete} &&= @{$table->{shared}} == @{$table->{columns}};
-    $table->{is_comparable} = $table->{key}
-      && grep { column_list(@{$_->{parts}}) eq column_list(key_of($table)) } @{$live->{uniques}};
-  }
-  return @tables;
+# `captured` has the columns of the copies. `columns` has those of them that still exist, and `added` the newer ones.
+sub with_live_definition {
+  my ($id, $database, $name, $text, $live_text) = @_;
+  my ($captured, $live) = (parsed($text), parsed($live_text));
+  my $table = { %$live, id => $id, schema => $database, table => $name, name => name($database, $name), live => $live,
+    text => $live_text, captured => $captured->{columns}, is_unaltered => $text eq $live_text,
+    columns => [map { $live->{column}{$_->{name}} // () } @{$captured->{columns}}],
+    added => [grep { not $captured->{column}{$_->{name}} } writable(@{$live->{columns} // []})] };
+  $table->{column} = { map { $_->{name} => $captured->{column}{$_->{name}} } @{$table->{columns}} };
+  my ($key) = grep { $captured->{key} and key_text(@{$_->{parts}}) eq key_text(key_of($captured)) } @{$live->{uniques}};
+  @$table{qw(key is_comparable)} = ($key // $captured->{key}, !!$key);
+  $table->{obstacle} = obstacle_of($table);
+  return $table;
 }
 
-# A number that changes with the definitions of the tables, and with the foreign keys that refer to them.
-sub fingerprint {
+sub read_tables {
+  my @rows = run("SELECT * FROM tables ORDER BY table_id");
+  my $definitions = definitions_of(map { +{ schema => $_->[1], table => $_->[2] } } @rows);
+  my %tables = map { $_->[0] => with_live_definition(@$_, $definitions->{name(@$_[1, 2])} // "") } @rows;
+  $tables{$_->[0]}{actions}{$_->[1]} = $tables{$_->[0]}{is_changed} = 1
+    for run("SELECT DISTINCT table_id, action FROM changes");
+  return @tables{map { $_->[0] } @rows};
+}
+
+# Sets the fields that restore.pl needs. Returns the further tables that triggers write.
+sub follow_triggers {
+  my ($triggers, @tables) = @_;
+  my %by_name = map { $_->{name} => $_ } @tables;
+  my (%triggers_of, %direct);
+  push @{$triggers_of{name(@$_[0, 1])}}, $_ for @$triggers;
+  my @firing = grep {
+    my $actions = $_->{actions};
+    grep { $actions->{$_->[3]} or $actions->{replace} } @{$triggers_of{$_->{name}} // []};
+  } @tables or return;
+  my ($all, $id) = (user_tables(), $tables[-1]{id});
+  my $reach = reacher($all, []);
+  my $table_named = sub {
+    my $one = $all->{$_[0]};
+    return $by_name{$_[0]} //= do {
+      my $text = definitions_of($one)->{$_[0]};
+      with_live_definition(++$id, @$one{qw(schema table)}, $text, $text);
+    };
+  };
+  my $writes_of = sub {
+    my ($queue, %written) = ([$_[0]{name}]);
+    while (my $name = shift @$queue) {
+      $direct{$name} //= [map { written_by($reach, $all, @$_[0, 2]) } @{$triggers_of{$name} // []}];
+      my @pairs = @{$direct{$name}};
+      while (my ($target, $is_updated) = splice @pairs, 0, 2) {
+        push @$queue, $target unless exists $written{$target};
+        $written{$target} ||= $is_updated;
+      }
+    }
+    return \%written;
+  };
+  for my $table (@firing) {
+    my $written = $writes_of->($table);
+    my @written = map { $table_named->($_) } sort keys %$written;
+    $table->{has_unsafe_triggers} = grep { $_->{obstacle} or @{$_->{added}} } $table, @written;
+    next if $table->{has_unsafe_triggers};
+    for my $one (@written) {
+      $one->{is_written} = 1;
+      $one->{is_updated} ||= $written->{$one->{name}};
+    }
+    $_->{fires} = 1 for grep { $triggers_of{$_->{name}} } $table, @written;
+    $_->{depth} = keys %{$writes_of->($_)} for $table, @written;
+  }
+  return sort { $a->{id} <=> $b->{id} } grep { $_->{is_written} and not $_->{is_changed} } values %by_name;
+}
+
+# The checks that the statements still fit: the definitions of the tables, and the foreign keys that refer to them, are
+# the same, and no trigger is new.
+sub definition_checks {
   my @sums = map {
     my ($kind, $view, $fields, $condition) = @$_;
     my $values = join ", ", map { "CAST($_ AS BINARY)" } qw(table_schema table_name), @$fields;
@@ -60,188 +130,130 @@ sub fingerprint {
     "(SELECT COALESCE(SUM(CRC32(CONCAT_WS(',', $values))), 0)\n    FROM information_schema.$view "
       . "WHERE (" . is_one_of("table", @_) . "$referring) AND $condition)";
   } definition_sources();
-  return "SELECT " . join("\n  + ", @sums);
+  my $fingerprint = "SELECT " . join("\n  + ", @sums);
+  my $trigger = "CRC32(CONCAT_WS(',', "
+    . join(", ", map { "CAST($_ AS BINARY)" } qw(event_object_table event_manipulation action_statement)) . "))";
+  my $triggers = "FROM information_schema.triggers WHERE " . has_trigger(@_);
+  my $known = join ", ", -1, map { $_->[0] } rows("SELECT $trigger $triggers");
+  my $expected = value($fingerprint);
+  return "$fingerprint\n  INTO found_count",
+    fail_if("found_count <> $expected", "the definition of a table has changed. Run mysql_ha.recover again"),
+    "SELECT COUNT(*) INTO found_count $triggers\n  AND $trigger NOT IN ($known)",
+    fail_if("found_count > 0", "a table has a new trigger. Run mysql_ha.recover again");
 }
 
-# How often each row of a table without a key occurs now.
-sub live_counts {
+# Groups the removed and added rows that have the same values outside of the key. A column of the key counts too if it
+# has the same values on both sides. A table without a key is one group.
+sub find_twins {
   my ($table) = @_;
-  my $hash = hash_of("t", @{$table->{columns}});
-  return "(SELECT $hash AS hash, COUNT(*) AS total FROM $table->{name} t GROUP BY 1)";
+  my $insert = "INSERT INTO twins SELECT c.table_id, c.row_id,";
+  return "$insert '' FROM changes c WHERE c.table_id = $table->{id}" unless $table->{key};
+  my @sides = map { changes_with($table, $_->[0], "t") . " WHERE c.table_id = $table->{id} AND c.action = '$_->[1]'" }
+    ["before", "insert"], ["after", "delete"];
+  my @key = key_of($table);
+  my ($removed, $added) = run(map { "SELECT " . join(", ", map { checksum_of("t", $_) } @key) . " FROM $_" } @sides);
+  my %has_moved = map { $key[$_]{name} => $removed->[$_] ne $added->[$_] } 0 .. $#key;
+  my @same = grep { not $has_moved{$_->{name}} } @{$table->{chosen}};
+  return map({ "$insert " . (@same ? hash_of("t", @same) : "''") . " FROM $_" } @sides),
+    "DELETE t FROM twins t JOIN (SELECT twin FROM twins JOIN changes USING (table_id, row_id) WHERE table_id = "
+      . "$table->{id} GROUP BY 1 HAVING MIN(action = 'insert') = MAX(action = 'insert')) single USING (twin) "
+      . "WHERE t.table_id = $table->{id}";
 }
 
-sub list_left_table {
+sub damaged_columns {
   my ($table) = @_;
-  my @statements = $table->{is_comparable} && $table->{is_complete} ? compare_rows($table) : ();
-  push @statements, skip($table, $table->{obstacle});
-  return @statements, list_by_key($table) if $table->{is_comparable};
-  return @statements, list_rows($table, "NULL", "", "TRUE") if $table->{key} or not $table->{is_complete};
-  my ($old, $new) = map { readable($_, "FALSE", @{$table->{columns}}) } qw(old new);
-  return @statements, list_rows($table, "IF(now.hash IS NULL, NULL, IF(c.action = 'insert', $old, $new))",
-    "LEFT JOIN " . live_counts($table) . " now ON now.hash = COALESCE(c.before_hash, c.after_hash)", "TRUE");
-}
-
-# The name of an ENUM's member may be ambiguous, so its number is written.
-sub old_value { $_[0]{type} =~ /^(enum|set)$/ && !$_[1] ? exact("old", $_[0]) : field("old", $_[0]) }
-
-sub insert_rows {
-  my ($table, $condition, @columns) = @_;
-  return "INSERT INTO $table->{name} (" . join(", ", map { name($_->{name}) } @columns) . ")\n"
-    . "  SELECT " . join(", ", map { old_value($_, is_retyped($table, $_)) } @columns) . "\n"
-    . "  FROM changes c STRAIGHT_JOIN " . side($table, "before", "old") . "\n"
-    . "  WHERE c.table_id = $table->{id} AND $condition";
-}
-sub is_retyped { $_[0]{live}{column}{$_[1]{name}}{full_type} ne $_[1]{full_type} }
-sub settable { my ($table) = @_; grep { not $table->{live}{column}{$_->{name}}{generated} } @{$table->{shared}} }
-
-# Restores the chosen rows. Every column is set, so that ON UPDATE changes none. $is_unchanged is a condition for rows
-# that are not locked.
-sub restore_rows {
-  my ($table, $is_chosen, $is_unchanged) = @_;
   my @columns = settable($table);
-  my $rows = "changes c STRAIGHT_JOIN " . side($table, "after", "new")
-    . "\n    STRAIGHT_JOIN $table->{name} live ON " . same_key("live", "new", key_of($table));
-  my $where = "WHERE c.table_id = $table->{id} AND $is_chosen" . ($is_unchanged ? "\n    AND $is_unchanged" : "");
-  my $is_free = !$is_unchanged ? "" : "\n    AND NOT EXISTS (SELECT 1 FROM $table->{name} live WHERE "
-    . same_key("live", "old", key_of($table)) . ")";
-  my @statements = (
-    "DELETE live FROM $rows\n  $where AND c.action IN ('delete', 'replace')",
-    "UPDATE $rows\n    STRAIGHT_JOIN " . side($table, "before", "old") . "\n  SET "
-      . join(", ", map { field("live", $_) . " = " . old_value($_, is_retyped($table, $_)) } @columns)
-      . "\n  $where AND c.action = 'update'",
-    insert_rows($table, "$is_chosen AND c.action IN ('insert', 'replace')$is_free", @columns));
-  # A column that is generated from a TIMESTAMP was computed in the zone of the clients.
-  my $expressions = join " ", map { $_->{expression} } @{$table->{columns}};
-  my @zoned = grep { $_->{type} eq "timestamp" and index($expressions, name($_->{name})) >= 0 } @{$table->{columns}};
-  return @zoned ? ('SET time_zone = @@GLOBAL.time_zone', @statements, "SET time_zone = '+00:00'") : @statements;
+  my ($flags) = run("SELECT " . join(", ", map { "MIN(" . same_values("old", "new", $_) . ")" } @columns) . " FROM "
+    . side_table("before", $table) . " old JOIN " . side($table, "after", "new", row_id("old")));
+  return map { $columns[$_] } grep { $flags->[$_] eq "0" } 0 .. $#columns;
 }
 
-sub fail_if { "IF $_[0] THEN\n  SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'Nothing is restored: $_[1]';\nEND IF" }
-
-# A procedure, because the client continues after an error in a file that it reads with `source`.
-sub take_back_procedure {
-  my ($fingerprint, @tables) = @_;
-  my $is_planned = "EXISTS (SELECT 1 FROM planned p WHERE p.table_id = c.table_id AND p.row_id = c.row_id)";
-  my $section = sub { "\n" . comment(shift) . statements(@_) };
-  my $count = sub { "SELECT COUNT(*) INTO found_count FROM $_[0]\n  WHERE $_[1]" };
-  return "CREATE PROCEDURE take_back() SQL SECURITY INVOKER BEGIN\n" . statements(
-      "DECLARE found_count BIGINT",
-      "DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN ROLLBACK; SET foreign_key_checks = 1; RESIGNAL; END",
-      fail_if("NOT ($IS_PRIMARY)", "this server is read-only. Run the script on the primary"),
-      "SET foreign_key_checks = 0, time_zone = '+00:00'",
-      "SET TRANSACTION ISOLATION LEVEL SERIALIZABLE",
-      "START TRANSACTION")
-    . $section->("Check the definitions. A table that this transaction has opened cannot be altered.",
-      map({ $count->($_->{name}, "FALSE FOR UPDATE") } @tables), fingerprint(@tables) . "\n  INTO found_count",
-      fail_if("found_count <> $fingerprint", "the definition of a table has changed. Run mysql_ha.recover again"))
-    . $section->("Lock the rows, and decide again.",
-      map({ $count->($_->[0], "$_->[1] FOR UPDATE") } map { with_live_row($_, "STRAIGHT_JOIN") } @tables),
-      "CALL decide()",
-      $count->("changes c", "$is_planned = EXISTS (SELECT 1 FROM skipped s WHERE s.table_id = c.table_id "
-        . "AND s.row_id = c.row_id)"),
-      "IF found_count > 0 THEN\n" . statements(fail_if('NOT (@decide_again <=> 1)',
-        'rows or triggers have changed since the run. SET @decide_again = 1 accepts that'), plan_rows()) . "END IF")
-    . join("", map { $section->("Restore " . title_of($_) . ".", restore_rows($_, $is_planned)) } @tables)
-    . $section->("Compare the result with the rows before the accident.", map {
-      my $table = $_;
-      map { ($count->($_->[0], "$_->[1] AND $is_planned AND NOT (" . live_hash($table) . " <=> c.before_hash)"),
-        fail_if("found_count > 0", "the server has stored other values in the table with the table_id $table->{id}")) }
-        with_live_row($table, "LEFT JOIN");
-    } @tables)
-    . $section->("No row is restored twice.", "INSERT INTO restored SELECT * FROM planned",
-      "SET found_count = ROW_COUNT()", "DELETE FROM planned", "COMMIT", "SET foreign_key_checks = 1",
-      "SELECT found_count AS restored_rows, COUNT(*) AS left_rows FROM left_rows")
-    . "END";
-}
-
-sub plan_rows {
-  return "DELETE FROM planned", "INSERT INTO planned SELECT c.table_id, c.row_id FROM changes c\n"
-    . "  WHERE NOT EXISTS (SELECT 1 FROM skipped s WHERE s.table_id = c.table_id AND s.row_id = c.row_id)";
-}
-
-# Equal rows cannot be told apart, so only as many are deleted as the accident has added.
-sub review_without_key {
+sub leave_table {
   my ($table) = @_;
-  my $hash = hash_of("live", @{$table->{columns}});
-  my $groups = "(SELECT after_hash AS hash, COUNT(*) AS total, MAX(equal_rows_before) AS earlier FROM changes "
-    . "WHERE table_id = $table->{id} AND action = 'delete' GROUP BY 1) added\n"
-    . "    JOIN " . live_counts($table) . " now ON now.hash = added.hash";
-  my $has_no_others = "added.earlier = 0 AND now.total <= added.total";
-  my @limited = run("SELECT HEX(added.hash), LEAST(added.total, now.total - added.earlier) FROM $groups "
-    . "WHERE now.total > added.earlier AND NOT ($has_no_others)");
-  return "DELETE live FROM $table->{name} live STRAIGHT_JOIN (SELECT DISTINCT added.hash FROM $groups\n"
-      . "    WHERE $has_no_others) chosen\n  ON chosen.hash = $hash",
-    map({ "DELETE FROM $table->{name} WHERE " . hash_of($table->{name}, @{$table->{columns}})
-      . " = X'$_->[0]' LIMIT $_->[1]" } @limited),
-    insert_rows($table, "c.action = 'insert'", settable($table));
+  my @compared = !$table->{is_unaltered} ? () : $table->{key} ? compare_by_key($table)
+    : (compare_by_value($table), twin_rule($table));
+  return @compared, skip($table, $table->{obstacle}), list_left_rows($table);
 }
 
+# Each statement checks its rows itself, because nothing can be locked or rolled back.
 sub review_of {
   my ($table) = @_;
-  my $reason = $table->{obstacle} // "trigger";
-  my $head = "\n" . comment(title_of($table) . ": $reason.");
-  # A column may have become narrower.
-  my $strict = $reason eq "changed definition" ? ",STRICT_ALL_TABLES" : "";
-  my $transaction = sub { statements("SET sql_mode = '" . sql_mode() . "$strict'", "START TRANSACTION", @_, "COMMIT") };
-  if ($table->{is_comparable}) {
-    my $is_chosen = reason_is($table, "c.row_id", " AND s.reason = '$reason'");
-    return $head . $transaction->(restore_rows($table, $is_chosen, same_bytes("live", "new", @{$table->{shared}})));
-  }
-  return $head . comment("Run these only once. A row that was changed again comes back beside its new version.")
-    . $transaction->(review_without_key($table)) if $table->{is_complete} and not $table->{key};
-  return $head . comment("The table or its key is gone. Its old rows are in " . side_table("before", $table) . ".");
+  my @columns = settable($table);
+  my $is_chosen = "c.table_id = $table->{id} AND " . reason_is($table, "c.row_id", " AND s.reason = 'no transactions'");
+  my $insert = "INSERT INTO $table->{name} (" . column_list(@columns) . ")\n  SELECT " . copied_list("old", @columns)
+    . "\n  FROM " . changes_with($table, "before", "old") . "\n  WHERE $is_chosen";
+  return section(title_of($table) . " has no key. This also deletes later rows that equal a changed one.",
+    "DELETE live FROM $table->{name} live WHERE " . is_watched($table), $insert) unless $table->{key};
+  my $rows = after_and_live($table) . " LEFT JOIN " . side($table, "before", "old");
+  my $is_intact = same_bytes("live", "new", @{$table->{columns}});
+  my $set = join ", ", map { field("live", $_) . " = " . copied("old", $_) } @columns;
+  return section(title_of($table), in_zone_of_clients([$table],
+    "DELETE live FROM $rows\n  WHERE $is_chosen AND $is_intact AND c.action IN ('delete', 'replace')",
+    "UPDATE $rows\n  SET $set\n  WHERE $is_chosen AND $is_intact AND c.action = 'update'",
+    "$insert AND c.action IN ('insert', 'replace')\n    AND NOT EXISTS (SELECT 1 FROM $table->{name} live WHERE "
+      . same_key("live", "old", key_of($table)) . ")"));
 }
 
 my @tables = read_tables();
 my @open = grep { not $_->{obstacle} } @tables;
-my $fingerprint = value(fingerprint(@open));
-my %site = (tables => { map { $_->{name} => $_ } @tables }, foreign_keys => [foreign_keys()],
-  exists => { map { name(@$_) => 1 } rows("SELECT table_schema, table_name FROM information_schema.tables") });
-# The fingerprint has to be of the definitions from which the statements are made.
-my $definitions = definitions_of(@open);
+my @triggers = triggers();
+my @all = (@open, follow_triggers(\@triggers, @tables));
+@all = sort { ($b->{depth} // 0) <=> ($a->{depth} // 0) or $a->{id} <=> $b->{id} } @all;
+my %site = (tables => { map { $_->{name} => $_ } @tables }, foreign_keys => \@foreign_keys,
+  exists => { map { name(@$_) => 1 } rows("SELECT table_schema, table_name FROM information_schema.tables") },
+  logs_statements => $format eq "STATEMENT", definition_checks => [definition_checks(@all)]);
+# The checks have to be of the definitions from which the statements are made.
+my $definitions = definitions_of(@all);
 ($definitions->{$_->{name}} // "") eq $_->{text} or die title_of($_) . " was altered just now. Resume the run\n"
-  for @open;
+  for @all;
+my $text_of = sub { join "\0", sort map { "@$_" } @_ };
+$text_of->(triggers()) eq $text_of->(@triggers) or die "a trigger was changed just now. Resume the run\n";
+add_units(\@foreign_keys, @all, grep { $_->{obstacle} and $_->{is_unaltered} } @tables);
+$_->{damaged} = [damaged_columns($_)] for grep { $_->{key} } @open;
+$_->{has_twins} = 1 for grep { not $_->{key} } @tables;
+$_->{has_twins} = 1 for grep { $_->{actions}{insert} and $_->{actions}{delete} } @open;
 
 my $decide = procedure("decide", decide_procedure(\%site, @open));
 my $create = sub {
   "CREATE TABLE IF NOT EXISTS $_[0] (table_id INT, row_id BIGINT, $_[1]PRIMARY KEY (table_id, row_id)) ENGINE = InnoDB";
 };
-run(map({ $create->($_, "") } qw(planned restored inexact)), $create->("skipped", "reason VARCHAR(20), "),
+my $keyless = join ", ", 0, map { $_->{id} } grep { not $_->{key} } @tables;
+run($create->("restored", ""), $create->("skipped", "reason VARCHAR(20), "),
+  $create->("interleaved", "is_contested BOOL, "), $create->("twins", "twin BINARY(32), KEY (table_id, twin), "),
   $create->("left_rows", "table_schema VARCHAR(64), table_name VARCHAR(64), reason VARCHAR(20), "
     . "row_before LONGTEXT, row_after LONGTEXT, row_now LONGTEXT, "),
-  map({ "DELETE FROM $_" } qw(skipped left_rows inexact)),
-  # SQL cannot carry some values to this server, such as a DECIMAL inside MySQL's JSON.
-  map({ "INSERT INTO inexact SELECT c.table_id, c.row_id FROM changes c LEFT JOIN " . side($_, "before", "old")
-    . " WHERE c.table_id = $_->{id} AND c.before_hash <> " . hash_of("old", @{$_->{columns}}) } @open),
-  map({ list_left_table($_) } grep { $_->{obstacle} } @tables),
-  $decide . "CALL decide()", "DROP PROCEDURE decide", plan_rows());
+  "CREATE TABLE IF NOT EXISTS hashes (table_id INT, hash BINARY(32), total BIGINT, PRIMARY KEY (table_id, hash)) "
+    . "ENGINE = InnoDB",
+  map({ "DELETE FROM $_" } qw(skipped left_rows twins hashes)),
+  "INSERT INTO hashes SELECT table_id, COALESCE(before_hash, after_hash), SUM(action = 'delete') FROM changes "
+    . "WHERE table_id IN ($keyless) GROUP BY 1, 2",
+  map({ find_twins($_) } grep { $_->{has_twins} } @tables),
+  map({ leave_table($_) } grep { $_->{obstacle} } @tables),
+  $decide . "CALL decide()", "DROP PROCEDURE decide");
 
 my %counts;
-$counts{$_->[0]}{$_->[1]} = $_->[2] for run("SELECT table_id, reason, COUNT(*) FROM skipped GROUP BY 1, 2",
-  "SELECT table_id, 'restored', COUNT(*) FROM planned GROUP BY 1");
-my @reviewed = grep { $counts{$_->{id}}{$_->{obstacle} // "trigger"} } @tables;
-write_file("review.sql", comment(
-    "Statements for the tables that take-back.sql leaves. Review and edit them, and run them after that script.",
-    "Where a table has a key, they change only rows that are still as the accident has left them.",
-    "They check no foreign key, and compare no result. Triggers fire: they may change the restored rows, or repeat",
-    "what take-back.sql has done in other tables."),
-  session(), statements($START, "SET foreign_key_checks = 0"),
-  map({ review_of($_) } @reviewed), "\nSET foreign_key_checks = 1;\n") if @reviewed;
+$counts{$_->[0]}{$_->[1]} = $_->[2] for run("SELECT table_id, COALESCE(reason, IF(action = 'replace', 'update', "
+  . "action)), COUNT(*) FROM changes LEFT JOIN skipped USING (table_id, row_id) GROUP BY 1, 2");
+my @reviewed = grep { $counts{$_->{id}}{"no transactions"} and not $_->{has_unsafe_triggers} } @tables;
+write_file("review.sql", comment("Statements for tables without transactions. Nothing checks their result.",
+    "Where a table has a key, they change only rows that are still as the accident has left them."),
+  session(), statements($START), map { review_of($_) } @reviewed) if @reviewed;
 write_file("take-back.sql", comment(
-    "Restores the rows of $schema.planned, in one transaction. Nothing cascades, and no trigger fires.",
-    "It locks the rows, decides again, and rolls back if the decision or a restored row differs.",
-    'After SET @decide_again = 1 it follows its new decision, and lists the rows that it leaves in left_rows.',
-    "c is a changed row; old, new and live are its values before the accident, after it, and now."),
-  session(), statements("SET sql_log_bin = IF($IS_PRIMARY, \@\@sql_log_bin, 0)", $START), "\n",
-  procedure("take_back", take_back_procedure($fingerprint, @open)), "\n", $decide, "\nCALL take_back();\n");
+    "Restores the rows of $schema.changes, in one transaction. Nothing cascades, and what triggers do is undone.",
+    "It locks the rows, decides again, and lists those that it leaves in left_rows. It rolls back on a wrong result.",
+    "c is a changed row; old, new and live are its values before the accident, after it, and now; goal is the result."),
+  session(), statements("SET sql_log_bin = IF(" . is_primary() . ", \@\@sql_log_bin, 0)", $START), "\n",
+  procedure("take_back", take_back_procedure(\%site, @all)), "\n", $decide, "\n",
+  statements(temporary_tables(@all), "CALL take_back()"));
 
 for my $table (@tables) {
   my %left = %{$counts{$table->{id}}};
-  my ($restored, $as_before) = map { delete $left{$_} // 0 } "restored", "as before";
+  my @numbers = map { delete $left{$_} // 0 } qw(insert update delete), "as before";
   my $total = 0;
   $total += $_ for values %left;
   my $reasons = join ", ", map { "$_: $left{$_}" } sort keys %left;
-  print "table $restored $as_before $total ($reasons) ", title_of($table), "\n";
+  print "table @numbers $total ($reasons) ", title_of($table), "\n";
 }
 print "review ", title_of($_), "\n" for @reviewed;
+print "written ", title_of($_), "\n" for grep { $_->{is_written} } @all;
 close STDOUT or die "$!\n";

@@ -124,7 +124,7 @@ sub definitions_of {
   return \%texts;
 }
 
-# A definition as { engine, columns, column (by name), uniques, key }. `key` is the unique key that identifies a row.
+# A definition as { engine, columns, column (by name), uniques, key, has_checks }. `key` identifies a row.
 sub parsed {
   my ($text) = @_;
   my (%table, %uniques);
@@ -138,6 +138,8 @@ sub parsed {
       # The server sets the period of a system-versioned row.
       $column{generated} = "virtual" if $column{expression} =~ /^ROW (START|END)$/;
       push @{$table{columns}}, $table{column}{$column{name}} = \%column;
+    } elsif ($kind eq "check") {
+      $table{has_checks} = 1;
     } elsif ($kind eq "unique") {
       my ($index, $column, $prefix) = @fields;
       my $unique = $uniques{$index} //= { parts => [] };
@@ -159,7 +161,7 @@ sub foreign_keys {
     . "column_name, referenced_column_name FROM information_schema.key_column_usage "
     . "WHERE referenced_table_name IS NOT NULL ORDER BY 1, 2, 3, ordinal_position")) {
     my $key = $by_name{name(@$_[0 .. 2])} //= { child => name(@$_[0, 1]), parent => name(@$_[3, 4]),
-      child_title => one_line("$_->[0].$_->[1]"), rules => "" };
+      child_title => one_line("$_->[0].$_->[1]"), parent_title => one_line("$_->[3].$_->[4]"), rules => "" };
     push @keys, $key unless $key->{columns};
     push @{$key->{columns}}, $_->[5];
     push @{$key->{referenced}}, $_->[6];
@@ -191,12 +193,12 @@ sub exact {
   return $field;
 }
 
-sub same_bytes {
+sub same_values {
   my ($one, $other, @columns) = @_;
-  return join " AND ", "TRUE", map {
-    "CAST(" . exact($one, $_) . " AS BINARY) <=> CAST(" . exact($other, $_) . " AS BINARY)";
-  } stored(@columns);
+  my @tests = map { "CAST(" . exact($one, $_) . " AS BINARY) <=> CAST(" . exact($other, $_) . " AS BINARY)" } @columns;
+  return "(" . join(" AND ", @tests ? @tests : "TRUE") . ")";
 }
+sub same_bytes { same_values(@_[0, 1], stored(@_[2 .. $#_])) }
 
 # A hash of the bytes of a row. It is the same on each server.
 sub hash_of {
@@ -216,10 +218,3 @@ sub same_key {
 
 # For an outer join. IS NULL of the column itself is also true for the date 0000-00-00.
 sub is_absent { "LENGTH(" . field(@_) . ") IS NULL" }
-
-# The tables in which a take-back keeps the changed rows, and their column for the number of a row.
-sub side_table {
-  my ($side, $table) = @_;
-  return name("${side}_$table->{id}_" . lc substr($table->{table} =~ s/\W/_/agr, 0, 40));
-}
-sub row_id { ($_[0] ? "$_[0]." : "") . "`opshost row`" }

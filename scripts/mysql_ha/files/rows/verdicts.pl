@@ -1,8 +1,7 @@
 # The SQL that decides which rows a take-back restores. It writes every other changed row into `skipped`, with a reason.
 # A row without one is "pending". Leaving a row can force another one to be left, so the rules repeat until none does.
 #
-# Each statement is an INSERT ... SELECT. With READ COMMITTED it locks no live row. With SERIALIZABLE it locks all that
-# it has read, also the gaps, so that its result stays true until the COMMIT.
+# Each statement is an INSERT ... SELECT, which with READ COMMITTED locks no live row.
 #
 # The aliases: c is the change, old and new are the row before and after the accident, and live is the row now.
 use strict;
@@ -16,7 +15,6 @@ sub side {
   my ($table, $side, $alias, $id) = @_;
   return side_table($side, $table) . " $alias ON " . row_id($alias) . " = " . ($id // "c.row_id");
 }
-sub key_of { @{$_[0]{key}{parts}} }
 
 # The two groups of changes: for each the joins up to the live row, and the condition. The key comes from the row
 # before the accident, if there was one.
@@ -29,22 +27,73 @@ sub with_live_row {
   } ["before", "old", "<> 'delete'"], ["after", "new", "= 'delete'"];
 }
 
-sub live_hash {
-  my ($table) = @_;
-  return "IF(" . is_absent("live", (key_of($table))[0]) . ", NULL, " . hash_of("live", @{$table->{columns}}) . ")";
+sub is_gone { is_absent("live", (key_of($_[0]))[0]) }
+sub live_hash { "IF(" . is_gone($_[0]) . ", NULL, " . hash_of("live", @{$_[0]{columns}}) . ")" }
+
+sub is_listed { "EXISTS (SELECT 1 FROM $_[0] l WHERE l.table_id = c.table_id AND l.row_id = c.row_id$_[1])" }
+sub is_restored { is_listed("restored", "") }
+
+# Whether the live row is that of one side. After a change of the columns, only the remaining ones are compared.
+sub is_as {
+  my ($table, $side, $alias) = @_;
+  return live_hash($table) . " <=> c.${side}_hash" if $table->{is_unaltered};
+  my $is_gone = is_gone($table);
+  return "IF(c.${side}_hash IS NULL, $is_gone, NOT $is_gone AND " . same_bytes("live", $alias, @{$table->{columns}})
+    . ")";
 }
 
-# Skips the rows that are not as the accident has left them.
-sub compare_rows {
+# Whether a copy has the bytes that the private server had. SQL cannot carry a DECIMAL inside MySQL's JSON.
+sub is_exact { "c.$_[1]_hash = " . hash_of($_[2], @{$_[0]{captured}}) }
+
+# Whether a column of the live row still has the value that the accident has put there.
+sub is_damaged { "(" . same_values("live", "new", $_[0]) . " AND NOT " . same_values("old", "new", $_[0]) . ")" }
+
+# Skips the rows that need nothing, and those in which a later write has changed what the accident has damaged.
+sub compare_by_key {
   my ($table) = @_;
-  my $hash = live_hash($table);
+  my $verdict = join "\n    WHEN ", "CASE",
+    is_restored() . " OR " . is_as($table, qw(before old)) . " THEN 'as before'",
+    is_listed("interleaved", " AND l.is_contested") . " THEN 'changed since'",
+    "NOT " . is_exact($table, qw(before old)) . " THEN 'not exact'",
+    is_as($table, qw(after new)) . " THEN NULL",
+    "c.action = 'insert' THEN 'key reused'",
+    "c.action = 'delete' OR " . is_gone($table) . " OR NOT " . is_exact($table, qw(after new))
+      . "\n      OR " . is_contested($table, qw(old new live)) . " THEN 'changed since'",
+    "NOT (" . join("\n      OR ", map { is_damaged($_) } writable(@{$table->{columns}})) . ") THEN 'as before' END";
   return map {
-    "INSERT INTO skipped SELECT c.table_id, c.row_id, CASE\n"
-      . "    WHEN r.row_id IS NOT NULL OR $hash <=> c.before_hash THEN 'as before'\n"
-      . "    WHEN c.action = 'insert' THEN 'key reused' ELSE 'changed since' END\n"
-      . "  FROM $_->[0]\n    LEFT JOIN restored r ON r.table_id = c.table_id AND r.row_id = c.row_id\n"
-      . "  WHERE $_->[1] AND (r.row_id IS NOT NULL OR NOT ($hash <=> c.after_hash))";
+    my $other = $_->[1] =~ /<> 'delete'/ ? side($table, "after", "new") : side($table, "before", "old");
+    "INSERT INTO skipped SELECT * FROM (SELECT c.table_id, c.row_id, $verdict AS reason\n"
+      . "  FROM $_->[0] LEFT JOIN $other\n  WHERE $_->[1]) verdicts WHERE reason IS NOT NULL";
   } with_live_row($table, "LEFT JOIN");
+}
+
+# How often each changed row of a table without a key occurs now.
+sub live_counts {
+  my ($table) = @_;
+  my $hash = hash_of("t", @{$table->{columns}});
+  return "(SELECT h.hash, COUNT(*) AS total FROM $table->{name} t STRAIGHT_JOIN hashes h "
+    . "ON h.table_id = $table->{id} AND h.hash = $hash GROUP BY 1)";
+}
+
+# Without a key, nothing shows which row a later write has changed. So all must be as the accident has left them.
+sub compare_by_value {
+  my ($table) = @_;
+  return skip($table, "as before", is_restored()),
+    skip($table, "not exact", "NOT " . is_exact($table, qw(before old))),
+    skip($table, "changed since", is_listed("interleaved", " AND l.is_contested")),
+    "INSERT INTO skipped SELECT c.table_id, c.row_id, 'changed since' FROM changes c\n"
+      . "    JOIN hashes h ON h.table_id = c.table_id AND h.hash = COALESCE(c.before_hash, c.after_hash)\n"
+      . "    LEFT JOIN " . live_counts($table) . " now ON now.hash = h.hash\n"
+      . "  WHERE c.table_id = $table->{id} AND COALESCE(now.total, 0) <> h.total AND " . is_pending($table, "c.row_id");
+}
+
+# A row that is deleted would lose the values of columns that were added later.
+sub added_columns_rule {
+  my ($table) = @_;
+  my @added = @{$table->{added}} or return;
+  my $has_values = join " OR ", map { "NOT " . is_absent("live", $_) } @added;
+  return skip($table, "changed definition", "(c.action = 'replace' OR c.action = 'delete' AND EXISTS (SELECT 1 FROM "
+    . "$table->{name} live WHERE " . same_key("live", "new", key_of($table)) . " AND ($has_values)))");
 }
 
 # Skips the pending rows for which the conditions hold.
@@ -66,13 +115,18 @@ sub refers {
     0 .. $#{$key->{columns}};
 }
 
-# Whether the script changes a live row. $more can use `mine`, which is that row after the accident.
+# Whether the script takes from a live row the values that it has in some columns. A row whose other columns are damaged
+# keeps them. `former` is that row before the accident, and $keeps is a further condition under which it keeps them.
 sub will_change {
-  my ($table, $alias, $more) = @_;
-  return "FALSE" if not $table or $table->{obstacle};
+  my ($table, $alias, $columns, $keeps) = @_;
+  return "FALSE" if not $table or $table->{obstacle} or not $table->{key} or not has_columns($table, @$columns);
+  my $is_undamaged = join " AND ", map { field("former", $_) . " <=> " . field("mine", $_) } @$columns;
   return "EXISTS (SELECT 1 FROM " . side_table("after", $table) . " mine WHERE "
-    . same_key("mine", $alias, key_of($table)) . " AND " . is_pending($table, row_id("mine")) . ($more // "") . ")";
+    . same_key("mine", $alias, key_of($table)) . " AND " . is_pending($table, row_id("mine"))
+    . "\n      AND NOT EXISTS (SELECT 1 FROM " . side_table("before", $table) . " former WHERE " . row_id("former")
+    . " = " . row_id("mine") . " AND ($is_undamaged OR " . ($keeps // "FALSE") . ")))";
 }
+sub has_columns { my $table = shift; not grep { not $table->{column}{$_->{name}} } @_ }
 
 # Another row that stays has the old value.
 sub unique_rule {
@@ -87,8 +141,13 @@ sub unique_rule {
     $others = "(SELECT DISTINCT " . join(", ", @list) . " FROM $others t)";
     $is_equal = join " AND ", map { "other.`part $_` = " . $part->("old", $parts[$_]) } 0 .. $#parts;
   }
-  return skip($table, "unique key", only_in("old", @parts),
-    "EXISTS (SELECT 1 FROM $others other WHERE $is_equal AND NOT " . will_change($table, "other") . ")");
+  my $is_taken = "EXISTS (SELECT 1 FROM $others other WHERE $is_equal AND NOT "
+    . will_change($table, "other", \@parts) . ")";
+  # A kept transaction has given the value to another row, and the accident has taken it from both.
+  my $is_shared = "EXISTS (SELECT 1 FROM " . side_table("before", $table) . " other LEFT JOIN "
+    . side($table, "after", "mine", row_id("other")) . " WHERE " . same_key("other", "old", @parts) . " AND "
+    . row_id("other") . " <> c.row_id AND (" . same_key("other", "mine", @parts) . ") IS NOT TRUE)";
+  return skip($table, "unique key", only_in("old", @parts), "($is_taken\n      OR $is_shared)");
 }
 
 # The old row would refer to a parent that is gone, or to another one that has got its key.
@@ -97,15 +156,19 @@ sub parent_rules {
   my $needs_parent = only_in("old", columns_named($key->{columns}));
   my $live = sub { "EXISTS (SELECT 1 FROM $key->{parent} live WHERE " . refers("old", "live", $key) . "$_[0])" };
   return skip($table, "parent missing", $needs_parent) unless $parent_exists;
-  my $one_stays = $live->(" AND NOT " . will_change($parent, "live"));
-  return skip($table, "parent missing", $needs_parent, "NOT $one_stays") unless $parent;
+  my @referenced = columns_named($key->{referenced});
+  my $one_stays = $live->(" AND NOT " . will_change($parent, "live", \@referenced));
+  return skip($table, "parent missing", $needs_parent, "NOT $one_stays")
+    unless $parent and has_columns($parent, @referenced);
 
-  my $former = "SELECT 1 FROM " . side_table("before", $parent) . " former WHERE " . refers("old", "former", $key);
   my $id = row_id("former");
+  my $remains = "SELECT 1 FROM " . side_table("after", $parent) . " mine WHERE " . row_id("mine") . " = $id";
+  # The parent from which the accident has taken that value.
+  my $former = "SELECT 1 FROM " . side_table("before", $parent) . " former WHERE " . refers("old", "former", $key)
+    . " AND NOT EXISTS ($remains AND " . refers("old", "mine", $key) . ")";
   # A parent that the accident has deleted is the same one only with the same bytes.
   my $is_same = !$parent->{is_comparable} ? "FALSE" : "(" . reason_is($parent, $id, " AND s.reason = 'as before'")
-    . " OR EXISTS (SELECT 1 FROM " . side_table("after", $parent) . " mine WHERE " . row_id("mine") . " = $id)) AND "
-    . $live->(" AND " . same_key("live", "former", key_of($parent)));
+    . " OR EXISTS ($remains)) AND " . $live->(" AND " . same_key("live", "former", key_of($parent)));
   my $is_lost = "NOT EXISTS ($former AND (" . is_pending($parent, $id) . " OR $is_same))";
   return skip($table, "parent reused", $needs_parent, "EXISTS ($former)", $is_lost, $one_stays),
     skip($table, "parent missing", $needs_parent, "IF(EXISTS ($former), $is_lost, NOT $one_stays)");
@@ -114,34 +177,48 @@ sub parent_rules {
 # A row that stays refers to a value that the script would remove.
 sub child_rule {
   my ($table, $key, $child) = @_;
-  my $lets_go = $child && will_change($child, "live", " AND NOT EXISTS (SELECT 1 FROM " . side_table("before", $child)
-    . " former WHERE " . row_id("former") . " = " . row_id("mine") . " AND " . refers("former", "new", $key) . ")");
+  my $lets_go = will_change($child, "live", [columns_named($key->{columns})], refers("former", "new", $key));
   return skip($table, "has children", only_in("new", columns_named($key->{referenced})),
-    "EXISTS (SELECT 1 FROM $key->{child} live WHERE " . refers("live", "new", $key) . " AND NOT "
-      . ($lets_go || "FALSE") . ")");
+    "EXISTS (SELECT 1 FROM $key->{child} live WHERE " . refers("live", "new", $key) . " AND NOT $lets_go)");
 }
+
+# The foreign keys of a table that its restored rows can break.
+sub keys_to_parents {
+  my ($table, $site) = @_;
+  return grep { $_->{child} eq $table->{name} and has_columns($table, columns_named($_->{columns})) }
+    @{$site->{foreign_keys}};
+}
+sub keys_of_children { my ($table, $site) = @_; grep { $_->{parent} eq $table->{name} } @{$site->{foreign_keys}} }
 
 # The rules of a table's keys. $site has `tables` and `exists` by quoted names, and `foreign_keys`.
 sub key_rules {
   my ($table, $site) = @_;
-  my @keys = @{$site->{foreign_keys}};
-  return map({ unique_rule($table, $_) } grep { $_ != $table->{key} or $_->{has_prefix} } @{$table->{uniques}}),
+  return map({ unique_rule($table, $_) } grep { $_ != ($table->{key} // 0) or $_->{has_prefix} } @{$table->{uniques}}),
     map({ parent_rules($table, $_, $site->{tables}{$_->{parent}}, $site->{exists}{$_->{parent}}) }
-      grep { $_->{child} eq $table->{name} } @keys),
-    map { child_rule($table, $_, $site->{tables}{$_->{child}}) } grep { $_->{parent} eq $table->{name} } @keys;
+      keys_to_parents($table, $site)),
+    map { child_rule($table, $_, $site->{tables}{$_->{child}}) } keys_of_children($table, $site);
 }
 
-# Skips all pending rows of a table if one of them would fire a trigger.
+# A changed key is one removed and one added row. Restoring only one of them would double the row, or lose it.
+# `twins` has the groups of rows that may belong together.
+sub twin_rule {
+  my ($table) = @_;
+  my $reason = $table->{key} ? "changed key" : "no key";
+  return "INSERT INTO skipped SELECT t.table_id, t.row_id, '$reason' FROM twins t JOIN (SELECT t.twin FROM twins t\n"
+    . "    JOIN skipped s USING (table_id, row_id) JOIN changes c USING (table_id, row_id)\n"
+    . "    WHERE t.table_id = $table->{id} GROUP BY 1\n"
+    . "    HAVING SUM(s.reason <> 'as before') OR SUM(IF(c.action = 'insert', 1, -1)) <> 0) broken USING (twin)\n"
+    . "  WHERE t.table_id = $table->{id} AND " . is_pending($table, "t.row_id");
+}
+
+# Skips a table whose triggers write where the script could not correct them, for as long as it has triggers.
 sub trigger_rule {
   my ($table) = @_;
-  return "SELECT COALESCE(GROUP_CONCAT(DISTINCT LOWER(t.event_manipulation)), '') INTO trigger_events\n"
-      . "  FROM information_schema.triggers t WHERE t.event_object_schema = " . literal($table->{schema})
-      . " AND t.event_object_table = " . literal($table->{table}),
-    "SELECT COUNT(*) INTO found_count FROM changes c WHERE trigger_events <> '' AND c.table_id = $table->{id}\n"
-      . "    AND IF(c.action = 'replace', trigger_events <> 'update', LOCATE(c.action, trigger_events))\n"
-      . "    AND " . is_pending($table, "c.row_id"),
+  return unless $table->{has_unsafe_triggers};
+  return "SELECT COUNT(*) INTO found_count FROM information_schema.triggers WHERE " . has_trigger($table),
     skip($table, "trigger", "found_count > 0");
 }
+sub has_trigger { is_one_of("event_object", @_) =~ s/event_object_name/event_object_table/r }
 
 # A row as JSON, for people. The tables of the two sides have the exact values.
 sub readable {
@@ -162,7 +239,7 @@ sub readable {
 # Lists the rows that are left. $now is the expression for the live row, which the joins may provide.
 sub list_rows {
   my ($table, $now, $joins, $condition) = @_;
-  my @sides = map { readable($_, row_id($_) . " IS NULL", @{$table->{columns}}) } qw(old new);
+  my @sides = map { readable($_, row_id($_) . " IS NULL", @{$table->{captured}}) } qw(old new);
   my $names = join ", ", map { literal($_) } @$table{qw(schema table)};
   return "INSERT INTO left_rows SELECT c.table_id, c.row_id, $names, s.reason,\n    "
     . join(",\n    ", @sides, $now) . "\n"
@@ -180,21 +257,26 @@ sub list_by_key {
   } ["old", "<> 'delete'"], ["new", "= 'delete'"];
 }
 
+sub list_left_rows {
+  my ($table) = @_;
+  return list_by_key($table) if $table->{is_comparable};
+  return list_rows($table, "NULL", "", "TRUE") if $table->{key} or not $table->{is_unaltered};
+  my ($old, $new) = map { readable($_, "FALSE", @{$table->{columns}}) } qw(old new);
+  return list_rows($table, "IF(now.hash IS NULL, NULL, IF(c.action = 'insert', $old, $new))",
+    "LEFT JOIN " . live_counts($table) . " now ON now.hash = COALESCE(c.before_hash, c.after_hash)", "TRUE");
+}
+
 sub statements { join "", map { "$_;\n" } @_ }
 
 # The procedure `decide`, for the tables without an obstacle.
 sub decide_procedure {
   my ($site, @tables) = @_;
   my $ids = join ", ", 0, map { $_->{id} } @tables;
-  my $counted = sub { statements(map { /^INSERT/ ? ($_, "SET newly_left = newly_left + ROW_COUNT()") : $_ } @_) };
+  my @rules = map { (key_rules($_, $site), $_->{has_twins} ? twin_rule($_) : ()) } @tables;
   return "CREATE PROCEDURE decide() SQL SECURITY INVOKER BEGIN\n" . statements(
       "DECLARE newly_left, found_count BIGINT",
-      "DECLARE trigger_events VARCHAR(30) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin",
       map({ "DELETE FROM $_ WHERE table_id IN ($ids)" } qw(skipped left_rows)),
-      map { (compare_rows($_), skip($_, "not exact", "EXISTS (SELECT 1 FROM inexact i "
-        . "WHERE i.table_id = c.table_id AND i.row_id = c.row_id)")) } @tables)
-    . "REPEAT\nSET newly_left = 0;\n" . $counted->(map { key_rules($_, $site) } @tables)
-    . "IF newly_left = 0 THEN\nDO 0;\n" . $counted->(map { trigger_rule($_) } @tables)
-    . "END IF;\nUNTIL newly_left = 0 END REPEAT;\n"
-    . statements(map { list_by_key($_) } @tables) . "END";
+      map { ($_->{key} ? compare_by_key($_) : compare_by_value($_), added_columns_rule($_), trigger_rule($_)) } @tables)
+    . "REPEAT\nSET newly_left = 0;\n" . statements(map { ($_, "SET newly_left = newly_left + ROW_COUNT()") } @rules)
+    . "UNTIL newly_left = 0 END REPEAT;\n" . statements(map { list_left_rows($_) } @tables) . "END";
 }

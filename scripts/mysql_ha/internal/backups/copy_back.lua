@@ -45,6 +45,14 @@ function copy_back.parse(names)
   return selection, nil
 end
 
+--- The client that logs in to a server as its host's root does.
+---@param server mysql_ha.Server
+---@return string[]
+function copy_back.client(server)
+  return { server:is_mariadb() and "mariadb" or "mysql", "--socket=" .. server:value "@@socket", "--host=localhost",
+    "--protocol=socket", server:is_mariadb() and "--skip-ssl" or nil }
+end
+
 --- Refuses a primary that cannot take the copy, and chooses the new schema. It only reads.
 ---@param ctx mysql_ha.Refuser
 ---@param group mysql_ha.Group
@@ -57,10 +65,11 @@ function copy_back.inspect(ctx, group, target, selection)
   if not name then ctx:refuse(("%s needs one writable server; see `%s`"):format(option, group:command "status")) end
   local primary = group:get(name)
   if not primary.has_files then ctx:refuse(option .. " is not possible: " .. primary:why_no_files()) end
-  local client = { primary:is_mariadb() and "mariadb" or "mysql", "--socket=" .. primary:value "@@socket",
-    "--host=localhost", "--protocol=socket", primary:is_mariadb() and "--skip-ssl" or nil }
+  local client = copy_back.client(primary)
+  local decoder = selection.stem and (primary:is_mariadb() and " mariadb-binlog" or " mysqlbinlog")
   for _, server in ipairs { target, primary } do
-    local missing = tools.missing(server:host(), "bash gzip perl tar " .. client[1])
+    local programs = "bash gzip perl tar " .. client[1] .. (server == target and decoder or "")
+    local missing = tools.missing(server:host(), programs)
     if missing then ctx:refuse(("programs on %s are %s"):format(server.name, missing)) end
   end
   local listed = primary:host():read({ "sh", "-c", '"$@" -NB -e "SHOW DATABASES"', "sh", unpack(client) },

@@ -31,6 +31,10 @@ detached() { exec setsid "$program" "$@"; }
 serve --init-file="$work/account.sql" --read-only $option
 server=]=]
 
+-- A take-back compares the rows in this log with those in the archived one. Its own statements must take no GTID.
+local LOGGING = " --log-bin=opshost-applied --log-slave-updates --log-bin-trust-function-creators --sync-binlog=0"
+local UNLOGGED_SERVE = SERVE:gsub('"DROP USER', '"SET sql_log_bin = 0" %0')
+
 --- The bytes that a recovery leaves free for the other users of a disk.
 kept.RESERVE = 2 ^ 30
 
@@ -44,9 +48,9 @@ end
 ---@param job mysql_ha.Recovery
 function kept.serve(job)
   local spare = job.spare
-  local script = private_server.script(private_server.OOM_FIRST .. BEGIN, SERVE)
+  local script = private_server.script(private_server.OOM_FIRST .. BEGIN, job.accident and UNLOGGED_SERVE or SERVE)
   job.target:host():run({ "bash", "-c", script, "mysql-serve", spare.work, spare.owner,
-    table.concat(kept.LITTLE_MEMORY, " "), unpack(spare.command) },
+    table.concat(kept.LITTLE_MEMORY, " ") .. (job.accident and LOGGING or ""), unpack(spare.command) },
     { repeatable = true, tracked = false, timeout = times.copy })
 end
 

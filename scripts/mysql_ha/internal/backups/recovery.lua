@@ -108,9 +108,9 @@ end
 ---@param wanted mysql_ha.Stop
 ---@param p table
 ---@param unarchived string?
----@param last mysql_ha.Stop?  the last transaction to take back
+---@param named mysql_ha.NamedAccident?
 ---@return table  a mysql_ha.Recovery without its connections
-local function inspect(ctx, repository, target, wanted, p, unarchived, last)
+local function inspect(ctx, repository, target, wanted, p, unarchived, named)
   local catalog = repository:catalog()
   local names = list.map(repositories.all_backups(catalog), function(backup) return backup.name end)
   if p.backup and not list.contains(names, p.backup) then
@@ -139,7 +139,9 @@ local function inspect(ctx, repository, target, wanted, p, unarchived, last)
     end
   end
   local taken, applied, lines = nil, pieces, nil
-  if last then taken, applied, lines = accident.inspect(ctx, repository, catalog, goal, restore.count(pieces), last) end
+  if named then
+    taken, applied, lines = accident.inspect(ctx, repository, catalog, goal, restore.count(pieces), named)
+  end
   local spare = spares.inspect(ctx, target, repository, goal.backup, applied, p)
   require_intact(ctx, repository, goal.backup, applied)
   return { spare = spare, backup = goal.backup, state = goal.state, server = goal.server, count = restore.count(pieces),
@@ -154,14 +156,17 @@ end
 ---@return table?  a mysql_ha.Recovery; nil: it is refused, and the run has to end
 local function prepare(ctx, p, group)
   local wanted, problem = stop.parse(p.before, p["until"])
-  local last
-  if p.take_back then wanted, last, problem = accident.parse(p) end
+  local named
+  if p.take_back then
+    named, problem = accident.parse(p)
+    wanted = named and named.first
+  end
   if not wanted then return ctx:refuse(assert(problem)) end
   if p.table and not p.table:find("^[^.]+%..") then
     ctx:refuse(("name --table %q as DATABASE.TABLE"):format(p.table))
   end
   if p.into and not p.into:find("^/") then ctx:refuse(("--into needs an absolute path, not %q"):format(p.into)) end
-  local selection = last and take_back.SELECTION
+  local selection = named and take_back.SELECTION
   if p.copy_back then
     selection, problem = copy_back.parse(p.copy_back)
     if not selection then ctx:refuse(assert(problem)) end
@@ -177,14 +182,15 @@ local function prepare(ctx, p, group)
     end)
   end
 
-  local unarchived, is_lost, has_archived = archive_first(ctx, group, repository, last or wanted, p.backup)
+  local unarchived, is_lost, has_archived = archive_first(ctx, group, repository, named and named.last or wanted,
+    p.backup)
   -- After a change, ctx:refuse would leave the run unfinished, and the target locked against the corrected command.
   -- A finished run cannot have the exit code 5, which callers of the swap rely on.
   local must_finish = not ctx.planning and (has_archived and p.into ~= nil or p.test)
   local job = ctx:fact("recovery", function()
     return refusable(ctx, must_finish, function(refuser)
       local copy = selection and copy_back.inspect(refuser, group, target, selection)
-      local found = inspect(refuser, repository, target, wanted, p, unarchived, last)
+      local found = inspect(refuser, repository, target, wanted, p, unarchived, named)
       found.copy = copy
       return found
     end)
@@ -197,6 +203,11 @@ local function prepare(ctx, p, group)
     or ("The recovery begins with the backup %s, and ends with the GTIDs %s"):format(job.backup.name, job.result))
   for _, line in ipairs(job.lines) do ctx:log(line) end
   if unarchived and wanted.is_latest then ctx:log("Later transactions are not archived: " .. unarchived) end
+  if job.accident and not accident.ask(ctx, job.accident) then
+    local reason = "nothing is taken back. Choose the transactions with --table, or list their GTIDs"
+    if not must_finish then ctx:refuse(reason) end
+    return ctx:found(reason)
+  end
   if not p.test and not p.into then activate.ask(ctx, job) end
   return job
 end

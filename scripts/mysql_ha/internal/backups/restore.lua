@@ -94,7 +94,7 @@ function restore.clear(job)
   job.target:host():run({ "bash", "-c", CLEAR, "clear", job.spare.work }, { repeatable = true, timeout = times.copy })
 end
 
----@param pieces mysql_ha.Piece[]
+---@param pieces { runs: mysql_ha.Run[] }[]
 ---@return integer
 function restore.count(pieces)
   local count = 0

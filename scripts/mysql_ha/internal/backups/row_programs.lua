@@ -5,11 +5,12 @@ local row_programs = {}
 
 local FILES = {
   existing = { "tables", "existing" },
-  capture = { "tables", "reach", "capture" },
-  scripts = { "tables", "verdicts", "scripts" },
+  parents = { "tables", "parents" },
+  capture = { "tables", "copies", "reach", "differences", "images", "capture" },
+  scripts = { "tables", "copies", "reach", "verdicts", "restore", "scripts" },
 }
 
----@param name "existing"|"capture"|"scripts"
+---@param name "existing"|"parents"|"capture"|"scripts"
 ---@return string
 function row_programs.text(name)
   return table.concat(list.map(FILES[name], function(file)

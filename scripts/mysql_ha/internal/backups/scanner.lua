@@ -36,15 +36,22 @@ local function scan(repository, pieces, ...)
 end
 
 ---@param output string
+---@param label string?
 ---@return mysql_ha.Run[]
-local function runs_in(output)
+local function runs_in(output, label)
   local runs = {}
-  for origin, first, last, began, latest in output:gmatch("\nrun (%S+) (%d+) (%d+) (%d+) (%d+)") do
+  local pattern = "\n" .. (label or "run") .. " (%S+) (%d+) (%d+) (%d+) (%d+)"
+  for origin, first, last, began, latest in output:gmatch(pattern) do
     runs[#runs + 1] = { origin = origin, first = tonumber(first), last = tonumber(last), began = tonumber(began),
       latest = tonumber(latest) }
   end
   return runs
 end
+
+---@param origin string
+---@param number string
+---@return string
+local function gtid_text(origin, number) return origin .. (sets.domain(origin) and "-" or ":") .. number end
 
 ---@class mysql_ha.LoggedTransaction
 ---@field gtid string
@@ -58,7 +65,7 @@ end
 local function transactions_in(output, label)
   local found = {}
   for origin, number, time, size, text in output:gmatch("\n" .. label .. " (%S+) (%d+) (%d+) (%d+) ([^\n]*)") do
-    found[#found + 1] = { gtid = origin .. (sets.domain(origin) and "-" or ":") .. number, time = tonumber(time),
+    found[#found + 1] = { gtid = gtid_text(origin, number), time = tonumber(time),
       size = tonumber(size), text = server_text.statement(text) }
   end
   return found
@@ -101,13 +108,48 @@ end
 --- The transactions that change a table. Of many: the schema changes, the largest, the rarest and the last.
 ---@param repository mysql_ha.Repository
 ---@param pieces mysql_ha.Piece[]
----@param wanted { database: string, table: string, since: number, before: number, text: string }
+---@param wanted { table: string, parents: string[], since: number, before: number, text: string }
 ---@return { transactions: mysql_ha.LoggedTransaction[], count: integer, compressed: integer }
 function scanner.find(repository, pieces, wanted)
-  local output = scan(repository, pieces, "find", wanted.database, wanted.table, ("%d"):format(wanted.since),
-    ("%d"):format(wanted.before), wanted.text)
+  local output = scan(repository, pieces, "find", wanted.table, table.concat(wanted.parents, "\n"),
+    ("%d"):format(wanted.since), ("%d"):format(wanted.before), wanted.text)
   local count, compressed = output:match("\ncount (%d+) (%d+)")
   return { transactions = transactions_in(output, "found"), count = tonumber(count), compressed = tonumber(compressed) }
+end
+
+---@class mysql_ha.Kind : mysql_ha.LoggedTransaction  The first of the transactions of one session and shape.
+---@field count integer
+---@field session string  its number, or "unknown"
+
+---@class mysql_ha.Choice
+---@field all mysql_ha.Run[]
+---@field alike mysql_ha.Run[]  without the kinds after the first
+---@field kinds mysql_ha.Kind[]  the first ones in the ranges
+---@field kind_count integer
+---@field compressed integer  transactions in the ranges whose tables are unknown
+---@field missing string?  a GTID that the pieces lack, or the end of a range that precedes its start
+
+--- Finds single transactions, and those of ranges that change one of some tables.
+---@param repository mysql_ha.Repository
+---@param pieces mysql_ha.Piece[]
+---@param tables string[]  none: any
+---@param items mysql_ha.Stop[][]  one GTID, or the first and the last
+---@return mysql_ha.Choice
+function scanner.choose(repository, pieces, tables, items)
+  local words = list.map(items, function(item)
+    local ends = list.map(item, function(one) return ("%s %d"):format(one.gtid.origin, one.gtid.number) end)
+    return table.concat(ends, " ")
+  end)
+  local output = scan(repository, pieces, "choose", table.concat(tables, "\n"), unpack(words))
+  local kinds, number = transactions_in(output, "example") --[[@as mysql_ha.Kind[] ]], 0
+  for count, session in output:gmatch("\nkind (%d+) (%S+)") do
+    number = number + 1
+    kinds[number].count, kinds[number].session = tonumber(count) --[[@as integer]], session
+  end
+  local kind_count, compressed = output:match("\ncount (%d+) (%d+)")
+  local origin, missing = output:match("\nmissing (%S+) (%d+)")
+  return { all = runs_in(output), alike = runs_in(output, "alike"), kinds = kinds, kind_count = tonumber(kind_count),
+    compressed = tonumber(compressed), missing = origin and gtid_text(origin, missing) }
 end
 
 return scanner

@@ -5,7 +5,7 @@ local kept, restore = require "mysql_ha.internal.backups.kept", require "mysql_h
 local row_programs = require "mysql_ha.internal.backups.row_programs"
 local scanner, transfer = require "mysql_ha.internal.backups.scanner", require "mysql_ha.internal.backups.transfer"
 local printable, times = require("mysql_ha.lib.report").printable, require("mysql_ha.library").settings.times
-local labelled = row_programs.labelled
+local labelled, list = row_programs.labelled, require "ops.list"
 
 local take_back = {}
 
@@ -16,10 +16,13 @@ local PRINTED_TABLES = 40
 
 ---@class mysql_ha.TakenBack
 ---@field restored integer  the rows that the script restores
+---@field inserted integer  of those
+---@field updated integer
+---@field deleted integer
 ---@field as_before integer
 ---@field left integer
 ---@field script string  its path on the primary
----@field review string?  the path of the second file
+---@field review string?  the path of the statements for tables without transactions
 
 ---@param names string[]
 ---@return string
@@ -45,11 +48,15 @@ end
 
 --- Reports what the transactions have changed beside rows that can be compared.
 ---@param ctx ops.procedure.Context
----@param captured { statements: string?, redefined: string[], uncompared: string[] }
+---@param captured { statements: string?, redefined: string[], created: string[]?, uncompared: string[] }
 local function report_others(ctx, captured)
   if captured.redefined[1] then
     ctx:found(("the transactions have dropped or altered %s, whose rows are not taken back. Recover such a table with "
       .. "--before and --copy-back"):format(some_of(captured.redefined)))
+  end
+  if captured.created and captured.created[1] then
+    ctx:found(("the rows of %s are not taken back, because such a table was created between the first transaction and "
+      .. "the last"):format(some_of(captured.created)))
   end
   if captured.statements then
     ctx:found(("statements that change definitions or accounts are not taken back; the transactions have %s"):format(
@@ -69,7 +76,7 @@ end
 local function capture(ctx, job, group)
   local wanted, work, client = assert(job.accident), job.spare.work, table.concat(kept.client(job), "\n")
   ctx:step("copy the accident", {
-    title = ("copy the %d transactions to take back there"):format(wanted.count), repeatable = true,
+    title = ("copy the %d transactions to take back there"):format(accident.size(wanted)), repeatable = true,
     timeout = times.copy, run = function() copy_transactions(ctx, job) end, undo = function() end,
   })
   local captured = ctx:step("find the changed rows", {
@@ -78,12 +85,16 @@ local function capture(ctx, job, group)
     run = function()
       -- The host may have restarted before a resume.
       kept.serve(job)
+      local chosen = list.map(wanted.chosen or {}, function(run)
+        return ("%s %d %d\n"):format(run.origin, run.first, run.last)
+      end)
+      local program = row_programs.text "capture" .. "__DATA__\n" .. table.concat(chosen)
       local output, refusal = copy_back.run(ctx, job.target,
         { client, work, wanted.result, take_back.SELECTION.database },
-        { prelude = restore.disk_guard(job), program = row_programs.text "capture", what = "comparison" })
+        { prelude = restore.disk_guard(job), program = program, what = "comparison" })
       return { refusal = refusal, rows = tonumber(labelled(output, "rows")[1]),
         statements = labelled(output, "statements")[1], redefined = labelled(output, "redefined"),
-        uncompared = labelled(output, "uncompared") }
+        created = labelled(output, "created"), uncompared = labelled(output, "uncompared") }
     end,
     undo = function() end,
   }).value
@@ -104,18 +115,21 @@ end
 ---@param output string  of files/rows/scripts.pl
 ---@return table  the sums, and lines for the operator
 local function summary(output)
-  local sums = { restored = 0, as_before = 0, left = 0, lines = {}, reviewed = labelled(output, "review") }
+  local sums = { inserted = 0, updated = 0, deleted = 0, as_before = 0, left = 0, lines = {},
+    reviewed = labelled(output, "review"), written = labelled(output, "written") }
   local tables = labelled(output, "table")
   for i, line in ipairs(tables) do
-    local restored, as_before, left, reasons, name = line:match("^(%d+) (%d+) (%d+) (%b()) (.*)")
-    sums.restored = sums.restored + tonumber(restored)
-    sums.as_before = sums.as_before + tonumber(as_before)
-    sums.left = sums.left + tonumber(left)
+    local fields = { line:match("^(%d+) (%d+) (%d+) (%d+) (%d+) (%b()) (.*)") }
+    for place, sum in ipairs { "inserted", "updated", "deleted", "as_before", "left" } do
+      sums[sum] = sums[sum] + tonumber(fields[place])
+    end
+    local inserted, updated, deleted, as_before, left, reasons, name = unpack(fields)
     if i <= PRINTED_TABLES then
-      sums.lines[i] = printable(("    %s  %s to restore, %s as before, %s left%s"):format(name, restored, as_before,
-        left, left == "0" and "" or " " .. reasons))
+      sums.lines[i] = printable(("    %s  %s to insert, %s to update, %s to delete, %s as before, %s left%s"):format(
+        name, inserted, updated, deleted, as_before, left, left == "0" and "" or " " .. reasons))
     end
   end
+  sums.restored = sums.inserted + sums.updated + sums.deleted
   if #tables > PRINTED_TABLES then table.insert(sums.lines, ("    and %d more"):format(#tables - PRINTED_TABLES)) end
   return sums
 end
@@ -154,17 +168,23 @@ function take_back.report(ctx, copy, sums)
   ctx:log(("Changed rows: %d. The script restores %d, %d are as before, and it leaves %d:"):format(
     sums.restored + sums.as_before + sums.left, sums.restored, sums.as_before, sums.left))
   for _, line in ipairs(sums.lines) do ctx:log(line) end
+  if sums.written and sums.written[1] then
+    ctx:log(("Triggers write %s. The script undoes that, and compares these tables too."):format(some_of(sums.written)))
+  end
   ctx:log "No live table is changed yet. Review the script, and run it as root:"
   ctx:log(("%s <%s"):format(client, script))
-  ctx:log "It rolls back if one of these rows changes until then. To leave such rows too, and restore the others:"
-  ctx:log(("%s --init-command='SET @decide_again = 1' <%s"):format(client, script))
-  if review then ctx:log(("Statements for %s are in %s, for review."):format(some_of(sums.reviewed), review)) end
+  if review then
+    ctx:log(("Statements for %s, which have no transactions, are in %s, for review."):format(some_of(sums.reviewed),
+      review))
+  end
   ctx:log(("When you are done, drop the schema %s, and delete %s."):format(copy.schema, copy.folder))
   if sums.left > 0 then
-    ctx:found(("the script leaves %d of the changed rows. %s.left_rows on %s has each with its reason, and its values "
-      .. "before the accident, after it, and now"):format(sums.left, copy.schema, copy.primary))
+    ctx:found(("the script leaves %d of the changed rows. Run it, and then correct these by hand: %s.left_rows on %s "
+      .. "has each with its reason, and its values before the accident, after it, and now"):format(sums.left,
+      copy.schema, copy.primary))
   end
-  return { restored = sums.restored, as_before = sums.as_before, left = sums.left, script = script, review = review }
+  return { restored = sums.restored, inserted = sums.inserted, updated = sums.updated, deleted = sums.deleted,
+    as_before = sums.as_before, left = sums.left, script = script, review = review }
 end
 
 return take_back

@@ -35,7 +35,7 @@ prints $'from the library\ta note\n\tgiven\tnil\t17\tcommand:touch made\tfalse\n
 says <<'END'
 opshost: the fleet is done, with problems:
   shard 2: b is odd [procedure.found]
-What to do: repair the problem in the message, then run it again.
+What to do: see to the problem in the message; the run is done.
 END
 holds "a parameter is no command" test ! -e made
 run show last

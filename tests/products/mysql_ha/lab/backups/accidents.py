@@ -1,27 +1,31 @@
-"""Generated accidents, each in its own schema, and a model of what taking them back must do.
+"""Generated accidents, each in its own schema. accident_model.py predicts what taking them back must do.
 
-The model sees only whole snapshots of the tables: before the accidents, after them, and now.
-
-    accidents.py cause FIRST LAST   creates these seeds' schemas, with accidents and later writes; prints the GTIDs
-    accidents.py listed SCHEMA      no live row has changed, and SCHEMA.left_rows has exactly the rows that must stay
-    accidents.py disturb            changes one row that the script would restore
-    accidents.py unchanged          no live row has changed since
-    accidents.py restored SCHEMA    the tables are as predicted, and the list is still right
-    accidents.py reviewed           review.sql has restored the tables without transactions, and lost no later write
+    accidents.py cause FIRST LAST [plain]
+                                   creates these seeds' schemas, with accidents and other writes, and prints the GTIDs.
+                                   `plain` leaves out triggers and tables without a key
+    accidents.py listed SCHEMA     no live row has changed, and SCHEMA.left_rows has exactly the rows that must stay
+    accidents.py disturb           changes one row that the script would restore
+    accidents.py beside COMMAND... counts visits in the damaged rows for as long as the command runs
+    accidents.py restored SCHEMA   the tables are as predicted, and the list is still right
+    accidents.py reviewed          review.sql has restored the tables without transactions, and lost no later write
 """
 import collections
 import json
 import os
 import pickle
 import random
+import subprocess
 import sys
 
 import pymysql
+
+from accident_model import Model, folded, without_accident
 
 IS_MARIADB = os.environ["LAB_HA_PRODUCT"] == "MariaDB"
 server = pymysql.connect(unix_socket=os.environ["LAB_HA_DIR"] + "/db1/run/mysqld/mysqld.sock", user="root",
                          charset="utf8mb4", autocommit=True, use_unicode=False, conv={}, sql_mode="").cursor()
 
+DEADLOCK = 1213
 WORD = "VARCHAR(12) COLLATE utf8mb4_general_ci"
 # Many values of a type are equal for its collation, or in its text.
 TYPES = {
@@ -31,6 +35,8 @@ TYPES = {
     "DOUBLE": ["0.1e0 + 0.2e0", "0.3e0", "1.7976931348623157e308"],
     "BIT(64)": ["~0", "~1", "0"],
     "ENUM('', '2', '1', 'it''s')": ["1", "2", "3", "4", "'invalid'"],
+    "ENUM('ok', '👍', '👎') CHARSET utf8mb4": ["1", "2", "3"],
+    "SET('👍', '👎') CHARSET utf8mb4": ["1", "2", "3"],
     "SET('a', 'b')": ["0", "1", "3"],
     "YEAR": ["0", "2000", "1999"],
     "DATE": ["'0000-00-00'", "'2020-02-29'", "'2020-00-00'"],
@@ -72,13 +78,13 @@ class Table:
     def __init__(self, dice, schema, name, columns, key=(), unique=None, links=(), engine="InnoDB"):
         self.schema, self.name = schema, name + dice.choice(ODD)
         self.sql, self.key, self.unique, self.links = quoted(schema, self.name), key, unique, links
-        self.is_left, self.trigger = not key or engine != "InnoDB", None
-        self.engine = engine
+        self.engine, self.has_trigger, self.is_altered = engine, False, False
         columns = dict(columns, n=("INT", NUMBERS))
         for number, kind in enumerate(dice.sample(sorted(TYPES), 3)):
             columns[f"v{number}{dice.choice(ODD)}"] = (kind + " NULL", TYPES[kind] + ["NULL"])
         self.values = {column: values for column, (_, values) in columns.items()}
         self.types = {column: kind for column, (kind, _) in columns.items()}
+        self.types.update(visits="INT DEFAULT 0", stamp="INT DEFAULT 0")
         parts = [f"{quoted(column)} {kind}" + (" NOT NULL" if column in key else "")
                  for column, kind in self.types.items()]
         if key and dice.random() < 0.5:
@@ -113,6 +119,9 @@ class Table:
             choices.append(f"UPDATE {self.sql} SET position = position + 1 ORDER BY position DESC")
         return dice.choice(choices)
 
+    def visit(self, dice):
+        return f"UPDATE {self.sql} SET visits = visits + 1 WHERE n IN ({', '.join(dice.sample(NUMBERS, 4))})"
+
     def read(self):
         """The rows by their keys. Equal rows of a table without a key are numbered."""
         shown = [f"CAST({quoted(column)} AS DOUBLE)" if kind.startswith("FLOAT")
@@ -127,13 +136,31 @@ class Table:
         return rows
 
 
-def folded(row, column):
-    return row[column].lower() if row and row[column] is not None else None
+def add_triggers(dice, schema, watched):
+    """Returns the table that they write, if any. Often only some events have a trigger."""
+    watched.has_trigger = True
+    kind = dice.choice(["stamp", "copy", "log", "keyless log", "counter"])
+    if kind == "stamp":
+        server.execute(f"CREATE TRIGGER {quoted(schema, 'stamp')} BEFORE {dice.choice(['INSERT', 'UPDATE'])} "
+                       f"ON {watched.sql} FOR EACH ROW SET NEW.stamp = NEW.stamp + 1")
+        return []
+    columns = {"copy": {"id": ("CHAR(40)", ["'x'"])}, "log": {"id": ("INT AUTO_INCREMENT", ["NULL"])},
+               "keyless log": {}, "counter": {"id": ("INT", NUMBERS)}}[kind]
+    written = Table(dice, schema, "audit", columns, tuple(columns))
+    for _ in range(8):
+        attempt(written.insert(dice))
+    for event in dice.sample(["INSERT", "UPDATE", "DELETE"], dice.choice([1, 2, 3, 3])):
+        row = "NEW" if event == "INSERT" else "OLD"
+        body = (f"REPLACE INTO {written.sql} (id, n) VALUES (SHA1({row}.id), {row}.n)" if kind == "copy"
+                else f"UPDATE {written.sql} SET stamp = stamp + {-1 if event == 'DELETE' else 1} WHERE id = {row}.n"
+                if kind == "counter" else f"INSERT INTO {written.sql} (n, stamp) VALUES ({row}.n, LENGTH('{event}'))")
+        server.execute(f"CREATE TRIGGER {quoted(schema, event)} AFTER {event} ON {watched.sql} FOR EACH ROW {body}")
+    return [written]
 
 
-def create(seed):
+def create(seed, is_plain):
     dice = random.Random(seed)
-    schema = f"accident{seed}{dice.choice(ODD)}"
+    schema = f"accident{seed}{dice.choice(ODD + [''] * 12)}"
     server.execute(f"CREATE DATABASE {quoted(schema)} CHARACTER SET utf8mb4")
     kind = dice.choice(sorted(KEYS))
     ids, number, code = (kind, KEYS[kind]), ("INT", NUMBERS), (WORD, CODES)
@@ -146,8 +173,8 @@ def create(seed):
         lambda: Table(dice, schema, "tag", {"id": number, "code": code}, ("id",), None, [("code", parent, "code")]),
         lambda: Table(dice, schema, "tree", {"id": number, "up": ("INT", NUMBERS + ["NULL"] * 3)}, ("id",), None,
                       [("up", None, "id")]),
-        lambda: Table(dice, schema, "keyless", {}),
-        lambda: Table(dice, schema, "plain", {"id": number}, ("id",), engine="MyISAM")])())
+        lambda: Table(dice, schema, "plain", {"id": number}, ("id",), engine="MyISAM"),
+        lambda: Table(dice, schema, "keyless", {})][:3 if is_plain else 4])())
     for table in tables:
         server.execute("BEGIN")
         for _ in range(20 if table.key else 5):
@@ -155,14 +182,8 @@ def create(seed):
             for _ in range(1 if table.key else dice.choice([1, 1, 3])):
                 attempt(statement)
         server.execute("COMMIT")
-    if dice.random() < 0.4:
-        audit = Table(dice, schema, "audit", {"id": ("CHAR(40)", ["'x'"])}, ("id",))
-        watched = dice.choice([parent, child])
-        watched.trigger = dice.choice(["INSERT", "UPDATE", "DELETE"])
-        row = "NEW" if watched.trigger == "INSERT" else "OLD"
-        server.execute(f"CREATE TRIGGER {quoted(schema, 'watch')} AFTER {watched.trigger} ON {watched.sql} "
-                       f"FOR EACH ROW REPLACE INTO {audit.sql} (id, n) VALUES (SHA1({row}.id), {row}.n)")
-        tables.append(audit)
+    if not is_plain and dice.random() < 0.8:
+        tables += add_triggers(dice, schema, dice.choice([parent, child]))
     return dice, tables
 
 
@@ -180,106 +201,94 @@ def last_gtid():
     return server.fetchone()[0].decode()
 
 
-def cause(first, last):
-    sites = [create(seed) for seed in range(first, last + 1)]
-    tables = [table for _, own in sites for table in own]
-    before = snapshot(tables)
-    server.execute("INSERT INTO app.item (text) VALUES ('kept')")
-    origin, separator, number = last_gtid().rpartition("-" if IS_MARIADB else ":")
+def logged(action, *arguments):
+    """Returns the GTIDs of the action."""
+    first = last_gtid()
+    action(*arguments)
+    separator = "-" if IS_MARIADB else ":"
+    (origin, start), (_, end) = (one.rsplit(separator, 1) for one in (first, last_gtid()))
+    return [f"{origin}{separator}{number}" for number in range(int(start) + 1, int(end) + 1)]
+
+
+def damage(dice, own):
+    # The other statements may all fail, and the model counts on a transaction between those of other clients.
+    server.execute("INSERT INTO app.item (text) VALUES ('wrong')")
+    server.execute("BEGIN")
+    for table in [own[0]] + dice.choices(own[:4], k=dice.randint(1, 3)):
+        if table.engine == "InnoDB":
+            attempt(table.write(dice, dice.randint(2, 7)))
+    server.execute("COMMIT")
+    if own[3].engine != "InnoDB" or not own[3].key:
+        attempt(own[3].write(dice, 5))
+    if dice.random() < 0.1:
+        server.execute(f"TRUNCATE {own[2].sql}")
+
+
+def use(dice, own, inserts):
+    """What other clients do."""
+    for table in own[:4]:
+        statements = [table.insert(dice) for _ in range(dice.randint(0, inserts))]
+        for statement in statements + [table.write(dice, 1), table.visit(dice)]:
+            if dice.random() < (0.7 if table.key else 0.3):
+                attempt(statement)
+
+
+def cause(first, last, is_plain=False):
+    sites = [create(seed, is_plain) for seed in range(int(first), int(last) + 1)]
+    states = {"tables": [table for _, own in sites for table in own], "before": {}, "after": {}, "contested": set()}
+    gtids = []
     for dice, own in sites:
         server.execute(f"SET binlog_format = {dice.choice(['ROW', 'MIXED'])}")
-        chosen = [own[0]] + dice.choices(own[:4], k=dice.randint(1, 4))
-        server.execute("BEGIN")
-        for table in chosen:
-            if table.engine == "InnoDB":
-                attempt(table.write(dice, dice.randint(2, 7)))
-        server.execute("COMMIT")
-        if own[3].is_left:
-            attempt(own[3].write(dice, 5))
-        if dice.random() < 0.1:
-            server.execute(f"TRUNCATE {own[2].sql}")
-    print(f"{origin}{separator}{int(number) + 1}..{last_gtid()}")
-    after = snapshot(tables)
+        before = snapshot(own)
+        gtids += logged(damage, dice, own)
+        for _ in range(dice.choice([0, 0, 1, 1, 2])):
+            was = snapshot(own)
+            use(dice, own, 2)
+            before, contested = without_accident(own, before, was, snapshot(own), states["contested"])
+            states["contested"] |= contested
+            gtids += logged(damage, dice, own)
+        states["before"].update(before)
+        states["after"].update(snapshot(own))
+    print(",".join(gtids))
     for dice, own in sites:
-        for table in own[:4]:
-            for statement in [table.insert(dice) for _ in range(dice.randint(0, 8))] + [table.write(dice, 1)]:
-                if dice.random() < 0.7:
-                    attempt(statement)
-        if dice.random() < 0.15:
-            altered = dice.choice(own[:3])
+        use(dice, own, 8)
+        altered = dice.choice(own[:3])
+        if dice.random() < 0.2 and not altered.has_trigger:
             server.execute(f"ALTER TABLE {altered.sql} ADD later INT")
-            altered.is_left = True
-        # Someone has put a row back by hand.
-        for key, row in list(before[own[0].sql].items())[:dice.randint(0, 1)]:
+            altered.is_altered = True
+        # Someone has put a value back by hand.
+        for key, row in list(states["before"][own[0].sql].items())[:dice.randint(0, 1)]:
             attempt(f"UPDATE {own[0].sql} SET n = {int(row['n'])} WHERE id = '{key[0].decode()}'")
-    return {"tables": tables, "before": before, "after": after, "now": snapshot(tables)}
+    return dict(states, now=snapshot(states["tables"]))
 
 
-class Model:
-    """`restored` and `left` are sets of (table, key), and `final` has the rows after the script."""
+def updatable(model):
+    """The rows that the script would update, in tables without triggers, each with the condition that finds it."""
+    rows = [(table, key) for table, key in model.restored if table.key and not table.has_trigger
+            and not table.name.startswith("audit") and all(model.sides((table, key)))]
+    return [(table, key, " AND ".join(f"{column} = '{value.decode()}'" for column, value in zip(table.key, key)))
+            for table, key in sorted(rows, key=lambda one: (one[0].sql, one[1]))]
 
-    def __init__(self, tables, before, after, now):
-        self.tables, self.before, self.after, self.now = tables, before, after, now
-        self.changed = {(table, key) for table in tables for key in {*before[table.sql], *after[table.sql]}
-                        if before[table.sql].get(key) != after[table.sql].get(key)}
-        due = {one for one in self.changed if not one[0].key or self.row(now, one) != self.row(before, one)}
-        self.restored = {one for one in due if not one[0].is_left and self.row(now, one) == self.row(after, one)}
-        while True:
-            self.final = {name: dict(rows) for name, rows in now.items()}
-            for table, key in self.restored:
-                self.final[table.sql][key] = before[table.sql].get(key)
-            self.final = {name: {key: row for key, row in rows.items() if row} for name, rows in self.final.items()}
-            harmful = {one for one in self.restored if self.harms(*one)}
-            firing = {table for table, key in self.restored if table.trigger in self.events(table, key)}
-            harmful = harmful or {one for one in self.restored if one[0] in firing}
-            if not harmful:
-                break
-            self.restored -= harmful
-        self.left = due - self.restored
 
-    @staticmethod
-    def row(state, one):
-        return state[one[0].sql].get(one[1])
-
-    def events(self, table, key):
-        old, new = (self.row(state, (table, key)) for state in (self.before, self.after))
-        if not (old and new):
-            return ["INSERT" if old else "DELETE"]
-        # An UPDATE cannot exchange unique values.
-        value = table.unique and folded(new, table.unique)
-        is_needed = value and any(other != key and other in self.after[table.sql] and folded(row, table.unique) == value
-                                  for other, row in self.before[table.sql].items())
-        return ["DELETE", "INSERT"] if is_needed else ["UPDATE"]
-
-    def having(self, state, table, column, value):
-        return [key for key, row in state[table.sql].items() if folded(row, column) == value]
-
-    def harms(self, table, key):
-        old, new = (self.row(state, (table, key)) for state in (self.before, self.after))
-        value = table.unique and folded(old, table.unique)
-        holders = self.having(self.final, table, table.unique, value) if value else []
-        if any((table, other) not in self.restored for other in holders):
-            return True
-        for column, parent, referenced in table.links:
-            value = folded(old, column)
-            if value not in (None, folded(new, column)) and not self.has_its_parent(parent or table, referenced, value):
-                return True
-        for child in self.tables:
-            for column, parent, referenced in child.links:
-                value = folded(new, referenced) if (parent or child) is table else None
-                if value and value != folded(old, referenced):
-                    final, now = (set(self.having(state, child, column, value)) for state in (self.final, self.now))
-                    if final & now:
-                        return True
-        return False
-
-    def has_its_parent(self, parent, column, value):
-        present = self.having(self.final, parent, column, value)
-        own = (parent, self.having(self.before, parent, column, value)[0])
-        if own not in self.changed:
-            return bool(present)
-        is_same = self.row(self.after, own) or self.row(self.final, own) == self.row(self.before, own)
-        return present == [own[1]] and is_same
+def visit_beside(model, command):
+    rows = [(table, model.now[table.sql][key], where) for table, key, where in updatable(model)
+            if model.before[table.sql][key]["visits"] == model.after[table.sql][key]["visits"]]
+    visits = 0
+    with subprocess.Popen(command) as process:
+        while rows and process.poll() is None:
+            table, row, where = rows[visits % len(rows)]
+            untouched = ", touched = touched" * ("touched" in row)
+            try:
+                server.execute(f"UPDATE {table.sql} SET visits = visits + 1{untouched} WHERE {where}")
+            except pymysql.OperationalError as error:
+                if error.args[0] != DEADLOCK:
+                    raise
+                continue
+            row["visits"] = b"%d" % (int(row["visits"]) + server.rowcount)
+            visits += 1
+    print(f"{visits} visits in {len(rows)} rows")
+    if process.returncode:
+        sys.exit("the command has failed")
 
 
 def compare(what, expected, seen):
@@ -315,32 +324,23 @@ def check_list(model, schema):
 
 def main(mode, *arguments):
     if mode == "cause":
-        states = cause(*map(int, arguments))
+        states = cause(*arguments)
     else:
         with open("accidents.pickle", "rb") as file:
             states = pickle.load(file)
     model = Model(**states)
     if mode == "disturb":
-        table, key = min((one for one in model.restored if model.row(model.now, one) and not one[0].trigger),
-                         key=lambda one: (one[0].sql, one[1]))
-        where = " AND ".join(f"{column} = '{value.decode()}'" for column, value in zip(table.key, key))
-        server.execute(f"UPDATE {table.sql} SET n = 77 WHERE {where}")
+        for table, _, where in updatable(model)[:1]:
+            server.execute(f"UPDATE {table.sql} SET n = 77 WHERE {where}")
         states["now"] = snapshot(model.tables)
-    elif mode in ("listed", "unchanged", "restored"):
+    elif mode == "beside":
+        visit_beside(model, arguments)
+    elif mode in ("listed", "restored"):
         compare(mode, model.final if mode == "restored" else model.now, snapshot(model.tables))
-        if arguments:
-            check_list(model, *arguments)
+        check_list(model, *arguments)
     elif mode == "reviewed":
-        seen = snapshot(model.tables)
-        for table in model.tables:
-            before, after, now = (state[table.sql] for state in (model.before, model.after, model.now))
-            expected = {key: now.get(key) for key in {*after, *now} if now.get(key) != after.get(key) and table.key}
-            if table.engine != "InnoDB":
-                expected = {key: before.get(key) for key in {*before, *after}} | expected
-            if not table.key and now == after:
-                expected = {key: before.get(key) for key in {*before, *after}}
-            if not table.name.startswith("audit"):
-                compare(mode, {table.sql: expected}, {table.sql: {key: seen[table.sql].get(key) for key in expected}})
+        plain = [table for table in model.tables if table.engine != "InnoDB"]
+        compare(mode, {table.sql: model.reviewed(table) for table in plain}, snapshot(plain))
     with open("accidents.pickle", "wb") as file:
         pickle.dump(states, file)
 

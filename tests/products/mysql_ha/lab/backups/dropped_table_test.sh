@@ -65,7 +65,7 @@ wrong=$(commit db2 "UPDATE app.item SET text = UPPER(text)")
 sql db2 "UPDATE app.item SET text = 'later' WHERE id = 2"
 ha recover --target db3 --into /var/lib --take-back "$wrong"
 exits 2 "--take-back with a later write"
-mentions "app.item  4 to restore, 0 as before, 1 left (changed since: 1)"
+mentions "app.item  0 to insert, 4 to update, 0 to delete, 0 as before, 1 left (changed since: 1)"
 follow db2 take-back.sql
 holds "the other rows are back on the replica" wait_until has_items db1 a,later,c,d,e
 finish

@@ -1,0 +1,3 @@
+#!/usr/bin/env bash
+# The same test on MySQL 8.4.
+exec bash "${0%/*}/../accidents_long_test.sh"
