@@ -327,6 +327,24 @@ module.fn { "sent_changes",
 for _, sent in ipairs(require("ops.procedure").sent_changes "1d") do print(sent.run, sent.host) end]],
   run = function(since) return native.internal("history/sent_changes")(since) end,
 }
+module.record("OpenBlock", "A block of `ctx:during` that a run has entered, and has not left", {
+  { "path", "string", "of the block", required = true },
+  { "run", "string", "the id of the run", required = true },
+  { "procedure", "string", "its name", required = true },
+  { "by", "string", "its user and machine", required = true },
+  { "time", "string", "of its last entry, by the clock of that machine", required = true },
+  { "advice", "string", "how to end the block", required = true },
+})
+module.fn { "open_blocks",
+  params = { { "host", "any", "a host from ssh.connect" } },
+  returns = "OpenBlock[]?", returns_doc = "nil in a test, and if the records are switched off",
+  doc = "List the blocks in effect according to the records of runs on a host, for its login and its `as_user`",
+  waits = true,
+  example = [[
+local host = require("ssh").connect { host = "web1" }
+for _, block in ipairs(require("ops.procedure").open_blocks(host) or {}) do print(block.run, block.path) end]],
+  run = function(host) return native.internal("procedure/others/open_blocks")(host) end,
+}
 
 -- The context -------------------------------------------------------------------------------------------------------
 

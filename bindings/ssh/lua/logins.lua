@@ -1,4 +1,4 @@
--- How the script has connected to each host, so that the engine can reach the host too (procedure/locks/).
+-- How the script has connected to each host, so that the engine can reach the host too (procedure/others/).
 local native = ...
 
 local connections = native.internal("connections")
@@ -25,10 +25,6 @@ local all_handles = native.internal("weak_list").new()
 ---@type table<string, any>
 local copies = setmetatable({}, { __mode = "v" })
 
---- Called with a handle that the script is about to close.
----@type fun(handle: any)?
-logins.before_close = nil
-
 --- The name by which the script knows the host.
 ---@param handle any
 ---@return string
@@ -41,11 +37,8 @@ function logins.name_of(handle) return connections[handle].name or connections[h
 function logins.watch(connect, methods)
   local close = methods.close
   function methods.close(handle)
-    local ok, failure = true, nil
-    if logins.before_close and connections[handle] then ok, failure = native.pcall(logins.before_close, handle) end
     close(handle)
     is_closed[handle] = true
-    if not ok then error(failure, 0) end
   end
   return function(given, ...)
     local handle = connect(given, ...)

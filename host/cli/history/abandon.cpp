@@ -2,6 +2,7 @@
 #include "host/cli/history/abandon.hpp"
 
 #include "host/cli/commands.hpp"
+#include "host/cli/history/host_records.hpp"
 #include "host/cli/history/run_words.hpp"
 #include "host/cli/history/unfinished_run.hpp"
 #include "host/cli/run/journal_copy.hpp"
@@ -88,7 +89,7 @@ std::string abandon_run(const journal::RunFolder& folder, const std::string& rea
          given_up_text(whole);
 }
 
-Command abandon_command(const Modules&) {
+Command abandon_command(const Modules& modules) {
   auto reason = std::make_shared<std::string>();
   return {.name = "abandon",
           .summary = "abandon a run and free its targets",
@@ -98,10 +99,12 @@ Command abandon_command(const Modules&) {
                        .value_name = "TEXT",
                        .doc = "the reason, kept in the journal",
                        .set = [reason](const std::string& text) { *reason = text; }}},
-          .run = [reason](const std::vector<std::string>& arguments) {
+          .run = [reason, modules](const std::vector<std::string>& arguments) {
             if (reason->empty())
               throw Error("usage.option", "abandon needs --reason TEXT, which is kept in the journal");
-            standard_output().write(abandon_run(find_unfinished_run(arguments.front()), *reason));
+            const auto folder = find_unfinished_run(arguments.front());
+            standard_output().write(abandon_run(folder, *reason));
+            end_host_records(folder, modules);
             return 0;
           }};
 }

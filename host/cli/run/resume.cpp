@@ -63,7 +63,7 @@ void check_state_allows(journal::RunJournal& run, const std::string& mode, const
 Value check_later_runs(journal::RunJournal& run, const std::string& mode, const RunOptions& options, Runtime& runtime) {
   const bool rolls_back = mode != "resume" || run.history().rolling_back();
   if (mode == "cleanup") return {};
-  return call_front_end(runtime, "history/later_runs",
+  return call_front_end(runtime, "procedure/others/later_runs",
                         {ValueMap{{"id", run.folder().id}, {"path", run.folder().path}},
                          ValueMap{{"rolls_back", rolls_back},
                                   {"is_done", run.history().state() == "done"},

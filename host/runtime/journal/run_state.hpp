@@ -13,7 +13,7 @@ namespace opshost::journal {
 enum class Action : std::uint8_t { resume, rollback, cleanup, abandon };
 
 /// Why the state of the run `id` does not allow the action; nullopt: it does. A fleet needs its history with the
-/// shards. Later runs can also be in the way: stdlib/internal/history/later_runs.lua.
+/// shards. Later runs can also be in the way: stdlib/internal/procedure/others/later_runs.lua.
 std::optional<Error> refusal_of(Action action, const History& history, const std::string& id);
 
 /// How a process leaves a run.

@@ -23,6 +23,18 @@ local function reboot(host, report)
   report:note(("booted less than %d min ago"):format((math.floor(uptime / 300) + 1) * 5))
 end
 
+--- A drain or a pause that a killed run has left looks like a healthy host.
+---@param host triage.Host
+---@param report triage.Report
+local function runs(host, report)
+  local blocks = host.ssh and require("ops.procedure").open_blocks(host.ssh)
+  report.is_skipped = not blocks
+  for _, block in ipairs(blocks or {}) do
+    report:problem { text = ('"%s" is in effect: a run of %s has not finished'):format(block.path, block.procedure),
+      evidence = { ("the run %s of %s, last active at %s"):format(block.run, block.by, block.time), block.advice } }
+  end
+end
+
 ---@type triage.Area
 return {
   name = "host",
@@ -40,5 +52,6 @@ return {
     { name = "host.network", host = limits.network },
     { name = "host.clock", host = clock },
     { name = "host.reboot", host = reboot },
+    { name = "host.runs", host = runs },
   },
 }

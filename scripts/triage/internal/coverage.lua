@@ -17,6 +17,7 @@ local SUBJECTS_OF_HOST = {
   ["host.network"] = "limits",
   ["host.clock"] = "clock",
   ["host.reboot"] = "reboots",
+  ["host.runs"] = "runs",
 }
 
 ---@param reports triage.Report[]

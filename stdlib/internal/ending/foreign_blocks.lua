@@ -1,5 +1,5 @@
 -- The last lines about the blocks that stay in effect because runs of other state directories have entered them.
--- procedure/locks/foreign_blocks.lua records them.
+-- procedure/others/foreign_blocks.lua records them.
 local native = ...
 
 local text = native.internal("front/text")

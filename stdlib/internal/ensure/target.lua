@@ -60,8 +60,7 @@ function Target.new(at, options)
   if connection then
     self.name = connection.name or connection.host .. (connection.port and ":" .. connection.port or "")
     if options.as_user == nil then options.as_user = connection.as_user end
-    local host_records = native.internal("procedure/run").host_records
-    if host_records then host_records.note_account(at, options.as_user) end
+    native.internal("procedure/run").accounts[connection.name or connection.host] = options.as_user or nil
   elseif self.kind == "Container" or self.kind == "Pod" then
     self.name = self.id:match("([^ ]+)>$")
     if native.internal("procedure/run").dropped then native.internal("ensure/resume/recorded_target").note(self) end

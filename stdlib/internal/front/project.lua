@@ -12,7 +12,7 @@ local machine
 ---@field inventory string?  as for --inventory, with commas between the sources
 ---@field scripts string[]
 ---@field vault_password_file string?  a leading "~/" is the home directory of the current user
----@field host_records "warn"|"refuse"|"off"|nil
+---@field host_records "refuse"|"off"|nil
 ---@field retention { runs: number?, read_only_runs: number?, containers: boolean? }?  in seconds
 
 local KEYS = { "host_records", "inventory", "retention", "scripts", "vault_password_file" }
@@ -143,8 +143,8 @@ return function(path, is_named)
     fail(file, "vault_password_file must be a path, got %s", native.describe(password))
   end
   if password and not password:find("^~/") then password = paths_of(file, "vault_password_file", password)[1] end
-  if document.host_records ~= nil and not text.find({ "warn", "refuse", "off" }, document.host_records) then
-    fail(file, 'host_records must be "warn", "refuse" or "off", got %s', native.describe(document.host_records))
+  if document.host_records ~= nil and not text.find({ "refuse", "off" }, document.host_records) then
+    fail(file, 'host_records must be "refuse" or "off", got %s', native.describe(document.host_records))
   end
   local inventory = table.concat(paths_of(file, "inventory", document.inventory), ",")
   return { file = file, scripts = scripts, host_records = document.host_records,

@@ -217,18 +217,19 @@ function footprint.runs_after(folder, start)
   end)
 end
 
---- True for the same script, also in another checkout of its repository.
+--- "same": the same script, also in another checkout of its repository. "namesake": it has another summary there.
 ---@param start table  the first record of a run
 ---@param other table
----@return boolean
-function footprint.is_same_procedure(start, other)
+---@return "same"|"namesake"|"other"
+function footprint.relation(start, other)
   local function in_checkout(one)
     local checkout = (one.setup or {}).checkout
     return type(checkout) == "string" and text.starts(one.procedure, checkout .. "/")
       and one.procedure:sub(#checkout + 1) or one.procedure
   end
-  return start.procedure == other.procedure
-    or start.summary == other.summary and in_checkout(start) == in_checkout(other)
+  if start.procedure == other.procedure then return "same" end
+  if in_checkout(start) ~= in_checkout(other) then return "other" end
+  return start.summary == other.summary and "same" or "namesake"
 end
 
 return footprint

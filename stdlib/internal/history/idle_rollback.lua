@@ -20,8 +20,8 @@ local function has_done_its_work(own, steps, other)
   if other.is_script or other.summary.state == "rolled_back" then return false end
   local overlap = Overlap.new(own, other)
   if text.find(overlap:on_subjects(own.subjects, false), true, "has_undo") then return true end
-  local is_same = footprint.is_same_procedure(own.start, other.start)
-    and (not own.targets[1] or overlap:in_procedure(false)[1] ~= nil)
+  local is_same = footprint.relation(own.start, other.start) == "same"
+    and (not own.targets[1] or overlap:on_hosts(false)[1] ~= nil)
   return is_same and text.map(other.calls, function(call)
     return call.has_undo and (steps[call.step] or {}).state == "already"
       and not text.find(own.ready_steps, call.step, "path")

@@ -1,7 +1,6 @@
 -- Compares the footprints of two runs: what has the later one done where the other one works?
 local native = ...
 
-local footprint = native.internal("history/footprint")
 local places = native.internal("history/places")
 local subjects = native.internal("procedure/records/subjects")
 local text = native.internal("front/text")
@@ -146,12 +145,11 @@ local function remote_hosts(run)
     function(place) return place.kind == "host" and place end)
 end
 
---- A change of the later run, if that has run the same procedure on a remote host of the run.
+--- A change of the later run, if that has worked on a remote host of the run. Both are of one procedure.
 ---@param has_work_left boolean
 ---@return table[]
-function Overlap:in_procedure(has_work_left)
+function Overlap:on_hosts(has_work_left)
   local own, later = self.own, self.later
-  if not footprint.is_same_procedure(own.start, later.start) then return {} end
   local matches, hosts = self:matcher(remote_hosts(own)), remote_hosts(later)
   -- A run without locks does not show where it has yet to work, but equal parameters lead to the same hosts.
   local is_repetition = has_work_left and hosts[1] and not own.targets[1]

@@ -229,7 +229,7 @@ function Run:check_later_runs()
   for _, one in ipairs(not self.is_running and self.commands or {}) do
     local rolls_back = self.is_bound_to_rollback or one.command:find(" --rollback", 1, true) ~= nil
     if one.command:find(" resume ", 1, true) or one.command:find(" --rollback", 1, true) then
-      by_direction[rolls_back] = by_direction[rolls_back] or text.map(native.internal("history/obstacles")(
+      by_direction[rolls_back] = by_direction[rolls_back] or text.map(native.internal("procedure/others/stored_runs")(
         { id = self.id, path = self.path }, { rolls_back = rolls_back }), function(other)
         return other.blocks and other.text
       end)

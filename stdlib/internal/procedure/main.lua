@@ -128,7 +128,7 @@ end
 local function check_rollback_allowed()
   native.check_rollback_allowed()
   if not run.resuming then return end
-  native.internal("history/later_runs")(native.run_folder(),
+  native.internal("procedure/others/later_runs")(native.run_folder(),
     { rolls_back = true, ignore = run.options.ignore_later_runs })
 end
 
@@ -241,12 +241,22 @@ local function result_of(state, value)
   skips.report_unused()
   if skips.has_pending then return { state = "partial" } end
   local foreign_block = run.host_records and state ~= "settled"
-    and native.internal("procedure/locks/foreign_blocks").left_in_effect()[1]
+    and native.internal("procedure/others/foreign_blocks").left_in_effect()[1]
   return { state = state, value = data_or_nil(value), has_foreign_blocks = foreign_block and true or nil,
     is_incomplete = state == "rolled_back" and is_incomplete() or nil }
 end
 
+local function name_unfinished_runs() native.internal("procedure/others/unfinished").warn() end
+
+-- The change of an unfinished run may have made a precondition false.
+local function is_of_precondition(failure)
+  if native.is_stop(failure) or run.shard then return false end
+  local codes = native.internal("history/next_commands").codes_of(native.to_error(failure))
+  return native.internal("front/text").find(codes, "procedure.require") ~= nil
+end
+
 local function after(definition, p, ok, value)
+  if not ok and run.record_key and is_of_precondition(value) then name_unfinished_runs() end
   if ok and run.confirm_edits then
     local is_accepted, failure = raw_pcall(run.confirm_edits)
     if not is_accepted then ok, value = false, failure end
@@ -279,7 +289,7 @@ local function after(definition, p, ok, value)
   if run.resuming and run.ready_steps[1] then
     frames.root(definition.uses, run.compare, with_old_content)
   end
-  if run.host_records and not skips.has_pending then native.internal("procedure/locks/foreign_blocks").finish() end
+  if run.host_records and not skips.has_pending then native.internal("procedure/others/foreign_blocks").finish() end
   local result = result_of("done", value)
   if run.host_records and result.state == "done" then run.host_records.finish "ended" end
   returned = result.value
@@ -317,6 +327,7 @@ local function plan(definition, p)
     run.fleet.plan(definition, p, function(own) body(definition, own) end)
   end
   local ok, value = raw_pcall(frames.root, definition.uses, plan_all)
+  if run.changes and not run.shard and not native.is_stop(value) then name_unfinished_runs() end
   if not ok then raw_error(planned.passing(value, native.change_behind()) or value, 0) end
   report_unmatched_hooks()
   check_earlier_run()
@@ -448,10 +459,11 @@ local function prepare_fleet(definition, p, request)
 end
 
 local function begin_host_records(definition)
-  run.record_setup = native.internal("procedure/locks/record_setup").of(definition)
+  local history = not run.shard and native.internal("history/run").read(native.run_folder(), 0) or nil
+  run.record_setup = native.internal("procedure/others/record_setup").of(definition, history)
   if run.fleet then return end
-  run.host_records = native.internal("procedure/locks/host_records")
-  run.host_records.begin(run.record_setup)
+  run.host_records = native.internal("procedure/others/host_records")
+  run.host_records.begin(run.record_setup, history)
 end
 
 local function work(definition, p, request)
@@ -493,10 +505,10 @@ function main.run(procedure, request)
   end
   run.is_unlocked = run.changes and #main.targets(definition, p) == 0
   local uses = site_file.uses_with(definition.uses)
-  local keeps_records = uses.ssh and request.mode ~= "plan"
-    and native.internal("procedure/locks/record_setup").is_wanted(uses)
+  run.locks_hosts, run.is_replaceable = run.changes and not run.is_unlocked, definition.replaceable
+  run.record_key = uses.ssh and native.internal("procedure/others/record_setup").key(definition, uses)
   begin(definition, p, request, prepare_fleet(definition, p, request))
-  if keeps_records then begin_host_records(definition) end
+  if run.record_key and request.mode ~= "plan" then begin_host_records(definition) end
   local about = native.internal("procedure/start/about")(definition, recorded_p)
   about.procedure = request.recorded_name or about.procedure
   if request.mode == "plan rollback" then
@@ -512,7 +524,7 @@ function main.run(procedure, request)
   if notifications then notifications.start(main.targets(definition, p)) end
   if not run.resuming and not run.host_records then return work(definition, p, request) end
   local ok, result = raw_pcall(work, definition, p, request)
-  if run.host_records and not native.is_stop(result) then run.host_records.flush() end
+  if run.host_records and not native.is_stop(result) then run.host_records.flush(not ok) end
   if run.resuming then native.internal("procedure/start/leftovers").tell() end
   if not ok then raw_error(result, 0) end
   return result

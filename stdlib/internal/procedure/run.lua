@@ -34,6 +34,8 @@ local native = ...
 ---@field has_step_after table<string, true?>  the points of no return after which a step has begun
 ---@field changes boolean?  it may make changes, so it locks its hosts
 ---@field is_unlocked boolean?  a run or plan that may make changes, and locks no host
+---@field locks_hosts boolean?  those of its parameters, or of a loop
+---@field is_replaceable boolean?
 ---@field records_inputs boolean?  the run has begun with journal format 7
 ---@field rules integer  2: the run has begun with the rules of 0.7.0 for questions, checks and rollbacks
 ---@field is_edited boolean?  the operator has accepted edited Lua files
@@ -79,8 +81,11 @@ local native = ...
 ---@field follows_test_repair boolean?  a crash test has ended a block by hand, so its site answers the repeated steps
 ---@field shardable table?  the rules of a shardable procedure
 ---@field checkout table?  inputs/checkout.lua, if the run has moved to another checkout
----@field host_records table?  locks/host_records.lua, if the run keeps records on its ssh hosts
----@field record_setup procedure.RecordSetup?  what they say about it
+---@field host_records table?  others/host_records.lua, if the run keeps records on its ssh hosts
+---@field record_setup others.RecordSetup?  what they say about it
+---@field record_key string?  of their files; a plan has it too
+---@field accounts table<string, string?>  by host: the account of its ready steps
+---@field has_replaced boolean?  this process has replaced a run of its state directory
 ---@field has_claimed_host boolean?  this process has gone on to a change after writing one
 ---@field departed_hosts table?  inputs/departed_hosts.lua, if hosts have left the inventory
 ---@field lost_variables table?  past/lost_variables.lua, if a rollback lacks some
@@ -93,7 +98,7 @@ local native = ...
 local run = { mode = "run", resuming = false, options = {}, undos = {}, handlers = {}, claimed = {}, hooks = {},
   skipped_verify = {},
   skipped_handlers = {}, site = {}, outdated = {}, rewritten = {}, ready_steps = {}, targets = {}, api = 1,
-  rules = 2, blocks = {}, has_step_after = {}, without_undo = {} }
+  rules = 2, blocks = {}, has_step_after = {}, without_undo = {}, accounts = {} }
 
 --- Ends the whole run with this error, and starts no rollback. It raises a stop: an error would count as the failure of
 --- one host, or be caught by the script.

@@ -8,16 +8,19 @@ import signal
 import subprocess
 import sys
 import tempfile
+import time
 import traceback
 
 import world
 from world import HOSTS
 
 SITUATIONS = []
+BESIDE = ("--if-locked", "beside")
 
 
 def situation(function):
-    SITUATIONS.append(function)
+    if function.__module__ == "__main__":
+        SITUATIONS.append(function)
     return function
 
 
@@ -39,7 +42,7 @@ def edit(site, operator, old, new):
 @situation
 def resume_after_a_colleague(site):
     expect(site.deploy("ann", 2, fault="web2 drain fail"), 2)
-    expect(site.deploy("bob", 3), 0, site.last_run("ann"), "has not finished this procedure on web2")
+    expect(site.deploy("bob", 3, *BESIDE), 0, site.last_run("ann"), "has not finished this procedure on web1")
     expect(site.run("ann", "plan", "--resume", "last"), 5, site.last_run("bob"))
     refusal = expect(site.run("ann", "resume", "last"), 5, site.last_run("bob"), "web1, web2, web3")
     assert site.releases() == [3, 3, 3] and not site.out()
@@ -73,7 +76,8 @@ def later_run_on_a_host_that_is_not_reached(site):
 def cancelled_job(site):
     site.deploy("runner", 2, fault="web2 start kill")
     site.lose_disk("runner")
-    result = expect(site.deploy("runner", 3), 6, '"web2/out of the pool" is still in effect')
+    expect(site.deploy("runner", 3), 5, "has not finished this procedure on web1", "has changed nothing")
+    result = expect(site.deploy("runner", 3, *BESIDE), 6, '"web2/out of the pool" is still in effect')
     assert site.out() == {"web2"}
     expect(site.run("runner", *result.command_with("--if-locked replace:")), 0)
     assert not site.out()
@@ -88,15 +92,14 @@ def a_drain_by_hand_stays(site):
 
 
 @situation
-def the_project_refuses(site):
+def an_unattended_run_is_refused(site):
     site.deploy("ann", 2, fault="web1 start fail")
-    (site.checkout("bob") / "opshost.toml").write_text('host_records = "refuse"\n')
     refusal = expect(site.deploy("bob", 3), 5, site.last_run("ann"), "has changed nothing")
     expect(site.run("ann", "plan", "--resume", "last"), 10)
     expect(site.run("bob", *refusal.command_with("replace:")), 0)
     assert site.releases() == [3, 3, 3] and not site.out()
-    (site.checkout("bob") / "opshost.toml").write_text("host_records = false\n")
-    expect(site.deploy("bob", 4), 1, 'host_records must be "warn", "refuse" or "off"')
+    (site.checkout("bob") / "opshost.toml").write_text('host_records = "warn"\n')
+    expect(site.deploy("bob", 4), 1, 'host_records must be "refuse" or "off"')
 
 
 @situation
@@ -139,8 +142,9 @@ def a_recording_lacks_the_record(site):
 @situation
 def the_record_is_private_and_short(site):
     site.deploy("ann", 2, "--hosts", "web1", fault="web1 undrain kill")
+    lost = site.last_run("ann")
     for release in range(31410, 31422):
-        expect(site.deploy("bob", release, "--hosts", "web1"), 0)
+        expect(site.deploy("bob", release, "--hosts", "web1", "--if-locked", f"replace:{lost}"), 0)
     text = site.record("web1").read_text()
     assert site.record("web1").stat().st_mode & 0o777 == 0o600 and '"31421"' not in text
     assert len(set(re.findall(f'"run":"({world.RUN_ID})"', text))) <= 10
@@ -225,9 +229,9 @@ def a_refused_login_is_tried_once(site):
 
 @situation
 def simultaneous_starts(site):
-    """Each run waits in its first change until the other one has come as far."""
+    """Each run waits in its first change until the other one has come as far, or has ended."""
     for operator in ("ann", "bob"):
-        edit(site, operator, 'enter = function() gate(name, "drain") end', """enter = function()
+        edit(site, operator, 'enter = function() gate(member, "drain") end', """enter = function()
           local wait = ': >"$0/here.$1"; until [ -e "$0/here.2" ] && [ -e "$0/here.3" ]; do sleep 0.01; done'
           machine.run { "sh", "-c", wait, site, p.release }
         end, recheck = false""")  # this `enter` drains nothing, so `active` stays false
@@ -237,13 +241,18 @@ def simultaneous_starts(site):
         children = [site.start(operator, ["run", "deploy.lua", "--release", release, "--hosts", "web1"])
                     for operator, release in (("ann", "2"), ("bob", "3"))]
         try:
+            deadline = time.monotonic() + 60
+            while all(child.poll() is None for child in children) and time.monotonic() < deadline:
+                time.sleep(0.02)
+            for release in "23":
+                (site.folder / f"here.{release}").touch()
             texts = [child.communicate(timeout=60)[0] for child in children]
         finally:
             # A run that still waited would keep the test's output open.
             for child in children:
                 child.terminate()
-        assert [child.returncode for child in children] == [0, 0], texts
-        assert any("has not finished this procedure on web1" in text for text in texts), texts
+        assert sorted(child.returncode for child in children) in ([0, 5], [5, 5]), texts
+        assert any("from another state directory" in text for text in texts), texts
 
 
 @situation
@@ -258,7 +267,7 @@ def a_run_with_the_same_id(site):
     expect(site.run("ann", "run", "one.lua", fault="web1 start fail"), 2)
     (site.checkout("bob") / "twin").write_text(site.last_run("ann"))
     result = site.run("bob", "run", "one.lua")
-    expect(result, 0, site.last_run("bob") + "_twin", "has not finished this procedure on web1")
+    expect(result, 5, site.last_run("bob") + "_twin", "has not finished this procedure on web1")
 
 
 @situation
@@ -311,12 +320,6 @@ def script(site, body, fields=""):
             f"{fields} run = function(ctx)\n{body}\nend }}")
 
 
-def restart_hosts(site, time_of_entries):
-    for host in HOSTS:
-        text = re.sub(r"(?m)^\S+ ", "earlier-boot ", site.record(host).read_text())
-        site.record(host).write_text(re.sub(r'"time":"[^"]+', f'"time":"{time_of_entries}', text))
-
-
 @situation
 def resume_before_any_host_is_reached(site):
     for operator in ("ann", "bob"):
@@ -327,13 +330,12 @@ def resume_before_any_host_is_reached(site):
     expect(site.run("ann", "resume", "last", fault="db migrate fail"), 2)
     expect_silence(site.deploy("bob", 4))
     expect(site.run("ann", "resume", "last"), 5, site.last_run("bob"), "Nothing was changed")
-    # After a restart only the times of the entries tell the order. Bob may have begun in the same second as Ann.
-    same_second = re.sub(r"(....)(..)(..)-(..)(..)(..).*", r"\1-\2-\3T\4:\5:\6Z", site.last_run("ann"))
-    for time in (same_second, "2099-01-01T00:00:00Z"):
-        restart_hosts(site, time)
-        expect(site.run("ann", "resume", "last"), 5, site.last_run("bob"), "Nothing was changed")
-        assert site.releases() == [4, 4, 4]
-    restart_hosts(site, "2020-01-01T00:00:00Z")
+    site.restart_hosts()
+    site.set_clocks(2001)
+    expect(site.run("ann", "resume", "last"), 5, site.last_run("bob"), "after a restart", "Nothing was changed")
+    assert site.releases() == [4, 4, 4]
+    # Now the entries are from a boot that ended before Ann began.
+    site.edit_records(r"(?m)^(\S+) \S+ ", r"\1 999999999 ")
     expect_silence(site.run("ann", "resume", "last"))
 
 
@@ -379,7 +381,7 @@ def a_record_keeps_no_closed_connection_open(site):
         end
         ctx:require("a new login works", function() return client_port() ~= "" end) %s
         ctx:during(""" % between)
-        edit(site, operator, "install(ctx, host, name, p.release)\n        end", """end
+        edit(site, operator, "install(ctx, host, name, p)\n        end", """end
           ctx:require("each login is new", function() return client_port() ~= client_port() end)""")
         expect_silence(site.deploy(operator, 2, "--hosts", "web1"))
 
@@ -397,7 +399,7 @@ def a_lost_run_owes_a_reload(site):
 def replace_must_name_a_run_that_may_be_alive(site):
     site.deploy("ann", 2, fault="web1 start kill")
     edit(site, "bob", "replaceable = true,", "")
-    expect(site.deploy("bob", 3, "--if-locked", "replace"), 6, f"replace:{site.last_run('ann')}")
+    expect(site.deploy("bob", 3, "--if-locked", "replace"), 5, f"replace:{site.last_run('ann')}", "must name this run")
     assert site.out() == {"web1"}
 
 
@@ -432,33 +434,38 @@ def a_failure_closes_the_connection(site):
       ctx:step("start", function() machine.run { site .. "/gate", "web1", "start" } end)
     end)""")
     expect(site.run("ann", "run", "one.lua", fault="web1 start fail"), 2)
-    expect(site.run("bob", "run", "one.lua"), 0, "has not finished this procedure on web1")
+    refusal = expect(site.run("bob", "run", "one.lua"), 5, "has not finished this procedure on web1")
+    expect(site.run("bob", *refusal.command_with("replace:")), 0)
     expect_silence(site.run("runner", "run", "../bob/one.lua"))
 
 
 @situation
-def later_runs_that_only_warn(site):
+def another_summary_and_a_partial_rollback(site):
     expect_silence(site.deploy("ann", 2))
     edit(site, "bob", "undo = function() host:write_file(file, before) end", "undo = nil")
     expect_silence(site.deploy("bob", 3))
     site.run("bob", "resume", "last", "--rollback")
     edit(site, "runner", 'summary = "Deploy"', 'summary = "Deploy the shop"')
     expect_silence(site.deploy("runner", 4))
-    expect(site.run("ann", "resume", "last", "--rollback"), 0, "rolled back only in part", "another summary")
+    expect(site.run("ann", "resume", "last", "--rollback"), 5, site.last_run("runner"))
+    expect(site.run("runner", "resume", "last", "--rollback"), 0)
+    expect(site.run("ann", "resume", "last", "--rollback"), 0, "rolled back only in part")
 
 
 @situation
-def an_automatic_rollback_is_not_refused(site):
+def an_automatic_rollback_spares_a_later_run(site):
     script(site, f"""local host = ssh.connect {{ host = "web1" }}
       ctx:step("change", {{ run = function() host:run {{ "true" }} end,
         undo = function() host:run {{ "touch", site .. "/undone" }} end }})
       if machine.exists "../ann/nested" then return end
       ctx:step("fail", function()
-        local colleague = 'touch nested; cd ../bob; OPSHOST_STATE=$PWD/state "$0" run one.lua; exit 1'
-        machine.run {{ "sh", "-c", colleague, "{site.binary}" }}
+        local colleague = 'touch nested; cd ../bob; OPSHOST_STATE=$PWD/state "$0" run one.lua "$@"; exit 1'
+        machine.run {{ "sh", "-c", colleague, "{site.binary}", "--if-locked", "beside" }}
       end)""", 'on_failure = "rollback",')
     result = site.run("ann", "run", "one.lua")
-    assert (site.folder / "undone").exists() and site.last_run("bob") in result.text, result.text
+    assert not (site.folder / "undone").exists() and site.last_run("bob") in result.text, result.text
+    expect(site.run("ann", *result.command_with("--rollback --ignore-later-runs")), 0)
+    (site.folder / "undone").unlink()
 
 
 @situation

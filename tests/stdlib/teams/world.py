@@ -48,7 +48,7 @@ class Site:
             shutil.rmtree(self.folder / name, ignore_errors=True)
             (self.folder / name).mkdir()
         for name in HOSTS:
-            for file in (f"{name}/release", f"{name}/loaded", f"pool/{name}"):
+            for file in (f"{name}/release", f"{name}/loaded", f"pool/{name}", f"pool/api-{name}"):
                 (self.folder / file).write_text("1")
         (self.folder / "log").write_text("")
         self.set_fault("")
@@ -67,6 +67,21 @@ class Site:
 
     def record(self, host):
         return next((self.folder / host / ".opshost/runs").iterdir())
+
+    def edit_records(self, pattern, replacement):
+        for file in self.folder.glob("web?/.opshost/runs/*"):
+            file.write_text(re.sub(pattern, replacement, file.read_text()))
+
+    def restart_hosts(self):
+        self.edit_records(r"(?m)^\S+ ", "earlier-boot ")
+
+    def set_clocks(self, year):
+        """As if the operators' clocks had shown that year so far."""
+        self.edit_records(r'"time":"\d+', f'"time":"{year}')
+
+    def slow_down(self, host, seconds):
+        """The next shell on the host needs so long to start."""
+        (self.folder / host / ".bashrc").write_text(f'rm "$HOME/.bashrc"; sleep {seconds}\n')
 
     def checkout(self, operator):
         """Each operator has the procedure at another path."""
@@ -94,12 +109,32 @@ class Site:
 
     def run(self, operator, *words, fault=""):
         self.set_fault(fault)
-        child = self.start(operator, words)
-        text = child.communicate(timeout=120)[0]
-        if child.returncode == -signal.SIGKILL:
+        result = self.result_of(self.start(operator, words))
+        if result.code == -signal.SIGKILL:
             self.await_orphans()
         self.set_fault("")
+        return result
+
+    @staticmethod
+    def result_of(child):
+        text = child.communicate(timeout=120)[0]
         return Result(child.returncode, text)
+
+    @contextlib.contextmanager
+    def holding(self, operator, words, fault):
+        """Starts a run, and yields its process once a gate waits with `hold` or `outlive`, or the run has ended."""
+        held, deadline = self.folder / "held", time.monotonic() + 120
+        self.set_fault(fault)
+        child = self.start(operator, words)
+        try:
+            while not held.exists() and child.poll() in (None, -signal.SIGKILL):
+                if time.monotonic() > deadline:
+                    raise RuntimeError("the run has not come to its gate")
+                time.sleep(0.02)
+            self.set_fault("")
+            yield child
+        finally:
+            held.unlink(missing_ok=True)
 
     def await_orphans(self):
         """With hosts in parallel, a `gate` can outlive the killed run. Its work would count as that of the next one."""

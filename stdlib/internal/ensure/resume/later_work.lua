@@ -15,7 +15,8 @@ local later_runs
 return function(ready)
   if run.options.ignore_later_runs or run.shard or native.is_plan() then return end
   local folder = native.run_folder()
-  later_runs = later_runs or native.internal("history/obstacles")(folder, { rolls_back = false, with_all = true })
+  later_runs = later_runs
+    or native.internal("procedure/others/stored_runs")(folder, { rolls_back = false, with_all = true })
   if not later_runs[1] then return end
   local own = footprint.of_ready_step { subjects = ready.subjects, left = records.read(ready.step.path) }
   for _, later in ipairs(later_runs) do

@@ -6,24 +6,17 @@ local step_kind = native.internal("step_kind")
 
 local locks = {}
 
---- Fibers take turns, so that only one of them asks about a stopped run.
----@type userdata?
-local turn
-
 ---@param names string[]
 ---@param take fun(beside: string[])  takes the locks, although these runs have them too
 ---@param others procedure.Holder[]?  without `names`: the runs that lock the procedure itself
 ---@return nil
 function locks.take(names, take, others)
-  while turn do native.wait_latch(turn, "the decision about a stopped run") end
-  local holders = others or native.is_plan() and {} or native.lock_holders(names)
-  if not holders[1] or run.shard or run.options.hand_over then return take {} end
-  local latch = native.latch()
-  turn = latch
-  local ok, failure = native.pcall(native.internal("procedure/locks/stopped_run"), holders, take)
-  turn = nil
-  native.open_latch(latch)
-  if not ok then error(failure, 0) end
+  local function holders() return others or native.is_plan() and {} or native.lock_holders(names) end
+  if not holders()[1] or run.shard or run.options.hand_over then return take {} end
+  -- Another fiber may have replaced them while this one waited.
+  native.internal("procedure/others/answer").in_turn(function()
+    native.internal("procedure/locks/stopped_run")(holders(), take)
+  end)
 end
 
 --- The runs that lock a procedure without hosts. A run that has made a change itself may finish.
@@ -43,6 +36,7 @@ end
 --- For hosts that the run meets after its start.
 ---@param names string[]
 function locks.add(names)
+  run.locks_hosts = run.locks_hosts or names[1] ~= nil
   locks.take(names, function(beside) native.lock_targets(names, beside) end)
 end
 

@@ -48,7 +48,7 @@ return function(start, params)
     local summary = folder.id ~= run.id and index.summary(folder)
     local other = summary and summary.unfinished and summary.start
     if other and not other.replaceable and not (other.targets or {})[1]
-      and native.internal("history/footprint").is_same_procedure(other, start)
+      and native.internal("history/footprint").relation(other, start) == "same"
       and identity(other, other.params and native.stored_value(folder.path, other.params)) == identity(start, params)
       and has_unprotected_change(native.internal("history/run").read(folder)) then
       holders[#holders + 1] = { run = folder.id, is_shared = run.id ~= nil }

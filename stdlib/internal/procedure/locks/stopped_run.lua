@@ -6,7 +6,7 @@ local native = ...
 
 local footprint = native.internal("history/footprint")
 local inherited = native.internal("procedure/locks/inherited")
-local lock_answer = native.internal("procedure/locks/lock_answer")
+local lock_answer = native.internal("procedure/others/answer")
 local run = native.internal("procedure/run")
 local Run = native.internal("history/run")
 local text = native.internal("front/text")
@@ -41,7 +41,7 @@ local function quoted(list) return '"' .. table.concat(list, '", "') .. '"' end
 ---@param old history.Run
 ---@return boolean
 local function is_same_procedure(old)
-  return footprint.is_same_procedure(old.start, run.start or read(run.id).start)
+  return footprint.relation(old.start, run.start or read(run.id).start) == "same"
 end
 
 ---@param name string  as ctx:call takes it; a procedure that was started as a file is known by its path
@@ -51,11 +51,9 @@ local function is_this_procedure(name)
   return run.procedure == name or run.procedure:sub(-#ending) == ending
 end
 
---- Why the answer is impossible; nil: it is valid.
 ---@param old history.Run
----@param answer "beside"|"replace"
----@return string?
-local function obstacle(old, answer)
+---@return string?  see others.Run
+local function activity(old)
   if old.is_running then return "a process works on it" end
   if run.id and text.find(old:records_of("mark"), "replaces " .. run.id, "path") then return "it replaces this run" end
   if old.start.fleet and (not old.result or old.owed[1] or text.find(old.changes, true, "may_be_running")) then
@@ -67,7 +65,11 @@ local function obstacle(old, answer)
       return ('the job of "%s" may still be running'):format(step.path)
     end
   end
-  if answer == "beside" then return nil end
+end
+
+---@param old history.Run
+---@return string?  see others.Run
+local function no_replacement(old)
   if run.rolls_back or run.options.resume_command then return "a rollback or a clean-up replaces no run" end
   local has_same_hosts = quoted(old.start.targets) == quoted(text.keys(run.targets))
   for _, block in ipairs(is_same_procedure(old) and inherited.blocks(old) or {}) do
@@ -79,28 +81,17 @@ local function obstacle(old, answer)
   end
 end
 
---- Why an answer that does not name the run is not enough.
 ---@param old history.Run
----@param answer "beside"|"replace"
----@return string?
-local function needs_operator(old, answer)
-  local is_same = is_same_procedure(old)
-  if answer == "replace" and not is_same then return "it is a run of another procedure" end
-  if old.state == "paused" then return "somebody has paused it" end
-  if old.start.replaceable or is_same and (run.start or {}).replaceable then return nil end
-  local change = old:unrepeatable_change()
+---@return others.Run
+local function facts_of(old)
+  local change, handler = old:unrepeatable_change(), inherited.due_handlers(old)[1]
   local task = text.find(old:records_of("answer"), "manual", "kind")
-  local handler = inherited.due_handlers(old)[1]
-  local reason = change and ('"%s" has sent an unrepeatable change'):format(change.step)
-    or task and ('"%s" was done by hand'):format(task.path)
-    or handler and ('the handler "%s" is due'):format(handler)
-  return reason and reason .. ", and its procedure does not have `replaceable = true`"
-end
-
----@param old history.Run
----@return ("beside"|"replace")[]
-local function valid_answers(old)
-  return text.map({ "beside", "replace" }, function(answer) return not obstacle(old, answer) and answer end)
+  return { id = old.id, procedure = is_same_procedure(old) and "same" or "other",
+    state = old.state == "paused" and "paused" or "unfinished", is_replaceable = old.start.replaceable,
+    activity = activity(old), no_replacement = no_replacement(old),
+    caution = change and ('"%s" has sent an unrepeatable change'):format(change.step)
+      or task and ('"%s" was done by hand'):format(task.path)
+      or handler and ('the handler "%s" is due'):format(handler) }
 end
 
 ---@param holder procedure.Holder
@@ -128,7 +119,7 @@ local function refuse(holder, open, reason, answers)
   local likely = text.find(answers, general or "") or is_same_procedure(holder.old) and "replace" or "beside"
   local offers = text.map(answers, function(answer)
     local words = text.map(open, function(one)
-      return not obstacle(one.old, answer) and ("--if-locked %s:%s"):format(answer, one.run)
+      return text.find(lock_answer.valid(facts_of(one.old)), answer) and ("--if-locked %s:%s"):format(answer, one.run)
     end)
     return #words == #open and { purpose = "or " .. meaning_of(answer, holder.old), options = table.concat(words, " "),
       is_likely = answer == likely }
@@ -150,36 +141,17 @@ local function refuse(holder, open, reason, answers)
 end
 
 ---@param holder procedure.Holder
----@return string?
-local function ask(holder)
-  local answers, meanings = valid_answers(holder.old), { stop = "change nothing, and show how to continue that run" }
-  if not answers[1] then return nil end
-  for _, answer in ipairs(answers) do meanings[answer] = meaning_of(answer, holder.old) end
-  return lock_answer.ask(describe(holder), answers, meanings)
-end
-
----@param holder procedure.Holder
 ---@return "beside"|"replace"|nil answer
 ---@return string? reason  why there is none
 local function decide(holder)
   if holder.has_allowed then return "beside", nil end
   if holder.is_shared and native.recorded("mark", "replaces " .. holder.run) then return "replace", nil end
-  local marks = holder.old:records_of("mark")
-  local named, general = lock_answer.given(holder.run)
-  local has_answered = run.id
-    and (native.recorded("mark", "beside " .. holder.run) or text.find(marks, "beside " .. run.id, "path"))
-  named = named or has_answered and "beside"
-    or not general and lock_answer.can_ask() and ask(holder)
-  local answer = named or general or "stop"
-  if answer == "stop" then return nil, nil end
-  local reason = obstacle(holder.old, answer)
-  if reason then return nil, ("The answer `%s` is refused for %s: %s."):format(answer, holder.run, reason) end
-  reason = not named and needs_operator(holder.old, answer) or nil
-  if reason then
-    return nil, ("`--if-locked %s` must name this run, as in `%s:%s`, because %s."):format(answer, answer, holder.run,
-      reason)
-  end
-  return answer, nil
+  local old = holder.old
+  local has_answered = run.id and (native.recorded("mark", "beside " .. holder.run)
+    or text.find(old:records_of("mark"), "beside " .. run.id, "path"))
+  return lock_answer.about(facts_of(old), has_answered and "beside" or nil, { situation = describe(holder),
+    meanings = { beside = meaning_of("beside", old), replace = meaning_of("replace", old),
+      stop = "change nothing, and show how to continue that run" } })
 end
 
 --- What the old run has to finish first, and the answers that remain if it cannot.
@@ -212,6 +184,7 @@ local function replace(holder, ids)
   local blocks = inherited.blocks(old)
   for _, block in ipairs(blocks) do native.lock_targets(inherited.hosts(old, block), ids) end
   native.record("mark", { path = "replaces " .. old.id })
+  run.has_replaced = true
   local is_same, handlers = is_same_procedure(old), inherited.due_handlers(old)
   inherited.copy(old, is_same)
   -- Neither a saved plan nor a shard would know of them.
@@ -247,7 +220,7 @@ return function(found, take)
     local answer, reason = decide(holder)
     if not answer then
       refuse(holder, text.map(holders, function(one) return not one.answer and one end), reason,
-        valid_answers(holder.old))
+        lock_answer.valid(facts_of(holder.old)))
     end
     holder.answer = answer
   end

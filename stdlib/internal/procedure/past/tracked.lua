@@ -178,6 +178,10 @@ end
 ---@param step table
 function tracked.note_step(step) known_steps[step.path] = step end
 
+---@param path string
+---@return table?  the step, while it works
+function tracked.step(path) return known_steps[path] end
+
 --- Call it before a step is recorded as finished. A run may have 100,000 steps, and each one holds its functions.
 ---@param path string
 function tracked.release_step(path)

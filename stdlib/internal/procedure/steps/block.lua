@@ -384,7 +384,7 @@ end
 ---@param has_body_ended boolean
 function Block:check_foreign_owner(has_body_ended)
   if not run.host_records or self:rounds()[1] then return end
-  native.internal("procedure/locks/foreign_blocks").check(self, has_body_ended)
+  native.internal("procedure/others/foreign_blocks").check(self, has_body_ended)
 end
 
 --- Makes the state hold, unless it does.

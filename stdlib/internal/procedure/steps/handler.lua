@@ -141,7 +141,7 @@ end
 ---@return integer?
 local function inherited_at(handler)
   local mark = native.recorded("mark", "inherited handler " .. handler.path)
-  if not mark and run.host_records then return native.internal("procedure/locks/foreign_blocks").due_since(handler) end
+  if not mark and run.host_records then return native.internal("procedure/others/foreign_blocks").due_since(handler) end
   if not mark or not mark.may_run then return nil end
   return (handler.options.repeatable or not mark.has_begun) and mark.record or nil
 end

@@ -428,6 +428,7 @@ local function try_to_run(step, record)
     subjects = step.options.subjects, no_return = step.no_return, guarded = is_guarded(step) or nil,
     goal = not step.options.is_ready_step and step.options.done and true or nil,
     may_continue = step.options.may_continue and true, trusts_goal = step.options.trust_done or nil,
+    needs_no_undo = step.options.needs_no_undo or nil,
     own = step.frame.block and not step.is_of_block and steps.is_own(step.options) or nil,
     harmless = steps.is_harmless(step.options) or native.internal("procedure/steps/cleanup").before(step.path)
       and true })

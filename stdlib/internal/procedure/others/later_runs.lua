@@ -1,7 +1,7 @@
--- Refuses a resume or a rollback that could overwrite the changes of later runs.
+-- Refuses a run, a resume or a rollback that could overwrite the changes of later runs.
 local native = ...
 
-local obstacles = native.internal("history/obstacles")
+local obstacles = native.internal("procedure/others/stored_runs")
 local text = native.internal("front/text")
 
 local MOST_NAMED = 10
@@ -27,6 +27,7 @@ end
 ---@field is_done boolean?
 ---@field ignore boolean?
 ---@field obstacles history.Obstacle[]?  the runs that the hosts' records show, in place of those of the state directory
+---@field is_new boolean?  this process has begun the run
 ---@field has_changed boolean?  this process has already made changes
 
 --- Raises if a later run is in the way. It warns of those that do not block.
@@ -39,7 +40,7 @@ return function(folder, options)
   local blocking = text.map(found, function(one) return one.blocks and one end)
   local ids = text.map(blocking, function(one) return one.id end)
   local risk = ("the %s of the run %s could overwrite later changes:"):format(
-    options.rolls_back and "rollback" or "resume", folder.id)
+    options.rolls_back and "rollback" or options.is_new and "next change" or "resume", folder.id)
   if blocking[1] and not options.ignore then
     local can_roll_back = options.rolls_back
       and #text.map(blocking, function(one) return one.can_roll_back end) == #blocking

@@ -1,6 +1,7 @@
--- Finds the runs whose changes a resume or a rollback could overwrite.
+-- Gives check.lua the facts about the later runs of this state directory, for a resume or a rollback.
 local native = ...
 
+local check = native.internal("procedure/others/check")
 local footprint = native.internal("history/footprint")
 local Overlap = native.internal("history/overlap")
 local step_kind = native.internal("step_kind")
@@ -58,20 +59,59 @@ end
 ---@return boolean
 local function is_older_than(run, minor) return (tonumber(run.start.version:match("^0%.(%d+)")) or minor) < minor end
 
---- The changes of the later run that stop the resume or the rollback. A run keeps the promises of its release: before
---- 0.4.0 only the resume of pending work was checked, and before 0.3.0 only the rollback of a run that was done.
+--- True if the subjects of a run show all that it has changed.
+---@param run history.Footprint
+---@param folder { id: string, path: string }
+---@return boolean
+local function has_known_subjects(run, folder)
+  if run.by_hand then return false end
+  local steps = {}
+  for _, record in ipairs(native.internal("history/run").read(folder, 0):records_of("step")) do
+    steps[record.path] = record
+  end
+  return not text.map(run.calls, function(call)
+    local step = steps[step_kind.forward(call.step or "")] or {}
+    return check.hides_subjects { is_command = call.is_command, is_of_handler = call.is_of_handler,
+      is_of_block = step.block or step_kind.is_cleanup(call.step), needs_no_undo = step.needs_no_undo }
+  end)[1]
+end
+
+--- Compares a run with a later one. A run keeps the promises of its release: before 0.4.0 only the resume of pending
+--- work was checked, and before 0.3.0 only the rollback of a run that was done.
 ---@param own history.Continuation
 ---@param overlap history.Overlap
----@return table[]
-local function conflicts(own, overlap)
-  local found = overlap:on_subjects(text.map(own.run.subjects, function(subject)
+---@param folder { id: string, path: string }  of the later run
+---@return others.Own
+---@return others.Run
+---@return table[] changes  of the later run, that may be in the way
+local function facts_of(own, overlap, folder)
+  local later, facts = overlap.later, { is_done = own.is_done }
+  local is_checked = own.rolls_back or own.is_partial or not is_older_than(own.run, 4)
+  local other = { id = later.id, order = is_checked and "later" or "earlier",
+    state = later.summary.state == "rolled_back" and "rolled back" or "ended",
+    procedure = later.start.prompt and "prompt" or later.is_script and "script"
+      or footprint.relation(own.run.start, later.start) }
+  local changes = overlap:on_subjects(text.map(own.run.subjects, function(subject)
     return (subject.call or not own.rolls_back) and subject
   end), own.rolls_back)
-  if found[1] or own.rolls_back and not own.is_done and is_older_than(own.run, 3) then return found end
+  other.shares_subject = changes[1] ~= nil
+  if changes[1] or own.rolls_back and not own.is_done and is_older_than(own.run, 3) then
+    return facts, other, changes
+  end
+  changes = (other.procedure == "same" or other.procedure == "namesake") and overlap:on_hosts(not own.rolls_back) or {}
+  other.shares_host = changes[1] ~= nil
+  -- A resume does not know the subjects of the steps that it has not reached.
+  if other.shares_host and own.rolls_back then
+    facts.has_known_subjects = has_known_subjects(own.run, own.folder)
+    other.has_known_subjects = facts.has_known_subjects and text.map(later.subjects, function(subject)
+      return subject.call
+    end)[1] ~= nil and has_known_subjects(later, folder)
+  end
+  if other.shares_host then return facts, other, changes end
   -- A shard cannot check a further step against the later runs, so its hosts count as a whole.
-  if own.run.start.fleet and not own.rolls_back then return overlap:on_servers() end
-  found = overlap:in_procedure(not own.rolls_back)
-  return own.rolls_back and not found[1] and overlap:with_commands() or found
+  changes = own.rolls_back and overlap:with_commands() or own.run.start.fleet and overlap:on_servers() or {}
+  other.has_command_in_way = changes[1] ~= nil
+  return facts, other, changes
 end
 
 --- True if this run is in the way of a rollback of the other one, too.
@@ -82,7 +122,7 @@ local function blocks_in_turn(own, folder)
   local other = assert(footprint.read(folder, ""))
   local since = ignored_times(other, true)[own.run.id] or own.run.id > other.id and "" or other.start.order_time
   local overlap = Overlap.new(other, assert(footprint.read(own.folder, since)))
-  return conflicts({ run = other, folder = folder, rolls_back = true }, overlap)[1] ~= nil
+  return check.would_overwrite(facts_of({ run = other, folder = folder, rolls_back = true }, overlap, own.folder))
 end
 
 ---@param own history.Continuation
@@ -92,11 +132,9 @@ end
 local function obstacle_of(own, folder, later)
   if not later.changes[1] and not later.by_hand then return nil end
   local Run, overlap = native.internal("history/run"), Overlap.new(own.run, later)
-  local blocking, start, state = conflicts(own, overlap), later.start, later.summary.state
-  local changes = blocking[1] and blocking or overlap:on_servers()
-  -- Repairs by hand must not block an unfinished run.
-  local may_block = not start.prompt and (not later.is_script or own.is_done)
-    and (own.rolls_back or own.is_partial or not is_older_than(own.run, 4))
+  local facts, other, changes = facts_of(own, overlap, folder)
+  local blocks, start, state = check.would_overwrite(facts, other), later.start, later.summary.state
+  if not changes[1] then changes = overlap:on_servers() end
   if state == "rolled_back" then
     local left = (changes[1] or later.by_hand) and Run.read(folder):remains()[1]
     return left and { id = later.id, text = ("the run %s is rolled back, except for %s"):format(later.id, left) } or nil
@@ -105,8 +143,8 @@ local function obstacle_of(own, folder, later)
   local name = start.procedure == "shared.hosts" and "`opshost hosts run`"
     or start.prompt and ("`opshost %s`"):format(start.procedure) or start.procedure
   local calls = text.unique(text.map(changes, function(change) return Run.without_checksums(change.call) end))
-  return { id = later.id, blocks = may_block and blocking[1] ~= nil, overlap = may_block and overlap or nil,
-    can_roll_back = own.rolls_back and blocking[1] and not later.is_script and state ~= "abandoned"
+  return { id = later.id, blocks = blocks, overlap = check.may_overwrite(facts, other) and overlap or nil,
+    can_roll_back = own.rolls_back and blocks and not later.is_script and state ~= "abandoned"
       and not blocks_in_turn(own, folder),
     text = calls[1] and ("the run %s of %s (%s), for example: %s"):format(later.id, name, state,
       table.concat(calls, "; ", 1, math.min(#calls, MOST_CHANGES))) }

@@ -2,13 +2,14 @@
 -- host's record shows that an unfinished foreign run has entered it, perhaps nobody will ever end it.
 local native = ...
 
+local answer = native.internal("procedure/others/answer")
 local decision_facts = native.internal("procedure/records/decision_facts")
-local foreign_runs = native.internal("procedure/locks/foreign_runs")
-local host_records = native.internal("procedure/locks/host_records")
-local lock_answer = native.internal("procedure/locks/lock_answer")
+local foreign_runs = native.internal("procedure/others/foreign_runs")
+local host_records = native.internal("procedure/others/host_records")
 local logins = native.internal("ssh/logins")
 local run = native.internal("procedure/run")
 local text = native.internal("front/text")
+local unfinished = native.internal("procedure/others/unfinished")
 
 local foreign_blocks = {}
 
@@ -22,28 +23,43 @@ local foreign_blocks = {}
 
 --- ending/foreign_blocks.lua and host/cli/run/failure_report.cpp read this fact.
 local FACT = "blocks of foreign runs"
---- A block without a host may be in the record of any connected host. More than these are not asked.
-local MOST_ASKED = 10
 
+--- A block without a host may be in the record of any connected host.
 ---@param block procedure.Block
 local function read_records(block)
   local own = block.frame.item_host and host_records.of_host(block.frame.item_host)
-  local records = own and { own } or text.map(text.append({}, logins.names(), MOST_ASKED), host_records.of_host)
-  for _, record in ipairs(records) do record:read() end
+  local names = not own and text.append({}, logins.names(), unfinished.MOST_ASKED)
+  for _, record in ipairs(names and text.map(names, host_records.of_host) or { own }) do record:read() end
 end
 
---- The foreign run that has entered the block, according to the records that this process has read.
+---@param record others.HostRecord
+---@return others.RecordedRun[]  the foreign runs that have blocks in effect on the host
+local function with_blocks(record)
+  return text.map(record.runs and record.runs.list or {}, function(other)
+    return other.blocks[1] and foreign_runs.is_foreign(other) and other
+  end)
+end
+
+---@param record others.HostRecord
+---@param other others.RecordedRun
+---@param name string  of the block that it no longer has
+local function forget(record, other, name)
+  record:end_other(other, text.map(other.blocks, function(one) return one ~= name and one end))
+end
+
+--- The last foreign run that has entered the block, according to the records that this process has read.
 ---@param block procedure.Block
----@return procedure.RecordedRun? other
----@return procedure.HostRecord? record
+---@return others.RecordedRun? other
+---@return others.HostRecord? record
 local function find_owner(block)
   local host = block.frame.item_host
   for _, record in ipairs(host_records.known(nil)) do
     local name = host_records.block_name(block, record)
-    local may_have = record.runs and (name == block.path or not host or record.host == host)
-    for _, other in ipairs(may_have and foreign_runs.with_blocks(record.runs) or {}) do
-      if text.find(other.blocks, name) then return other, record end
-    end
+    local may_have = name == block.path or not host or record.host == host
+    local owners = text.map(may_have and with_blocks(record) or {}, function(other)
+      return text.find(other.blocks, name) and other
+    end)
+    if owners[1] then return owners[#owners], record end
   end
   return nil, nil
 end
@@ -76,20 +92,26 @@ local TAKEN = "takes over "
 --- and again after it: the changes of the body may have read the record of another account.
 ---@param block procedure.Block
 ---@param has_body_ended boolean
+---@return nil
 function foreign_blocks.check(block, has_body_ended)
   if block:is_harmless() or run.shard or native.is_plan() then return end
   if not has_body_ended then read_records(block) end
   local other, record = find_owner(block)
   if not other or not record then return end
   local goes_forward = run.mode == "run"
-  if goes_forward then foreign_runs.meet { host = record.host, runs = assert(record.runs) } end
-  if goes_forward and foreign_runs.answer_for(other.id) == "replace" and can_take_over(block) then
+  if goes_forward and not foreign_runs.allow(record) then return foreign_blocks.check(block, has_body_ended) end
+  if foreign_runs.replaces(record, other) and can_take_over(block) then
+    local name = host_records.block_name(block, record)
     native.append("mark", { path = TAKEN .. block.path })
     block:adopt()
-    record:inherit(host_records.block_name(block, record))
+    -- The record has an owner for the block at each moment.
+    host_records.claim_block(record, name)
+    for _, owner in ipairs(with_blocks(record)) do
+      if owner.id == other.id then forget(record, owner, name) end
+    end
     note(block.path, nil)
   elseif has_body_ended then
-    note(block.path, { block = block.path, run = other.id, owner = foreign_runs.name(other),
+    note(block.path, { block = block.path, run = other.id, owner = unfinished.name(other),
       can_take_over = can_take_over(block), is_of_rollback = not goes_forward or nil })
   end
 end
@@ -109,29 +131,40 @@ function foreign_blocks.due_since(handler)
   return nil
 end
 
----@param record procedure.HostRecord
----@param other procedure.RecordedRun
+--- Settles a block of a foreign run that this run has not found in effect.
+---@param record others.HostRecord
+---@param other others.RecordedRun
 ---@param name string  of its block
-local function note_unreached(record, other, name)
-  local path = foreign_runs.block_path(name, record.host)
-  if record.has_left[name] or native.recorded("mark", decision_facts.block_mark(path)) then return end
-  if lock_answer.given(other.id) ~= "replace" then
-    note(path, { block = path, run = other.id, owner = foreign_runs.name(other), can_take_over = false,
-      is_unreached = true })
-    return
+---@return nil
+local function settle(record, other, name)
+  local path = unfinished.block_path(name, record.host)
+  local noted = text.find(foreign_blocks.left_in_effect(), path, "block")
+  if noted and not noted.is_unreached then return end
+  local is_named = answer.given(other.id) == "replace" and foreign_runs.replaces(record, other)
+  if not native.recorded("mark", decision_facts.block_mark(path)) then
+    if not is_named then
+      return note(path, { block = path, run = other.id, owner = unfinished.name(other), can_take_over = false,
+        is_unreached = true })
+    end
+    native.warn(('this run has not reached "%s" of the replaced run %s, and takes it as ended'):format(path, other.id))
+    note(path, nil)
+    return forget(record, other, name)
   end
-  native.warn(native.printable(('this run has not reached "%s" of the replaced run %s, and takes it as ended')
-    :format(path, other.id)))
-  record.state = record.state or "working"
-  record:leave(name)
-  note(path, nil)
+  -- The block of another application has the same name, and may be in effect although this run's own one is not.
+  local is_replaced_now = other.ending and other.ending.ended_by == run.id
+  if other.ending and (foreign_runs.shares_subject(record, other) or is_named and not is_replaced_now) then
+    forget(record, other, name)
+  elseif is_replaced_now then
+    native.warn(('"%s" of the replaced run %s stays in the record, because that run may have had other parameters. If'
+      .. " the block has ended, one more run with --if-locked replace:%s forgets it"):format(path, other.id, other.id))
+  end
 end
 
---- Call it when the steps are done. A foreign run may have blocks that this one has not reached.
+--- Call it when the steps are done.
 function foreign_blocks.finish()
   for _, record in ipairs(run.shard and {} or host_records.known(nil)) do
-    for _, other in ipairs(record.runs and foreign_runs.with_blocks(record.runs) or {}) do
-      for _, name in ipairs(other.blocks) do note_unreached(record, other, name) end
+    for _, other in ipairs(with_blocks(record)) do
+      for _, name in ipairs(other.blocks) do settle(record, other, name) end
     end
   end
 end

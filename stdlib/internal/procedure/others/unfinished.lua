@@ -1,0 +1,128 @@
+-- Names unfinished runs for people: in refusals, in plans, after a false precondition, and for `triage`.
+local native = ...
+
+local text = native.internal("front/text")
+
+local unfinished = {}
+
+--- Without a change, a process asks no more hosts than these.
+unfinished.MOST_ASKED = 10
+
+---@type table<string, history.Folder|false|nil>
+local folders = {}
+
+---@param id string
+---@return history.Folder?  nil: the state directory does not have that run
+function unfinished.local_folder(id)
+  if folders[id] == nil then
+    local path = ("%s/runs/%s"):format(native.state_folder(), id)
+    folders[id] = native.path_exists(path) and { id = id, path = path }
+  end
+  return folders[id] or nil
+end
+
+---@param other others.RecordedRun
+---@return string
+function unfinished.name(other)
+  return ("the run %s of %s on %s"):format(other.id, other.last.user, other.last.machine)
+end
+
+---@param name string  of a block, as a record has it
+---@param host string
+---@return string
+function unfinished.block_path(name, host)
+  return native.printable((("/" .. name):gsub("/%*/", { ["/*/"] = "/" .. host .. "/" }):sub(2)))
+end
+
+---@param other others.RecordedRun
+---@param host string
+---@return string
+function unfinished.describe(other, host)
+  local paths = text.map(other.blocks, function(name) return unfinished.block_path(name, host) end)
+  return ("%s%s has not finished this procedure on %s (%s)%s"):format(unfinished.name(other),
+    unfinished.local_folder(other.id) and "" or ", from another state directory,", host, other.last.time,
+    paths[1] and (', and has "%s" in effect'):format(table.concat(paths, '", "')) or "")
+end
+
+---@param other others.RecordedRun
+---@return string?  nil: only its own machine has its journal
+function unfinished.takeover(other)
+  return other.last.copy and ("Its journal has a copy on %s. To take that run over: %s resume %s"):format(
+    other.last.copy, native.program_for_runs(), other.id)
+end
+
+---@param id string  of a run that is over
+---@param failures table<string, table>  by host: why its record does not say so
+function unfinished.warn_of_stale(id, failures)
+  local hosts = text.keys(failures)
+  if not hosts[1] then return end
+  native.warn(("the record on %s%s does not say that the run %s is over: %s. The next run from this state directory"
+    .. " corrects that; other runs may need --if-locked replace:RUN"):format(hosts[1],
+    hosts[2] and (" and on %s"):format(text.counted(#hosts - 1, "further host")) or "", id, failures[hosts[1]].message))
+end
+
+--- The runs in a host's records that are unfinished, or have left a block in effect.
+---@param handle any
+---@param key string  see others.Request
+---@param account string?
+---@return others.RecordedRun[]
+---@return table? failure
+function unfinished.on_host(handle, key, account)
+  local record_file = native.internal("procedure/others/record_file")
+  local reading, failure = record_file.exchange(handle,
+    { key = key, account = account, reads = true, timeout = record_file.SHORT_WAIT })
+  if not reading then return {}, failure end
+  local by_procedure, procedure_of, found = {}, {}, {}
+  for _, entry in ipairs(reading.entries) do
+    procedure_of[entry.run] = procedure_of[entry.run] or entry.procedure or ""
+    by_procedure[procedure_of[entry.run]] = text.append(by_procedure[procedure_of[entry.run]] or {}, { entry })
+  end
+  for _, procedure in ipairs(text.keys(by_procedure)) do
+    local runs = native.internal("procedure/others/recorded_runs").of {
+      entries = by_procedure[procedure], commands = {}, boot = "-", uptime = 0, received = 0 }
+    text.append(found, text.map(runs.list, function(one) return (one.is_unfinished or one.blocks[1]) and one end))
+  end
+  return found, nil
+end
+
+---@param run procedure.Run
+---@param told table<string, true?>
+local function warn_of_recorded(run, told)
+  local connect, key = native.internal("procedure/others/connect"), assert(run.record_key)
+  local names = text.append(native.internal("ssh/logins").names(), text.keys(run.targets))
+  local hosts = text.map(text.append({}, text.unique(names), unfinished.MOST_ASKED), function(name)
+    return { name = name }
+  end)
+  native.internal("procedure/others/host_record").in_parallel(hosts, function(host)
+    local handle, account = connect(host.name)
+    host.runs = handle and unfinished.on_host(handle, key, account)
+  end)
+  -- The host with a block tells more.
+  for _, wants_blocks in ipairs { true, false } do
+    for _, host in ipairs(hosts) do
+      for _, other in ipairs(host.runs or {}) do
+        local is_new = not told[other.id] and not unfinished.local_folder(other.id)
+        if is_new and (other.blocks[1] or not wants_blocks) then
+          told[other.id] = true
+          native.warn(text.join(".\n", unfinished.describe(other, host.name), unfinished.takeover(other)))
+        end
+      end
+    end
+  end
+end
+
+--- Warns of the unfinished runs on the hosts of this one. They may be the reason for what it has found there.
+function unfinished.warn()
+  local run = native.internal("procedure/run")
+  local told = { [run.id or ""] = true }
+  for _, holder in ipairs(run.changes and native.lock_holders(text.keys(run.targets)) or {}) do
+    if not told[holder.run] and not holder.is_shared then
+      told[holder.run] = true
+      native.warn(("the run %s is not finished, and locks %s; `%s show %s` shows it"):format(holder.run, holder.target,
+        native.program_for_runs(), holder.run))
+    end
+  end
+  if run.record_key then warn_of_recorded(run, told) end
+end
+
+return unfinished
