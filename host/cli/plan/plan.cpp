@@ -182,13 +182,16 @@ int plan_script(const SessionOptions& session, const RunOptions& options, const 
   if (asks_for_help(*runtime, procedure, name, arguments))
     return show_description(*runtime, procedure, name, script.text, session.json);
   ValueList words(arguments.begin(), arguments.end());
-  return view.show(start_procedure(*runtime, procedure,
-                                   {{"mode", "plan"},
-                                    {"name", lasting_script_name(name)},
-                                    {"arguments", std::move(words)},
-                                    {"options", options_value(options)}})
-                       .outcome,
-                   command_line());
+  const auto planned = start_procedure(*runtime, procedure,
+                                       {{"mode", "plan"},
+                                        {"name", lasting_script_name(name)},
+                                        {"arguments", std::move(words)},
+                                        {"options", options_value(options)}})
+                           .outcome;
+  const int exit_code = view.show(planned, command_line());
+  if (planned.returned || (planned.error.code() != "interrupted" && planned.error.code() != "script.memory"))
+    call_front_end(*runtime, "procedure/others/warn_of_unfinished", {});
+  return exit_code;
 }
 
 int plan_rollback(const SessionOptions& session, const RunOptions& options, const PlanOptions& shown,

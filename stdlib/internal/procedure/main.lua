@@ -246,8 +246,6 @@ local function result_of(state, value)
     is_incomplete = state == "rolled_back" and is_incomplete() or nil }
 end
 
-local function name_unfinished_runs() native.internal("procedure/others/unfinished").warn() end
-
 -- The change of an unfinished run may have made a precondition false.
 local function is_of_precondition(failure)
   if native.is_stop(failure) or run.shard then return false end
@@ -256,7 +254,9 @@ local function is_of_precondition(failure)
 end
 
 local function after(definition, p, ok, value)
-  if not ok and run.record_key and is_of_precondition(value) then name_unfinished_runs() end
+  if not ok and run.record_key and is_of_precondition(value) then
+    native.internal("procedure/others/warn_of_unfinished")()
+  end
   if ok and run.confirm_edits then
     local is_accepted, failure = raw_pcall(run.confirm_edits)
     if not is_accepted then ok, value = false, failure end
@@ -327,7 +327,6 @@ local function plan(definition, p)
     run.fleet.plan(definition, p, function(own) body(definition, own) end)
   end
   local ok, value = raw_pcall(frames.root, definition.uses, plan_all)
-  if run.changes and not run.shard and not native.is_stop(value) then name_unfinished_runs() end
   if not ok then raw_error(planned.passing(value, native.change_behind()) or value, 0) end
   report_unmatched_hooks()
   check_earlier_run()

@@ -61,6 +61,8 @@ def a_plan_a_precondition_and_triage_name_the_run(site):
     site.edit_records('"format":1', r'"copy":"ops1\\u001b[2J","format":1')
     named = (lost, '"web2/out of the pool" in effect', "a copy on ops1", f"resume {lost}")
     assert "\x1b" not in expect(site.run("bob", "plan", "deploy.lua", "--release", "3"), 10, *named).text
+    script(site, 'ctx:step("x", function() ssh.connect { host = "web1" }:run { "true" } end)')
+    expect(site.run("bob", "plan", "one.lua"), 10, "the plan is exact")
     expect(site.run("ann", "plan", "deploy.lua", "--release", "3"), 10, f"{lost} is not finished")
     expect(site.deploy("bob", 3), 5, f"resume {lost}")
     edit(site, "bob", "    ctx:rolling(",

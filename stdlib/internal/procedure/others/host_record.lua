@@ -71,8 +71,9 @@ function HostRecord.of_journal(history)
   end)
 end
 
----@param records others.HostRecord[]
----@param fn fun(record: others.HostRecord)
+---@generic T
+---@param records T[]
+---@param fn fun(record: T)
 function HostRecord.in_parallel(records, fn)
   if #records == 1 then fn(records[1]) end
   if #records <= 1 then return end

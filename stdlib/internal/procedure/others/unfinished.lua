@@ -1,4 +1,4 @@
--- Names unfinished runs for people: in refusals, in plans, after a false precondition, and for `triage`.
+-- Finds the unfinished runs in a host's records, and describes them for people.
 local native = ...
 
 local text = native.internal("front/text")
@@ -83,46 +83,6 @@ function unfinished.on_host(handle, key, account)
     text.append(found, text.map(runs.list, function(one) return (one.is_unfinished or one.blocks[1]) and one end))
   end
   return found, nil
-end
-
----@param run procedure.Run
----@param told table<string, true?>
-local function warn_of_recorded(run, told)
-  local connect, key = native.internal("procedure/others/connect"), assert(run.record_key)
-  local names = text.append(native.internal("ssh/logins").names(), text.keys(run.targets))
-  local hosts = text.map(text.append({}, text.unique(names), unfinished.MOST_ASKED), function(name)
-    return { name = name }
-  end)
-  native.internal("procedure/others/host_record").in_parallel(hosts, function(host)
-    local handle, account = connect(host.name)
-    host.runs = handle and unfinished.on_host(handle, key, account)
-  end)
-  -- The host with a block tells more.
-  for _, wants_blocks in ipairs { true, false } do
-    for _, host in ipairs(hosts) do
-      for _, other in ipairs(host.runs or {}) do
-        local is_new = not told[other.id] and not unfinished.local_folder(other.id)
-        if is_new and (other.blocks[1] or not wants_blocks) then
-          told[other.id] = true
-          native.warn(text.join(".\n", unfinished.describe(other, host.name), unfinished.takeover(other)))
-        end
-      end
-    end
-  end
-end
-
---- Warns of the unfinished runs on the hosts of this one. They may be the reason for what it has found there.
-function unfinished.warn()
-  local run = native.internal("procedure/run")
-  local told = { [run.id or ""] = true }
-  for _, holder in ipairs(run.changes and native.lock_holders(text.keys(run.targets)) or {}) do
-    if not told[holder.run] and not holder.is_shared then
-      told[holder.run] = true
-      native.warn(("the run %s is not finished, and locks %s; `%s show %s` shows it"):format(holder.run, holder.target,
-        native.program_for_runs(), holder.run))
-    end
-  end
-  if run.record_key then warn_of_recorded(run, told) end
 end
 
 return unfinished
