@@ -105,11 +105,12 @@ for _, entry in ipairs {
   { "journal.full", "the journal's disk is full; nothing was sent", "free disk space there, then resume" },
   { "journal.broken", "the journal could not be written; no further change is sent", "repair the disk, then resume" },
   { "journal.no_copy", "the copy of the journal cannot be made; the run was not begun",
-    "check that `ssh MACHINE opshost version` works without a prompt" },
+    "check that `ssh MACHINE opshost version` works without a prompt, or run without a copy: --journal-copy none" },
   { "journal.copy_lost", "the copy of the journal does not get its records; no further change is sent",
     "resume the run when that machine answers, or without the copy: --journal-copy none" },
   { "journal.copy_taken", "the run was continued from the copy of its journal; no further change is sent from here",
-    "continue the run on that machine, and abandon it on this one" },
+    "`opshost show RUN` has its latest journal. A run that was resumed on the copy's machine itself continues only"
+    .. " there; abandon it here" },
   { "journal.damaged", "a journal was altered or damaged", "restore it, or abandon the run" },
   { "journal.newer", "a newer opshost wrote the journal", "resume the run with that version of opshost, or a newer"
     .. " one" },
@@ -199,6 +200,8 @@ module.record("Procedure", "A procedure", {
   { "forbid_skips", "string", "why --skip-host and --skip-step are refused, such as the risk of two primaries" },
   { "replaceable", "boolean", "true: a new run is safe wherever this one has stopped. Without hosts, it then needs no"
     .. " --if-locked; with hosts, --if-locked also works after an unrepeatable change", default = false },
+  { "needs_journal_copy", "boolean", "false: the run continues if the machine of `journal_copy` does not answer, as a"
+    .. " failover must", default = true },
   { "after_rollback", "function(any)", "gets the parameters, and returns a warning for the end of a rollback: what the"
     .. " operator has to do, if the undos do not bring the site back" },
   { "run", "function(Context, any)", "the procedure itself, called as run(ctx, p)", required = true },
@@ -257,9 +260,9 @@ module.fn { "unfinished",
   example = [[
 for _, run in ipairs(require("ops.procedure").unfinished { "web1" }) do print(run.run, run.state) end]],
   run = function(hosts)
-    local runs = native.locking_runs(hosts)
-    for _, one in ipairs(runs) do one.note = native.read_run(native.find_run(one.run)).start.note end
-    return runs
+    local is_test = native.seam and not native.is_recording
+    if is_test or not native.copy_target then return native.internal("history/locking_runs")(hosts) end
+    return native.internal("team/runs").locking(hosts)
   end,
 }
 module.fn { "command_line",

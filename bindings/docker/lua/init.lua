@@ -14,6 +14,7 @@ native.internal("procedure/past/tracked").command_stores.docker = {
       :format(note.container, note.engine)
   end,
   forget = function() end,
+  with_own_login = function(note) note.ca_file, note.cert_file, note.key_file = nil, nil, nil end,
   records_before_sending = { ["Container:run"] = true },
 }
 

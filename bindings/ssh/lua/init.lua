@@ -20,6 +20,13 @@ native.internal("procedure/past/tracked").command_stores.ssh = {
       pid)
   end,
   forget = function(note) hidden.forget_tracked(note) end,
+  with_own_login = function(note, host)
+    local own = host and inventory_host.bindings.ssh.shown_options(host) or {}
+    for _, field in ipairs { "key", "known_hosts", "host_key", "options", "config", "transport" } do
+      note[field] = own[field]
+    end
+    if host then note.host, note.port, note.user = own.host, own.port, own.user end
+  end,
   records_before_sending = { ["Host:run"] = true, ["Host:start_job"] = true },
 }
 

@@ -6,7 +6,9 @@
 #include "host/cli/history/run_words.hpp"
 #include "host/cli/history/unfinished_run.hpp"
 #include "host/cli/run/journal_copy.hpp"
+#include "host/runtime/base/exit_code_of.hpp"
 #include "host/runtime/base/text/utf8.hpp"
+#include "host/runtime/journal/copy/fetch.hpp"
 #include "host/runtime/journal/fleet/shard_journal.hpp"
 #include "host/runtime/journal/identity.hpp"
 #include "host/runtime/journal/run_journal.hpp"
@@ -67,6 +69,7 @@ std::string abandon_run(const journal::RunFolder& folder, const std::string& rea
   if (!run) return abandon_unread(folder, reason);
   if (const auto refusal = journal::refusal_of(journal::Action::abandon, run->history(), folder.id))
     throw Error(refusal->code(), refusal->message() + journal::open_run_hint());
+  if (journal::awaits_takeover(folder, run->history())) take_over_fetched(*run);
   std::string owed;
   const auto whole = journal::is_fleet(run->history()) ? journal::history_with_shards(folder) : run->history();
   std::string in_effect;
@@ -89,7 +92,36 @@ std::string abandon_run(const journal::RunFolder& folder, const std::string& rea
          given_up_text(whole);
 }
 
+namespace {
+
+int abandon_named(const std::string& name, const std::string& reason, const RunOptions& options,
+                  const Modules& modules) {
+  if (reason.empty()) throw Error("usage.option", "abandon needs --reason TEXT, which is kept in the journal");
+  try {
+    const auto id = fetch_team_run(name == "last" ? find_unfinished_run(name).id : name, {}, options, modules);
+    const auto folder = journal::find_run(id);
+    if (journal::fetched_records(folder) > 0) {
+      const auto history = journal::read_run(folder).history;
+      Runtime runtime({}, modules);
+      if (journal::awaits_takeover(folder, history) && !journal::refusal_of(journal::Action::abandon, history, id))
+        confirm_takeover(folder, options, runtime);
+    }
+    standard_output().write(abandon_run(folder, reason));
+    end_host_records(folder, modules);
+    return 0;
+  } catch (const Error& error) {
+    if (error.code() != "answer.needed") throw;
+    Runtime reporter({}, modules);
+    const Outcome question{.error = error, .exit_code = exit_code_of(error)};
+    report(question, {}, reporter);
+    return question.exit_code;
+  }
+}
+
+}  // namespace
+
 Command abandon_command(const Modules& modules) {
+  auto options = std::make_shared<RunOptions>();
   auto reason = std::make_shared<std::string>();
   return {.name = "abandon",
           .summary = "abandon a run and free its targets",
@@ -98,14 +130,11 @@ Command abandon_command(const Modules& modules) {
           .options = {{.name = "--reason",
                        .value_name = "TEXT",
                        .doc = "the reason, kept in the journal",
-                       .set = [reason](const std::string& text) { *reason = text; }}},
-          .run = [reason, modules](const std::vector<std::string>& arguments) {
-            if (reason->empty())
-              throw Error("usage.option", "abandon needs --reason TEXT, which is kept in the journal");
-            const auto folder = find_unfinished_run(arguments.front());
-            standard_output().write(abandon_run(folder, *reason));
-            end_host_records(folder, modules);
-            return 0;
+                       .set = [reason](const std::string& text) { *reason = text; }},
+                      take_over_option(*options),
+                      journal_copy_option(*options)},
+          .run = [reason, options, modules](const std::vector<std::string>& arguments) {
+            return abandon_named(arguments.front(), *reason, *options, modules);
           }};
 }
 

@@ -3,6 +3,7 @@
 #include "host/cli/natives/front_end.hpp"
 #include "host/cli/project.hpp"
 #include "host/cli/session.hpp"
+#include "host/runtime/journal/copy/fetch.hpp"
 #include "host/runtime/journal/store/run_summary.hpp"
 #include "host/runtime/log/log.hpp"
 
@@ -16,7 +17,9 @@ void end_host_records(const journal::RunFolder& folder, const Modules& modules) 
     if (uses == nullptr || uses->field("ssh") == nullptr) return;
     (void)use_project(std::nullopt, modules);
     InventoryChoice inventory;
-    if (const auto* recorded = start->field("inventory")) inventory.file = text_field(*recorded, "file");
+    // An inventory may be a program, so a fetched journal does not choose it.
+    const auto* recorded = journal::fetched_records(folder) > 0 ? nullptr : start->field("inventory");
+    if (recorded != nullptr) inventory.file = text_field(*recorded, "file");
     choose_inventory(inventory);
     Runtime runtime({}, modules);
     call_front_end(runtime, "procedure/others/abandoned", {ValueMap{{"id", folder.id}, {"path", folder.path}}});

@@ -133,8 +133,8 @@ void add_front_natives(lua_State* state, Runtime& runtime) {
     natives.observe("procedure_summary", procedure_summary, {{"name"}}, "Of a library's procedure; nil: it is none");
     natives.observe("program_for_runs", program_words, {}, "How a printed command begins: \"opshost\"");
     natives.observe("say", say, {{"text"}}, "Write to stderr, without secrets and control characters");
-    for (const auto declare : {declare_file_access, declare_formatting, declare_plan_table, declare_prompt_natives,
-                               declare_run_tables, declare_source_analysis})
+    for (const auto declare : {declare_copy_natives, declare_file_access, declare_formatting, declare_plan_table,
+                               declare_prompt_natives, declare_run_tables, declare_source_analysis})
       declare(natives);
     return natives;
   }();

@@ -22,6 +22,7 @@ Value call_front_end(Runtime& runtime, const char* file, const ValueList& argume
 std::string front_end_text(Runtime& runtime, const char* file, const ValueList& arguments);
 
 /// The parts of add_front_natives, one for each file.
+void declare_copy_natives(lua::Module& natives);
 void declare_file_access(lua::Module& natives);
 void declare_formatting(lua::Module& natives);
 void declare_plan_table(lua::Module& natives);

@@ -10,6 +10,7 @@
 #include "host/cli/natives/front_end.hpp"
 #include "host/cli/project.hpp"
 #include "host/runtime/base/command.hpp"
+#include "host/runtime/journal/copy/fetch.hpp"
 #include "host/runtime/journal/fleet/shard_journal.hpp"
 #include "host/runtime/journal/run_start.hpp"
 #include "host/runtime/log/log.hpp"
@@ -176,10 +177,50 @@ std::vector<Move> recorded_moves(const journal::RunFolder& run) {
   return moves;
 }
 
+/// The nearest directory at or above `start` that has this entry.
+std::optional<std::string> folder_with(const char* name, const std::string& start) {
+  for (auto folder = start; folder.size() > 1; folder = folder_above(folder)) {
+    if (::access((folder + "/" + name).c_str(), F_OK) == 0) return folder;
+  }
+  return std::nullopt;
+}
+
+/// A fetched run always continues in the checkout that the operator is in, or has named.
+Checkout checkout_for_fetched(const journal::RunFolder& run, const journal::History& history,
+                              const SessionOptions& session, const RunOptions& options) {
+  const bool names_project = session.project && session.project != kNoProject;
+  const auto start =
+      options.checkout.value_or(names_project ? folder_above(absolute_path(*session.project)) : absolute_path("."));
+  const auto project = folder_with("opshost.toml", start);
+  const auto top = folder_with(".git", start).value_or(project.value_or(start));
+  if (history.start() == nullptr || journal::is_fleet(history) || top.size() <= 1) {
+    throw Error("procedure.refused", top.size() <= 1 ? "take the run " + run.id + " over in a checkout of its files"
+                                                     : "the run " + run.id + " is a fleet, which cannot be taken over");
+  }
+  Checkout checkout{.moves = recorded_moves(run), .bound = top};
+  if (options.checkout && project) checkout.project = *project + "/opshost.toml";
+  auto workspace = workspace_of(history, checkout);
+  for (auto* files : {&workspace.scripts, &workspace.others})
+    std::erase_if(*files, [](const RunFile& file) { return absolute_path("/" + file.path) != file.path; });
+  const auto cwd = std::exchange(workspace.cwd, "");
+  std::vector<std::string> candidates;
+  for (auto folder = start; is_below(folder, top); folder = folder_above(folder)) candidates.push_back(folder);
+  auto move = find_move(workspace, workspace.roots, candidates, Likeness::equal);
+  if (!move) move = find_move(workspace, workspace.roots, candidates, Likeness::same_names);
+  if (!move && cwd.size() > 1) move = Move{cwd, start};
+  checkout.is_new = move && move->from != move->to;
+  if (checkout.is_new) checkout.moves.push_back(*std::move(move));
+  return checkout;
+}
+
 }  // namespace
 
 std::string absolute_path(const std::string& path) {
   return (std::filesystem::absolute(path) / "").lexically_normal().parent_path().string();
+}
+
+bool Checkout::may_use(const std::string& path) const {
+  return !bound || (!path.empty() && path.find('\0') == std::string::npos && is_below(absolute_path(path), *bound));
 }
 
 std::string Checkout::here(std::string path) const {
@@ -196,6 +237,7 @@ ValueMap Checkout::request() const {
 
 Checkout choose_checkout(const journal::RunFolder& run, const SessionOptions& session, const RunOptions& options) {
   const auto history = journal::read_run(run).history;
+  if (journal::fetched_records(run) > 0) return checkout_for_fetched(run, history, session, options);
   if (history.start() == nullptr || history.start()->flag("script")) return {};
   // Each shard has the absolute paths in a journal of its own.
   if (journal::is_fleet(history)) {

@@ -16,7 +16,12 @@ struct Checkout {
   };
   std::vector<Move> moves;  ///< all of the run, in their order
   bool is_new = false;      ///< this process makes the last one
+  /// For a fetched journal: the top of the operator's checkout. No recorded path leads out of it.
+  std::optional<std::string> bound{};
+  std::optional<std::string> project{};  ///< with `bound`: the project file of --checkout
 
+  /// False for a path that only a fetched journal vouches for.
+  [[nodiscard]] bool may_use(const std::string& path) const;
   /// Where a recorded path is now. Other texts, such as the name of a module, stay as they are.
   [[nodiscard]] std::string here(std::string path) const;
   /// Fields for the request of procedure/main.lua; none if the run has never moved.

@@ -1,7 +1,11 @@
-// opshost journal-copy ID: receives the copy of a run's journal. `run --journal-copy` starts it over ssh.
+// The takeover of a run, and `opshost journal-copy`, which receives the copies of journals over ssh.
 #include "host/cli/run/journal_copy.hpp"
 
 #include "host/cli/commands.hpp"
+#include "host/cli/natives/front_end.hpp"
+#include "host/runtime/base/virtual_clock.hpp"
+#include "host/runtime/journal/copy/fetch.hpp"
+#include "host/runtime/journal/copy/machine.hpp"
 #include "host/runtime/journal/copy/receiver.hpp"
 #include "host/runtime/journal/copy/sender.hpp"
 #include "host/runtime/journal/identity.hpp"
@@ -27,9 +31,11 @@ void ask_for_take_over(const std::string& text, const RunOptions& options) {
 }
 
 void record_end_of_copy(RunJournal& run, const char* state) {
-  run.append("copy", {{"state", state}, {"who", journal::identity()}}, journal::Room::none,
-             [](const std::optional<Error>&) {});
+  ValueMap fields{{"state", state}, {"who", journal::identity()}};
+  if (!run.copy_target().empty()) fields.emplace_back("copy", run.copy_target());
+  run.append("copy", std::move(fields), journal::Room::none, [](const std::optional<Error>&) {});
   if (auto failure = run.flush()) throw Error(std::move(*failure));
+  if (auto failure = run.copy_failure()) throw Error(std::move(*failure));
 }
 
 void take_over_copy(RunJournal& run, const RunOptions& options) {
@@ -76,7 +82,7 @@ void warn_of_copy(const RunJournal& run, const Error& error) {
   // Such a run is another one's to finish.
   if (error.code() == "journal.copy_taken") return log(Level::warn, error.message());
   log(Level::warn, "the copy is missing the last records of the run " + run.folder().id +
-                       ", so abandon the run there: " + error.message());
+                       "; `opshost runs` sends them when that machine answers: " + error.message());
 }
 
 }  // namespace
@@ -84,7 +90,7 @@ void warn_of_copy(const RunJournal& run, const Error& error) {
 Option journal_copy_option(RunOptions& options) {
   return {.name = "--journal-copy",
           .value_name = "MACHINE",
-          .doc = "keep a second journal there, to resume from; none stops copying",
+          .doc = "keep a second journal there, for a takeover; none: no copy",
           .set =
               [&options](const std::string& target) {
                 if (target.empty() || target.starts_with('-') || target.starts_with(':')) {
@@ -103,6 +109,34 @@ Option take_over_option(RunOptions& options) {
           .value_name = "",
           .doc = "confirm that the run will not continue from its other journal",
           .set = [&options](const std::string&) { options.take_over = true; }};
+}
+
+std::string fetch_team_run(const std::string& name, const SessionOptions& session, const RunOptions& options,
+                           const Modules& modules) {
+  if (virtual_clock) return name;
+  Runtime runtime({}, modules);
+  return front_end_text(runtime, "team/continued_run",
+                        {name, present_fields({{"target", options.journal_copy.value_or("")},
+                                               {"without_copy", options.journal_copy == ""},
+                                               {"project", session.project.value_or("")},
+                                               {"checkout", options.checkout.value_or("")},
+                                               {"inventory", session.inventory.file.value_or("")}})});
+}
+
+void confirm_takeover(const journal::RunFolder& folder, const RunOptions& options, Runtime& runtime) {
+  // The run that starts a hand-over has got its answer from --if-locked.
+  if (options.hand_over) return;
+  const auto text = front_end_text(runtime, "team/takeover_text", {ValueMap{{"id", folder.id}, {"path", folder.path}}});
+  if (options.take_over) say(text + "\n");
+  ask_for_take_over(text, options);
+}
+
+void take_over_fetched(RunJournal& run) {
+  const auto& target = journal::copy_target_in_use();
+  if (target.empty())
+    throw Error("procedure.refused", "the run " + run.folder().id + " is a colleague's; resume it to take it over");
+  run.keep_copy(std::make_unique<CopySender>(target, run.folder(), CopySender::Expect::existing));
+  record_end_of_copy(run, "taken over");
 }
 
 std::shared_ptr<RunJournal> reopen_run(asio::io_context& io, const journal::RunFolder& folder) {
@@ -124,6 +158,8 @@ void settle_journal_copy(RunJournal& run, const RunOptions& options) {
     journal::remove_copy_mark(run.folder());
   }
   const auto wanted = options.journal_copy.value_or(history.journal_copy());
+  if (!wanted.empty() && wanted == run.copy_target()) return;
+  run.keep_copy(nullptr);
   if (wanted == history.journal_copy()) {
     const auto expect = options.take_over ? CopySender::Expect::anything : CopySender::Expect::existing;
     if (!wanted.empty()) run.keep_copy(std::make_unique<CopySender>(wanted, run.folder(), expect));
@@ -139,25 +175,37 @@ void tell_copy_of_abandon(RunJournal& run) {
   const auto target = run.history().journal_copy();
   if (target.empty() || journal::is_marked_as_copy(run.folder())) return;
   try {
-    run.keep_copy(std::make_unique<CopySender>(target, run.folder(), CopySender::Expect::existing));
+    if (run.copy_target().empty())
+      run.keep_copy(std::make_unique<CopySender>(target, run.folder(), CopySender::Expect::existing));
   } catch (const Error& error) {
     return warn_of_copy(run, error);
   }
   if (auto failure = run.flush()) throw Error(std::move(*failure));
-  warn_if_copy_is_behind(run);
+  warn_if_copy_is_behind(run, true);
 }
 
-void warn_if_copy_is_behind(RunJournal& run) {
-  if (const auto failure = run.copy_failure(); failure && !run.history().unfinished()) warn_of_copy(run, *failure);
+void warn_if_copy_is_behind(RunJournal& run, bool has_ended) {
+  if (const auto left = run.copy() == nullptr ? std::nullopt : run.copy()->why_left()) {
+    log(Level::warn,
+        "the run has continued without its copy, so nobody may take it over; `opshost runs` sends the "
+        "missing records when that machine answers: " +
+            left->message());
+  }
+  const auto failure = run.copy_failure();
+  if (failure && has_ended && !run.history().unfinished()) warn_of_copy(run, *failure);
 }
 
-Command journal_copy_command(const Modules&) {
+Command journal_copy_command(const Modules& modules) {
   return {.name = "journal-copy",
           .summary = "receive a journal; `run --journal-copy` starts this over ssh",
           .arguments = "ID",
           .required_arguments = 1,
-          .run = [](const std::vector<std::string>& arguments) {
-            journal::receive_copy(arguments.front());
+          .run = [modules](const std::vector<std::string>& arguments) {
+            std::optional<Runtime> runtime;
+            journal::receive_copy(arguments.front(), [&](const Value& question) {
+              if (!runtime) runtime.emplace(lua::VmOptions(), modules);
+              return call_front_end(*runtime, "team/answers", {question});
+            });
             return 0;
           }};
 }

@@ -11,6 +11,16 @@ namespace opshost::cli {
 Option journal_copy_option(RunOptions& options);
 Option take_over_option(RunOptions& options);
 
+/// The id of the run `name`, whose journal is in the state directory on return: a run of the team is fetched, and so is
+/// an own one that a colleague has taken over. Throws Error, also if that run is still connected.
+std::string fetch_team_run(const std::string& name, const SessionOptions& session, const RunOptions& options,
+                           const Modules& modules);
+
+/// Shows a fetched run and asks, unless --take-over has answered. Throws Error if it is not to be taken over.
+void confirm_takeover(const journal::RunFolder& folder, const RunOptions& options, Runtime& runtime);
+/// Fences the machine that had the fetched run, and connects the copy. Throws Error if a colleague was faster.
+void take_over_fetched(journal::RunJournal& run);
+
 /// Opens a run to continue it. Throws Error("procedure.run_busy") also for a copy that still hears from its run.
 std::shared_ptr<journal::RunJournal> reopen_run(asio::io_context& io, const journal::RunFolder& folder);
 
@@ -21,7 +31,7 @@ void settle_journal_copy(journal::RunJournal& run, const RunOptions& options);
 /// Sends the records of a run that has just been abandoned to its copy; warns if that fails.
 void tell_copy_of_abandon(journal::RunJournal& run);
 
-/// Warns if the copy lacks the end of a run that will not be resumed.
-void warn_if_copy_is_behind(journal::RunJournal& run);
+/// Warns if the run has continued without its copy, or `has_ended` without the copy's knowledge.
+void warn_if_copy_is_behind(journal::RunJournal& run, bool has_ended);
 
 }  // namespace opshost::cli

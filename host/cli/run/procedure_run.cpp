@@ -24,6 +24,7 @@
 #include "host/runtime/base/text/json_text.hpp"
 #include "host/runtime/declare/convert.hpp"
 #include "host/runtime/declare/procedure.hpp"
+#include "host/runtime/journal/copy/sender.hpp"
 #include "host/runtime/journal/fleet/shard_journal.hpp"
 #include "host/runtime/journal/run_start.hpp"
 #include "host/runtime/journal/run_state.hpp"
@@ -101,6 +102,7 @@ void write_ending(journal::RunJournal& run, const Error* error, const Ending& en
   write_result(run, std::move(fields));
   if (run.history().unfinished()) return;
   run.locks().give_back();
+  if (auto* copy = run.copy()) copy->unlock();
   const bool has_way_back = run.history().sent_any_change(0) || !run.history().done_by_hand().empty();
   if (run.history().rolled_back() || (ending.state == "done" && !has_way_back))
     journal::delete_private_files(run.folder());
@@ -144,7 +146,7 @@ int finish(Runtime& runtime, const Outcome& outcome, const Value& returned, std:
   }
   // No record follows, and people are told about hosts, not about pods.
   if (journal::is_fleet(run->history())) run->history() = journal::history_with_shards(run->folder());
-  if (outcome.returned || run->history().rolled_back()) warn_if_copy_is_behind(*run);
+  warn_if_copy_is_behind(*run, outcome.returned || run->history().rolled_back());
   if (outcome.returned) {
     report_end(*run, ending.state, ending.value, session, overlooked ? &overlooked->error : nullptr, runtime);
     if (overlooked) report_text(*overlooked, session, runtime);
@@ -404,6 +406,7 @@ Value options_value(const RunOptions& options) {
   if (options.in_try) fields.emplace_back("in_try", *options.in_try);
   if (options.on_failure) fields.emplace_back("on_failure", *options.on_failure);
   if (!options.journal_copy.value_or("").empty()) fields.emplace_back("journal_copy", *options.journal_copy);
+  if (options.journal_copy == "") fields.emplace_back("without_copy", true);
   if (options.as_planned) fields.emplace_back("as_planned", true);
   if (options.without_plan) fields.emplace_back("without_plan", true);
   if (options.whole_plan) fields.emplace_back("plan_checksum", options.plan_checksum);

@@ -4,11 +4,13 @@
 #include <cstdlib>
 #include <filesystem>
 #include <set>
+#include <sstream>
 #include <utility>
 
 #include "host/cli/project.hpp"
 #include "host/cli/run/procedure_run.hpp"
 #include "host/runtime/base/digest.hpp"
+#include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/declare/resumed_inventory.hpp"
 #include "host/runtime/declare/sudo_choice.hpp"
 #include "host/runtime/journal/run_start.hpp"
@@ -103,6 +105,31 @@ void keep_sudo_of(const journal::Record& start, const journal::RunFolder& run) {
   if (!user.empty()) chosen_sudo() = user;
 }
 
+bool has_program(const std::string& source) {
+  namespace fs = std::filesystem;
+  std::error_code failed;
+  const auto is_program = [&failed](const fs::path& path) {
+    const auto any = fs::perms::owner_exec | fs::perms::group_exec | fs::perms::others_exec;
+    return fs::is_regular_file(path, failed) && (fs::status(path, failed).permissions() & any) != fs::perms::none;
+  };
+  const fs::recursive_directory_iterator entries(source, failed);
+  return is_program(source) || std::any_of(fs::begin(entries), fs::end(entries), is_program);
+}
+
+/// An inventory may be a program, so a fetched journal can name only plain files of the checkout, or the usual one.
+std::string own_inventory(const std::string& recorded, const InventoryChoice& given, const Checkout& checkout) {
+  if (given.file) return lasting_sources(*given.file);
+  if (const auto usual = default_inventory(); usual && lasting_sources(*usual) == recorded) return recorded;
+  std::istringstream sources(recorded);
+  for (std::string source; std::getline(sources, source, ',');) {
+    if (source.starts_with('/') && checkout.may_use(source) && !has_program(source)) continue;
+    throw Error("procedure.refused",
+                "the run began with the inventory " + printable(source) +
+                    ", which is a program or not in this checkout; name your own with --inventory");
+  }
+  return recorded;
+}
+
 }  // namespace
 
 SessionOptions with_recorded_setup(SessionOptions given, const journal::RunFolder& run, const Checkout& checkout) {
@@ -117,7 +144,7 @@ SessionOptions with_recorded_setup(SessionOptions given, const journal::RunFolde
       if (setup.field("vault_password_file") != nullptr) password = text_field(setup, "vault_password_file");
     }
     if (record.kind == "start") keep_sudo_of(record, run);
-    if (record.kind == "start" && record.flag("unsafe_lua")) given.vm.unsafe_lua = true;
+    if (record.kind == "start" && record.flag("unsafe_lua") && !checkout.bound) given.vm.unsafe_lua = true;
     for (const auto& file : record.kind == "file" ? ValueList{record.fields} : list_in(record.field("files"))) {
       if (text_field(file, "origin") == "disk")
         add_once(guessed, folder_of_override(journal::bytes_field(file, "name")));
@@ -129,9 +156,13 @@ SessionOptions with_recorded_setup(SessionOptions given, const journal::RunFolde
   for (const auto& folder :
        setup.is_null() ? ValueList(guessed.begin(), guessed.end()) : list_in(setup.field("script_folders"))) {
     const auto* path = folder.get_if<std::string>();
-    if (path != nullptr && !path->empty()) add_once(folders, checkout.here(absolute_path(*path)));
+    const auto here = path == nullptr || path->empty() ? "" : checkout.here(absolute_path(*path));
+    if (!here.empty() && checkout.may_use(here)) add_once(folders, here);
   }
   given.script_folders = std::move(folders);
+  // A fetched journal chooses no option of this machine, and the operator's own project applies.
+  if (!given.project) given.project = checkout.project;
+  if (checkout.bound) return given;
   // What the run needs of its own project is recorded, so the project around the operator does not apply.
   if (!given.project) given.project = kNoProject;
   if (!password.empty()) ::setenv("ANSIBLE_VAULT_PASSWORD_FILE", checkout.here(password).c_str(), 0);
@@ -163,7 +194,8 @@ ValueList files_before_refusals(const journal::RunFolder& run) {
 FileDifferences compare_with(const ValueList& files, const journal::History& history, Paths folders,
                              const Checkout& checkout) {
   const std::filesystem::path script = checkout.here(history.start()->text("script"));
-  if (script.is_absolute()) folders.insert(folders.begin(), lua::script_root(script.parent_path().string()));
+  if (script.is_absolute() && checkout.may_use(script))
+    folders.insert(folders.begin(), lua::script_root(script.parent_path().string()));
   std::ranges::transform(folders, folders.begin(), absolute_path);
   FileDifferences differences;
   std::set<std::string> contents;
@@ -177,8 +209,8 @@ FileDifferences compare_with(const ValueList& files, const journal::History& his
     modules.insert(module_in(folder_of_override(name), name));
     for (const auto& folder : folders) modules.insert(module_in(folder, name));
     std::error_code ignored;
-    if (!std::filesystem::exists(name, ignored)) {
-      if (!has_moved(name, sha256, folders)) differences.missing.push_back(name);
+    if (!checkout.may_use(name) || !std::filesystem::exists(name, ignored)) {
+      if (!has_moved(checkout.bound ? absolute_path(name) : name, sha256, folders)) differences.missing.push_back(name);
     } else if (!journal::is_unchanged(name, sha256)) {
       differences.edited.push_back(name);
     }
@@ -221,6 +253,12 @@ ValueMap take_on_hosts(journal::RunJournal& run, const InventoryChoice& given, b
   InventoryChoice recorded{.file = text("file"), .limit = text("limit")};
   if (recorded.file) recorded.file = sources_in(checkout, *recorded.file);
   ValueMap request;
+  if (checkout.bound) {
+    // stdlib/internal/team/fetched.lua takes the hosts from this inventory.
+    if (recorded.file) recorded.file = own_inventory(*recorded.file, given, checkout);
+    use_inventory(recorded);
+    return request;
+  }
   if (record.kind == "session") request.emplace_back("corrected_hosts", run.value_of(*record.field("hosts")));
   const bool may_correct = recorded.file && (!given.limit || given.limit == recorded.limit);
   if (given.file && may_correct && accepts_edits) {

@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "host/cli/check/script_kind.hpp"
 #include "host/cli/commands.hpp"
 #include "host/cli/fleet/fleet_options.hpp"
 #include "host/cli/history/run_words.hpp"
@@ -25,6 +26,7 @@
 #include "host/runtime/base/secrets/secret.hpp"
 #include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/base/timestamp.hpp"
+#include "host/runtime/journal/copy/fetch.hpp"
 #include "host/runtime/journal/fleet/shard_journal.hpp"
 #include "host/runtime/journal/run_journal.hpp"
 #include "host/runtime/journal/run_start.hpp"
@@ -63,7 +65,7 @@ void check_state_allows(journal::RunJournal& run, const std::string& mode, const
 Value check_later_runs(journal::RunJournal& run, const std::string& mode, const RunOptions& options, Runtime& runtime) {
   const bool rolls_back = mode != "resume" || run.history().rolling_back();
   if (mode == "cleanup") return {};
-  return call_front_end(runtime, "procedure/others/later_runs",
+  return call_front_end(runtime, "team/later_runs",
                         {ValueMap{{"id", run.folder().id}, {"path", run.folder().path}},
                          ValueMap{{"rolls_back", rolls_back},
                                   {"is_done", run.history().state() == "done"},
@@ -146,7 +148,8 @@ void go_to_folder_of(journal::RunJournal& run, const Checkout& checkout) {
   note_starting_folder();
   program_for_runs();  // resolves a relative OPSHOST_STATE
   std::error_code failed;
-  std::filesystem::current_path(checkout.here(*path), failed);
+  std::filesystem::current_path(checkout.may_use(checkout.here(*path)) ? checkout.here(*path) : *checkout.bound,
+                                failed);
   if (!failed) return;
   throw Error("procedure.refused",
               "the run " + run.folder().id + " has its relative paths in " + checkout.here(*path) +
@@ -180,6 +183,19 @@ journal::RunFolder run_named(const std::string& name, const std::string& mode) {
   return folder;
 }
 
+/// A fetched journal must not have a file outside of the checkout run, nor a plain script, which acts when it is
+/// loaded.
+lua::ScriptSource script_of_run(const std::string& name, const Checkout& checkout, Runtime& runtime) {
+  const auto refuse = [&name](const char* why) {
+    throw Error("procedure.refused", "the fetched journal names " + printable(name) + " as its procedure, " + why);
+  };
+  if (checkout.bound && (name == "-" || !checkout.may_use(name)))
+    refuse("which is not in this checkout; take the run over in a checkout that has its files");
+  auto script = find_named_script(name, runtime);
+  if (checkout.bound && kind_of(script.text) == ScriptKind::script) refuse("but that is a plain script");
+  return script;
+}
+
 Outcome refused(const Error& error) {
   Outcome outcome;
   outcome.error = error;
@@ -200,6 +216,10 @@ int take_on(const journal::RunFolder& folder, const std::string& asked, const Se
   auto run = reopen_run(runtime.scheduler().io(), folder);
   auto mode = mode_for(asked, run->history());
   check_state_allows(*run, asked == "plan resume" ? "resume" : mode, options);
+  if (!plans && journal::awaits_takeover(folder, run->history())) {
+    confirm_takeover(folder, options, runtime);
+    take_over_fetched(*run);
+  }
   const auto plan = plans || mode == "rollback" ? nullptr : read_plan_for(*run, options);
   Value ignored_runs;
   Value refusal;
@@ -221,9 +241,12 @@ int take_on(const journal::RunFolder& folder, const std::string& asked, const Se
   go_to_folder_of(*run, checkout);
   plans ? runtime.begin_plan() : hold_to_plan(plan, runtime, *run, mode == "rollback" || options.without_plan);
   const auto script_name = checkout.here(run->history().start()->text("script"));
-  const auto script = find_named_script(script_name, runtime);
+  const auto script = script_of_run(script_name, checkout, runtime);
   ProcedureSlot procedure;
+  const bool only_observes = runtime.gate().observe_only;
+  runtime.gate().observe_only = only_observes || checkout.bound;
   const auto loaded = runtime.run_text(script.text, script.chunk_name, {}, procedure.keeper());
+  runtime.gate().observe_only = only_observes;
   if (!loaded.returned) {
     report(loaded, session, runtime);
     return loaded.exit_code;
@@ -240,9 +263,10 @@ int take_on(const journal::RunFolder& folder, const std::string& asked, const Se
                    {"has_named_checkout", options.checkout.has_value()},
                    {"params", params == nullptr ? Value(ValueMap()) : run->value_of(*params)}};
   const auto* inventory = run->history().start()->field("inventory");
-  if (const auto* unsafe = inventory == nullptr ? nullptr : inventory->field("unsafe"))
+  if (const auto* unsafe = inventory == nullptr || checkout.bound ? nullptr : inventory->field("unsafe"))
     request.emplace_back("unsafe_texts", journal::from_journal_form(*unsafe));
   for (const auto& fields : {hosts, checkout.request()}) request.insert(request.end(), fields.begin(), fields.end());
+  if (checkout.bound) request.emplace_back("own_checkout", *checkout.bound);
   if (!edited.empty()) request.emplace_back("edited", ValueList(edited.begin(), edited.end()));
   if (!ignored_runs.is_null()) request.emplace_back("ignored_runs", ignored_runs);
   if (!refusal.is_null()) request.emplace_back("refusal", refusal);
@@ -298,7 +322,8 @@ int with_reopened_run(const std::string& name, const std::string& mode, const Se
   auto without_project = session;
   without_project.project = kNoProject;
   try {
-    folder = run_named(name, mode);
+    folder =
+        journal::find_run(fetch_team_run(name == "last" ? run_named(name, mode).id : name, session, options, modules));
     const bool is_given_up = journal::is_given_up(folder);
     const auto checkout = is_given_up ? Checkout() : choose_checkout(folder, session, options);
     runtime = open_session(is_given_up ? without_project : with_recorded_setup(session, folder, checkout), modules);

@@ -134,7 +134,7 @@ void History::apply(const Record& record) {
   if (kind == "skippable" && record.field("host") != nullptr) process_.skippable.hosts.insert(record.text("host"));
   if (kind == "skippable" && record.field("step") != nullptr) process_.skippable.steps.insert(record.text("step"));
   if (kind == "abandon") abandoned_ = record;
-  if (kind == "copy") journal_copy_.clear();
+  if (kind == "copy") journal_copy_ = record.text("copy");
 }
 
 void History::apply_start(const Record& record) {

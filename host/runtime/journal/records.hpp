@@ -15,7 +15,8 @@
 //             params, uses, targets, who, files,
 //             plan: {name, sha256, document}, the
 //             saved plan that the run is held to;
-//             copy: the machine of a second journal; prompt: true for the changes of `repl` and `eval`;
+//             copy: the machine of a second journal; copy_is_optional: the run continues if that is lost;
+//             prompt: true for the changes of `repl` and `eval`;
 //             fleet: its options, if shards do the work (fleet/shard_journal.hpp); libraries: those loaded so far;
 //             setup: script_folders, memory, jit, project, vault_password_file; records_inputs: see format 7;
 //             guards_way_back: the run has the rules of docs/internals/engine.md; an older one keeps its own;
@@ -24,7 +25,8 @@
 //             mode (resume, cleanup, rollback),
 //             plan, copy, setup, skip_hosts,
 //             skip_steps, ignored_runs, libraries
-//   copy      state (taken over, given up), who     when this journal becomes the only one (copy/sender.hpp)
+//   copy      state (taken over, given up), who,    when this journal becomes the one that goes on (copy/sender.hpp);
+//             copy                                  `copy`: that machine keeps its copy
 //   file      name, sha256, origin                  for each Lua file loaded after the start
 //   library   name, version, commit, directory      for each library loaded after the start
 //   source    file, version, path | group, host,    a local file that a step sends (stdlib/internal/inputs/sources.lua)

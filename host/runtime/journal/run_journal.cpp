@@ -152,8 +152,9 @@ std::shared_ptr<RunJournal> RunJournal::reopen(asio::io_context& io, const RunFo
   return std::shared_ptr<RunJournal>(new RunJournal(io, folder, std::move(*lock), std::move(file), std::move(read)));
 }
 
-void RunJournal::keep_copy(std::unique_ptr<CopySender> copy) {
-  copy_target_ = copy->target();
+void RunJournal::keep_copy(std::shared_ptr<CopySender> copy) {
+  copy_target_ = copy ? copy->target() : "";
+  copy_ = copy;
   writer_->keep_copy(std::move(copy));
 }
 
@@ -327,7 +328,7 @@ Awaitable<void> RunJournal::outcome(ChangeId change, Outcome outcome) {
   if (outcome.error && sensitive_.contains(change)) sensitive_output_.add(*outcome.error);
   // The next intent or the step's end syncs this record too. If a power cut comes first, a resume repeats the change,
   // as it would after a power cut during the change.
-  const bool may_sync_later = repeatable_.erase(change) > 0 && !outcome.error && copy_target_.empty();
+  const bool may_sync_later = repeatable_.erase(change) > 0 && !outcome.error && !(copy_ && copy_->is_of_shard());
   append("outcome", outcome_fields(change, outcome, sensitive_.contains(change)), Room::reserved, recorded.done(),
          may_sync_later ? Until::written : Until::durable);
   co_await recorded.wait();

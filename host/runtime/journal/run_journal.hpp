@@ -60,7 +60,9 @@ class RunJournal final : public Journal {
   std::optional<Error> flush() { return writer_->flush(); }
 
   /// See Writer. The next `start` or `session` record names the copy.
-  void keep_copy(std::unique_ptr<CopySender> copy);
+  void keep_copy(std::shared_ptr<CopySender> copy);
+  /// nullptr: none, or it is lost.
+  [[nodiscard]] CopySender* copy() const { return copy_failure() ? nullptr : copy_.get(); }
   /// The machine to which this process sends the journal; empty: none.
   [[nodiscard]] const std::string& copy_target() const { return copy_target_; }
   /// Why the copy lacks records; nullopt: it has all that are durable, or there is no copy.
@@ -83,6 +85,7 @@ class RunJournal final : public Journal {
   asio::io_context& io_;
   RunFolder folder_;
   std::string copy_target_;
+  std::shared_ptr<CopySender> copy_;
   Descriptor lock_;
   History history_;
   OrderClock order_;

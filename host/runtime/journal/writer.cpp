@@ -88,9 +88,10 @@ std::optional<Error> Writer::flush() {
   return broken_;
 }
 
-void Writer::keep_copy(std::unique_ptr<CopySender> copy) {
+void Writer::keep_copy(std::shared_ptr<CopySender> copy) {
   const std::lock_guard lock(mutex_);
   copy_ = std::move(copy);
+  changed_.notify_all();
 }
 
 std::optional<Error> Writer::copy_failure() {
@@ -99,16 +100,18 @@ std::optional<Error> Writer::copy_failure() {
 }
 
 void Writer::wait_for_lines(std::unique_lock<std::mutex>& lock) {
-  const auto are_there = [this] { return ending_ || !inbox_.empty(); };
   // Also with lines: those that nobody waits for are not sent, however many come.
-  while (copy_ && !ending_) {
-    changed_.wait_until(lock, copy_->next_report(), are_there);
-    if (std::chrono::steady_clock::now() < copy_->next_report()) break;
-    lock.unlock();
-    copy_->keep_alive();
-    lock.lock();
+  while (!ending_) {
+    const auto copy = copy_;
+    if (copy && std::chrono::steady_clock::now() >= copy->next_report()) {
+      lock.unlock();
+      copy->keep_alive();
+      lock.lock();
+    }
+    if (!inbox_.empty() || ending_) return;
+    const auto is_woken = [&] { return ending_ || !inbox_.empty() || copy_ != copy; };
+    copy ? (void)changed_.wait_until(lock, copy->next_report(), is_woken) : changed_.wait(lock, is_woken);
   }
-  changed_.wait(lock, are_there);
 }
 
 void Writer::sync_when_due(std::unique_lock<std::mutex>& lock) {

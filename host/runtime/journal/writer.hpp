@@ -70,7 +70,7 @@ class Writer {
 
   /// From now on a line is durable only when the copy has it, too. Once the copy is lost, lines are still written, but
   /// all fail except those with Room::reserved. Call it while no line is queued.
-  void keep_copy(std::unique_ptr<CopySender> copy);
+  void keep_copy(std::shared_ptr<CopySender> copy);
   /// Why the copy is lost; nullopt: it is not.
   std::optional<Error> copy_failure();
 
@@ -122,7 +122,7 @@ class Writer {
   std::string folder_;
   std::optional<std::chrono::steady_clock::time_point> sync_due_;  ///< for lines with Until::soon
   std::optional<Error> broken_;
-  std::unique_ptr<CopySender> copy_;
+  std::shared_ptr<CopySender> copy_;
 
   std::atomic<std::uint64_t> syncs_{0};
   std::mutex mutex_;

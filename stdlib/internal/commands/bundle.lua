@@ -100,9 +100,10 @@ local function add_project(contents, project, variables)
     return native.json_text(contents:add_inventory(source, variables or {}))
   end)
   contents.taken[project.file] = true
-  contents:add("site/opshost.toml", { mode = "0644", text = ("inventory = [%s]\nscripts = [%s]\n%s"):format(
+  contents:add("site/opshost.toml", { mode = "0644", text = ("inventory = [%s]\nscripts = [%s]\n%s%s"):format(
     table.concat(inventory, ", "), text.find(contents.script_folders, contents.site) and '"."' or "",
-    project.host_records and ('host_records = "%s"\n'):format(project.host_records) or "") })
+    project.host_records and ('host_records = "%s"\n'):format(project.host_records) or "",
+    project.journal_copy and ("journal_copy = %s\n"):format(native.json_text(project.journal_copy)) or "") })
 end
 
 --- That of the folder, unless --project names another; else the one around the operator.

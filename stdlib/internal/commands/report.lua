@@ -10,7 +10,7 @@ local BEGINNING = "<!DOCTYPE html>\n<!-- report of opshost -->\n"
 ---@return nil
 return function(arguments)
   if arguments[3] then text.fail("usage.argument", 'report takes a run and a file, got "%s"', arguments[3]) end
-  local run = Run.read(native.find_run(arguments[1]))
+  local run = Run.read((native.internal("team/runs").view(arguments[1])))
   if not run.start then
     text.fail("usage.run", "the run %s was interrupted before it started; there is nothing to report", run.id)
   end

@@ -33,15 +33,35 @@ return function(_, options)
   end
   local most = not options.json and not options.all and native.screen() and PAGE
   local rows, count, has_more = {}, 0, false
-  local _, is_denied = list.each(index.each(query), function(run)
-    if not matches(run) then return false end
+  ---@param run history.Summary
+  ---@return boolean  true: the page is full
+  local function add(run)
     has_more = count == most
     if has_more then return true end
     count = count + 1
     if options.json then native.write((count == 1 and "[" or ",") .. list.json(run)) end
     rows[count] = not options.json and list.row(run) or nil
     return false
+  end
+  local of_team, next_of_team = native.internal("team/runs").list(options, most and most + 1 or nil), 1
+  ---@param id string
+  ---@return boolean
+  local function add_team_after(id)
+    while of_team[next_of_team] and of_team[next_of_team].folder.id > id do
+      if add(of_team[next_of_team]) then return true end
+      next_of_team = next_of_team + 1
+    end
+    return false
+  end
+  local _, is_denied = list.each(index.each(query), function(run)
+    if not matches(run) then return false end
+    if add_team_after(run.folder.id) then return true end
+    local copy = of_team[next_of_team]
+    if not copy or copy.folder.id ~= run.folder.id then return add(run) end
+    next_of_team = next_of_team + 1
+    return add(copy.last_time > run.last_time and copy or run)
   end)
+  if not has_more then add_team_after "" end
   if is_denied and count == 0 then return 1 end
   native.write(options.json and (count > 0 and "]\n" or "[]\n") or count > 0 and list.table(rows)
     or (index.latest() and native.printable(explain()) or "no runs") .. "\n")

@@ -202,7 +202,7 @@ return function(arguments, options)
     return
   end
   if options.markdown then text.fail("usage.option", "--markdown is for a saved plan; for a run use `report`") end
-  local folder = native.find_run(arguments[1])
+  local folder = native.internal("team/runs").view(arguments[1])
   if options.json then
     native.write(json_of(folder) .. "\n")
     return

@@ -69,7 +69,8 @@ end
 ---@param arguments string[]
 ---@return integer
 return function(arguments)
-  local folder, shown, drawn = native.find_run(arguments[1]), {}, 0
+  local folder, is_fetched = native.internal("team/runs").view(arguments[1])
+  local shown, drawn = {}, 0
   while true do
     local began, run = native.now(), Run.read(folder, 0)
     -- The process may have ended between the reading of the journal and the check of its lock.
@@ -83,5 +84,7 @@ return function(arguments)
     if not run.is_running then return report_end(run) end
     -- A long journal is read less often.
     native.sleep(math.max(POLL_SECONDS, 5 * (native.now() - began)))
+    local state = is_fetched and native.state_of_copy(folder.id)
+    if state then folder = native.fetch_run(folder.id, false, state.word == "busy") end
   end
 end

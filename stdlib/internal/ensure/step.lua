@@ -77,6 +77,7 @@ end
 local function options_of(ready)
   local target, step, goals = ready.target, ready.step, ready.goals
   local pending, is_applied, is_reopened = nil, false, false
+  local is_of_other_machine = run.fetched and target.kind == "local" and run.fetched.note_local_step(step.path)
   local options = { repeatable = true, timeout = 60, every = 1, is_ready_step = true, subjects = ready.subjects,
     is_directory = ready.kind == "directory" }
   function options.after_cleanup(...)
@@ -111,7 +112,8 @@ local function options_of(ready)
     for _, goal in ipairs(to_apply) do goal.apply(step) end
     is_applied = true
   end
-  if not goals[1].undo or run.checkout and run.checkout.left_steps[step.path] then return options end
+  if not goals[1].undo or is_of_other_machine then return options end
+  if run.checkout and run.checkout.left_steps[step.path] then return options end
   function options.undo()
     for i = #goals, 1, -1 do goals[i].undo(step) end
   end

@@ -13,9 +13,10 @@ local machine
 ---@field scripts string[]
 ---@field vault_password_file string?  a leading "~/" is the home directory of the current user
 ---@field host_records "refuse"|"off"|nil
+---@field journal_copy string?  as for --journal-copy
 ---@field retention { runs: number?, read_only_runs: number?, containers: boolean? }?  in seconds
 
-local KEYS = { "host_records", "inventory", "retention", "scripts", "vault_password_file" }
+local KEYS = { "host_records", "inventory", "journal_copy", "retention", "scripts", "vault_password_file" }
 local RETENTION_KEYS = { "containers", "read_only_runs", "runs" }
 
 ---@param file string
@@ -128,16 +129,27 @@ local function retention_of(file, given)
   return retention.read_only_runs and retention or nil
 end
 
+---@param file string
+---@param given any
+---@return string?
+local function journal_copy_of(file, given)
+  if given ~= nil and (type(given) ~= "string" or not given:find("^[^%c%s:-]%C*$")) then
+    fail(file, 'journal_copy must be "MACHINE", "MACHINE:/path/of/opshost" or "none", got %s', native.describe(given))
+  end
+  return given ~= "none" and given or nil
+end
+
 ---@param path string
 ---@param is_named boolean  the operator has named the file with --project, and so trusts it
+---@param ignores_scripts boolean?  the caller uses no script folder
 ---@return Project
-return function(path, is_named)
+return function(path, is_named, ignores_scripts)
   machine = native.globals.require("local")
   local file = native.absolute_path(path)
   if not is_named and machine.exists(file) then refuse_unsafe(file) end
   local document = read(file)
   local scripts = paths_of(file, "scripts", document.scripts == nil and "." or document.scripts)
-  check_script_folders(file, scripts)
+  if not ignores_scripts then check_script_folders(file, scripts) end
   local password = document.vault_password_file
   if password ~= nil and type(password) ~= "string" then
     fail(file, "vault_password_file must be a path, got %s", native.describe(password))
@@ -148,6 +160,6 @@ return function(path, is_named)
   end
   local inventory = table.concat(paths_of(file, "inventory", document.inventory), ",")
   return { file = file, scripts = scripts, host_records = document.host_records,
-    inventory = inventory ~= "" and inventory or nil,
+    inventory = inventory ~= "" and inventory or nil, journal_copy = journal_copy_of(file, document.journal_copy),
     vault_password_file = password, is_named = is_named, retention = retention_of(file, document.retention) }
 end

@@ -81,7 +81,7 @@ function Run.read(folder, last_of_script)
   run.step, run.change, run.sessions = {}, {}, {}
   for _, step in ipairs(run.steps) do run.step[step.path] = step end
   for _, change in ipairs(run.changes) do run.change[change.id] = change end
-  local described, session = {}, nil
+  local described, session, last_fetched = {}, nil, native.fetched_records(folder.path)
   for _, record in ipairs(run.records) do
     if record.k == "start" or record.k == "session" then
       session = { first = record, ended = record.t }
@@ -92,6 +92,8 @@ function Run.read(folder, last_of_script)
     -- A `call` has a field of that name itself.
     if record.k ~= "abandon" and record.k ~= "call" then record.session = session end
     if session and record.k == "result" then session.result = record end
+    -- A fetched journal chooses no login (team/fetched.lua), so the host of a record is reached by its name.
+    if record.login and record.n <= last_fetched then record.login = { host = tostring(record.login.host) } end
     if record.k == "step" then described[record.path] = record end
   end
   describe_steps(run, described)

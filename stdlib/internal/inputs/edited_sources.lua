@@ -21,7 +21,8 @@ function edited_sources.check(records)
   local accepted, is_read = {}, {}
   for _, record in ipairs(records) do
     record.file = sources.here(record.file)
-    local file = not is_read[record.file] and sources.read(record.file)
+    local may_read = not run.fetched or run.fetched.is_in_checkout(record.file)
+    local file = may_read and not is_read[record.file] and sources.read(record.file)
     is_read[record.file] = true
     if file then sources.latest[record.file] = { sha256 = file.sha256, modified = file.modified } end
     local differs = source_history.other_version(record) ~= nil

@@ -32,6 +32,7 @@ end
 function chosen.resume(request)
   corrected, of_run = request.corrected_hosts, nil
   if request.corrects_hosts then corrected, of_run = native.internal("inputs/corrected_hosts")(), nil end
+  if request.own_checkout then corrected = native.internal("team/fetched").hosts(request.options.edited) end
   for _, host in ipairs(chosen.packed()) do
     while type(host) == "table" do
       for name, reason in pairs(host.refused or {}) do

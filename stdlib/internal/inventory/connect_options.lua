@@ -181,6 +181,8 @@ local function merged(options, field, make)
   local host = is_host(options) and options or chosen_host(rawget(options, field))
   local given = is_host(options) and {} or options
   if not is_host(host) then return options end
+  -- See team/fetched.lua. A jump host comes with the host behind it.
+  if inventory_host.with_own_login and not given.is_jump_host then host = inventory_host.with_own_login(host) end
   local result = make(host, given)
   for name, value in pairs(given) do
     if name ~= field then result[name] = value end

@@ -128,7 +128,7 @@ end
 local function check_rollback_allowed()
   native.check_rollback_allowed()
   if not run.resuming then return end
-  native.internal("procedure/others/later_runs")(native.run_folder(),
+  native.internal("team/later_runs")(native.run_folder(),
     { rolls_back = true, ignore = run.options.ignore_later_runs })
 end
 
@@ -360,6 +360,15 @@ local function read_site(definition, request)
   end
 end
 
+--- The machine for the copy of a new run's journal; nil: it has none.
+local function new_copy(definition)
+  local is_test = native.seam and not native.is_recording
+  local may_have_copy = run.changes and not (run.options.without_copy or run.fleet or run.shard or is_test
+    or native.is_observe_only())
+  local target = run.options.journal_copy or may_have_copy and (native.project or {}).journal_copy
+  return target and native.internal("team/start").connect(definition, target) or nil
+end
+
 local function begin(definition, p, request, fleet_options)
   run.options = request.options or {}
   run.resuming = request.mode ~= "run"
@@ -426,10 +435,20 @@ local function begin(definition, p, request, fleet_options)
     fields.libraries = fields.libraries or {}
     fields.libraries[i] = native.internal("library/files").identity(library)
   end
+  local copy = request.mode == "run" and new_copy(definition) or nil
+  local is_moved = run.resuming and run.options.journal_copy and native.keeps_copy()
+  if is_moved and native.copy_target() ~= run.options.journal_copy then
+    native.internal("team/machine").use(run.options.journal_copy, native.project, native.chosen_inventory())
+  end
+  if copy or native.keeps_copy() and native.copy_target() then
+    fields.copy_is_optional = not definition.needs_journal_copy or nil
+    native.internal("team/start").share_locks(definition)
+  end
   locks.take(main.targets(definition, p, true), function(beside)
     native.begin_run(fields, main.targets(definition, p, true), request.mode == "run" and p or nil, hosts,
-      run.options.journal_copy, beside)
+      copy, beside)
     run.id = native.run_folder().id
+    if copy or is_moved then native.internal("team/machine").store(native.run_folder()) end
   end, locks.of_procedure(definition, p))
   function registry.on_use(library) native.append("library", native.internal("library/files").identity(library)) end
   inputs.begin(request)
@@ -487,6 +506,11 @@ function main.run(procedure, request)
     run.checkout = native.internal("inputs/checkout")
     run.checkout.enter(request)
     p = run.checkout.parameters(definition, p)
+  end
+  if request.own_checkout then
+    run.fetched = native.internal("team/fetched")
+    run.fetched.enter(request)
+    run.fetched.check_parameters(definition, p, request.options)
   end
   if request.unsafe_texts then native.internal("inventory/ansible_templates").allow(request.unsafe_texts) end
   if native.chosen_inventory() and not request.shard then

@@ -80,6 +80,7 @@ local native = ...
 ---@field unused_secret table?  steps/unused_secret.lua, once the procedure has called ctx:secret
 ---@field follows_test_repair boolean?  a crash test has ended a block by hand, so its site answers the repeated steps
 ---@field shardable table?  the rules of a shardable procedure
+---@field fetched table?  team/fetched.lua, if the journal has come from another machine
 ---@field checkout table?  inputs/checkout.lua, if the run has moved to another checkout
 ---@field host_records table?  others/host_records.lua, if the run keeps records on its ssh hosts
 ---@field record_setup others.RecordSetup?  what they say about it

@@ -2,10 +2,13 @@
 
 Ansible has pipelining, persistent connections, one fork for each host, and gathers no facts. Both log in during the first
 run. The second run finds the files unchanged, and Ansible still has its connections.
+With --copy: the same tasks with and without a copy of the journal.
 """
 import asyncio
+import json
 import os
 import pathlib
+import shutil
 import statistics
 import subprocess
 import sys
@@ -17,6 +20,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 ADDRESSES = [os.environ["LAB_SSH_ADDRESS_PREFIX"] + str(number) for number in range(1, 21)]
 PORT = int(os.environ["LAB_SSH_PORT"])
 TOLERANCE = 1.3
+COPY_TARGET = 1.3
 # How many times faster than Ansible opshost has to stay: the figures of docs/reference/performance.md.
 RECORDED = {"no delay": {"first run": 9.8, "second run": 14.4}, "100 ms": {"first run": 6.4, "second run": 9.1}}
 
@@ -69,8 +73,8 @@ def timed(*command):
     return time.monotonic() - began, result.stdout
 
 
-def opshost(work, procedure, root):
-    return timed(sys.argv[1], "run", "--inventory", work / "hosts.ini", HERE / procedure, "--root", root)
+def opshost(work, procedure, root, *options):
+    return timed(sys.argv[1], "run", "--inventory", work / "hosts.ini", HERE / procedure, "--root", root, *options)
 
 
 def new_root():
@@ -95,6 +99,28 @@ def report(name, value, target, unit, beside):
     print(f"{name:52} {value:10.2f} {unit:1} {target:10.2f} {unit:1} {value / target:8.2f} x   {beside}"
           + ("  MISSED" if missed else ""), flush=True)
     return missed
+
+
+def syncs_of_last_run(work):
+    return json.loads(max(work.glob("state/runs/*/journal.jsonl")).read_text().splitlines()[-1])["syncs"]
+
+
+def measure_copy(work):
+    """The copy is on one of the hosts, behind the same proxy. The runs take turns, so that both meet the same load."""
+    configure(work, start_proxy(22903, 0.02))
+    place = work / "ops1"
+    place.mkdir()
+    place.chmod(0o777)
+    work.chmod(0o711)
+    shutil.copy(sys.argv[1], place / "program")
+    (place / "opshost").write_text(f'#!/bin/sh\nOPSHOST_STATE={place}/state exec {place}/program "$@"\n')
+    (place / "opshost").chmod(0o755)
+    rounds = [[(opshost(work, "tasks.lua", new_root(), "--journal-copy", target)[0], syncs_of_last_run(work))
+               for target in ("none", f"web1:{place}/opshost")] for _ in range(7)]
+    (plain, plain_syncs), (copied, syncs) = [map(statistics.median, zip(*runs)) for runs in zip(*rounds)]
+    yield report("five tasks on 20 hosts, 20 ms, with a journal copy", copied, plain * COPY_TARGET, "s",
+                 f"without {plain:.2f} s ({copied / plain:.2f} x); syncs {syncs} and {plain_syncs}; "
+                 f"load {os.getloadavg()[0]:.1f}")
 
 
 def measure(work):
@@ -122,6 +148,7 @@ def measure(work):
                      f"{near * 1000:.0f} ms without delay")
 
 
-print(f"\n{'beside Ansible':52} {'measured':>12} {'target':>12} {'of target':>10}   beside")
+HEADING = "with a journal copy" if "--copy" in sys.argv else "beside Ansible"
+print(f"\n{HEADING:52} {'measured':>12} {'target':>12} {'of target':>10}   beside")
 with tempfile.TemporaryDirectory() as folder:
-    sys.exit(any(list(measure(pathlib.Path(folder)))))
+    sys.exit(any(list((measure_copy if "--copy" in sys.argv else measure)(pathlib.Path(folder)))))

@@ -39,7 +39,8 @@ end
 ---@param name string?
 ---@return k8s.KeptSecrets?  nil: the file is missing, or belongs to another user
 function kept_secrets.read(name)
-  if not name then return nil end
+  -- The name comes from the journal, which another machine may have written.
+  if not name or name:find("/", 1, true) then return nil end
   local path, chunks = native.run_folder().path .. "/" .. name, {}
   repeat
     chunks[#chunks + 1] = native.file_bytes(path, #chunks * CHUNK, CHUNK) or ""

@@ -11,6 +11,8 @@
 #include <array>
 #include <cerrno>
 #include <chrono>
+#include <filesystem>
+#include <sstream>
 #include <thread>
 #include <vector>
 
@@ -65,24 +67,44 @@ int spawn_ssh(pid_t& child, std::vector<std::string> words, const std::array<int
   return failure;
 }
 
-std::vector<std::string> ssh_words(const std::string& target, const std::string& run_id) {
-  const auto colon = target.find(":/");
-  const auto program = colon == std::string::npos ? std::string("opshost") : target.substr(colon + 1);
+/// Empty: the one in the PATH.
+std::string program_of(const CopyMachine& machine) {
+  const auto colon = machine.target.find(":/");
+  return colon == std::string::npos ? std::string() : machine.target.substr(colon + 1);
+}
+
+std::vector<std::string> with_login(std::vector<std::string> words, const CopyMachine& machine, std::string command) {
+  const auto login =
+      machine.login.empty() ? std::vector{machine.target.substr(0, machine.target.find(":/"))} : machine.login;
+  words.insert(words.end(), login.begin(), login.end() - 1);
+  words.insert(words.end(), {"--", login.back(), std::move(command)});
+  return words;
+}
+
+std::vector<std::string> ssh_words(const CopyMachine& machine) {
+  const auto program = program_of(machine);
   // No terminal, no agent, no forwarded ports and no questions, whatever ~/.ssh/config wants for a person's login.
-  return {"ssh",
-          "-Tax",
-          "-oBatchMode=yes",
-          "-oClearAllForwardings=yes",
-          "-oConnectTimeout=10",
-          "--",
-          target.substr(0, colon),
-          shell_word(program) + " journal-copy " + shell_word(run_id)};
+  return with_login({"ssh", "-Tax", "-oBatchMode=yes", "-oClearAllForwardings=yes", "-oConnectTimeout=10"}, machine,
+                    shell_word(program.empty() ? "opshost" : program) + " journal-copy " + kAnyRun);
+}
+
+std::string install_command(const CopyMachine& machine) {
+  const auto program = program_of(machine);
+  const auto install = program.empty() ? "sudo install -m 755 /dev/stdin /usr/local/bin/opshost"
+                                       : "install -D -m 755 /dev/stdin " + shell_word(program);
+  std::string line;
+  for (const auto& word : with_login({"ssh"}, machine, install)) line += shell_word(word) + " ";
+  std::error_code ignored;
+  return line + "<" + shell_word(std::filesystem::read_symlink("/proc/self/exe", ignored).string());
 }
 
 }  // namespace
 
-CopyLink::CopyLink(std::string target, const std::string& run_id)
-    : target_(std::move(target)), complaints_(unnamed_file()) {
+std::string copy_request(const std::string& word, std::string_view body, const std::string& names) {
+  return (word + " " + std::to_string(body.size()) + (names.empty() ? "" : " " + names) + "\n").append(body);
+}
+
+CopyLink::CopyLink(CopyMachine machine) : machine_(std::move(machine)), complaints_(unnamed_file()) {
   std::array<int, 2> ends{};
   if (!complaints_ || ::pipe2(ends.data(), O_CLOEXEC) != 0) fail("cannot be reached: " + errno_text(errno));
   const Descriptor input(ends[0]);
@@ -92,7 +114,7 @@ CopyLink::CopyLink(std::string target, const std::string& run_id)
   const Descriptor output(ends[1]);
   if (::fcntl(to_.get(), F_SETFL, O_NONBLOCK) != 0) fail("cannot be reached: " + errno_text(errno));
   pid_t child = 0;
-  const int failure = spawn_ssh(child, ssh_words(target_, run_id), {input.get(), output.get(), complaints_.get()});
+  const int failure = spawn_ssh(child, ssh_words(machine_), {input.get(), output.get(), complaints_.get()});
   if (failure != 0) fail("needs the program ssh on this machine: " + errno_text(failure));
   ssh_ = child;
 }
@@ -112,25 +134,41 @@ void CopyLink::end_ssh() {
   ssh_ = 0;
 }
 
-void CopyLink::fail(const std::string& what) {
-  end_ssh();
+std::string CopyLink::complaints() const {
   std::string said(4096, '\0');
   const auto size = complaints_ ? ::pread(complaints_.get(), said.data(), said.size(), 0) : 0;
   said.resize(static_cast<std::size_t>(std::max<ssize_t>(size, 0)));
   std::erase(said, '\r');
+  return said;
+}
+
+void CopyLink::fail(const std::string& what) {
+  end_ssh();
+  const auto said = complaints();
   throw Error("journal.copy_lost",
-              "the copy of the journal on " + target_ + " " + what + (said.empty() ? "" : what_it_wrote({}, said)));
+              "the copy of the journal on " + target() + " " + what + (said.empty() ? "" : what_it_wrote({}, said)));
+}
+
+void CopyLink::not_understood(const std::string& line) {
+  fail("answers \"" + one_line(line, 80) + "\", which is not understood");
 }
 
 // ssh closes its pipes before it has written why, so it gets the time to end by itself.
 void CopyLink::fail_with_ssh() {
+  constexpr int kNotFound = 127;
   to_.reset();
   const auto until = LinkClock::now() + kPatience;
+  int status = 0;
   while (ssh_ != 0 && LinkClock::now() < until) {
-    if (::waitpid(ssh_, nullptr, WNOHANG) != 0) ssh_ = 0;
+    if (::waitpid(ssh_, &status, WNOHANG) != 0) ssh_ = 0;
     if (ssh_ != 0) std::this_thread::sleep_for(std::chrono::milliseconds(5));
   }
-  fail("cannot be reached");
+  const bool is_missing = WIFEXITED(status) && WEXITSTATUS(status) == kNotFound;
+  const bool is_old = complaints().find("is not the id of a run") != std::string::npos;
+  if (greeting_ || (!is_missing && !is_old)) fail("cannot be reached");
+  complaints_.reset();
+  fail(std::string(is_old ? "needs a newer opshost there" : "needs opshost there") +
+       "; to install this one: " + install_command(machine_));
 }
 
 void CopyLink::send(std::string_view text) {
@@ -140,7 +178,16 @@ void CopyLink::send(std::string_view text) {
   }
 }
 
-std::string CopyLink::answer() {
+void CopyLink::receive() {
+  if (!is_ready(from_, POLLIN, LinkClock::now() + kPatience)) fail("has not answered for 20s");
+  std::array<char, 16384> part{};
+  const auto size = ::read(from_.get(), part.data(), part.size());
+  if (size < 0 && errno == EINTR) return;
+  if (size <= 0) fail_with_ssh();
+  received_.append(part.data(), static_cast<std::size_t>(size));
+}
+
+std::string CopyLink::next_line() {
   const auto until = LinkClock::now() + kPatience;
   while (true) {
     if (const auto end = received_.find('\n'); end != std::string::npos) {
@@ -149,13 +196,44 @@ std::string CopyLink::answer() {
       if (const auto at = line.find(kCopyAnswer); at != std::string::npos) return line.substr(at + kCopyAnswer.size());
       continue;
     }
-    if (LinkClock::now() > until || !is_ready(from_, POLLIN, until)) fail("has not answered for 20s");
-    std::array<char, 512> part{};
-    const auto size = ::read(from_.get(), part.data(), part.size());
-    if (size < 0 && errno == EINTR) continue;
-    if (size <= 0) fail_with_ssh();
-    received_.append(part.data(), static_cast<std::size_t>(size));
+    if (LinkClock::now() > until) fail("has not answered for 20s");
+    receive();
   }
+}
+
+const CopyGreeting& CopyLink::greeting() {
+  if (greeting_) return *greeting_;
+  const auto line = next_line();
+  std::istringstream words(line);
+  std::string word;
+  CopyGreeting said;
+  if (!(words >> word >> said.format >> said.shares_variables >> said.place) || word != "hello") not_understood(line);
+  words >> said.latest;
+  return greeting_.emplace(std::move(said));
+}
+
+std::string CopyLink::answer() {
+  (void)greeting();
+  return next_line();
+}
+
+std::string CopyLink::text(std::size_t size) {
+  while (received_.size() < size) receive();
+  auto bytes = received_.substr(0, size);
+  received_.erase(0, size);
+  return bytes;
+}
+
+std::string CopyLink::request(const std::string& word, const std::string& body) {
+  send(copy_request(word, body));
+  const auto line = answer();
+  std::istringstream words(line);
+  std::string kind;
+  std::size_t size = 0;
+  std::string code;
+  if (words >> kind >> size && kind == "text") return text(size);
+  if (kind != "error" || !(words >> code)) not_understood(line);
+  throw Error(code, text(size));
 }
 
 }  // namespace opshost::journal

@@ -2,11 +2,13 @@
 
 #include <fcntl.h>
 #include <poll.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <array>
 #include <cerrno>
 #include <chrono>
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
@@ -14,13 +16,22 @@
 #include <utility>
 
 #include "host/runtime/base/digest.hpp"
+#include "host/runtime/base/os/descriptor_limit.hpp"
 #include "host/runtime/base/os/fault_point.hpp"
 #include "host/runtime/base/os/sync_folder.hpp"
 #include "host/runtime/base/os/write_all.hpp"
+#include "host/runtime/base/text/json_parse.hpp"
+#include "host/runtime/base/text/json_text.hpp"
 #include "host/runtime/base/text/output_text.hpp"
-#include "host/runtime/journal/copy/link.hpp"
+#include "host/runtime/journal/copy/fetch.hpp"
+#include "host/runtime/journal/copy/machine.hpp"
+#include "host/runtime/journal/identity.hpp"
+#include "host/runtime/journal/store/condensed.hpp"
+#include "host/runtime/journal/store/order_time.hpp"
+#include "host/runtime/journal/store/private_files.hpp"
 #include "host/runtime/journal/store/run_index.hpp"
 #include "host/runtime/journal/store/shared_files.hpp"
+#include "host/runtime/journal/store/target_lock.hpp"
 
 namespace opshost::journal {
 
@@ -28,7 +39,12 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr int kSilenceMs = 60'000;
+/// After this silence a run counts as disconnected. An opshost up to 0.7.0 reports less often.
+constexpr int kSilenceMs = 20'000;
+constexpr int kOlderSilenceMs = 60'000;
+/// Without an open run the other end may wait for a person.
+constexpr int kIdleMs = 3'600'000;
+constexpr const char* kTeamFolder = "/var/lib/opshost";
 
 std::string mark_path(const RunFolder& folder) { return folder.path + "/copy"; }
 std::string journal_path(const RunFolder& folder) { return folder.path + "/journal.jsonl"; }
@@ -44,6 +60,7 @@ void tell_sender(const std::string& line) {
 /// stdin. nullopt: the sender is gone, or has been silent for too long.
 class Requests {
  public:
+  void wait_at_most(int milliseconds) { silence_ms_ = milliseconds; }
   std::optional<std::string> text(std::size_t size) {
     while (kept_.size() < size) {
       if (!read_more()) return std::nullopt;
@@ -62,7 +79,7 @@ class Requests {
  private:
   bool read_more() {
     pollfd input{.fd = STDIN_FILENO, .events = POLLIN, .revents = 0};
-    if (::poll(&input, 1, kSilenceMs) <= 0) return false;
+    if (::poll(&input, 1, silence_ms_) <= 0) return false;
     std::array<char, 16384> part{};
     const auto size = ::read(STDIN_FILENO, part.data(), part.size());
     if (size > 0) kept_.append(part.data(), static_cast<std::size_t>(size));
@@ -70,11 +87,12 @@ class Requests {
   }
 
   std::string kept_;
+  int silence_ms_ = kIdleMs;
 };
 
 /// The receiver of a connection that has just broken may still be ending, and `opshost runs` locks for a moment, too.
-std::optional<Descriptor> lock_soon(const RunFolder& folder) {
-  const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+std::optional<Descriptor> lock_soon(const RunFolder& folder, std::chrono::milliseconds patience) {
+  const auto until = std::chrono::steady_clock::now() + patience;
   while (true) {
     auto lock = lock_run(folder);
     if (lock || std::chrono::steady_clock::now() > until) return lock;
@@ -82,20 +100,58 @@ std::optional<Descriptor> lock_soon(const RunFolder& folder) {
   }
 }
 
-/// The whole records of the copy; a torn one is cut off. nullopt: the journal is no copy.
-std::optional<std::string> records_kept(const RunFolder& folder) {
+struct Stored {
+  std::string text;  ///< the whole records
+  bool is_copy = true;
+};
+
+Stored stored_journal(const RunFolder& folder) {
+  if (!fs::exists(journal_path(folder))) return {};
+  const auto end = read_journal_lines(folder, {}, [](std::uint64_t, std::string_view) {});
+  return {read_run_file(folder, "journal.jsonl").substr(0, end.bytes), is_copy(folder, condensed_history(folder))};
+}
+
+/// A receiver that was killed may have left a torn record, and records that are not synced. The sender will not send
+/// those again.
+void cut_and_sync(const RunFolder& folder, std::size_t size) {
   const auto path = journal_path(folder);
-  if (!fs::exists(path)) return std::string();
-  const auto read = read_run(folder);
-  if (!is_copy(folder, read.history)) return std::nullopt;
-  // A receiver that was killed may have left records that are not synced, and the sender will not send them again.
   const Descriptor file(::open(path.c_str(), O_WRONLY | O_CLOEXEC));
-  if (!file || ::ftruncate(file.get(), static_cast<off_t>(read.good_bytes)) != 0 || ::fdatasync(file.get()) != 0)
+  if (!file || ::ftruncate(file.get(), static_cast<off_t>(size)) != 0 || ::fdatasync(file.get()) != 0)
     check_written(path, errno);
   check_written(folder.path, sync_folder(folder.path));
-  std::ostringstream text;
-  text << std::ifstream(path, std::ios::binary).rdbuf();
-  return std::move(text).str();
+}
+
+std::string last_person(std::string_view text) {
+  constexpr std::string_view kField = "\"who\":{";
+  for (auto at = text.rfind(kField); at != std::string::npos && at > 0; at = text.rfind(kField, at - 1)) {
+    const auto begin = text.rfind('\n', at) + 1;
+    const auto record = decode(text.substr(begin, text.find('\n', at) - begin));
+    if (const auto* who = record ? record->field("who") : nullptr) return one_line(identity_text(*who), 200);
+  }
+  return {};
+}
+
+/// The time of the mark is that of the run's last report.
+void tell_state(const std::string& word, const RunFolder& folder, const std::string& text) {
+  std::error_code unmarked;
+  const auto heard = fs::last_write_time(mark_path(folder), unmarked);
+  const auto silence = unmarked ? fs::file_time_type::duration() : fs::file_time_type::clock::now() - heard;
+  const auto milliseconds = std::chrono::duration_cast<std::chrono::milliseconds>(silence).count();
+  tell_sender(word + " " + std::to_string(kFormat) + " " + std::to_string(text.size()) + " " + sha256_hex(text) + " " +
+              std::to_string(std::max<std::int64_t>(milliseconds, 0)) + " " + last_person(text));
+}
+
+/// A common login needs no group, and its marker is its own decision.
+bool shares_variables() {
+  const auto sharing = state_sharing();
+  return sharing == Sharing::variables || (sharing == Sharing::none && fs::exists(state_folder() + "/share-variables"));
+}
+
+/// ssh starts no login shell, so the OPSHOST_STATE of a profile is not set.
+void prefer_team_folder() {
+  struct stat folder{};
+  const bool is_shared = ::stat(kTeamFolder, &folder) == 0 && (folder.st_mode & S_ISGID) != 0;
+  if (is_shared && ::access(kTeamFolder, W_OK) == 0) ::setenv("OPSHOST_STATE", kTeamFolder, 0);
 }
 
 /// `kept`: the journal so far, until the first records of this connection are added. Those go in at once or not at all:
@@ -110,6 +166,7 @@ void add_records(const RunFolder& folder, std::optional<std::string>& kept, cons
   const Descriptor file(::open(path.c_str(), O_WRONLY | O_APPEND | O_CLOEXEC));
   check_written(path, file ? write_file(file.get(), text) : errno);
   if (::fdatasync(file.get()) != 0) check_written(path, errno);
+  if (text.find(R"("k":"session")") != std::string::npos) update_index(folder);
 }
 
 void remove_copy(const RunFolder& folder) {
@@ -125,56 +182,172 @@ void remove_copy(const RunFolder& folder) {
                   "\", which is not a valid request; only `opshost run --journal-copy` starts this command");
 }
 
-void serve(const RunFolder& folder, Requests& requests, std::optional<std::string> kept) {
-  while (const auto line = requests.line()) {
-    std::istringstream words(*line);
-    std::string what;
-    std::size_t size = 0;
-    std::string name;
-    if (!(words >> what >> size)) not_understood(*line);
-    const auto text = requests.text(size);
-    if (!text) return;
-    if (what == "records") {
-      fault_point("copy.received");
-      add_records(folder, kept, *text);
-      fault_point("copy.synced");
-      tell_sender("synced");
-    } else if (what == "value" && words >> name && is_value_name(name)) {
-      check_written(folder.path + "/" + name, replace_state_file(folder.path + "/" + name, *text));
-    } else if (what == "remove") {
-      remove_copy(folder);
-      return tell_sender("removed");
-    } else {
-      not_understood(*line);
-    }
+RunFolder folder_of_copy(const std::string& id) {
+  if (!is_run_id(id)) throw Error("usage.run", "\"" + one_line(id, 80) + "\" is not the id of a run");
+  return {.id = id, .path = state_folder() + "/runs/" + id};
+}
+
+void tell_with_text(const std::string& word, const std::string& name, const std::string& text) {
+  check_written("the answer", write_all(STDOUT_FILENO, std::string(kCopyAnswer) + copy_request(word, text, name)));
+}
+
+void tell_result(const std::function<Value()>& work) {
+  try {
+    tell_with_text("text", "", json_text(to_exact_form(work())));
+  } catch (const Error& error) {
+    tell_with_text("error", error.code(), error.message());
   }
 }
 
-void open_and_serve(const RunFolder& folder) {
-  Requests requests;
-  const auto first = requests.line().value_or("");
-  if (first != "open\n" && first != "create\n") not_understood(first);
-  if (!is_marked_as_copy(folder)) {
-    if (fs::exists(journal_path(folder))) return tell_sender("taken");
-    if (first == "open\n") return tell_sender("missing");
+void send_run(const RunFolder& folder) {
+  // The journal first: its records name only files that exist by then.
+  if (const auto text = stored_journal(folder).text; !text.empty()) tell_with_text("file", "journal.jsonl", text);
+  std::error_code missing;
+  for (const auto& entry : fs::recursive_directory_iterator(folder.path, missing)) {
+    const auto name = entry.path().string().substr(folder.path.size() + 1);
+    const bool is_wanted = is_value_name(name) || (is_private_name(name) && shares_variables());
+    // A link could lead to a private file of this account.
+    if (is_wanted && fs::is_regular_file(entry.symlink_status(missing)) && ::access(entry.path().c_str(), R_OK) == 0)
+      tell_with_text("file", name, read_run_file(folder, name));
   }
-  make_private_folder(folder.path + "/values");
-  const auto lock = lock_soon(folder);
-  if (!lock) return tell_sender("busy");
-  auto kept = records_kept(folder);
-  if (!kept) return tell_sender("taken");
-  if (!is_marked_as_copy(folder)) check_written(mark_path(folder), replace_state_file(mark_path(folder), ""));
-  tell_sender("ready " + std::to_string(kFormat) + " " + std::to_string(kept->size()) + " " + sha256_hex(*kept));
-  serve(folder, requests, std::move(kept));
+  tell_sender("end");
 }
+
+class Receiver {
+ public:
+  /// `only_run`: named by an older opshost; else empty.
+  Receiver(std::string only_run, const std::function<Value(const Value&)>& answer)
+      : only_run_(std::move(only_run)), answer_(answer) {}
+
+  void serve() {
+    while (const auto line = requests_.line()) {
+      std::istringstream words(*line);
+      Request request;
+      std::size_t size = 0;
+      words >> request.word >> size >> request.name >> request.offset;
+      auto text = requests_.text(size);
+      if (!text) break;
+      request.text = std::move(*text);
+      if (lock_) (void)::utimensat(AT_FDCWD, mark_path(run_).c_str(), nullptr, 0);
+      if (!serve_any(request) && !(lock_ && serve_run(request))) not_understood(*line);
+    }
+    // The run was refused before its first record.
+    if (lock_ && !fs::exists(journal_path(run_))) fs::remove_all(run_.path);
+    if (lock_ && fs::exists(run_.path)) update_index(run_);
+  }
+
+ private:
+  struct Request {
+    std::string word;
+    std::string name;
+    std::size_t offset = 0;
+    std::string text;
+
+    [[nodiscard]] Value value() const { return from_journal_form(parse_json(text).value_or(Value())); }
+  };
+
+  bool serve_any(const Request& request) {
+    if (request.word == "ask") {
+      tell_result([&] { return answer_(request.value()); });
+    } else if (request.word == "fetch") {
+      send_run(folder_of_copy(request.name));
+    } else if (request.word == "state") {
+      const auto folder = folder_of_copy(request.name);
+      const bool is_busy = fs::exists(journal_path(folder)) && !lock_soon(folder, std::chrono::milliseconds(50));
+      const auto [text, is_copy] = stored_journal(folder);
+      text.empty() ? tell_sender("missing") : tell_state(is_busy ? "busy" : is_copy ? "free" : "taken", folder, text);
+    } else if ((request.word == "open" || request.word == "create") && !lock_) {
+      open(folder_of_copy(only_run_.empty() ? request.name : only_run_), request.word == "create");
+    } else {
+      return false;
+    }
+    return true;
+  }
+
+  void refuse(const std::string& word, const RunFolder& folder) const {
+    only_run_.empty() ? tell_state(word, folder, stored_journal(folder).text) : tell_sender(word);
+  }
+
+  void open(const RunFolder& folder, bool creates) {
+    if (!is_marked_as_copy(folder)) {
+      if (fs::exists(journal_path(folder))) return refuse("taken", folder);
+      if (!creates) return tell_sender("missing");
+    }
+    make_private_folder(folder.path + "/values");
+    auto lock = lock_soon(folder, std::chrono::milliseconds(only_run_.empty() ? 200 : 10'000));
+    if (!lock) return refuse("busy", folder);
+    auto [text, is_copy] = stored_journal(folder);
+    if (!is_copy) return refuse("taken", folder);
+    if (fs::exists(journal_path(folder))) cut_and_sync(folder, text.size());
+    // The sync of the first records makes its name durable.
+    if (!open_state_file(mark_path(folder), O_WRONLY | O_TRUNC)) check_written(mark_path(folder), errno);
+    tell_state("ready", folder, text);
+    run_ = folder;
+    lock_ = std::move(lock);
+    kept_ = std::move(text);
+    requests_.wait_at_most(only_run_.empty() ? kSilenceMs : kOlderSilenceMs);
+  }
+
+  bool serve_run(const Request& request) {
+    const auto& [word, name, offset, text] = request;
+    const auto path = run_.path + "/" + name;
+    if (word == "records") {
+      if (!text.empty()) fault_point("copy.received");
+      add_records(run_, kept_, text);
+      if (!text.empty()) fault_point("copy.synced");
+      tell_sender("synced");
+    } else if (word == "value" && is_value_name(name)) {
+      check_written(path, replace_state_file(path, text));
+    } else if (word == "private" && is_private_name(name)) {
+      const auto before = offset == 0 ? std::string() : read_run_file(run_, name).substr(0, offset);
+      if (shares_variables()) check_written(path, replace_state_file(path, before + text));
+    } else if (word == "forget" && is_private_name(name)) {
+      fs::remove(path);
+    } else if (word == "lock") {
+      tell_result([&] { return lock_targets({.number = 0, .time = "", .kind = "", .fields = fields_of(request)}); });
+    } else if (word == "unlock") {
+      targets_ = {};
+    } else if (word == "remove") {
+      remove_copy(run_);
+      tell_sender("removed");
+    } else {
+      return false;
+    }
+    return true;
+  }
+
+  static ValueMap fields_of(const Request& request) {
+    const auto value = parse_json(request.text).value_or(Value());
+    return value.get_if<ValueMap>() == nullptr ? ValueMap() : *value.get_if<ValueMap>();
+  }
+
+  Value lock_targets(const Record& wanted) {
+    const auto beside = wanted.texts("beside");
+    for (const auto& target : wanted.texts("targets")) targets_.take(target, run_.id, beside);
+    targets_.sync();
+    return true;
+  }
+
+  std::string only_run_;
+  const std::function<Value(const Value&)>& answer_;
+  Requests requests_;
+  RunFolder run_;
+  std::optional<Descriptor> lock_;  ///< of the open run
+  TargetLocks targets_;             ///< after `lock_`: they are free before the run counts as disconnected
+  std::optional<std::string> kept_;
+};
 
 }  // namespace
 
-void receive_copy(const std::string& id) {
-  if (id.empty() || id.find_first_not_of("0123456789-") != std::string::npos)
-    throw Error("usage.run", "\"" + one_line(id, 80) + "\" is not the id of a run");
+void receive_copy(const std::string& id, const std::function<Value(const Value&)>& answer) {
   try {
-    open_and_serve({.id = id, .path = state_folder() + "/runs/" + id});
+    if (id != kAnyRun) return Receiver(folder_of_copy(id).id, answer).serve();
+    prefer_team_folder();
+    raise_descriptor_limit();  // each locked target is an open file
+    const auto latest = latest_order_time();
+    tell_sender("hello " + std::to_string(kFormat) + (shares_variables() ? " 1 " : " 0 ") + place_of_state() + " " +
+                (latest.empty() ? "" : id_at(latest)));
+    Receiver("", answer).serve();
   } catch (const fs::filesystem_error& error) {
     check_written(error.path1().string(), error.code().value());
   }

@@ -54,7 +54,20 @@ std::string time_of_id(std::string_view id) {
   return time.starts_with('2') && parse_timestamp(time) ? time : std::string();
 }
 
-std::string latest_order_time() { return std::max(latest_indexed_time(), time_of_id(latest_removed_run())); }
+namespace {
+
+std::string& latest_elsewhere() {
+  static std::string time;
+  return time;
+}
+
+}  // namespace
+
+void order_after(const std::string& latest) { latest_elsewhere() = latest; }
+
+std::string latest_order_time() {
+  return std::max({latest_indexed_time(), time_of_id(latest_removed_run()), latest_elsewhere()});
+}
 
 std::string order_time_after(const std::string& latest) {
   const auto now = std::chrono::floor<std::chrono::milliseconds>(std::chrono::system_clock::now());

@@ -18,6 +18,8 @@ std::string time_of_id(std::string_view id);
 
 /// Of all runs in the state folder, also the deleted ones; "": there is none.
 std::string latest_order_time();
+/// What this process begins or continues also comes after `latest` of another state folder.
+void order_after(const std::string& latest);
 /// The time of the clock, or the millisecond after `latest` if that is later.
 std::string order_time_after(const std::string& latest);
 

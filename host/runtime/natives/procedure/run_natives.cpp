@@ -22,6 +22,7 @@
 #include "host/runtime/journal/store/run_index.hpp"
 #include "host/runtime/journal/store/run_summary.hpp"
 #include "host/runtime/journal/store/shared_files.hpp"
+#include "host/runtime/log/log.hpp"
 #include "host/runtime/lua/error_object.hpp"
 #include "host/runtime/lua/vm.hpp"
 #include "host/runtime/natives/declared.hpp"
@@ -35,21 +36,25 @@ namespace {
 char procedure_key;
 char defined_at_key;
 
-void begin_copy(journal::RunJournal& run, const std::string& target) {
+void begin_copy(journal::RunJournal& run, const std::string& target, bool needs_copy) {
   try {
     run.keep_copy(std::make_unique<journal::CopySender>(target, run.folder(), journal::CopySender::Expect::anything));
   } catch (const Error& error) {
+    if (!needs_copy)
+      return log(Level::warn, "the run continues without a copy and the team's locks: " + error.message());
     throw Error("journal.no_copy", "the run was not begun: " + error.message());
   }
 }
 
 /// Locks the targets, and connects the copy of a new run's journal. If a new run cannot have both, removes its folder.
 void take_targets(journal::RunJournal& run, const std::vector<std::string>& targets, bool is_new,
-                  const std::optional<std::string>& copy, const std::vector<std::string>& beside) {
+                  const std::optional<std::string>& copy, bool needs_copy, const std::vector<std::string>& beside) {
   try {
     for (const auto& target : targets) run.locks().take(target, run.folder().id, beside);
     run.locks().sync();
-    if (is_new && copy) begin_copy(run, *copy);
+    if (is_new && copy) begin_copy(run, *copy, needs_copy);
+    if (run.copy() != nullptr && !needs_copy) run.copy()->make_optional();
+    if (run.copy() != nullptr) run.copy()->lock(targets, beside);
   } catch (const Error&) {
     std::error_code ignored;
     if (is_new) {
@@ -97,7 +102,8 @@ void begin_run(const RawValue& about, const std::vector<std::string>& targets, c
   fields.emplace_back("targets", ValueList(targets.begin(), targets.end()));
   auto run = is_new ? journal::RunJournal::create(context.scheduler->io())
                     : std::static_pointer_cast<journal::RunJournal>(context.gate->journal);
-  take_targets(*run, targets, is_new, copy, beside);
+  const bool needs_copy = std::ranges::count(fields, "copy_is_optional", &ValueMap::value_type::first) == 0;
+  take_targets(*run, targets, is_new, copy, needs_copy, beside);
   if (auto* observer = run_observer(about.state)) observer->follow(*run);
   keep_field(*run, fields, "params", params);
   keep_field(*run, fields, "hosts", hosts);
@@ -111,12 +117,16 @@ void begin_run(const RawValue& about, const std::vector<std::string>& targets, c
 }
 
 /// The lock files still name the run, so other runs treat it like a stopped one.
-void close_locks(const Context* context) { run_of(context).locks() = {}; }
+void close_locks(const Context* context) {
+  run_of(context).locks() = {};
+  if (auto* copy = run_of(context).copy()) copy->unlock();
+}
 
 void lock_targets(const std::vector<std::string>& names, const std::vector<std::string>& beside,
                   const Context* context) {
   if (names.empty() || run_of(context).is_dry()) return;
   auto& run = run_of(context);
+  if (auto* copy = run.copy()) copy->lock(names, beside);
   try {
     for (const auto& name : names) {
       if (run.locks().take(name, run.folder().id, beside))

@@ -82,6 +82,7 @@ end
 ---@return ensure.Leftover[]
 function leftovers.of_run(run)
   local found, known, subjects, replaced = {}, {}, {}, {}
+  local is_fetched = native.fetched_records(run.path) > 0
   for _, change in ipairs(run.changes) do subjects[change.step or ""] = change.subject end
   for _, record in ipairs(run.records) do
     local step, name = (record.k == "fact" and not record.shard and record.path or ""):match("^(.*)/([^/]*)$")
@@ -91,6 +92,7 @@ function leftovers.of_run(run)
     if name == "container" and type(fact) == "table" and type(fact.id) == "string" and subjects[step] then
       replaced[step] = container_of(fact, subjects[step])
     end
+    if one and is_fetched then one.no_route = "the logins of a fetched journal are not used" end
     if one and not known[one.target .. one.name] then
       known[one.target .. one.name], found[#found + 1] = true, one
       anchor(one.login or one.engine and one.engine.via, run.start.cwd)

@@ -75,6 +75,9 @@ end
 ---@param step procedure.RecordedStep
 ---@return ensure.RecordedPath?  nil: it is no step on a path
 function recorded_step.read(step)
+  -- Its path and its login would come from a fetched journal.
+  local fetched = native.internal("procedure/run").fetched
+  if fetched and fetched.steps[step.path] then return nil end
   if known[step.path] == nil then known[step.path] = read(step) or false end
   return known[step.path] or nil
 end

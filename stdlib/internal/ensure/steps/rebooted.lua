@@ -57,6 +57,8 @@ return function(target, options)
       return boot ~= before
     end,
     apply = function(own)
+      local has_copy = native.keeps_copy and native.keeps_copy()
+      if has_copy then native.internal("team/start").check_reboot(target.name, boot) end
       local before = own:remember("boot before", boot)
       waiting.try(function()
         target:change { script = REBOOT, args = { "reboot", unpack(options.command or { "reboot" }) }, what = "reboot",

@@ -17,6 +17,8 @@ local tracked = {}
 ---                end that was not accepted, `wait.timeout` for a command that does not end
 ---   locate       (note, that error): where the command runs, and how to stop it
 ---   forget       deletes the stored data; the outcome is in the journal
+---   with_own_login  (note, host of the inventory or nil): removes the login from a note of another machine. Without
+---                this function such a command cannot be queried
 ---   records_before_sending  functions that write their note ("tracked" or "untracked") before they send anything
 tracked.command_stores = {}
 
@@ -154,7 +156,18 @@ local function ask(change, step, timeout)
     stays_open(change, "the script has not loaded " .. change.note.module .. ", which could ask")
     return false, nil
   end
+  local foreign = run.fetched and run.fetched.changes[change.id]
+  if foreign and not keeper.with_own_login then
+    stays_open(change, "it ran on the machine that had the run before")
+    lost[change.id] = true
+    return false, nil
+  end
+  if foreign then keeper.with_own_login(change.note, native.internal("inventory/chosen").find(foreign.host or "")) end
   local ok, answer = raw_pcall(frames.reading, await, keeper, change.note, step, timeout)
+  if foreign and ok and answer.state == "never_began" then
+    answer = { state = "unknown", reason = "it has not begun for this login, but the machine that had the run before"
+      .. " may still send it" }
+  end
   if ok and change.note.kind == "job" then
     take_job(change, answer, step)
     return false, nil

@@ -13,11 +13,17 @@ local leftovers = {}
 
 local on_hosts = false
 
+--- False if the change was made on the machine that had the run before a takeover.
+local function is_own(change)
+  local fetched = native.internal("procedure/run").fetched
+  return not fetched or not fetched.changes[tonumber(change.key:match("%d+$"))]
+end
+
 --- Deletes those of this machine at once, those of other hosts when the script uses files there: only it has the login.
 function leftovers.delete()
   for _, change in ipairs(native.unanswered_changes()) do
     local path = PATHS[change.called] and change.arguments[PATHS[change.called]]
-    if change.called == "local.write_file" and change.subject:sub(1, #HERE) == HERE then
+    if change.called == "local.write_file" and change.subject:sub(1, #HERE) == HERE and is_own(change) then
       native.globals.require("local")
       local ok, failure = raw_pcall(native.hidden("local").delete_leftover, change.subject:sub(#HERE + 1), change.key)
       if not ok and native.is_stop(failure) then raw_error(failure, 0) end

@@ -39,6 +39,8 @@ end
 ---@return any  nil: not recorded
 function facts.read(step_path, name)
   local record = native.recorded("fact", facts.path(step_path, name))
+  local fetched = native.internal("procedure/run").fetched
+  if fetched and fetched.hides(step_path, record) then return nil end
   if record then return record.value end
   return read_masked(step_path, name)
 end

@@ -65,13 +65,12 @@ mkfifo -m 666 "$world/gate"
   >"$TMPDIR/stdout" 2>"$TMPDIR/stderr" &
 first=$!
 exec 7>"$world/gate"
-receiver() { pgrep -f "^\./program journal-copy $(run_id)"; }
+receiver() { pgrep -f "^$standby/program journal-copy"; }
 old=$(receiver)
 # With the OpenSSH transport, the run has a further ssh process for its host.
 kill -KILL "$(pgrep -P "$first" -f ' journal-copy ')"
 has_new_receiver() { [[ -n $(receiver) && $(receiver) != *"$old"* ]]; }
-# A report is due every 15 s.
-holds "a run that only waits makes its broken connection anew" eval 'wait_until has_new_receiver || wait_until has_new_receiver'
+holds "a run that only waits makes its broken connection anew" wait_until has_new_receiver
 is_locked() { ! flock -n "$standby/state/runs/$(run_id)/lock" true; }
 wait_until is_locked
 stopped=$(receiver)
@@ -82,7 +81,7 @@ wait "$first" || status=$?
 kill -KILL "$stopped"
 exits 0 "a run ends although its copy hangs"
 says <<END
-HH:MM:SS warning: the copy is missing the last records of the run $(run_id), so abandon the run there: the copy of the journal on $copy is locked by another process there, such as a resume or an earlier connection
+HH:MM:SS warning: the copy is missing the last records of the run $(run_id); \`opshost runs\` sends them when that machine answers: the copy of the journal on $copy is locked by another process there, such as a resume or an earlier connection
 END
 resume_both there run
 

@@ -53,7 +53,7 @@ lose_standby() {
   go_on
 }
 made() { same changes "$1" "$(paste -s -d ' ' "$world/log")"; }
-same_journals() { holds "$1" diff -r -x copy "$OPSHOST_STATE/runs/$id" "$standby/state/runs/$id"; }
+same_journals() { holds "$1" diff -r -x 'copy*' "$OPSHOST_STATE/runs/$id" "$standby/state/runs/$id"; }
 formats() { same formats "$1" "$(grep -o '"format":[0-9]*' "$OPSHOST_STATE/runs/$id/journal.jsonl" | cut -d: -f2 | xargs)"; }
 tells() {
   sed -Ei "s/[0-9-]{10}T[0-9:.]{12}Z/TIME/; s|$copy|COPY|g; s/[0-9]{8}-[0-9]{6}-[0-9]{3}/RUN/g" "$TMPDIR/stderr"
@@ -104,7 +104,7 @@ for option in --yes --take-over --journal-copy=none; do
   exits 5 "the first machine is back, and does not resume it with $option"
   tells <<'END'
 opshost: the run RUN has a journal of its own on COPY: it was begun, resumed or abandoned there [journal.copy_taken]
-What to do: continue the run on that machine, and abandon it on this one.
+What to do: `opshost show RUN` has its latest journal. A run that was resumed on the copy's machine itself continues only there; abandon it here.
 END
 done
 run resume --journal-copy "standby:$standby/./opshost" "$id"
@@ -133,7 +133,7 @@ tells <<'END'
 opshost: steps.lua:2: local.run: the run RUN has a journal of its own on COPY: it was begun, resumed or abandoned there [journal.copy_taken]
 Step: two  (steps.lua:8)
   not applied: `sh -c 'echo $0 >>WORLD/log' two`
-What to do: continue the run on that machine, and abandon it on this one.
+What to do: `opshost show RUN` has its latest journal. A run that was resumed on the copy's machine itself continues only there; abandon it here.
 The run RUN continues from its journal on COPY.
 END
 made "one two"
@@ -160,6 +160,7 @@ lose_standby
 run resume --yes --journal-copy none "$id"
 exits 3 "a copy that cannot be asked is given up only by a person"
 tells <<'END'
+HH:MM:SS warning: the later runs of the team are unknown: the copy of the journal on COPY cannot be reached; stderr: out of order
 opshost: the copy of the journal on COPY cannot be reached; stderr: out of order
 Changes could be made twice. Make sure that nobody has resumed the run RUN there, and nobody will.
 There is no terminal to confirm this; if you are sure, add --take-over [answer.needed]
@@ -168,6 +169,7 @@ END
 run resume --take-over --journal-copy none "$id"
 exits 0 "who says so"
 tells <<'END'
+HH:MM:SS warning: the later runs of the team are unknown: the copy of the journal on COPY cannot be reached; stderr: out of order
 HH:MM:SS warning: a copy of the journal on COPY is out of date from now on; abandon the run RUN there
 END
 made "one two"
@@ -213,9 +215,9 @@ run run steps.lua --journal-copy "$copy"
 exits 2 "no run begins without its copy"
 tells <<'END'
 opshost: the run was not begun: the copy of the journal on COPY cannot be reached; stderr: out of order [journal.no_copy]
-What to do: check that `ssh MACHINE opshost version` works without a prompt.
+What to do: check that `ssh MACHINE opshost version` works without a prompt, or run without a copy: --journal-copy none.
 END
-holds "it leaves no run" test -z "$(ls "$OPSHOST_STATE/runs")"
+holds "it leaves no run" test ! -e "$OPSHOST_STATE/runs"
 echo "require('local').run { 'touch', '$world/log' }" >plain.lua
 run run --journal-copy "$copy" plain.lua
 exits 1 "a plain script has no copy, so it changes nothing"

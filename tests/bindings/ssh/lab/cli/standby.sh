@@ -12,8 +12,8 @@ cd "$standby"
 if [ -e down ]; then echo "out of order" >&2; exit 1; fi
 echo "a login may greet"
 export OPSHOST_STATE="$standby/state"
-[ -e dies_at ] || exec ./program "\$@"
-OPSHOST_KILL_AT=\$(cat dies_at) ./program "\$@" || touch down
+[ -e dies_at ] || exec "$standby/program" "\$@"
+OPSHOST_KILL_AT=\$(cat dies_at) "$standby/program" "\$@" || touch down
 SH
 chmod 755 "$standby" "$standby/opshost"
 chown "$LAB_SSH_KEY_USER:" "$standby"
@@ -42,5 +42,5 @@ fresh_machines() {
 # there WORDS...: `run` with the journals of the standby.
 there() { OPSHOST_STATE=$standby/state run "$@"; }
 # No receiver is left, not even one that is just logging in.
-copy_is_free() { ! pgrep -f "$standby/opshost journal-copy|^\./program journal-copy $(run_id)" >/dev/null; }
+copy_is_free() { ! pgrep -f "$standby/(opshost|program) journal-copy" >/dev/null; }
 run_id() { basename "$OPSHOST_STATE"/runs/*; }

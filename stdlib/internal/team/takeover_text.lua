@@ -1,0 +1,46 @@
+-- What an operator sees of a fetched run before the takeover.
+local native = ...
+
+local text = native.internal("front/text")
+
+local MOST_LISTED = 20
+
+---@param list string[]
+---@return string[]
+local function shortened(list)
+  local shown = text.append({}, list, MOST_LISTED)
+  shown[#shown + 1] = #list > MOST_LISTED and ("and %d more"):format(#list - MOST_LISTED) or nil
+  return shown
+end
+
+---@param folder history.Folder
+---@return string
+return function(folder)
+  local run = native.internal("history/run").read(folder)
+  local start, last = run.start, run.sessions[#run.sessions].first
+  local lines = { ("Taking over the run %s from %s:"):format(run.id, last.who_text) }
+  ---@param name string
+  ---@param value string|false|nil
+  local function add(name, value)
+    if value and value ~= "" then lines[#lines + 1] = ("  %-11s %s"):format(name, value) end
+  end
+  add("procedure", start.procedure)
+  local params = native.stored_value(run.path, start.params or {})
+  add("parameters", next(params) and native.json_text(params))
+  add("hosts", table.concat(shortened(start.targets[1] and start.targets or native.run_hosts(folder)), " "))
+  add("sudo", (start.setup or {}).sudo and "as " .. start.setup.sudo)
+  add("state", ("%s; last record at %s"):format(run.result and run.state or "disconnected while " .. run.state,
+    run.last_time))
+  for _, cleanup in ipairs(run.owed) do
+    add(cleanup.block and "in effect" or "clean-up", cleanup.block or cleanup.path)
+  end
+  local open = text.map(run.changes, function(change)
+    return not change.answered and ("%s: %s"):format(change.step, change.call)
+  end)
+  for _, line in ipairs(shortened(open)) do add("in doubt", line) end
+  lines[#lines + 1] = open[1] and ("%s may still send what is in doubt, but no further change."):format(run.machine)
+  lines[#lines + 1] = (start.uses or {})["local"] and "The procedure uses `local`, which is this machine from now on."
+  lines[#lines + 1] = ("The takeover is safe only if the run has not continued on %s without its copy.")
+    :format(run.machine)
+  return table.concat(text.map(lines, function(line) return native.printable(line) end), "\n")
+end
