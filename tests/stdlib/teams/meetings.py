@@ -30,6 +30,14 @@ def a_command_outlives_its_job(site):
 
 
 @situation
+def a_refusal_stops_the_whole_first_batch(site):
+    site.deploy("ann", 2, fault="web1 drain fail")
+    site.slow_down("web1", 1)
+    expect(site.deploy("bob", 3, "--serial", "3"), 5, "has changed nothing")
+    expect_silence(site.run("ann", "resume", "last"))
+
+
+@situation
 def two_applications(site):
     site.style = "apps"
     expect_silence(site.deploy("ann", 2))

@@ -4,6 +4,7 @@
 -- The engine calls this module through run.host_records, at the moments that change a record.
 local native = ...
 
+local answer = native.internal("procedure/others/answer")
 local check = native.internal("procedure/others/check")
 local connect = native.internal("procedure/others/connect")
 local connections = native.internal("connections")
@@ -186,6 +187,25 @@ function host_records.block_name(block, record)
   return from and to and (path:sub(1, from) .. "*" .. path:sub(to)):sub(2) or block.path
 end
 
+--- The hosts whose first check has begun before the first change of this process, and has not ended.
+---@type table<others.HostRecord, userdata?>
+local first_checks = {}
+
+---@param record others.HostRecord
+local function end_first_check(record)
+  if first_checks[record] then native.open_latch(first_checks[record]) end
+  first_checks[record] = nil
+end
+
+--- Hosts that begin together wait for each other, so that a refusal on one of them comes before any change.
+local function await_first_checks()
+  waiting.bounded(SHORT_WAIT, function()
+    while next(first_checks) do native.wait_latch(select(2, next(first_checks)), "the records of other hosts", true) end
+  end)
+  answer.in_turn(function() end)
+  if run.aborted then error(run.aborted, 0) end
+end
+
 ---@param record others.HostRecord
 ---@param blocks string[]
 ---@param timeout number?
@@ -195,6 +215,10 @@ local function claim(record, blocks, timeout)
     local failure = record:claim(blocks, not run.resuming and own_work.age() or nil, timeout)
     if failure and NO_ANSWER[failure.code] and not is_waived[record.host] and not run.shard then return failure end
   until failure or run.shard or foreign_runs.allow(record)
+  if first_checks[record] then
+    end_first_check(record)
+    await_first_checks()
+  end
   record.unused_claim, record.is_claimed, record.checked_at, run.has_claimed_host = nil, true, native.now(), true
   return nil
 end
@@ -230,6 +254,7 @@ local function check_host(record, blocks, change, is_reachable)
   local is_written = record.is_claimed and locks == record.locks and not lacks_block and not lacks_subject
   local latch = native.latch()
   record.latch, record.locks = latch, locks
+  first_checks[record] = not run.has_claimed_host and not run.shard and native.latch() or nil
   local ok, failure = native.pcall(function()
     if is_written then return check_again(record) end
     record.is_claimed = nil
@@ -237,6 +262,7 @@ local function check_host(record, blocks, change, is_reachable)
   end)
   record.latch = nil
   native.open_latch(latch)
+  end_first_check(record)
   if not ok then error(failure, 0) end
   return failure
 end
