@@ -108,10 +108,9 @@ def syncs_of_last_run(work):
 def measure_copy(work):
     """The copy is on one of the hosts, behind the same proxy. The runs take turns, so that both meet the same load."""
     configure(work, start_proxy(22903, 0.02))
-    place = work / "ops1"
-    place.mkdir()
+    # The logins have a /tmp of their own, and the lab's disk is too small for the executable.
+    place = pathlib.Path(tempfile.mkdtemp(dir=pathlib.Path(os.environ["LAB_SSH_DISK"]).parent))
     place.chmod(0o777)
-    work.chmod(0o711)
     shutil.copy(sys.argv[1], place / "program")
     (place / "opshost").write_text(f'#!/bin/sh\nOPSHOST_STATE={place}/state exec {place}/program "$@"\n')
     (place / "opshost").chmod(0o755)

@@ -200,7 +200,7 @@ refused "a name that makes no flag" 'p.lua: the name of a parameter must be lowe
 procedure '' 'params = { target = 1 },'
 refused "a parameter of no kind" 'p.lua: the parameter "target" is number, expected param.string{...} or another kind of procedure.param [procedure.definition]'
 procedure '' 'retires = 1,'
-refused "an unknown field" 'p.lua:2:100: unknown field "retires" of Procedure; it has summary, source, api, command_timeout, params, uses, on_failure, shardable, forbid_skips, replaceable, after_rollback, run [script.mistake]'
+refused "an unknown field" 'p.lua:2:100: unknown field "retires" of Procedure [script.mistake]'
 
 procedure 'ctx:log("x")' 'params = { id = require("ops.procedure").param.integer { doc = "x" } },'
 sed -i 's/run = function(ctx)/run = function(ctx, p)/; s/ctx:log("x")/ctx:log(tostring(p.id))/' p.lua

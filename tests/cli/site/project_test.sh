@@ -66,7 +66,7 @@ while IFS='|' read -r content message; do
   exits 1 "$content"
   said "$message"
 done <<END
-script = ["."]|opshost: $PWD/opshost.toml: the key "script" is unknown; a project has host_records, inventory, retention, scripts, vault_password_file; did you mean "scripts"?
+script = ["."]|opshost: $PWD/opshost.toml: the key "script" is unknown; a project has host_records, inventory, journal_copy, retention, scripts, vault_password_file; did you mean "scripts"?
 scripts = [1]|scripts must be a path or a list of paths
 [inventory]\nfile = "hosts.ini"|inventory must be a path or a list of paths
 scripts = ["vendor/etcd"]|scripts has $PWD/vendor/etcd, which is not a directory

@@ -72,10 +72,9 @@ END
 run plan --save plan.json deploy.lua --notice first
 guide 'PROCEDURE ...' 'deploy.lua --notice first' 05:00 "$(date -d '+6 hours' +%H:%M)" <<'END'
 0 opshost run --as-planned plan.json PROCEDURE ...
-10 opshost plan --save plan.json deploy.lua --inventory production
+10 opshost plan --save plan.json deploy.lua
 0 opshost show plan.json
-0 opshost run --as-planned plan.json --yes --note TEXT
-0 opshost plan --save plan.json deploy.lua --inventory production || [ $? = 10 ]
+0 opshost plan --save plan.json deploy.lua || [ $? = 10 ]
 0 opshost show plan.json --markdown >plan.md
 0 opshost run --as-planned plan.json --yes --note "commit $CI_COMMIT_SHA, started by $GITLAB_USER_LOGIN"
 0 opshost run rotate.lua --inventory production --yes --if-locked replace --until 05:00 --json >>rotate.log
@@ -125,7 +124,6 @@ guide RUN last <<'END'
 END
 failed_run
 guide RUN last <<'END'
-10 opshost plan --rollback RUN
 0 opshost resume RUN --rollback
 END
 failed_run
