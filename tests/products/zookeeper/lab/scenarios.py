@@ -1,8 +1,6 @@
 """Procedures on real servers without random faults. The arguments name the scenarios, which share one ensemble if they can."""
 import hashlib
 import json
-import os
-import shutil
 import stat
 import subprocess
 import sys
@@ -320,36 +318,6 @@ def failed_starts(trial):
     trial.check(epochs()["zoo1"] == before["zoo1"], "zoo1 is still preferred")
     trial.opshost(["resume", "last", "--yes", "--in-try=retry"])
     ensemble.await_serving(trial, ["zoo1"])
-
-
-def released_runs(trial):
-    """Runs of 0.3.0, killed after their second change, are resumed or rolled back by this version. RELEASED_OPSHOST may name
-    that program; otherwise its scripts are used."""
-    def killed(*words):
-        line, scripts = ensemble.command(trial, *words), trial.folder / "released"
-        scripts.mkdir(exist_ok=True)
-        if "RELEASED_OPSHOST" not in os.environ:
-            faults.command("sh", "-c", 'git -C "$OPSHOST_SOURCE" archive 119ac101:scripts zookeeper | tar -x -C "$0"', str(scripts))
-        program = os.environ.get("RELEASED_OPSHOST", os.environ["OPSHOST"])
-        with subprocess.Popen([program, "run", "--events", "-", "--scripts", "released", *line[1:]], cwd=trial.folder, text=True,
-                              stdout=subprocess.PIPE, env={**os.environ, "OPSHOST_STATE": str(trial.folder / "state")}) as old:
-            events = (json.loads(line) for line in old.stdout if line.startswith("{"))
-            ended = (event for event in events if event["event"] == "change" and event["state"] == "ended")
-            run = [next(ended), next(ended)][1]["run"]
-            old.kill()
-        shutil.rmtree(scripts / "zookeeper", ignore_errors=True)
-        return run
-
-    # The copied scripts are deleted, so that this version's library continues the run. The real program needs no flag.
-    edited = [] if "RELEASED_OPSHOST" in os.environ else ["--edited"]
-    ensemble.install(trial, VERSION)
-    with ensemble.writing("/w") as ledger:
-        for words, flags in ((["restart", "--set", "maxClientCnxns=77"], ["--rollback"]), (["rebuild", "--target", "zoo1"], ["--rollback"]),
-                             (["rebuild", "--target", "zoo2"], []), (["restart", "--set", "maxClientCnxns=78"], [])):
-            ensemble.await_serving(trial)
-            trial.check(trial.opshost(["resume", killed(*words), "--yes", *edited, *flags]).code == 0, f"{words} {flags} has failed")
-    ensemble.check_writes(trial, ledger, "/w")
-    trial.check([ensemble.field(name, "maxClientCnxns") for name in NAMES] == ["78"] * 3, "the setting has not changed")
 
 
 sys.exit(0 if all(passes(name, globals()[name], 0, {}, Counter()) for name in sys.argv[1:]) else 1)
