@@ -146,7 +146,9 @@ exec {OPSHOST} journal-copy team
         self.has_answer = False
         first = self.start("alice", "run", self.script, "--hosts", ",".join(HOSTS), fault=json.dumps(self.fault))
         try:
-            wait_until(lambda: (self.team / "faulted").exists() or first.poll() is not None, "the fault")
+            # The link kills the run before it notes the fault.
+            wait_until(lambda: (self.team / "faulted").exists() or first.poll() not in (None, -signal.SIGKILL),
+                       "the fault")
             if not (self.team / "faulted").exists():
                 if self.end("alice", first)[0] != 0:
                     raise Wrong("the run has failed without a fault")

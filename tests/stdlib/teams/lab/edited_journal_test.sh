@@ -33,6 +33,7 @@ return procedure.define {
 }
 LUA
 
+unset OPSHOST_HOST_RECORDS
 new_team
 as alice
 echo old >"$team/note"

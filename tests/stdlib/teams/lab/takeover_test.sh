@@ -3,6 +3,7 @@
 # account finishes a run that was killed during a drain.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
+unset OPSHOST_HOST_RECORDS
 # The logins have a /tmp of their own, and the lab's disk is too small for two executables.
 world=$(mktemp -d "${LAB_SSH_DISK%/*}/takeover.XXXXXX")
 trap 'rm -rf "$world"' EXIT
