@@ -3,7 +3,7 @@ return require("ops.library").define {
   settings_files = { ark = "ark.site", ["ark.recovery"] = "ark.recovery.settings",
     ["ark.deployment"] = "ark.deployment.site" },
   settings_warnings = "ark.lib.checks.settings",
-  settings_errors = "ark.internal.setting_errors",
+  settings_errors = "ark.lib.checks.setting_errors",
   assumptions = "ark.lib.assumptions",
   checks = "health checks that get a container, and run wherever its probe runs",
   -- The operator does these tasks, unless site.lua has the function. It gets a table with the fields in braces.

@@ -1,6 +1,6 @@
 -- Silence alerts in Prometheus Alertmanager while steps run.
 local data, http = require "data", require "http"
-local hosts = require "everyday.internal.hosts"
+local hosts = require "everyday.lib.hosts"
 local library, param = require "ops.library", require("ops.procedure").param
 
 local alertmanager = {}

@@ -1,8 +1,8 @@
 -- Add or remove an SSH public key in the files from which sshd reads a user's keys.
 local ensure, library, param = require "ops.ensure", require "ops.library", require("ops.procedure").param
 local list, text = require "ops.list", require "ops.text"
-local key_layout = require "everyday.internal.key_layout"
-local hosts, key_file = require "everyday.internal.hosts", require "everyday.internal.key_file"
+local key_layout = require "everyday.lib.keys.layout"
+local hosts, key_file = require "everyday.lib.hosts", require "everyday.lib.keys.file"
 
 local authorized_keys = {}
 

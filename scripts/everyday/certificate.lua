@@ -1,8 +1,8 @@
 -- Rotate a TLS certificate: check its key, chain and names first, and the served certificate after the reload.
 local ensure, library, ops = require "ops.ensure", require "ops.library", require "ops"
-local hosts, x509 = require "everyday.internal.hosts", require "everyday.internal.x509"
+local hosts, x509 = require "everyday.lib.hosts", require "everyday.lib.tls.x509"
 local list, param = require "ops.list", require("ops.procedure").param
-local tls_versions = require "everyday.internal.tls_versions"
+local tls_versions = require "everyday.lib.tls.versions"
 
 --- Seconds. The checks of the TLS versions must not use up `timeout`, however many names there are.
 local HANDSHAKE_TIME = 1

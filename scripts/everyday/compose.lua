@@ -1,9 +1,9 @@
 -- Release a Docker Compose project, wait for its health, and return to the old images in a rollback.
 local library, list = require "ops.library", require "ops.list"
 local keys, param = require("ops.table").keys, require("ops.procedure").param
-local open = require "everyday.internal.compose_project"
-local read_layout, release = require "everyday.internal.compose_layout", require "everyday.internal.compose_release"
-local upgrade = require "everyday.internal.compose_upgrade"
+local open = require "everyday.lib.compose.project"
+local read_layout, release = require "everyday.lib.compose.layout", require "everyday.lib.compose.release"
+local upgrade = require "everyday.lib.compose.upgrade"
 
 local compose = {}
 

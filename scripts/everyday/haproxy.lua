@@ -1,9 +1,9 @@
 -- Drain a server in HAProxy while steps run, and return it to the load balancer when it is healthy.
 local library, param = require "ops.library", require("ops.procedure").param
-local hosts, socket = require "everyday.internal.hosts", require "everyday.internal.haproxy_socket"
-local layout, states = require "everyday.internal.haproxy_layout", require "everyday.internal.haproxy_states"
+local hosts, socket = require "everyday.lib.hosts", require "everyday.lib.haproxy.socket"
+local layout, states = require "everyday.lib.haproxy.layout", require "everyday.lib.haproxy.states"
 local find, is_named, label, ops = layout.find, layout.is_named, layout.label, require "ops"
-local list, warn_operator = require "ops.list", require "everyday.internal.warn_operator"
+local list, warn_operator = require "ops.list", require "everyday.lib.warn_operator"
 
 local haproxy = {}
 

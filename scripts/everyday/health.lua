@@ -1,7 +1,7 @@
 -- Try a server's health check before the first change, and use it after the change and after a rollback.
 local library, param = require "ops.library", require("ops.procedure").param
-local hosts, probe = require "everyday.internal.hosts", require "everyday.internal.url_probe"
-local warn_operator = require "everyday.internal.warn_operator"
+local hosts, probe = require "everyday.lib.hosts", require "everyday.lib.url_probe"
+local warn_operator = require "everyday.lib.warn_operator"
 
 local ADVICE = {
   name = "Use a name that this machine can resolve, or write ADDRESS in the URL for the host's address",

@@ -1,10 +1,10 @@
 -- Install or upgrade a Helm release on Kubernetes, with its diff in the plan and a rollback.
 local library, machine, text = require "ops.library", require "local", require "ops.text"
-local manifests, Release = require "everyday.internal.helm_manifests", require "everyday.internal.helm_release"
-local http, ops, workloads = require "http", require "ops", require "everyday.internal.helm_workloads"
+local manifests, Release = require "everyday.lib.helm.manifests", require "everyday.lib.helm.release"
+local http, ops, workloads = require "http", require "ops", require "everyday.lib.helm.workloads"
 local keys, param = require("ops.table").keys, require("ops.procedure").param
-local probe, warn_operator = require "everyday.internal.url_probe", require "everyday.internal.warn_operator"
-local dry_run, pod_of_job = require "everyday.internal.helm_dry_run", require "everyday.internal.helm_job"
+local probe, warn_operator = require "everyday.lib.url_probe", require "everyday.lib.warn_operator"
+local dry_run, pod_of_job = require "everyday.lib.helm.dry_run", require "everyday.lib.helm.job"
 local job = require "everyday.job"
 
 local OPTIONS = {

@@ -1,6 +1,6 @@
 -- Run a Kubernetes Job, such as a database migration, and wait for its end.
 local data, library, ops, text = require "data", require "ops.library", require "ops", require "ops.text"
-local find_secret, param = require "everyday.internal.find_secret", require("ops.procedure").param
+local find_secret, param = require "everyday.lib.find_secret", require("ops.procedure").param
 
 -- The annotation with the checksum of the manifest.
 local MARK = "opshost/manifest"

@@ -1,9 +1,9 @@
 -- Create, change, lock or drop an account of MySQL or MariaDB, with its password and its grants.
 local ensure, library, ops = require "ops.ensure", require "ops.library", require "ops"
 local keys, param = require("ops.table").keys, require("ops.procedure").param
-local grants, has_password = require "everyday.internal.mysql_grants", require "everyday.internal.mysql_password"
-local definition, list = require "everyday.internal.mysql_definition", require "ops.list"
-local retirement = require "everyday.internal.mysql_retirement"
+local grants, has_password = require "everyday.lib.mysql.grants", require "everyday.lib.mysql.password"
+local definition, list = require "everyday.lib.mysql.definition", require "ops.list"
+local retirement = require "everyday.lib.mysql.retirement"
 
 local mysql_account = {}
 

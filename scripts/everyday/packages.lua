@@ -1,8 +1,8 @@
 -- Upgrade all packages of a host with apt or dnf, to patch it.
 local library, param = require "ops.library", require("ops.procedure").param
 local list, text = require "ops.list", require "ops.text"
-local hosts, SCRIPT = require "everyday.internal.hosts", require "everyday.internal.upgrade_script"
-local daemons, warn_operator = require "everyday.internal.daemons", require "everyday.internal.warn_operator"
+local hosts, SCRIPT = require "everyday.lib.hosts", require "everyday.lib.packages.upgrade_script"
+local daemons, warn_operator = require "everyday.lib.packages.daemons", require "everyday.lib.warn_operator"
 
 local packages = {}
 

@@ -1,7 +1,7 @@
 -- Watch a Prometheus query after a change, such as the error rate of a canary.
 local data, http, library, ops = require "data", require "http", require "ops.library", require "ops"
-local param, promql = require("ops.procedure").param, require "everyday.internal.promql"
-local warn_operator = require "everyday.internal.warn_operator"
+local param, promql = require("ops.procedure").param, require "everyday.lib.promql"
+local warn_operator = require "everyday.lib.warn_operator"
 
 --- Prometheus returns the last sample of a series for 5 minutes by default.
 local LOOKBACK = 600

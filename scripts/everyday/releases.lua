@@ -1,6 +1,6 @@
 -- Keep the last releases in a directory, and remove the older ones.
 local ensure, library, ops = require "ops.ensure", require "ops.library", require "ops"
-local hosts, param = require "everyday.internal.hosts", require("ops.procedure").param
+local hosts, param = require "everyday.lib.hosts", require("ops.procedure").param
 
 --- Adds each part of the link's target to `names`, because a link may be relative, or point into a release.
 ---@param host any

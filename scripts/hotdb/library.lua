@@ -1,7 +1,7 @@
 return require("ops.library").define {
   summary = "Upgrade a HotDB site", version = "0.7.0",
   settings_files = { hotdb = "hotdb.site" },
-  settings_errors = "hotdb.internal.commands",
+  settings_errors = "hotdb.lib.program.commands",
   assumptions = "hotdb.lib.assumptions",
   -- The operator does these tasks, unless site.lua has the function. It gets a table with the fields in braces.
   hooks = {

@@ -3,10 +3,10 @@
 --
 -- It is no procedure: each call decides from the servers and the repository alone, and leaves nothing to resume.
 local ops, groups = require "ops", require "mysql_ha.lib.group"
-local archive, history = require "mysql_ha.internal.backups.archive", require "mysql_ha.internal.backups.history"
-local repositories, stop = require "mysql_ha.internal.backups.repository", require "mysql_ha.internal.backups.stop"
-local applier = require "mysql_ha.internal.backups.applier"
-local last_failure = require "mysql_ha.internal.backups.last_failure"
+local archive, history = require "mysql_ha.lib.backups.archive", require "mysql_ha.lib.backups.history"
+local repositories, stop = require "mysql_ha.lib.backups.repository", require "mysql_ha.lib.backups.stop"
+local applier = require "mysql_ha.lib.backups.applier"
+local last_failure = require "mysql_ha.lib.backups.last_failure"
 local printable = require("mysql_ha.lib.report").printable
 
 ---@param problem string

@@ -1,13 +1,13 @@
 -- opshost run mysql_ha.backup: for a timer. Copies one server to the repository, archives the logs that follow the
 -- copy, and deletes expired backups. It locks no server, so an interrupted run does not prevent the next one.
 local list, ops, procedure = require "ops.list", require "ops", require "ops.procedure"
-local archive, copy = require "mysql_ha.internal.backups.archive", require "mysql_ha.internal.backups.copy"
+local archive, copy = require "mysql_ha.lib.backups.archive", require "mysql_ha.lib.backups.copy"
 local data, groups = require "mysql_ha.lib.seed.data", require "mysql_ha.lib.group"
-local history = require "mysql_ha.internal.backups.history"
-local repositories = require "mysql_ha.internal.backups.repository"
-local applier, room = require "mysql_ha.internal.backups.applier", require "mysql_ha.internal.backups.room"
-local library, single = require "mysql_ha.library", require "mysql_ha.internal.single"
-local server_text = require "shared.internal.server_text"
+local history = require "mysql_ha.lib.backups.history"
+local repositories = require "mysql_ha.lib.backups.repository"
+local applier, room = require "mysql_ha.lib.backups.applier", require "mysql_ha.lib.backups.room"
+local library, single = require "mysql_ha.library", require "mysql_ha.lib.single"
+local server_text = require "shared.lib.server.text"
 local param, settings = procedure.param, library.settings
 
 -- The locks show that no other backup is copying, and that no killed one is still receiving its data.

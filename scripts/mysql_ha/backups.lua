@@ -3,12 +3,12 @@
 -- With --table DATABASE.TABLE [--since TIME] [--until TIME] [--match TEXT] it archives the newest logs, and lists the
 -- transactions that have changed that table.
 local data, list, ops = require "data", require "ops.list", require "ops"
-local archive, history = require "mysql_ha.internal.backups.archive", require "mysql_ha.internal.backups.history"
-local cluster = require "mysql_ha.internal.backups.cluster"
-local copy_back = require "mysql_ha.internal.backups.copy_back"
-local row_programs = require "mysql_ha.internal.backups.row_programs"
-local repositories = require "mysql_ha.internal.backups.repository"
-local scanner, stop = require "mysql_ha.internal.backups.scanner", require "mysql_ha.internal.backups.stop"
+local archive, history = require "mysql_ha.lib.backups.archive", require "mysql_ha.lib.backups.history"
+local cluster = require "mysql_ha.lib.backups.cluster"
+local copy_back = require "mysql_ha.lib.backups.copy_back"
+local row_programs = require "mysql_ha.lib.backups.row_programs"
+local repositories = require "mysql_ha.lib.backups.repository"
+local scanner, stop = require "mysql_ha.lib.backups.scanner", require "mysql_ha.lib.backups.stop"
 local printable, size_text = require("mysql_ha.lib.report").printable, require("mysql_ha.lib.seed.data").text
 local quoted, time_text = require("mysql_ha.lib.discovery.arguments").quoted, stop.time_text
 
@@ -20,7 +20,7 @@ if list.contains(arguments, "--help") then
   return print(("usage: opshost run mysql_ha.backups %s\n\nTIME has a zone, as in 2027-03-01T14:05:00+08:00, or is a "
     .. "duration before now, such as 2h."):format(USAGE))
 end
-local given = require "mysql_ha.internal.flags"(arguments, { "servers", "table", "since", "until", "match" },
+local given = require "mysql_ha.lib.flags"(arguments, { "servers", "table", "since", "until", "match" },
   "use " .. USAGE)
 local is_json, repository = list.contains(arguments, "--json"), repositories.open()
 local catalog, group = repository:catalog(), cluster(given.servers or "@mysql")

@@ -6,9 +6,9 @@ local assumptions, errant = require "mysql_ha.lib.assumptions", require "mysql_h
 local evidence, groups = require "mysql_ha.lib.evidence", require "mysql_ha.lib.group"
 local promotion, sets = require "mysql_ha.lib.promotion", require "mysql_ha.lib.salvage.sets"
 local keys, transactions = require("ops.table").keys, require "mysql_ha.lib.transactions"
-local archive, ring = require "mysql_ha.internal.backups.archive", require "mysql_ha.lib.ring"
+local archive, ring = require "mysql_ha.lib.backups.archive", require "mysql_ha.lib.ring"
 local param, times = procedure.param, require("mysql_ha.library").settings.times
-local server_text = require "shared.internal.server_text"
+local server_text = require "shared.lib.server.text"
 
 local AGAIN = { repeatable = true }
 

@@ -3,7 +3,7 @@
 local inventory, list, ops, secret = require "ops.inventory", require "ops.list", require "ops", require "ops.secret"
 local arguments, probe = require "mysql_ha.lib.discovery.arguments", require "mysql_ha.lib.discovery.probe"
 local project, report = require "mysql_ha.lib.discovery.project", require "mysql_ha.lib.report"
-local known_logins, search = require "mysql_ha.internal.known_logins", require "mysql_ha.lib.discovery.search"
+local known_logins, search = require "mysql_ha.lib.discovery.known_logins", require "mysql_ha.lib.discovery.search"
 
 if list.contains(ops.args, "--help") then return print(arguments.USAGE) end
 local options = arguments.parse(ops.args)

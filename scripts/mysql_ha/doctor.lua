@@ -2,8 +2,8 @@
 -- says what a failover would do now.
 -- Exit code 2: something differs or is unknown. Changes nothing.
 local assumptions, groups, ops = require "mysql_ha.lib.assumptions", require "mysql_ha.lib.group", require "ops"
-local archive, report = require "mysql_ha.internal.backups.archive", require "mysql_ha.lib.report"
-local doctor, single = require "ops.doctor", require "mysql_ha.internal.single"
+local archive, report = require "mysql_ha.lib.backups.archive", require "mysql_ha.lib.report"
+local doctor, single = require "ops.doctor", require "mysql_ha.lib.single"
 
 local group = groups.of_arguments(ops.args)
 local state = #group.servers == 1 and single.name(group:survey()) and report.read(group)
@@ -38,9 +38,9 @@ for _, server in ipairs(group.servers) do
       :format(server.name))
   end
 end
-for _, note in ipairs(require("mysql_ha.internal.timeouts").notes(group)) do print(note) end
+for _, note in ipairs(require("mysql_ha.lib.checks.timeouts").notes(group)) do print(note) end
 for _, warning in ipairs(group:survey().primary and report.read(group).warnings or {}) do
   print(report.printable(("Warning: %s."):format(warning.text)))
 end
-assumptions:doctor(group, require("mysql_ha.internal.rehearsal").lines)
+assumptions:doctor(group, require("mysql_ha.lib.checks.rehearsal").lines)
 print(("Next: `%s`"):format(group:command("switchover"):gsub("^opshost run", "opshost plan")))

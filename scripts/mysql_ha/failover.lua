@@ -8,9 +8,9 @@ local events, evidence = require "mysql_ha.lib.events", require "mysql_ha.lib.ev
 local fence, groups = require "mysql_ha.lib.fence", require "mysql_ha.lib.group"
 local promotion, replication = require "mysql_ha.lib.promotion", require "mysql_ha.lib.replication"
 local semi_sync, writes = require "mysql_ha.lib.semi_sync", require "mysql_ha.lib.writes"
-local failed_logs, transactions = require "mysql_ha.internal.failed_logs", require "mysql_ha.lib.transactions"
-local log_rotation, merge = require "mysql_ha.internal.log_rotation", require("ops.table").merge
-local survivors = require "mysql_ha.internal.survivors"
+local failed_logs, transactions = require "mysql_ha.lib.salvage.failed_logs", require "mysql_ha.lib.transactions"
+local log_rotation, merge = require "mysql_ha.lib.server.log_rotation", require("ops.table").merge
+local survivors = require "mysql_ha.lib.decision.survivors"
 local param, settings = procedure.param, require("mysql_ha.library").settings
 
 --- The roles of a run that began with version 0.3.0 have only the fields of a promotion, and `received`.

@@ -8,9 +8,9 @@ local list, ops, procedure, zk = require "ops.list", require "ops", require "ops
 local clients, decision = require "mysql_ha.lib.clients", require "mysql_ha.lib.decision"
 local events, evidence = require "mysql_ha.lib.events", require "mysql_ha.lib.evidence"
 local groups, replication = require "mysql_ha.lib.group", require "mysql_ha.lib.replication"
-local report, restarted = require "mysql_ha.lib.report", require "mysql_ha.internal.restarted"
+local report, restarted = require "mysql_ha.lib.report", require "mysql_ha.lib.unattended.restarted"
 local settings = require("mysql_ha.library").settings
-local single, watcher_of = require "mysql_ha.internal.single", require "mysql_ha.internal.unattended.watcher"
+local single, watcher_of = require "mysql_ha.lib.single", require "mysql_ha.lib.unattended.watcher"
 
 local EXIT_FAILED, EXIT_REFUSED = 2, 5
 local REQUEST = { procedure = "repair" }

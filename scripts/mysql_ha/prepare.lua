@@ -5,7 +5,7 @@ local decide, facts = require "mysql_ha.lib.prepare.decision", require "mysql_ha
 local findings, groups = require "mysql_ha.lib.findings", require "mysql_ha.lib.group"
 local gtids, new_job = require "mysql_ha.lib.prepare.gtids", require "mysql_ha.lib.prepare.job"
 local member, restarts = require "mysql_ha.lib.member", require "mysql_ha.lib.prepare.restarts"
-local prepare_timeouts, timeouts = require "mysql_ha.internal.prepare_timeouts", require "mysql_ha.internal.timeouts"
+local prepare_timeouts, timeouts = require "mysql_ha.lib.prepare.timeouts", require "mysql_ha.lib.checks.timeouts"
 local merge = require("ops.table").merge
 local param, settings = procedure.param, require("mysql_ha.library").settings
 

@@ -7,11 +7,11 @@ local groups, member = require "mysql_ha.lib.group", require "mysql_ha.lib.membe
 local methods, replication = require "mysql_ha.lib.seed.methods", require "mysql_ha.lib.replication"
 local semi_sync, transactions = require "mysql_ha.lib.semi_sync", require "mysql_ha.lib.transactions"
 local events, xa = require "mysql_ha.lib.events", require "mysql_ha.lib.seed.xa"
-local donors, ring = require "mysql_ha.internal.donors", require "mysql_ha.lib.ring"
-local archive, scheduler = require "mysql_ha.internal.backups.archive", require "mysql_ha.internal.scheduler"
-local copy_methods, checks = require "mysql_ha.internal.copy_methods", require "mysql_ha.internal.rebuild_checks"
+local donors, ring = require "mysql_ha.lib.seed.donors", require "mysql_ha.lib.ring"
+local archive, scheduler = require "mysql_ha.lib.backups.archive", require "mysql_ha.lib.server.scheduler"
+local copy_methods, checks = require "mysql_ha.lib.seed.copy_methods", require "mysql_ha.lib.seed.rebuild_checks"
 local param, settings = procedure.param, require("mysql_ha.library").settings
-local server_text = require "shared.internal.server_text"
+local server_text = require "shared.lib.server.text"
 
 ---@class mysql_ha.Rebuild
 ---@field servers mysql_ha.Group

@@ -2,7 +2,7 @@
 -- opshost plan mysql_ha.recover --target HOST --into /var/lib --take-back GTID
 -- Builds the cluster's data as it was at one point, from a backup and the archived logs. With --into it ends in a
 -- private server. Without, it replaces the data of a spare's own server, whose old data is kept.
-local procedure, recovery = require "ops.procedure", require "mysql_ha.internal.backups.recovery"
+local procedure, recovery = require "ops.procedure", require "mysql_ha.lib.backups.recovery"
 local merge, param = require("ops.table").merge, procedure.param
 
 return procedure.define {

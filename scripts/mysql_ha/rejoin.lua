@@ -9,9 +9,9 @@ local replication, semi_sync = require "mysql_ha.lib.replication", require "mysq
 local transactions, writes = require "mysql_ha.lib.transactions", require "mysql_ha.lib.writes"
 local decision, evidence = require "mysql_ha.lib.decision", require "mysql_ha.lib.evidence"
 local promotion, ring = require "mysql_ha.lib.promotion", require "mysql_ha.lib.ring"
-local scheduler = require "mysql_ha.internal.scheduler"
+local scheduler = require "mysql_ha.lib.server.scheduler"
 local param, settings = procedure.param, require("mysql_ha.library").settings
-local server_text = require "shared.internal.server_text"
+local server_text = require "shared.lib.server.text"
 
 --- Reports a target that cannot replicate, after saving what only it has.
 ---@param ctx ops.procedure.Context

@@ -9,7 +9,7 @@ local promotion, replication = require "mysql_ha.lib.promotion", require "mysql_
 local semi_sync, writes = require "mysql_ha.lib.semi_sync", require "mysql_ha.lib.writes"
 local decision = require "mysql_ha.lib.decision"
 local param, settings = procedure.param, require("mysql_ha.library").settings
-local server_text = require "shared.internal.server_text"
+local server_text = require "shared.lib.server.text"
 
 -- The codes of MariaDB and MySQL 5.7, then those of MySQL 8.
 local DAMAGED_RELAY_LOG = { [1594] = true, [13121] = true }

@@ -1,7 +1,7 @@
 -- opshost run --if-locked replace mysql_ha.restore_test --target HOST --into /var/lib: for a timer.
 -- `--if-locked replace` ends any stopped run of the same procedure. With `recover --test`, that could be the real
 -- recovery of an operator, so the timer has a procedure of its own.
-local procedure, recovery = require "ops.procedure", require "mysql_ha.internal.backups.recovery"
+local procedure, recovery = require "ops.procedure", require "mysql_ha.lib.backups.recovery"
 local param = procedure.param
 
 return procedure.define {

@@ -3,14 +3,14 @@
 local data, list, ops = require "data", require "ops.list", require "ops"
 local groups, report = require "mysql_ha.lib.group", require "mysql_ha.lib.report"
 local procedure, version = require "ops.procedure", require "ops.version"
-local rehearsal, unfinished = require "mysql_ha.internal.rehearsal", require "mysql_ha.internal.unfinished"
+local rehearsal, unfinished = require "mysql_ha.lib.checks.rehearsal", require "mysql_ha.lib.checks.unfinished"
 local settings = require("mysql_ha.library").settings
 local series = require("mysql_ha.lib.program").series
 
 local is_for_prometheus = list.contains(ops.args, "--prometheus")
 local group = groups.of_arguments(ops.args, is_for_prometheus and "--prometheus" or "--json")
 local state = report.read(group)
-state.backups = require "mysql_ha.internal.backups.ages"(group)
+state.backups = require "mysql_ha.lib.backups.ages"(group)
 local backups = state.backups or {}
 if backups.has_gap then
   table.insert(state.findings, { command = group:command "backup",

@@ -9,8 +9,8 @@ local replication, semi_sync = require "mysql_ha.lib.replication", require "mysq
 local transactions, writes = require "mysql_ha.lib.transactions", require "mysql_ha.lib.writes"
 local readiness, stall = require "mysql_ha.lib.checks.readiness", require "mysql_ha.lib.checks.stall"
 local merge, sessions = require("ops.table").merge, require "mysql_ha.lib.sessions"
-local log_rotation, list = require "mysql_ha.internal.log_rotation", require "ops.list"
-local server_text, together = require "shared.internal.server_text", require "mysql_ha.internal.together"
+local log_rotation, list = require "mysql_ha.lib.server.log_rotation", require "ops.list"
+local server_text, together = require "shared.lib.server.text", require "mysql_ha.lib.evidence.together"
 local param = procedure.param
 
 ---@class mysql_ha.Switchover: mysql_ha.Promotion  The first of its replicas is the old primary.

@@ -2,12 +2,12 @@
 -- compares the rows of the replicas with the primary's. Exit code 2: something differs, or was not compared.
 local data, list, ops = require "data", require "ops.list", require "ops"
 local compare, groups = require "mysql_ha.lib.verify.comparison", require "mysql_ha.lib.group"
-local donors = require "mysql_ha.internal.donors"
+local donors = require "mysql_ha.lib.seed.donors"
 local printable = require("mysql_ha.lib.report").printable
 
 local USAGE = "use [--servers HOSTS] [--databases A,B | --tables DB.A,DB.B] [--chunk-rows N] [--json]"
 
-local given = require "mysql_ha.internal.flags"(ops.args, { "servers", "databases", "tables", "chunk-rows" }, USAGE)
+local given = require "mysql_ha.lib.flags"(ops.args, { "servers", "databases", "tables", "chunk-rows" }, USAGE)
 
 ---@param text string?
 ---@return string[]?

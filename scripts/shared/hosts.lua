@@ -3,7 +3,7 @@ local data = require "data"
 local inventory = require "ops.inventory"
 local ops = require "ops"
 local ssh = require "ssh"
-local peers = require "shared.internal.peers"
+local peers = require "shared.lib.peers"
 
 local options_json, verb, selection = ...
 if verb ~= "read" and verb ~= "run" then error("use `opshost hosts read` or `opshost hosts run`", 0) end

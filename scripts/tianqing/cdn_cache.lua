@@ -3,7 +3,7 @@
 -- of the run gives the deployment its old settings; the folders stay.
 local assumptions = require "tianqing.lib.assumptions"
 local deployment_steps = require "tianqing.lib.deployment_steps"
-local health = require "tianqing.internal.health"
+local health = require "tianqing.lib.checks.health"
 local ops = require "ops"
 local procedure = require "ops.procedure"
 local site = require "tianqing.site"

@@ -2,7 +2,7 @@
 -- to Edge2, for emergencies after an upgrade. A rollback of the run takes the limit back.
 local arguments = require "tianqing.lib.arguments"
 local deployment_steps = require "tianqing.lib.deployment_steps"
-local health = require "tianqing.internal.health"
+local health = require "tianqing.lib.checks.health"
 local procedure = require "ops.procedure"
 local site = require "tianqing.site"
 local site_access = require "tianqing.lib.site_access"

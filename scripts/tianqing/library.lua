@@ -1,7 +1,7 @@
 return require("ops.library").define {
   summary = "Upgrade, stop and start a Tianqing V10 site", version = "0.7.0",
   settings_files = { tianqing = "tianqing.site" },
-  settings_errors = "tianqing.internal.commands",
+  settings_errors = "tianqing.lib.commands",
   assumptions = "tianqing.lib.assumptions",
   -- The operator does these tasks, unless site.lua has the function. It gets a table with the fields in braces.
   hooks = {

@@ -1,7 +1,7 @@
 -- opshost run tianqing.remove_old_sabre --inventory FILE --target CLUSTER: deletes the old sabre of a site that was
 -- first installed before version 10.5.0.3000, where it keeps the new one from starting. tianqing.upgrade does this,
 -- too.
-local health = require "tianqing.internal.health"
+local health = require "tianqing.lib.checks.health"
 local old_sabre = require "tianqing.lib.old_sabre"
 local procedure = require "ops.procedure"
 local site_access = require "tianqing.lib.site_access"

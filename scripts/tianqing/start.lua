@@ -4,15 +4,15 @@
 -- lists the start of every unit, though most start with their machine.
 local acceptance = require "tianqing.lib.acceptance"
 local bm_steps = require "tianqing.lib.bm_steps"
-local cluster_health = require "tianqing.internal.cluster_health"
-local health = require "tianqing.internal.health"
+local cluster_health = require "tianqing.lib.checks.cluster_health"
+local health = require "tianqing.lib.checks.health"
 local levels = require "tianqing.lib.levels"
 local ops = require "ops"
 local procedure = require "ops.procedure"
 local site = require "tianqing.site"
 local site_access = require "tianqing.lib.site_access"
 local unit_steps = require "tianqing.lib.unit_steps"
-local units = require "tianqing.internal.units"
+local units = require "tianqing.lib.checks.units"
 local param = procedure.param
 
 -- The last stop: {run, before, back_by, has_no_console}; `run` is false if there is none. `back_by`: the run that has

@@ -1,8 +1,8 @@
 -- opshost run triage.changes [HOSTS] [--since AGE] [--sudo] [--json]: one timeline of what has changed on a site.
 -- Exit code 2: a host or a cluster has not answered. Changes nothing. Without an inventory: this machine.
 local data, ops = require "data", require "ops"
-local command_line = require "triage.internal.command_line"
-local timeline = require "triage.internal.changes.timeline"
+local command_line = require "triage.lib.command_line"
+local timeline = require "triage.lib.changes.timeline"
 
 local ARGUMENTS = "[HOSTS] [--since AGE] [--sudo] [--json]"
 local USAGE = "usage: opshost run [-i INVENTORY] triage.changes " .. ARGUMENTS .. [[

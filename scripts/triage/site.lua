@@ -1,6 +1,6 @@
 -- opshost triage [HOSTS] [OPTIONS]: shows each problem of a site, with the next command.
 -- Exit code 2: there are problems, or something is unknown. Changes nothing. Without an inventory: this machine.
-local command_line, data = require "triage.internal.command_line", require "data"
+local command_line, data = require "triage.lib.command_line", require "data"
 local run = require "triage.lib.run"
 
 local ARGUMENTS = "[HOSTS] [--only CHECKS] [--sudo] [--context NAMES] [--verbose] [--json]"

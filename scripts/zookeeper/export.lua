@@ -3,7 +3,7 @@ local list, machine, procedure = require "ops.list", require "local", require "o
 local backups, file = require "zookeeper.lib.backups", require "zookeeper.lib.tree.file"
 local live, nodes = require "zookeeper.lib.tree.live", require "zookeeper.lib.tree.nodes"
 local health, stored = require "zookeeper.lib.health", require "zookeeper.lib.tree.stored"
-local ops, stop_point = require "ops", require "zookeeper.internal.stop_point"
+local ops, stop_point = require "ops", require "zookeeper.lib.tree.stop_point"
 local param = procedure.param
 
 ---@param found zookeeper.Node[]

@@ -3,7 +3,7 @@ local list, machine, procedure = require "ops.list", require "local", require "o
 local changes, comparison = require "zookeeper.lib.tree.changes", require "zookeeper.lib.tree.comparison"
 local file, live = require "zookeeper.lib.tree.file", require "zookeeper.lib.tree.live"
 local nodes = require "zookeeper.lib.tree.nodes"
-local closing, param = require "zookeeper.internal.closing", procedure.param
+local closing, param = require "zookeeper.lib.checks.closing", procedure.param
 
 --- The nodes to import, with their paths in the ensemble; the top node first.
 ---@param ctx ops.procedure.Context

@@ -1,5 +1,5 @@
 -- opshost plan zookeeper.rebuild --target zk2
-local closing, procedure = require "zookeeper.internal.closing", require "ops.procedure"
+local closing, procedure = require "zookeeper.lib.checks.closing", require "ops.procedure"
 local decision, files = require "zookeeper.lib.decision", require "zookeeper.lib.files"
 local group, guard = require "zookeeper.lib.group", require "zookeeper.lib.guard"
 local health, layout = require "zookeeper.lib.health", require "zookeeper.lib.layout"

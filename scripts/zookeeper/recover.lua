@@ -1,5 +1,5 @@
 -- opshost plan zookeeper.recover
-local closing, list, procedure = require "zookeeper.internal.closing", require "ops.list", require "ops.procedure"
+local closing, list, procedure = require "zookeeper.lib.checks.closing", require "ops.list", require "ops.procedure"
 local diagnose, group = require "zookeeper.lib.diagnose", require "zookeeper.lib.group"
 local health, layout = require "zookeeper.lib.health", require "zookeeper.lib.layout"
 local revival = require "zookeeper.lib.revival"

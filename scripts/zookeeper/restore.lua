@@ -1,6 +1,6 @@
 -- opshost plan zookeeper.restore --from backups/monday
 local list, ops, procedure = require "ops.list", require "ops", require "ops.procedure"
-local backups, closing = require "zookeeper.lib.backups", require "zookeeper.internal.closing"
+local backups, closing = require "zookeeper.lib.backups", require "zookeeper.lib.checks.closing"
 local files, format = require "zookeeper.lib.files", require "zookeeper.lib.format"
 local group, health = require "zookeeper.lib.group", require "zookeeper.lib.health"
 local layout = require "zookeeper.lib.layout"

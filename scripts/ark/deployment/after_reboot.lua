@@ -2,7 +2,7 @@
 -- reachable after its reboot, and says what else is broken there. Docker starts containers in any order, also before
 -- there is a network for them.
 local boot_steps = require "ark.lib.deployment.boot_steps"
-local closing = require "ark.internal.closing"
+local closing = require "ark.lib.checks.closing"
 local component = require "ark.lib.recovery.component"
 local diagnosis = require "ark.lib.recovery.diagnosis"
 local planned = require "shared.planned"

@@ -4,10 +4,10 @@
 local earlier = {}
 
 earlier.added_reads = {
-  { file = "ark/internal/business_host.lua", mark = "sql", sender = "callee", "^SELECT instance_id, .*, port$" },
-  { file = "ark/internal/instance_process.lua", mark = "last_argument", sender = "file", "^%-lf$" },
-  { file = "ark/internal/probe_url.lua", mark = "script_name", '^{ exec 3<>"/dev/tcp/127%.0%.0%.1/$1" || exec' },
-  { file = "ark/internal/relay_log.lua", mark = "sql", sender = "callee", "^SHOW SLAVE STATUS$",
+  { file = "ark/lib/maintenance/business_host.lua", mark = "sql", sender = "callee", "^SELECT instance_id, .*, port$" },
+  { file = "ark/lib/recovery/instance_process.lua", mark = "last_argument", sender = "file", "^%-lf$" },
+  { file = "ark/lib/containers/probe_url.lua", mark = "script_name", '^{ exec 3<>"/dev/tcp/127%.0%.0%.1/$1" || exec' },
+  { file = "ark/lib/recovery/relay_log.lua", mark = "sql", sender = "callee", "^SHOW SLAVE STATUS$",
     "^SELECT STATE AS state FROM .* <> 'Daemon'$" },
   { file = "ark/lib/deployment/script_differences.lua", mark = "script_name", "^ids=$%(docker ps .*\necho listed\n" },
   { file = "ark/lib/health.lua", mark = "script_name", '^exec 3<>"/dev/tcp/$1/$2" || exit; echo connected; printf' },
@@ -17,6 +17,6 @@ earlier.added_reads = {
   { file = "ark/lib/run_scripts.lua", mark = "script_name", "^case ${1%%/%*} in %*/tasks%) name=" },
 }
 
-earlier.added_checks = { ["ark.internal.closing"] = "find_faults" }
+earlier.added_checks = { ["ark.lib.checks.closing"] = "find_faults" }
 
 return earlier

@@ -1,6 +1,6 @@
 -- Parses the output of the site's commands.
-local sync = require "shared.internal.sync"
-local server_text, states = require "shared.internal.server_text", require "shared.replication.state"
+local sync = require "shared.lib.sync"
+local server_text, states = require "shared.lib.server.text", require "shared.replication.state"
 
 local M = {}
 

@@ -1,6 +1,6 @@
 -- Determines the class of a container: part of the base, control database, broker, DRDS server, other middleware, or
 -- unknown. The operator has to decide about unknown ones.
-local container_types = require "ark.internal.container_types"
+local container_types = require "ark.lib.containers.types"
 local ops = require "ops"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"

@@ -1,13 +1,13 @@
 -- Steps for a container: stop it, start it, prevent it from starting with Docker. `machine` comes from ark.lib.machine,
 -- `container` from a snapshot.
-local container_control = require "ark.internal.container_control"
-local container_types = require "ark.internal.container_types"
+local container_control = require "ark.lib.containers.control"
+local container_types = require "ark.lib.containers.types"
 local health = require "ark.lib.health"
 local patience = require "ark.lib.patience"
 local planned_containers = require "ark.lib.planned_containers"
 local site = require "ark.site"
 local snapshot = require "ark.lib.snapshot"
-local starting = require "ark.internal.starting"
+local starting = require "ark.lib.containers.starting"
 
 local M = {}
 

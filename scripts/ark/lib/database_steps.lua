@@ -8,11 +8,11 @@ local ops = require "ops"
 local pair_evidence = require "ark.lib.pair_evidence"
 local pairs_of_databases = require "ark.lib.pairs"
 local patience = require "ark.lib.patience"
-local relay_log = require "ark.internal.relay_log"
+local relay_log = require "ark.lib.recovery.relay_log"
 local site = require "ark.site"
 local snapshot = require "ark.lib.snapshot"
 local survey = require "ark.lib.survey"
-local sync = require "shared.internal.sync"
+local sync = require "shared.lib.sync"
 
 local M = {}
 

@@ -1,11 +1,11 @@
 -- Steps for DRDS nodes. Only the console of the DRDS-Manager can remove a node from its instance and add it again. The
 -- operator does that, or a function of the site. These steps check the node's container and ports.
 local addresses = require "ark.lib.addresses"
-local container_control = require "ark.internal.container_control"
+local container_control = require "ark.lib.containers.control"
 local container_steps = require "ark.lib.container_steps"
-local drained_nodes = require "ark.internal.drained_nodes"
+local drained_nodes = require "ark.lib.maintenance.drained_nodes"
 local drds_ports = require "ark.lib.drds_ports"
-local menus = require "ark.internal.drds_menus"
+local menus = require "ark.lib.recovery.drds_menus"
 local ops = require "ops"
 local site = require "ark.site"
 local site_hooks = require "ark.lib.site_hooks"

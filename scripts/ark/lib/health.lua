@@ -1,15 +1,15 @@
 -- Runs health probes: the command or URL in a container's label, run inside it. Exit code 0 means healthy.
 local answers = require "ark.lib.answers"
-local container_command = require "ark.internal.container_command"
-local container_types = require "ark.internal.container_types"
+local container_command = require "ark.lib.containers.command"
+local container_types = require "ark.lib.containers.types"
 local ops = require "ops"
 local patience = require "ark.lib.patience"
-local probe_url = require "ark.internal.probe_url"
+local probe_url = require "ark.lib.containers.probe_url"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
 local site_hooks = require "shared.site_hooks"
 local survey = require "ark.lib.survey"
-local server_text = require "shared.internal.server_text"
+local server_text = require "shared.lib.server.text"
 
 local M = {}
 

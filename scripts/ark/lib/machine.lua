@@ -1,7 +1,7 @@
 -- One machine of the site: services through ssh, containers through its own engine. Trap: a connection to Docker's
 -- socket starts Docker. So systemd is asked first whether Docker runs.
 local answers = require "ark.lib.answers"
-local connection_vars = require "shared.internal.connection_vars"
+local connection_vars = require "shared.lib.connection_vars"
 local docker = require "docker"
 local ops = require "ops"
 local service = require "ops.service"

@@ -3,7 +3,7 @@
 local ops = require "ops"
 local pairs_of_databases = require "ark.lib.pairs"
 local site = require "ark.site"
-local sync = require "shared.internal.sync"
+local sync = require "shared.lib.sync"
 
 local M = {}
 

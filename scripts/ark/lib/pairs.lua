@@ -1,7 +1,7 @@
 -- The definition of a healthy database pair, for ark.facts, ark.recover and the guards: both servers answer, exactly
 -- one is writable, and each replicates from the other and is in sync. ark.lib.pair_evidence reads what a status lacks.
 local site = require "ark.site"
-local sync = require "shared.internal.sync"
+local sync = require "shared.lib.sync"
 
 local M = {}
 

@@ -2,10 +2,10 @@
 local addresses = require "ark.lib.addresses"
 local answers = require "ark.lib.answers"
 local container_class = require "ark.lib.container_class"
-local container_command = require "ark.internal.container_command"
+local container_command = require "ark.lib.containers.command"
 local ops = require "ops"
 local site = require "ark.site"
-local server_text = require "shared.internal.server_text"
+local server_text = require "shared.lib.server.text"
 
 local M = {}
 

@@ -6,7 +6,7 @@ local overload = require "ark.lib.recovery.overload"
 local revival = require "ark.lib.recovery.revival"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
-local starting = require "ark.internal.starting"
+local starting = require "ark.lib.containers.starting"
 
 -- Consoles ------------------------------------------------------------------------------------------------------------
 

@@ -1,9 +1,9 @@
 -- opshost run ark.recovery.business_database --inventory FILE --target HOST [--port PORT]: recovers the business
 -- databases of a host. ADHA switches them over by itself; only if it does not, a person forces the switch.
 local assumptions = require "ark.lib.assumptions"
-local closing = require "ark.internal.closing"
+local closing = require "ark.lib.checks.closing"
 local component = require "ark.lib.recovery.component"
-local instance_process = require "ark.internal.instance_process"
+local instance_process = require "ark.lib.recovery.instance_process"
 local instances = require "ark.lib.recovery.instances"
 local library = require "ark.library"
 local maintenance = require "ark.lib.recovery.maintenance"

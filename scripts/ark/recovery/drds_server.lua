@@ -3,13 +3,13 @@
 local component = require "ark.lib.recovery.component"
 local drds_ports = require "ark.lib.drds_ports"
 local drds_steps = require "ark.lib.drds_steps"
-local menus = require "ark.internal.drds_menus"
+local menus = require "ark.lib.recovery.drds_menus"
 local revival = require "ark.lib.recovery.revival"
 local run_scripts = require "ark.lib.run_scripts"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
 local site_hooks = require "ark.lib.site_hooks"
-local starting = require "ark.internal.starting"
+local starting = require "ark.lib.containers.starting"
 local worlds = require "ark.lib.recovery.world"
 
 -- What the console's inventory shows of a node that is in no instance, and of one that it lacks.

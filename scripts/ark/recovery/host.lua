@@ -2,7 +2,7 @@
 -- Docker, the base containers and their network. Its other containers have procedures of their own.
 local alarm = require "ark.lib.recovery.alarm"
 local assumptions = require "ark.lib.assumptions"
-local closing = require "ark.internal.closing"
+local closing = require "ark.lib.checks.closing"
 local component = require "ark.lib.recovery.component"
 local container_steps = require "ark.lib.container_steps"
 local docker_steps = require "ark.lib.docker_steps"

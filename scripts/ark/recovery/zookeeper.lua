@@ -1,7 +1,7 @@
 -- opshost run ark.recovery.zookeeper --inventory FILE --target HOST: recovers the ZooKeeper servers of a host: Swarm's,
 -- a service of the host, and those in containers.
 local component = require "ark.lib.recovery.component"
-local container_types = require "ark.internal.container_types"
+local container_types = require "ark.lib.containers.types"
 local revival = require "ark.lib.recovery.revival"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"

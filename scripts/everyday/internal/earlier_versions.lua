@@ -4,13 +4,13 @@
 local earlier = {}
 
 earlier.added_reads = {
-  { file = "everyday/internal/key_layout.lua", mark = "script_name", '^set %-%- ${SSH_CONNECTION%-}; echo "uid ',
+  { file = "everyday/lib/keys/layout.lua", mark = "script_name", '^set %-%- ${SSH_CONNECTION%-}; echo "uid ',
     "^user=$1 connection=$2 PATH=" },
-  { file = "everyday/internal/compose_layout.lua", mark = "script_name", "^format=$2; listed=$%(docker ps " },
-  { file = "everyday/internal/haproxy_socket.lua", mark = "script_name", '^echo "show table" | socat %-t 30 ',
+  { file = "everyday/lib/compose/layout.lua", mark = "script_name", "^format=$2; listed=$%(docker ps " },
+  { file = "everyday/lib/haproxy/socket.lua", mark = "script_name", '^echo "show table" | socat %-t 30 ',
     '^pid=$%(echo "show info" | socat %-t 30 ' },
-  { file = "everyday/internal/haproxy_socket.lua", mark = "none", "^sed %-n .*/etc/haproxy/haproxy%.cfg " },
-  { file = "everyday/internal/tls_versions.lua", mark = "none", sender = "file", "^%-tls1",
+  { file = "everyday/lib/haproxy/socket.lua", mark = "none", "^sed %-n .*/etc/haproxy/haproxy%.cfg " },
+  { file = "everyday/lib/tls/versions.lua", mark = "none", sender = "file", "^%-tls1",
     "^configuration=$%(nginx " },
 }
 
@@ -19,7 +19,7 @@ earlier.added_reads = {
 ---@param is_from library.IsFrom
 ---@return library.DefaultAnswer?
 function earlier.default_answer(_, is_from)
-  if is_from "everyday/internal/helm_workloads%.lua" then return { error_code = "k8s.forbidden" } end
+  if is_from "everyday/lib/helm/workloads%.lua" then return { error_code = "k8s.forbidden" } end
   return nil
 end
 

@@ -2,7 +2,7 @@
 -- other. Where they are and how to log in is in the program's own configuration file. Changes nothing.
 local mysql = require "mysql"
 local ops = require "ops"
-local replicas = require "hotdb.internal.replicas"
+local replicas = require "hotdb.lib.checks.replicas"
 local secret = require "ops.secret"
 local widening = require "hotdb.lib.widening"
 

@@ -1,5 +1,5 @@
 -- Steps that upgrade a config database: back it up, run the vendor's SQL, wait for the other server.
-local commands = require "hotdb.internal.commands"
+local commands = require "hotdb.lib.program.commands"
 local config_db = require "hotdb.lib.config_db"
 local library = require "hotdb.library"
 local machine = require "local"
@@ -7,12 +7,12 @@ local mysql = require "mysql"
 local ops = require "ops"
 local patience = require "hotdb.lib.patience"
 local site = require "hotdb.site"
-local sql_attempts = require "hotdb.internal.sql_attempts"
+local sql_attempts = require "hotdb.lib.sql.attempts"
 local sql_effects = require "hotdb.lib.sql_effects"
-local sql_encoding = require "hotdb.internal.sql_encoding"
+local sql_encoding = require "hotdb.lib.sql.encoding"
 local sql_files = require "hotdb.lib.sql_files"
 local sql_scope = require "hotdb.lib.sql_scope"
-local unfinished_sql = require "hotdb.internal.unfinished_sql"
+local unfinished_sql = require "hotdb.lib.sql.unfinished"
 
 local M = {}
 

@@ -11,7 +11,7 @@ local precondition = require "hotdb.lib.precondition"
 local program_steps = require "hotdb.lib.program_steps"
 local secrets = require "hotdb.lib.secrets"
 local site = require "hotdb.site"
-local site_files = require "hotdb.internal.site_files"
+local site_files = require "hotdb.lib.program.site_files"
 local site_hooks = require "shared.site_hooks"
 local text = require "ops.text"
 

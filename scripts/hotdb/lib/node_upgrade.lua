@@ -3,7 +3,7 @@
 local build = require "hotdb.lib.build"
 local config_steps = require "hotdb.lib.config_steps"
 local config_users = require "hotdb.lib.config_users"
-local environment = require "hotdb.internal.environment"
+local environment = require "hotdb.lib.program.environment"
 local folder_swap = require "hotdb.lib.folder_swap"
 local installed = require "hotdb.lib.installed"
 local licences = require "hotdb.lib.licence"
@@ -17,7 +17,7 @@ local program_steps = require "hotdb.lib.program_steps"
 local procedure = require "ops.procedure"
 local site = require "hotdb.site"
 local sql_files = require "hotdb.lib.sql_files"
-local sql_verdicts = require "hotdb.internal.sql_verdicts"
+local sql_verdicts = require "hotdb.lib.sql.verdicts"
 local version = require "ops.version"
 local param = procedure.param
 

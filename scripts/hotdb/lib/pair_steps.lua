@@ -11,7 +11,7 @@ local site = require "hotdb.site"
 local site_access = require "hotdb.lib.site_access"
 local site_hooks = require "shared.site_hooks"
 local snapshot = require "hotdb.lib.snapshot"
-local start_failure = require "hotdb.internal.start_failure"
+local start_failure = require "hotdb.lib.program.start_failure"
 
 local M = {}
 

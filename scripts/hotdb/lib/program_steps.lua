@@ -1,13 +1,13 @@
 -- Steps that start and stop a program. The vendor's scripts are never sent twice: process, ports and version tell
 -- whether they have worked. A rollback starts again what was stopped, and stops what was started.
-local commands = require "hotdb.internal.commands"
-local environment = require "hotdb.internal.environment"
+local commands = require "hotdb.lib.program.commands"
+local environment = require "hotdb.lib.program.environment"
 local library = require "hotdb.library"
 local ops = require "ops"
 local program = require "hotdb.lib.program"
 local service = require "ops.service"
 local site = require "hotdb.site"
-local start_failure = require "hotdb.internal.start_failure"
+local start_failure = require "hotdb.lib.program.start_failure"
 
 local M = {}
 

@@ -1,6 +1,6 @@
 -- What upgrades of the platform, of backup programs and of listeners have in common: the version that is installed, the
 -- checks before the first change, and the page that a person signs.
-local environment = require "hotdb.internal.environment"
+local environment = require "hotdb.lib.program.environment"
 local folder_swap = require "hotdb.lib.folder_swap"
 local installed = require "hotdb.lib.installed"
 local node_upgrade = require "hotdb.lib.node_upgrade"

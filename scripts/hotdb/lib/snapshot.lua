@@ -1,6 +1,6 @@
 -- The state of compute nodes before an upgrade, as plain data for the journal: what has to be as before, and what later
 -- steps cannot read any more.
-local environment = require "hotdb.internal.environment"
+local environment = require "hotdb.lib.program.environment"
 local site_access = require "hotdb.lib.site_access"
 
 local M = {}

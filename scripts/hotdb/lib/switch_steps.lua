@@ -4,10 +4,10 @@ local manager = require "hotdb.lib.manager"
 local ops = require "ops"
 local pair_steps = require "hotdb.lib.pair_steps"
 local precondition = require "hotdb.lib.precondition"
-local priority = require "hotdb.internal.priority"
+local priority = require "hotdb.lib.pair.priority"
 local program_steps = require "hotdb.lib.program_steps"
 local site = require "hotdb.site"
-local start_failure = require "hotdb.internal.start_failure"
+local start_failure = require "hotdb.lib.program.start_failure"
 
 local M = {}
 

@@ -1,8 +1,8 @@
 -- opshost run hotdb.pair.rebuild --inventory FILE --nodes HOST,HOST: after a switch or a failure, makes the compute
 -- node with the virtual address the primary, and the other one its backup. Until then the pair has no failover.
 local config_db = require "hotdb.lib.config_db"
-local environment = require "hotdb.internal.environment"
-local health = require "hotdb.internal.health"
+local environment = require "hotdb.lib.program.environment"
+local health = require "hotdb.lib.checks.health"
 local pair_steps = require "hotdb.lib.pair_steps"
 local procedure = require "ops.procedure"
 local param = procedure.param

@@ -1,7 +1,7 @@
 -- opshost run hotdb.pair.switch --inventory FILE --nodes HOST,HOST: gives the virtual address to the backup, and
 -- rebuilds the pair with the roles swapped.
-local environment = require "hotdb.internal.environment"
-local health = require "hotdb.internal.health"
+local environment = require "hotdb.lib.program.environment"
+local health = require "hotdb.lib.checks.health"
 local pair_steps = require "hotdb.lib.pair_steps"
 local precondition = require "hotdb.lib.precondition"
 local procedure = require "ops.procedure"

@@ -1,10 +1,10 @@
 -- opshost run hotdb.upgrade.backup_program --inventory FILE --package FILE: upgrades the backup programs on all storage
 -- hosts, one after the other.
 local backup_tasks = require "hotdb.lib.backup_tasks"
-local commands = require "hotdb.internal.commands"
+local commands = require "hotdb.lib.program.commands"
 local connections = require "hotdb.lib.connections"
 local folder_swap = require "hotdb.lib.folder_swap"
-local health = require "hotdb.internal.health"
+local health = require "hotdb.lib.checks.health"
 local preflight = require "hotdb.lib.preflight"
 local procedure = require "ops.procedure"
 local program_steps = require "hotdb.lib.program_steps"

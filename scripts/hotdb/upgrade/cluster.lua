@@ -3,7 +3,7 @@
 local balancer = require "hotdb.lib.balancer"
 local cluster = require "hotdb.lib.cluster"
 local config_steps = require "hotdb.lib.config_steps"
-local health = require "hotdb.internal.health"
+local health = require "hotdb.lib.checks.health"
 local node_upgrade = require "hotdb.lib.node_upgrade"
 local patience = require "hotdb.lib.patience"
 local precondition = require "hotdb.lib.precondition"

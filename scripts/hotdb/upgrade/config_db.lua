@@ -2,7 +2,7 @@
 -- database of the compute nodes alone, for nodes that are upgraded by hand. The other upgrades do it themselves.
 local config_steps = require "hotdb.lib.config_steps"
 local config_users = require "hotdb.lib.config_users"
-local health = require "hotdb.internal.health"
+local health = require "hotdb.lib.checks.health"
 local ops = require "ops"
 local page = require "hotdb.lib.page"
 local preflight = require "hotdb.lib.preflight"
@@ -10,7 +10,7 @@ local procedure = require "ops.procedure"
 local site_access = require "hotdb.lib.site_access"
 local snapshot = require "hotdb.lib.snapshot"
 local sql_files = require "hotdb.lib.sql_files"
-local sql_verdicts = require "hotdb.internal.sql_verdicts"
+local sql_verdicts = require "hotdb.lib.sql.verdicts"
 local param = procedure.param
 
 -- The compute nodes that run with the database, or may: a list of names. The second result is for

@@ -2,7 +2,7 @@
 -- after the other. Transactions that are under way when a listener stops may be lost, so none may be.
 local connections = require "hotdb.lib.connections"
 local folder_swap = require "hotdb.lib.folder_swap"
-local health = require "hotdb.internal.health"
+local health = require "hotdb.lib.checks.health"
 local ops = require "ops"
 local manager = require "hotdb.lib.manager"
 local patience = require "hotdb.lib.patience"
@@ -13,7 +13,7 @@ local program_steps = require "hotdb.lib.program_steps"
 local program_upgrade = require "hotdb.lib.program_upgrade"
 local site = require "hotdb.site"
 local site_access = require "hotdb.lib.site_access"
-local server_text = require "shared.internal.server_text"
+local server_text = require "shared.lib.server.text"
 local param = procedure.param
 
 -- The compute nodes that run: a list of {node, port}. `port`: the manager port.

@@ -3,7 +3,7 @@
 -- single nodes may work with the same config database: --together HOST,... upgrades them in the same run.
 local build = require "hotdb.lib.build"
 local config_users = require "hotdb.lib.config_users"
-local health = require "hotdb.internal.health"
+local health = require "hotdb.lib.checks.health"
 local node_upgrade = require "hotdb.lib.node_upgrade"
 local ops = require "ops"
 local precondition = require "hotdb.lib.precondition"

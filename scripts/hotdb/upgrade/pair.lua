@@ -2,7 +2,7 @@
 -- upgrades both compute nodes of a pair. Without --downtime clients lose their connections once, and the roles are
 -- swapped after it.
 local config_steps = require "hotdb.lib.config_steps"
-local health = require "hotdb.internal.health"
+local health = require "hotdb.lib.checks.health"
 local node_upgrade = require "hotdb.lib.node_upgrade"
 local ops = require "ops"
 local pair_steps = require "hotdb.lib.pair_steps"

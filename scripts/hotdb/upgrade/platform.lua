@@ -4,7 +4,7 @@
 local backup_tasks = require "hotdb.lib.backup_tasks"
 local config_steps = require "hotdb.lib.config_steps"
 local folder_swap = require "hotdb.lib.folder_swap"
-local health = require "hotdb.internal.health"
+local health = require "hotdb.lib.checks.health"
 local installed = require "hotdb.lib.installed"
 local licences = require "hotdb.lib.licence"
 local machine = require "hotdb.lib.machine"

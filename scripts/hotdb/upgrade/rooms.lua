@@ -3,7 +3,7 @@
 -- nodes have only their manager port open, or are switched off and stay so. Its config database gets the changes by
 -- replication.
 local build = require "hotdb.lib.build"
-local health = require "hotdb.internal.health"
+local health = require "hotdb.lib.checks.health"
 local node_upgrade = require "hotdb.lib.node_upgrade"
 local patience = require "hotdb.lib.patience"
 local precondition = require "hotdb.lib.precondition"

@@ -4,23 +4,24 @@
 local earlier = {}
 
 earlier.added_reads = {
-  { file = "mysql_ha/internal/backups/alone.lua", mark = "none", "^$| = 1; open my $lock, " },
-  { file = "mysql_ha/internal/backups/applier.lua", mark = "check", "'Com_stop_all_slaves'%)$" },
-  { file = "mysql_ha/internal/backups/copy.lua", mark = "script_name", "|| echo many$", '^du %-sck "$1"%.backup%-' },
-  { file = "mysql_ha/internal/backups/last_failure.lua", mark = "script_name", "|| echo archive failed$" },
-  { file = "mysql_ha/internal/backups/room.lua", mark = "script_name", "%.part%*' %-mmin %+10$" },
-  { file = "mysql_ha/internal/backups/spare.lua", mark = "script_name", "^echo the swap is checked$" },
-  { file = "mysql_ha/internal/column_types.lua", mark = "sql", sender = "file", "^SELECT TABLE_SCHEMA AS db, " },
-  { file = "mysql_ha/internal/donors.lua", mark = "sql", sender = "file", "'Slave_skipped_errors'$", "exec_mode%)$'$" },
-  { file = "mysql_ha/internal/drift_evidence.lua", mark = "check", sender = "callee", " AS utc_offsets, ",
+  { file = "mysql_ha/lib/backups/alone.lua", mark = "none", "^$| = 1; open my $lock, " },
+  { file = "mysql_ha/lib/backups/applier.lua", mark = "check", "'Com_stop_all_slaves'%)$" },
+  { file = "mysql_ha/lib/backups/copy.lua", mark = "script_name", "|| echo many$", '^du %-sck "$1"%.backup%-' },
+  { file = "mysql_ha/lib/backups/last_failure.lua", mark = "script_name", "|| echo archive failed$" },
+  { file = "mysql_ha/lib/backups/room.lua", mark = "script_name", "%.part%*' %-mmin %+10$" },
+  { file = "mysql_ha/lib/backups/spare.lua", mark = "script_name", "^echo the swap is checked$" },
+  { file = "mysql_ha/lib/evidence/column_types.lua", mark = "sql", sender = "file", "^SELECT TABLE_SCHEMA AS db, " },
+  { file = "mysql_ha/lib/seed/donors.lua", mark = "sql", sender = "file", "'Slave_skipped_errors'$", "exec_mode%)$'$" },
+  { file = "mysql_ha/lib/evidence/drift.lua", mark = "check", sender = "callee", " AS utc_offsets, ",
     "^SELECT SUM%(SUM_ERROR_RAISED%)", "'Slave_skipped_errors'$" },
-  { file = "mysql_ha/internal/log_order.lua", mark = "sql", sender = "file", "^SHOW BIN" },
-  { file = "mysql_ha/internal/log_rotation.lua", mark = "check", sender = "file", "^SHOW BINARY LOGS$",
+  { file = "mysql_ha/lib/evidence/log_order.lua", mark = "sql", sender = "file", "^SHOW BIN" },
+  { file = "mysql_ha/lib/server/log_rotation.lua", mark = "check", sender = "file", "^SHOW BINARY LOGS$",
     "'expire_logs_days'%)$" },
-  { file = "mysql_ha/internal/probe.lua", mark = "last_argument", sender = "file", "^true$" },
-  { file = "mysql_ha/internal/replay_login.lua", mark = "sql", sender = "file", "^SHOW GRANTS$", "^SELECT @@socket " },
-  { file = "mysql_ha/internal/scheduler.lua", mark = "last_argument", sender = "file", "^%-s$" },
-  { file = "mysql_ha/internal/timeouts.lua", mark = "sql", sender = "file", "'replica_net_timeout'%)$" },
+  { file = "mysql_ha/lib/evidence/probe.lua", mark = "last_argument", sender = "file", "^true$" },
+  { file = "mysql_ha/lib/salvage/replay_login.lua", mark = "sql",
+    sender = "file", "^SHOW GRANTS$", "^SELECT @@socket " },
+  { file = "mysql_ha/lib/server/scheduler.lua", mark = "last_argument", sender = "file", "^%-s$" },
+  { file = "mysql_ha/lib/checks/timeouts.lua", mark = "sql", sender = "file", "'replica_net_timeout'%)$" },
   { file = "mysql_ha/lib/assumptions.lua", mark = "sql", sender = "file", "'Binlog Dump%%' AND USER = %?$" },
   { file = "mysql_ha/lib/checks/readiness.lua", mark = "sql", sender = "file", "'log_replica_updates'%)$" },
   { file = "mysql_ha/lib/evidence/errant.lua", mark = "sql", sender = "file", "^SHOW ", "^SELECT ", "^CHECKSUM " },
@@ -47,10 +48,10 @@ end
 
 --- The functions whose reads are new in revision 3. Without that revision, they return nothing.
 local OF_REVISION_3 = {
-  ["mysql_ha.internal.contents"] = { "add_details" },
-  ["mysql_ha.internal.rebuild_checks"] = { "contents", "lacking_for_dump" },
-  ["mysql_ha.internal.rehearsal"] = { "failure_of_run" },
-  ["mysql_ha.internal.single"] = { "restart_warning" },
+  ["mysql_ha.lib.seed.contents"] = { "add_details" },
+  ["mysql_ha.lib.seed.rebuild_checks"] = { "contents", "lacking_for_dump" },
+  ["mysql_ha.lib.checks.rehearsal"] = { "failure_of_run" },
+  ["mysql_ha.lib.single"] = { "restart_warning" },
 }
 
 ---@param name string

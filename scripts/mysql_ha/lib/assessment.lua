@@ -2,7 +2,7 @@
 local events, evidence = require "mysql_ha.lib.events", require "mysql_ha.lib.evidence"
 local catch_up, decision = require "mysql_ha.lib.catch_up", require "mysql_ha.lib.decision"
 local clients, list = require "mysql_ha.lib.clients", require "ops.list"
-local refusing_replicas = require "mysql_ha.internal.refusing"
+local refusing_replicas = require "mysql_ha.lib.decision.refusing"
 local ops, times = require "ops", require("mysql_ha.library").settings.times
 local merge, words_of = require("ops.table").merge, require("mysql_ha.lib.decision.failover").words_of
 

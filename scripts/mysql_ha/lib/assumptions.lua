@@ -9,9 +9,9 @@ local events, login = require "mysql_ha.lib.events", require "mysql_ha.lib.login
 local memory_tables, privileges = require "mysql_ha.lib.checks.memory_tables", require "mysql_ha.lib.checks.privileges"
 local catch_up, sessions = require "mysql_ha.lib.catch_up", require "mysql_ha.lib.sessions"
 local option_files, shape = require "mysql_ha.lib.prepare.option_files", require "mysql_ha.lib.checks.shape"
-local drift, drift_evidence = require "mysql_ha.internal.drift", require "mysql_ha.internal.drift_evidence"
+local drift, drift_evidence = require "mysql_ha.lib.decision.drift", require "mysql_ha.lib.evidence.drift"
 local settings = require("mysql_ha.library").settings
-local login_failure = require "mysql_ha.internal.login_failure"
+local login_failure = require "mysql_ha.lib.checks.login_failure"
 
 ---@param group mysql_ha.Group
 ---@return mysql_ha.Server[]

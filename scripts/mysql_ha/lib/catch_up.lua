@@ -2,10 +2,11 @@
 local machine, mysql = require "local", require "mysql"
 local member, salvage = require "mysql_ha.lib.member", require "mysql_ha.lib.salvage"
 local privileges, transactions = require "mysql_ha.lib.checks.privileges", require "mysql_ha.lib.transactions"
-local failed_logs, replay_login = require "mysql_ha.internal.failed_logs", require "mysql_ha.internal.replay_login"
+local failed_logs = require "mysql_ha.lib.salvage.failed_logs"
+local replay_login = require "mysql_ha.lib.salvage.replay_login"
 local merge, ops = require("ops.table").merge, require "ops"
 local times = require("mysql_ha.library").settings.times
-local server_text = require "shared.internal.server_text"
+local server_text = require "shared.lib.server.text"
 
 local catch_up = {}
 

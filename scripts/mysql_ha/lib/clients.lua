@@ -1,7 +1,7 @@
 -- Sends the clients to a new primary: by keepalived, by the site's hook, or both.
 local keepalived, ops, ssh = require "keepalived", require "ops", require "ssh"
 local address, list = require "mysql_ha.lib.checks.address", require "ops.list"
-local library, probe = require "mysql_ha.library", require "mysql_ha.internal.probe"
+local library, probe = require "mysql_ha.library", require "mysql_ha.lib.evidence.probe"
 
 local clients = {}
 

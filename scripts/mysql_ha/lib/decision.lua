@@ -15,7 +15,7 @@
 --   decision/switchover.lua   which replica takes over from a healthy primary
 local health, roles = require "mysql_ha.lib.decision.health", require "mysql_ha.lib.decision.roles"
 local errant, topology = require "mysql_ha.lib.decision.errant", require "mysql_ha.lib.decision.topology"
-local drift, pair = require "mysql_ha.internal.drift", require "mysql_ha.lib.decision.pair"
+local drift, pair = require "mysql_ha.lib.decision.drift", require "mysql_ha.lib.decision.pair"
 
 local RULES = {
   declare_harmless = errant.decide,
@@ -51,7 +51,7 @@ local RULES = {
 ---@field has_filters boolean?  also true for filters of system schemas
 ---@field replica mysql_ha.Channel?  nil: it has no source
 ---@field semi_sync mysql.SemiSync?
----@field variables table<string, string>?  the global variables that internal/drift.lua compares
+---@field variables table<string, string>?  the global variables that decision/drift.lua compares
 ---@field skipped_errors integer?  how many errors its applier has ignored since the server's start
 ---@field lock string?  describes a lock that blocks its applier, or every write
 ---@field stalled string?  describes commits that have waited for long

@@ -6,10 +6,10 @@ local read_host, read_server = require "mysql_ha.lib.evidence.host", require "my
 local promotion, transactions = require "mysql_ha.lib.promotion", require "mysql_ha.lib.transactions"
 local clients, read_errant = require "mysql_ha.lib.clients", require "mysql_ha.lib.evidence.errant"
 local rejoin, settings = require "mysql_ha.lib.decision.rejoin", require("mysql_ha.library").settings
-local failed_logs, probe = require "mysql_ha.internal.failed_logs", require "mysql_ha.internal.probe"
-local read_older, seeded = require "mysql_ha.internal.log_order", require "mysql_ha.internal.seeded"
+local failed_logs, probe = require "mysql_ha.lib.salvage.failed_logs", require "mysql_ha.lib.evidence.probe"
+local read_older, seeded = require "mysql_ha.lib.evidence.log_order", require "mysql_ha.lib.decision.seeded"
 local topology = require "mysql_ha.lib.decision.topology"
-local server_text = require "shared.internal.server_text"
+local server_text = require "shared.lib.server.text"
 
 local evidence = {}
 

@@ -2,8 +2,8 @@
 local ops, service, ssh = require "ops", require "ops.service", require "ssh"
 local boot, clients = require "mysql_ha.lib.boot", require "mysql_ha.lib.clients"
 local container, library = require "mysql_ha.lib.container", require "mysql_ha.library"
-local probe, settings = require "mysql_ha.internal.probe", library.settings
-local start_watch = require "mysql_ha.internal.start_watch"
+local probe, settings = require "mysql_ha.lib.evidence.probe", library.settings
+local start_watch = require "mysql_ha.lib.server.start_watch"
 
 local fence = {}
 

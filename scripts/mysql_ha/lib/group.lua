@@ -2,7 +2,7 @@
 local inventory, list, mysql, ops = require "ops.inventory", require "ops.list", require "mysql", require "ops"
 local param, ssh, zk = require("ops.procedure").param, require "ssh", require "zk"
 local boot, library = require "mysql_ha.lib.boot", require "mysql_ha.library"
-local connection_vars = require "shared.internal.connection_vars"
+local connection_vars = require "shared.lib.connection_vars"
 local service, settings = require "shared.service", library.settings
 
 local DEFAULT = "@mysql"

@@ -1,6 +1,6 @@
 -- The replication account, and whether a replica could log in with it.
 local inventory, mysql, ops = require "ops.inventory", require "mysql", require "ops"
-local connection_vars = require "shared.internal.connection_vars"
+local connection_vars = require "shared.lib.connection_vars"
 local secret, ssh = require "ops.secret", require "ssh"
 local settings = require("mysql_ha.library").settings
 

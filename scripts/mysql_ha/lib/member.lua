@@ -4,7 +4,7 @@ local boot, replication = require "mysql_ha.lib.boot", require "mysql_ha.lib.rep
 local evidence, promotion = require "mysql_ha.lib.evidence", require "mysql_ha.lib.promotion"
 local semi_sync, version = require "mysql_ha.lib.semi_sync", require "ops.version"
 local ring, settings = require "mysql_ha.lib.ring", require("mysql_ha.library").settings
-local start_watch, times = require "mysql_ha.internal.start_watch", settings.times
+local start_watch, times = require "mysql_ha.lib.server.start_watch", settings.times
 
 local M = {
   ALLOW_STALL = require("ops.procedure").param.boolean { default = false,

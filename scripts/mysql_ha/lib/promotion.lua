@@ -5,7 +5,7 @@ local clients, events = require "mysql_ha.lib.clients", require "mysql_ha.lib.ev
 local groups = require "mysql_ha.lib.group"
 local settings = require("mysql_ha.library").settings
 local procedure = require "ops.procedure"
-local server_text, together = require "shared.internal.server_text", require "mysql_ha.internal.together"
+local server_text, together = require "shared.lib.server.text", require "mysql_ha.lib.evidence.together"
 
 local promotion = {}
 

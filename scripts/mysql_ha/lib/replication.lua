@@ -2,8 +2,8 @@
 local login, ops = require "mysql_ha.lib.login", require "ops"
 local FAILURES = require("mysql_ha.lib.group").FAILURES
 local semi_sync, transactions = require "mysql_ha.lib.semi_sync", require "mysql_ha.lib.transactions"
-local settings, timeouts = require("mysql_ha.library").settings, require "mysql_ha.internal.timeouts"
-local server_text, together = require "shared.internal.server_text", require "mysql_ha.internal.together"
+local settings, timeouts = require("mysql_ha.library").settings, require "mysql_ha.lib.checks.timeouts"
+local server_text, together = require "shared.lib.server.text", require "mysql_ha.lib.evidence.together"
 
 local replication = {}
 

@@ -2,7 +2,7 @@
 local data, list, ops = require "data", require "ops.list", require "ops"
 local decision, evidence = require "mysql_ha.lib.decision", require "mysql_ha.lib.evidence"
 local groups, writes = require "mysql_ha.lib.group", require "mysql_ha.lib.writes"
-local probe = require "mysql_ha.internal.probe"
+local probe = require "mysql_ha.lib.evidence.probe"
 local readers, settings = require "mysql_ha.lib.readers", require("mysql_ha.library").settings
 
 local report = {}

@@ -3,8 +3,8 @@ local list, ops = require "ops.list", require "ops"
 local FAILURES = require("mysql_ha.lib.group").FAILURES
 local replication, transactions = require "mysql_ha.lib.replication", require "mysql_ha.lib.transactions"
 local keys, settings = require("ops.table").keys, require("mysql_ha.library").settings
-local timeouts = require "mysql_ha.internal.timeouts"
-local server_text = require "shared.internal.server_text"
+local timeouts = require "mysql_ha.lib.checks.timeouts"
+local server_text = require "shared.lib.server.text"
 
 local ring = {}
 

@@ -3,7 +3,7 @@ local assumptions, findings = require "mysql_ha.lib.assumptions", require "mysql
 local group, member = require "mysql_ha.lib.group", require "mysql_ha.lib.member"
 local list, param = require "ops.list", require("ops.procedure").param
 local evidence, memory_tables = require "mysql_ha.lib.evidence", require "mysql_ha.lib.checks.memory_tables"
-local scheduler = require "mysql_ha.internal.scheduler"
+local scheduler = require "mysql_ha.lib.server.scheduler"
 
 local M = {}
 

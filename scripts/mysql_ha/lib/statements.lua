@@ -1,6 +1,6 @@
 -- What an event of a binary log does to the data, from its row in SHOW BINLOG EVENTS. Only what is listed here is
 -- harmless: an unknown event or statement counts as a change.
-local server_text = require "shared.internal.server_text"
+local server_text = require "shared.lib.server.text"
 
 local statements = {}
 

@@ -1,10 +1,10 @@
 -- Stops and allows writes. Both last until the server restarts: a server always boots read-only.
 local list, ops = require "ops.list", require "ops"
 local replication, semi_sync = require "mysql_ha.lib.replication", require "mysql_ha.lib.semi_sync"
-local probe, transactions = require "mysql_ha.internal.probe", require "mysql_ha.lib.transactions"
+local probe, transactions = require "mysql_ha.lib.evidence.probe", require "mysql_ha.lib.transactions"
 local settings = require("mysql_ha.library").settings
-local kill = require "mysql_ha.internal.kill"
-local server_text = require "shared.internal.server_text"
+local kill = require "mysql_ha.lib.server.kill"
+local server_text = require "shared.lib.server.text"
 
 local writes = {}
 

@@ -1,7 +1,7 @@
 -- The row that stopped an applier with error 1062: its key exists already. Shows how it differs on both sides, for a
 -- person to decide about.
 local secret = require "ops.secret"
-local server_text = require "shared.internal.server_text"
+local server_text = require "shared.lib.server.text"
 
 local M = {}
 

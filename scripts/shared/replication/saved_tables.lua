@@ -2,7 +2,7 @@
 -- conflict, but the repair applies the whole transaction.
 local ops = require "ops"
 local refused_row = require "shared.replication.refused_row"
-local server_text = require "shared.internal.server_text"
+local server_text = require "shared.lib.server.text"
 
 local M = {}
 

@@ -1,5 +1,5 @@
 -- The state of a replica, in a form that also a command-line client can give.
-local server_text = require "shared.internal.server_text"
+local server_text = require "shared.lib.server.text"
 
 local M = {}
 

@@ -3,7 +3,7 @@
 -- inventory.
 local assumptions = require "tianqing.lib.assumptions"
 local cluster_checks = require "tianqing.lib.cluster_checks"
-local health = require "tianqing.internal.health"
+local health = require "tianqing.lib.checks.health"
 local images = require "tianqing.lib.access_point.images"
 local library = require "tianqing.library"
 local package_steps = require "tianqing.lib.package_steps"

@@ -4,8 +4,8 @@
 local earlier = {}
 
 earlier.added_reads = {
-  { file = "tianqing/internal/later_package.lua", mark = "first_line", '^%[ ! %-d "$1" %] || find %-H .*%-node%*' },
-  { file = "tianqing/internal/login.lua", mark = "first_line", '^PATH=[^\n]*\nss %-ltn | grep %-q ":$1 " || echo ' },
+  { file = "tianqing/lib/checks/later_package.lua", mark = "first_line", '^%[ ! %-d "$1" %] || find %-H .*%-node%*' },
+  { file = "tianqing/lib/checks/login.lua", mark = "first_line", '^PATH=[^\n]*\nss %-ltn | grep %-q ":$1 " || echo ' },
   { file = "tianqing/lib/package_steps.lua", mark = "first_line", "^command %-v tar >/dev/null || exit 0\ncase $1 " },
 }
 

@@ -1,10 +1,10 @@
 -- The levels of a site, which stop one after the other and start in the reverse order: the application servers, the BM
 -- platform, and the servers of databases and big data. What runs on them, and whether that is as before. Changes
 -- nothing.
-local cluster_health = require "tianqing.internal.cluster_health"
+local cluster_health = require "tianqing.lib.checks.cluster_health"
 local ops = require "ops"
 local site_access = require "tianqing.lib.site_access"
-local units = require "tianqing.internal.units"
+local units = require "tianqing.lib.checks.units"
 local workloads = require "tianqing.lib.workloads"
 
 local M = {}

@@ -1,5 +1,5 @@
 -- Where the files of a version are on the first application server.
-local commands = require "tianqing.internal.commands"
+local commands = require "tianqing.lib.commands"
 local site = require "tianqing.site"
 
 local M = {}

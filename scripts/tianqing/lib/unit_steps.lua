@@ -1,6 +1,6 @@
 -- Steps that stop and start the systemd units of a machine. Each asks systemd first, so a resume may take them up
 -- anywhere.
-local commands = require "tianqing.internal.commands"
+local commands = require "tianqing.lib.commands"
 local library = require "tianqing.library"
 local site = require "tianqing.site"
 

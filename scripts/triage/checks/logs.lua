@@ -1,6 +1,6 @@
 -- The area "logs": errors that are new, or much more frequent than before.
 local clusters = require "triage.checks.kubernetes.clusters"
-local containers, host_logs = require "triage.internal.logs.containers", require "triage.internal.logs.host_logs"
+local containers, host_logs = require "triage.lib.logs.containers", require "triage.lib.logs.host_logs"
 
 ---@type triage.Area
 return {

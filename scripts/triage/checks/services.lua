@@ -1,7 +1,7 @@
 -- The area "services": systemd units that have failed, restart, hang or were stopped.
 local ops = require "ops"
 local format, settings = require "triage.lib.format", require("triage.library").settings
-local last_lines, unit_facts = require "triage.lib.last_lines", require "triage.internal.units"
+local last_lines, unit_facts = require "triage.lib.last_lines", require "triage.lib.host.units"
 
 -- Only so many logs are read, so that a host with a hundred failed units does not get a hundred journalctl.
 local MAX_LOGS = 6

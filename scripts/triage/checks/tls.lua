@@ -2,9 +2,9 @@
 -- files: a renewed file that the server has not loaded is a common cause of an outage.
 local k8s, list, machine, ops = require "k8s", require "ops.list", require "local", require "ops"
 local clusters, mysql = require "triage.checks.kubernetes.clusters", require "triage.checks.mysql.server"
-local addresses, urls = require "triage.internal.web.addresses", require "triage.internal.web.urls"
-local certificates, web = require "triage.internal.tls.certificates", require "triage.internal.web.servers"
-local settings, trust = require("triage.library").settings, require "triage.internal.tls.trust"
+local addresses, urls = require "triage.lib.web.addresses", require "triage.lib.web.urls"
+local certificates, web = require "triage.lib.tls.certificates", require "triage.lib.web.servers"
+local settings, trust = require("triage.library").settings, require "triage.lib.tls.trust"
 
 local MOST_HANDSHAKES = 30
 
@@ -163,7 +163,7 @@ local function api_server(cluster, report)
     read_here, { host = cluster.name, runs_on = "local" })
 end
 
-local secrets = clusters.check("the TLS Secrets", require "triage.internal.tls.secrets")
+local secrets = clusters.check("the TLS Secrets", require "triage.lib.tls.secrets")
 
 ---@param hosts triage.Host[]
 ---@param report triage.Report

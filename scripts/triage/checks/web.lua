@@ -1,7 +1,7 @@
 -- The area "web": whether web servers and proxies serve.
 local list, machine = require "ops.list", require "local"
-local requests, servers = require "triage.internal.web.requests", require "triage.internal.web.servers"
-local addresses, urls = require "triage.internal.web.addresses", require "triage.internal.web.urls"
+local requests, servers = require "triage.lib.web.requests", require "triage.lib.web.servers"
+local addresses, urls = require "triage.lib.web.addresses", require "triage.lib.web.urls"
 
 ---@param report triage.Report
 ---@param all triage.WebRequest[]
@@ -47,9 +47,9 @@ return {
   applies = function(host) return has_server(host) or has_urls(host) end,
   without_hosts = urls.are_listed,
   checks = {
-    { name = "web.requests", applies = has_server, host = require "triage.internal.web.sites" },
+    { name = "web.requests", applies = has_server, host = require "triage.lib.web.sites" },
     { name = "web.backends", applies = function(host) return host.processes.haproxy ~= nil end,
-      host = require "triage.internal.web.backends" },
+      host = require "triage.lib.web.backends" },
     { name = "web.host_urls", applies = has_urls, host = function(host, report)
       request_urls(report, urls.of_host(host), function(argv) return host:read(argv) end)
     end },

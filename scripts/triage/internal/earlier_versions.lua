@@ -3,7 +3,7 @@
 ---@type library.EarlierVersions
 local earlier = {}
 
-earlier.added_checks = { ["triage.internal.mysql_pair"] = "is_declared" }
+earlier.added_checks = { ["triage.lib.mysql_pair"] = "is_declared" }
 
 --- True for the commands for logs, web servers, trust, changes, timers, /etc/hosts, PostgreSQL and Redis.
 ---@param call test.Call
@@ -15,7 +15,7 @@ local function is_added_command(call, is_from)
   if argv[4] ~= "opshost-triage" then return false end
   if tostring(argv[3]):find("^getent ") then return true end
   local checks_trust = tostring(argv[3]):find(" -verify_hostname ", 1, true) ~= nil
-  for _, place in ipairs { "internal/logs/", "internal/web/servers", "checks/services/timers", "checks/%l+/servers" } do
+  for _, place in ipairs { "lib/logs/", "lib/web/servers", "checks/services/timers", "checks/%l+/servers" } do
     if is_from("triage/" .. place) then return true end
   end
   return checks_trust
@@ -28,7 +28,7 @@ function earlier.default_answer(call, is_from)
   if is_added_command(call, is_from) then return { empty = { stdout = "end\n" } } end
   if is_from "triage/checks/kubernetes/routes%.lua" then return { error_code = "k8s.no_kind" } end
   -- Triage skips a container or a pod that is gone.
-  if is_from "triage/internal/%l+/containers%.lua" then return { error_code = call.module .. ".not_found" } end
+  if is_from "triage/lib/%l+/containers%.lua" then return { error_code = call.module .. ".not_found" } end
   return nil
 end
 

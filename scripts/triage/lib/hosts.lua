@@ -1,6 +1,6 @@
 -- The hosts that triage checks, and how it reaches them.
 local inventory, list, ops = require "ops.inventory", require "ops.list", require "ops"
-local connection_vars = require "shared.internal.connection_vars"
+local connection_vars = require "shared.lib.connection_vars"
 local machine, ssh = require "local", require "ssh"
 local settings = require("triage.library").settings
 

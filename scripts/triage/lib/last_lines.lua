@@ -1,5 +1,5 @@
 -- Turns the end of a log into evidence, and finds the causes that it names.
-local evidence, list = require "triage.internal.logs.evidence", require "ops.list"
+local evidence, list = require "triage.lib.logs.evidence", require "ops.list"
 
 local last_lines = {}
 
@@ -85,7 +85,7 @@ end
 ---@param lines string[]
 ---@return string?
 local function last_failure(lines)
-  local weight = require("triage.internal.logs.lines").weight
+  local weight = require("triage.lib.logs.lines").weight
   for index = #lines, 1, -1 do
     if weight(lines[index]:sub(1, MAX_SEARCHED), 6) == "failure" then return lines[index] end
   end

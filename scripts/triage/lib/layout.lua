@@ -1,7 +1,7 @@
 -- The result of triage as text.
 local list = require "ops.list"
-local joined = require "triage.internal.joined"
-local notes = require "triage.internal.notes"
+local joined = require "triage.lib.joined"
+local notes = require "triage.lib.result.notes"
 local count = require("triage.lib.format").count
 
 local layout = {}

@@ -204,7 +204,7 @@ end
 ---@param findings triage.Finding[]
 ---@return triage.Finding[]
 function report.ordered(findings)
-  local links, result = require "triage.internal.links", {}
+  local links, result = require "triage.lib.result.links", {}
   ---@param entry triage.Entry
   local function append(entry)
     for _, finding in ipairs(entry.findings) do

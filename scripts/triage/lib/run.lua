@@ -1,9 +1,9 @@
 -- Runs the checks of all areas, each under its own deadline.
 local list, ops = require "ops.list", require "ops"
 local clusters, library = require "triage.checks.kubernetes.clusters", require "triage.library"
-local context, coverage = require "triage.internal.context", require "triage.internal.coverage"
-local hosts, verdict = require "triage.lib.hosts", require "triage.internal.verdict"
-local note_unchecked = require "triage.internal.unchecked"
+local context, coverage = require "triage.lib.result.context", require "triage.lib.result.coverage"
+local hosts, verdict = require "triage.lib.hosts", require "triage.lib.result.verdict"
+local note_unchecked = require "triage.lib.result.unchecked"
 local reports, survey = require "triage.lib.report", require "triage.lib.survey"
 
 ---@class triage.Site

@@ -1,6 +1,6 @@
 -- Reads the state of a host, and what it runs, with one command. Checks send more only for what looks wrong here.
 local hosts, script = require "triage.lib.hosts", require "triage.lib.survey_script"
-local listeners, ops = require "triage.internal.listeners", require "ops"
+local listeners, ops = require "triage.lib.host.listeners", require "ops"
 local settings = require("triage.library").settings
 
 ---@class triage.Survey

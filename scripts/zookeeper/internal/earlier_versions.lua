@@ -4,10 +4,10 @@
 local earlier = {}
 
 earlier.added_reads = {
-  { file = "zookeeper/internal/access.lua", mark = "first_line", "^anchor=$1 port=$2 unit=$3 default=$4 " },
-  { file = "zookeeper/internal/closing.lua", mark = "first_line", '^df %-Pk %-%- "$@" | awk .* print "free", $4 ' },
-  { file = "zookeeper/internal/identities.lua", mark = "first_line", "^openssl x509 .* RFC2253,%-esc_msb %-in " },
-  { file = "zookeeper/internal/start_causes.lua", mark = "first_line", '^log=$1; shift; find %-L "$@" ' },
+  { file = "zookeeper/lib/checks/access.lua", mark = "first_line", "^anchor=$1 port=$2 unit=$3 default=$4 " },
+  { file = "zookeeper/lib/checks/closing.lua", mark = "first_line", '^df %-Pk %-%- "$@" | awk .* print "free", $4 ' },
+  { file = "zookeeper/lib/tree/identities.lua", mark = "first_line", "^openssl x509 .* RFC2253,%-esc_msb %-in " },
+  { file = "zookeeper/lib/checks/start_causes.lua", mark = "first_line", '^log=$1; shift; find %-L "$@" ' },
   { file = "zookeeper/lib/backups.lua", mark = "first_line", '^tail %-c 18 %-%- "$1"$',
     '^ls %-d "$1"/lib/zookeeper%-%[0%-9%]%*%.jar "$1"/zookeeper' },
   { file = "zookeeper/lib/process.lua", mark = "first_line", '^grep %-Ehs ":$2 %[0%-9A%-F:%]%+ 0A " ' },

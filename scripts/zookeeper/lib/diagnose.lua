@@ -2,7 +2,7 @@
 local list, ops = require "ops.list", require "ops"
 local decision, files = require "zookeeper.lib.decision", require "zookeeper.lib.files"
 local health, revival = require "zookeeper.lib.health", require "zookeeper.lib.revival"
-local outdated, survey = require "zookeeper.internal.outdated", require "zookeeper.lib.survey"
+local outdated, survey = require "zookeeper.lib.recovery.outdated", require "zookeeper.lib.survey"
 
 --- Surveys and decides until no election is under way, or for `patience` seconds.
 ---@param ensemble zookeeper.Group

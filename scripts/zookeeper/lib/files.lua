@@ -1,6 +1,6 @@
 -- The data files of a member: the directories version-2 in dataDir (snapshots, epochs) and in dataLogDir (logs).
 local list, ops = require "ops.list", require "ops"
-local access, health = require "zookeeper.internal.access", require "zookeeper.lib.health"
+local access, health = require "zookeeper.lib.checks.access", require "zookeeper.lib.health"
 local settings = require("zookeeper.library").settings
 
 ---@class zookeeper.File

@@ -2,8 +2,8 @@
 -- none of that, and ZooKeeper 3.4 never reports its members.
 local list, ops, tables = require "ops.list", require "ops", require "ops.table"
 local configuration, running = require "zookeeper.lib.configuration", require "zookeeper.lib.running"
-local links = require "shared.internal.zookeeper_links"
-local server_text = require "shared.internal.server_text"
+local links = require "shared.lib.zookeeper_links"
+local server_text = require "shared.lib.server.text"
 local roles, servers_of = configuration.roles, configuration.servers
 
 --- Paths are those of the host, also for a container. The facts of older runs have only the fields up to `log_dir`.

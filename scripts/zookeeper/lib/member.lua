@@ -1,9 +1,9 @@
 -- One member of an ensemble: how to query, start and stop it.
 local ops, service, ssh, zk = require "ops", require "shared.service", require "ssh", require "zk"
 local library, process = require "zookeeper.library", require "zookeeper.lib.process"
-local connection_vars = require "shared.internal.connection_vars"
-local log_format, server_log = require "zookeeper.internal.log_format", require "shared.internal.server_log"
-local start_failure = require "shared.internal.start_failure"
+local connection_vars = require "shared.lib.connection_vars"
+local log_format, server_log = require "zookeeper.lib.checks.log_format", require "shared.lib.server.log"
+local start_failure = require "shared.lib.server.start_failure"
 local secret, settings = require "ops.secret", library.settings
 
 local DEFAULT_PORT = 2181

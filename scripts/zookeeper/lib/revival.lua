@@ -1,7 +1,7 @@
 -- The starts of zookeeper.recover: the newest data first, then just enough voters for a quorum, then the rest.
 local list, machine, service = require "ops.list", require "local", require "shared.service"
-local outdated = require "zookeeper.internal.outdated"
-local helpers, preference = require "zookeeper.internal.helpers", require "zookeeper.internal.preference"
+local outdated = require "zookeeper.lib.recovery.outdated"
+local helpers, preference = require "zookeeper.lib.recovery.helpers", require "zookeeper.lib.recovery.preference"
 local backups, format = require "zookeeper.lib.backups", require "zookeeper.lib.format"
 local decision, files = require "zookeeper.lib.decision", require "zookeeper.lib.files"
 local health, survey = require "zookeeper.lib.health", require "zookeeper.lib.survey"

@@ -2,7 +2,7 @@
 local ensure, list, procedure = require "ops.ensure", require "ops.list", require "ops.procedure"
 local decision, guard = require "zookeeper.lib.decision", require "zookeeper.lib.guard"
 local files, health = require "zookeeper.lib.files", require "zookeeper.lib.health"
-local closing, survey = require "zookeeper.internal.closing", require "zookeeper.lib.survey"
+local closing, survey = require "zookeeper.lib.checks.closing", require "zookeeper.lib.survey"
 local times = require("zookeeper.library").settings.times
 
 local rolling = {

@@ -1,10 +1,10 @@
 -- Collects the evidence for the decision as plain data: what each member answers, and what its files say.
 local list, ops, service = require "ops.list", require "ops", require "shared.service"
 local disk, files = require "zookeeper.lib.survey.disk", require "zookeeper.lib.files"
-local access, causes = require "zookeeper.internal.access", require "zookeeper.internal.start_causes"
-local health, links = require "zookeeper.lib.health", require "shared.internal.zookeeper_links"
+local access, causes = require "zookeeper.lib.checks.access", require "zookeeper.lib.checks.start_causes"
+local health, links = require "zookeeper.lib.health", require "shared.lib.zookeeper_links"
 local settings = require("zookeeper.library").settings
-local server_text = require "shared.internal.server_text"
+local server_text = require "shared.lib.server.text"
 
 ---@class zookeeper.MemberFacts: zookeeper.State
 ---@field name string

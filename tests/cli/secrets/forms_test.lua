@@ -87,7 +87,7 @@ t.test("a masked message can be cut anywhere, is a valid fact, and hides nothing
     -- The test's own output would mask what it is about to show.
     return is_right or (masked:gsub("%a", "%0."))
   end
-  local server_text = require "shared.internal.server_text"
+  local server_text = require "shared.lib.server.text"
   for _, sql in ipairs { "UPDATE u SET token = 'swordfish' WHERE id = 1", "UPDATE u SET password='swordfish'",
     "CREATE USER a IDENTIFIED BY 'swordfish'", "SET PASSWORD FOR 'a'@'b' = PASSWORD('swordfish')",
     [[INSERT INTO u VALUES ('{\"token\": \"swordfish\"}', 'https://a:b@c/?token=swordfish&x')]],

@@ -9,38 +9,6 @@ put() { mkdir -p "$(dirname "$1")" && cat >"$1"; }
 lacks() { ! grep -qF -- "$1" "$TMPDIR/stdout" "$TMPDIR/stderr"; }
 copies() { find "$1" -path '*/internal/copy_*' -name '*.lua' | sed -E 's|.*/copy_[0-9a-f]{8}/||' | sort | xargs; }
 
-# A built-in library ------------------------------------------------------------------------------------------------------
-run scripts export own mysql_ha.lib.verify.tables
-exits 0 "a built-in module"
-copy=$(echo own/mysql_ha/internal/copy_*/column_types.lua)
-# As if an older opshost had exported it.
-old='return { read = function() return { n = "of the copy" } end }'
-echo "$old" | tee "$copy" >"${copy%/*}/.column_types.lua.base"
-put types.lua <<'END'
-local rows = { { db = "app", tbl = "t", name = "n", type = "int(11)" } }
-local server, of = { db = { query = function() return rows end } }, { database = "app", name = "t" }
-print(require("mysql_ha.lib.verify.tables").columns(server, of)[1].full_type)
-print(require("mysql_ha.internal.column_types").read(server, of).n)
-END
-run run --scripts own types.lua
-exits 0 "the exported file loads the copy, and all others the built-in module"
-prints $'of the copy\nint'
-says <<<"HH:MM:SS warning: the private module mysql_ha.internal.column_types has changed since $copy was copied from it. Your exported files still use the copy; \`opshost scripts diff\` shows the changes"
-for path in own own/mysql_ha/lib/verify/tables.lua mysql_ha.lib.verify.tables; do
-  run check "$path"
-  exits 0 "check $path"
-  says_nothing
-done
-run check types.lua
-exits 0 "a use from outside"
-says <<<'types.lua:4:15: warning: mysql_ha.internal.column_types is private to mysql_ha, and any upgrade may change or remove it. Use a module outside of internal/, or copy the code that you need'
-run scripts --scripts own --all --json
-holds "the list has no private module" lacks .internal.
-run scripts export own mysql_ha.internal.column_types
-exits 1 "a private module by itself"
-said 'mysql_ha.internal.column_types is a private module, and is not exported by itself. Export the file that uses it'
-rm -r own types.lua
-
 # A team's library --------------------------------------------------------------------------------------------------------
 printf 'scripts = ["team", "vendor"]\n' >opshost.toml
 put team/site.lua <<<'return {}'

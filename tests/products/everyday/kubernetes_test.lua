@@ -60,5 +60,5 @@ t.test("a Job gets each field of the workload's pod, except those for serving", 
     topologySpreadConstraints = { { maxSkew = 1 } }, affinity = { podAntiAffinity = { a = 1 } } }
   for field, value in pairs(kept) do pod[field] = value end
   kept.containers = { { name = "web", image = "shop:2", resources = container.resources } }
-  t.equal(require("everyday.internal.job_settings").of(pod, container), kept)
+  t.equal(require("everyday.lib.helm.job_settings").of(pod, container), kept)
 end)

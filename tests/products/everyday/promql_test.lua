@@ -1,4 +1,4 @@
-local t, promql = require "ops.test", require "everyday.internal.promql"
+local t, promql = require "ops.test", require "everyday.lib.promql"
 
 for query, expected in pairs {
   ["up"] = { 0, "up" },

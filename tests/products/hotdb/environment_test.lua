@@ -1,5 +1,5 @@
 -- What a restart keeps of the variables and limits of a process, with real processes on this machine.
-local environment = require "hotdb.internal.environment"
+local environment = require "hotdb.lib.program.environment"
 local machine = require "local"
 local t = require "testing"
 local test = t.test

@@ -1,7 +1,7 @@
 -- The site's files in a program's folder, with real folders and packages on this machine.
 local machine = require "local"
 local site = require "hotdb.site"
-local site_files = require "hotdb.internal.site_files"
+local site_files = require "hotdb.lib.program.site_files"
 local t = require "testing"
 local test = t.test
 

@@ -1,5 +1,5 @@
 -- SQL files that the server would misread are refused.
-local sql_encoding = require "hotdb.internal.sql_encoding"
+local sql_encoding = require "hotdb.lib.sql.encoding"
 local t = require "testing"
 local test = t.test
 

@@ -1,5 +1,5 @@
 -- Where an SQL file continues after the mysql client has stopped.
-local sql_progress = require "hotdb.internal.sql_progress"
+local sql_progress = require "hotdb.lib.sql.progress"
 local t = require "testing"
 local test = t.test
 

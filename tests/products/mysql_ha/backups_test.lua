@@ -1,7 +1,7 @@
 -- The routes from backups through archived logs, on simulated clusters that keep their own record of what each server
 -- has; and the stops that an operator can type.
-local history, stop = require "mysql_ha.internal.backups.history", require "mysql_ha.internal.backups.stop"
-local states = require "mysql_ha.internal.backups.states"
+local history, stop = require "mysql_ha.lib.backups.history", require "mysql_ha.lib.backups.stop"
+local states = require "mysql_ha.lib.backups.states"
 local list, mysql, t = require "ops.list", require "mysql", require "testing"
 
 local function copy(items, count) return { unpack(items, 1, count or #items) } end

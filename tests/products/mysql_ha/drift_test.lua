@@ -1,5 +1,5 @@
 -- Differing variables and skipped errors: how they are named, and how they rank a server.
-local drift, merge = require "mysql_ha.internal.drift", require("ops.table").merge
+local drift, merge = require "mysql_ha.lib.decision.drift", require("ops.table").merge
 local t, topology = require "testing", require "mysql_ha.lib.decision.topology"
 
 local USUAL = { time_zone = "SYSTEM/UTC", utc_offsets = "0,0", sql_mode = "STRICT_TRANS_TABLES,NO_ZERO_DATE",

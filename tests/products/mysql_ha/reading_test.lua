@@ -40,7 +40,7 @@ t.test("binary logs in InnoDB are not archived", function()
   local variables = { version = "12.3.2-MariaDB", log_bin = "ON", log_slave_updates = "ON", gtid_strict_mode = "ON",
     binlog_storage_engine = "innodb" }
   local db = { variables = function() return variables end, replica_channels = function() return {} end }
-  t.equal(require("mysql_ha.internal.backups.archive").obstacle { name = "db1", db = db },
+  t.equal(require("mysql_ha.lib.backups.archive").obstacle { name = "db1", db = db },
     "db1 keeps its binary logs in InnoDB (.ibb files), which opshost cannot read. Remove binlog_storage_engine from "
     .. "its options, and restart it")
 end)

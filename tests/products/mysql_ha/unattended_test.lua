@@ -56,7 +56,7 @@ t.test("no failover: there is a warning about the new primary", function()
   local facts = { members = { { name = "db1", state = "down" },
     { name = "db2", state = "up", replica = { source = "db1", io = "connecting" } } } }
   local action = { old = "db1", new = "db2", warnings = { "db2 has time_zone=+08:00" } }
-  t.equal(require("mysql_ha.internal.unattended.rules").obstacle({ servers = {} }, facts, action, {}),
+  t.equal(require("mysql_ha.lib.unattended.rules").obstacle({ servers = {} }, facts, action, {}),
     "there is a warning about the new primary: db2 has time_zone=+08:00")
 end)
 

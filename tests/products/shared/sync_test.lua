@@ -1,5 +1,5 @@
 -- Which replication filters drop data. lab/replication has the other states, on real servers.
-local sync, t = require "shared.internal.sync", require "testing"
+local sync, t = require "shared.lib.sync", require "testing"
 
 -- The filter, whether it drops data of any application, and whether of the database hotdb_config.
 for _, case in ipairs {

@@ -1,8 +1,8 @@
 -- `triage.changes`: its command runs on a directory that stands for a host, with the GNU tools and with BusyBox.
 local data, list, machine, t = require "data", require "ops.list", require "local", require "testing"
 local OPSHOST = require("products.triage.catalogue").OPSHOST
-local changes, host_changes = require "triage.internal.changes", require "triage.internal.changes.host"
-local merge, script = require "triage.internal.changes.merge", require "triage.internal.changes.script"
+local changes, host_changes = require "triage.lib.changes", require "triage.lib.changes.host"
+local merge, script = require "triage.lib.changes.merge", require "triage.lib.changes.script"
 
 local NOW = os.time()
 

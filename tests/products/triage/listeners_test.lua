@@ -1,6 +1,6 @@
 -- The listening sockets of a host, with their processes.
 local list, machine, t = require "ops.list", require "local", require "testing"
-local hosts, listeners = require "triage.lib.hosts", require "triage.internal.listeners"
+local hosts, listeners = require "triage.lib.hosts", require "triage.lib.host.listeners"
 local reports, survey = require "triage.lib.report", require "triage.lib.survey"
 
 t.test("addresses of both families, and the unit of a process", function()

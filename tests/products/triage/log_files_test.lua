@@ -1,8 +1,8 @@
 -- The check logs.host on generated files, with each awk of this machine.
 local list, machine, t = require "ops.list", require "local", require "testing"
-local findings, host_logs = require "triage.internal.logs.findings", require "triage.internal.logs.host_logs"
-local lines, reports = require "triage.internal.logs.lines", require "triage.lib.report"
-local script = require "triage.internal.logs.script"
+local findings, host_logs = require "triage.lib.logs.findings", require "triage.lib.logs.host_logs"
+local lines, reports = require "triage.lib.logs.lines", require "triage.lib.report"
+local script = require "triage.lib.logs.script"
 
 local MINUTE, HOUR, DAY = 60, 3600, 86400
 local REFUSED, ODD = "ERROR connect to 10.0.0.5:3306 failed: Connection refused", "ERROR no price for item #"

@@ -1,7 +1,7 @@
 -- What triage makes of single log lines. The lines have the forms that the real programs write.
 local t = require "testing"
-local evidence = require "triage.internal.logs.evidence"
-local lines = require "triage.internal.logs.lines"
+local evidence = require "triage.lib.logs.evidence"
+local lines = require "triage.lib.logs.lines"
 
 local function nginx(level, text, client, path)
   return ('2026/03/01 10:00:00 [%s] 41#41: *7 %s, client: %s, server: shop, request: "GET %s HTTP/1.1", '
@@ -137,7 +137,7 @@ end)
 
 t.test("a scanner's line in Apache's log is not the evidence for a failed request", function()
   local server = { title = "Apache", sites = {}, ports = {}, closed = {} }
-  require("triage.internal.web.others").apache(server, { { "listen", "127.0.0.1:80" } })
+  require("triage.lib.web.others").apache(server, { { "listen", "127.0.0.1:80" } })
   local function evidence_of(...)
     local output = "answer 1 28 0 \nfile /var/log/apache2/error.log\n"
     for _, text in ipairs { ... } do
@@ -146,7 +146,7 @@ t.test("a scanner's line in Apache's log is not the evidence for a failed reques
     local host = { reachable = true, processes = { apache2 = 1 }, listeners = {}, vars = {},
       once = function() return { server } end, read = function() return { stdout = output } end }
     local report = require("triage.lib.report").new("web.requests", "web1")
-    require "triage.internal.web.sites"(host, report, { hosts = {} })
+    require "triage.lib.web.sites"(host, report, { hosts = {} })
     return report.findings[1].evidence
   end
   local denied, reason = "AH01630: client denied by server configuration: /a", "AH01075: Error dispatching request"

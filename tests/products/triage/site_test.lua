@@ -82,7 +82,7 @@ t.test("the line of what was checked counts the hosts with systemd, if some lack
   end
   reports[4]:not_seen("Docker (needs root)")
   reports[5]:unknown { text = "no answer within 10s" }
-  t.equal(table.concat(require "triage.internal.coverage"(reports, hosts), ", "), "disks, services (1 of 2 hosts)")
+  t.equal(table.concat(require "triage.lib.result.coverage"(reports, hosts), ", "), "disks, services (1 of 2 hosts)")
 end)
 
 t.test("a gap keeps the exit code 0, but is in the last line and in the JSON", function()

@@ -1,6 +1,6 @@
 -- The names and chains of certificates, with a real TLS server. curl is the independent client.
 local machine, ops, t = require "local", require "ops", require "testing"
-local reports, trust = require "triage.lib.report", require "triage.internal.tls.trust"
+local reports, trust = require "triage.lib.report", require "triage.lib.tls.trust"
 
 local ISSUE = [[issue() {
   name=$1 extension=$2; shift 2

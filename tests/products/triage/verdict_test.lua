@@ -2,9 +2,9 @@
 local list, t = require "ops.list", require "testing"
 local last_lines, layout = require "triage.lib.last_lines", require "triage.lib.layout"
 local reports, survey = require "triage.lib.report", require "triage.lib.survey"
-local verdict = require "triage.internal.verdict"
+local verdict = require "triage.lib.result.verdict"
 
-local NOW, changes = os.time(), require "triage.internal.changes"
+local NOW, changes = os.time(), require "triage.lib.changes"
 local function no_changes() return {}, {} end
 changes.before = no_changes
 
@@ -333,7 +333,7 @@ end)
 
 t.test("a server without a check is a note, and leaves the result complete", function()
   local report = reports.new("ssh", "db1")
-  require "triage.internal.unchecked"({ processes = { mongod = 1, nginx = 2 } }, report)
+  require "triage.lib.result.unchecked"({ processes = { mongod = 1, nginx = 2 } }, report)
   local result = verdict.of(SITE, { report }, {}, {})
   t.equal({ result.healthy, result.complete, #result.notes }, { true, true, 1 })
   t.equal(result.notes[1].text, "MongoDB runs here, and was not checked: triage has no check of its state")

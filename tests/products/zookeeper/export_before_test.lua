@@ -1,7 +1,7 @@
 -- An export stops before a transaction, unless the snapshot was written so late that it may have its effect.
 local format, machine, t = require "zookeeper.lib.format", require "local", require "testing"
 local samples, stored = require "products.zookeeper.samples", require "zookeeper.lib.tree.stored"
-local stop_point = require "zookeeper.internal.stop_point"
+local stop_point = require "zookeeper.lib.tree.stop_point"
 
 local function int(number) return string.char(0, 0, math.floor(number / 256), number % 256) end
 local function long(number) return int(0) .. int(number) end

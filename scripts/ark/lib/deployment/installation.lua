@@ -2,7 +2,7 @@
 -- the hosts as they are. Refuses what does not fit together.
 local base_scripts = require "ark.lib.deployment.base_scripts"
 local customer_database = require "ark.lib.deployment.customer_database"
-local connection_vars = require "shared.internal.connection_vars"
+local connection_vars = require "shared.lib.connection_vars"
 local docker = require "docker"
 local earlier_places = require "ark.lib.deployment.earlier_places"
 local existing = require "ark.lib.deployment.existing"

@@ -5,7 +5,7 @@ local ops = require "ops"
 local probe = require "ark.lib.deployment.probe"
 local site = require "ark.deployment.site"
 local ssh = require "ssh"
-local server_text = require "shared.internal.server_text"
+local server_text = require "shared.lib.server.text"
 
 local M = {}
 

@@ -1,6 +1,6 @@
 -- What a run of ark.recover has to do: in which order, what is tried again, and what waits for a person. A resume gets
 -- the same order from the same findings.
-local server_text = require "shared.internal.server_text"
+local server_text = require "shared.lib.server.text"
 
 local M = {}
 local Agenda = {}

@@ -2,7 +2,7 @@
 -- choice between a restart and a new container.
 local alarm = require "ark.lib.recovery.alarm"
 local assumptions = require "ark.lib.assumptions"
-local closing = require "ark.internal.closing"
+local closing = require "ark.lib.checks.closing"
 local kinds = require "ark.lib.recovery.kinds"
 local ops = require "ops"
 local procedure = require "ops.procedure"

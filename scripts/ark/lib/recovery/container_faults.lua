@@ -1,7 +1,7 @@
 -- Finds hosts and containers that are broken: what does not answer, does not run, is gone, or fails its probe.
 local addresses = require "ark.lib.addresses"
 local broker_group = require "ark.lib.recovery.broker_group"
-local container_types = require "ark.internal.container_types"
+local container_types = require "ark.lib.containers.types"
 local health = require "ark.lib.health"
 local kinds = require "ark.lib.recovery.kinds"
 local network_steps = require "ark.lib.network_steps"

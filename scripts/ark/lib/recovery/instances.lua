@@ -1,7 +1,7 @@
 -- Business databases: MySQL servers on the hosts themselves, in pairs that the platform's own database lists. Changes
 -- nothing by itself.
 local database_server = require "ark.lib.recovery.database_server"
-local instance_process = require "ark.internal.instance_process"
+local instance_process = require "ark.lib.recovery.instance_process"
 local mysql = require "mysql"
 local ops = require "ops"
 local rebuild = require "ark.lib.recovery.rebuild"
@@ -10,7 +10,7 @@ local secret = require "ops.secret"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
 local worlds = require "ark.lib.recovery.world"
-local server_text = require "shared.internal.server_text"
+local server_text = require "shared.lib.server.text"
 
 local M = {}
 
@@ -170,7 +170,7 @@ end
 --- The server of an instance, as ark.lib.recovery.database_server describes it.
 function M.server(world, instance)
   if world.lacks_mysql then
-    return require("ark.internal.business_client").server(worlds.machine(world, instance.host), instance.port,
+    return require("ark.lib.maintenance.business_client").server(worlds.machine(world, instance.host), instance.port,
       function() return identity(world, instance) end)
   end
   local db = connect(world, instance)

@@ -1,5 +1,5 @@
 -- Which procedure recovers a container, by ark.recovery.settings.
-local container_types = require "ark.internal.container_types"
+local container_types = require "ark.lib.containers.types"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
 

@@ -1,7 +1,7 @@
 -- The recovery of a database pair, for control and business databases: start every copy of the data read-only, decide
 -- the roles, restore the redundancy. The two procedures describe their servers, and how one becomes the primary.
 local replication = require "ark.lib.recovery.replication"
-local server_text = require "shared.internal.server_text"
+local server_text = require "shared.lib.server.text"
 
 local M = {}
 

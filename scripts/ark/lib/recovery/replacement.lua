@@ -1,5 +1,5 @@
 -- Replaces a lost or damaged container of any component by a new one from its run script.
-local container_types = require "ark.internal.container_types"
+local container_types = require "ark.lib.containers.types"
 local ops = require "ops"
 local other_nodes = require "ark.lib.recovery.other_nodes"
 local remake = require "ark.lib.recovery.remake"

@@ -1,11 +1,11 @@
 -- Steps that bring a container back: it is started, or restarted if its probe fails.
-local container_control = require "ark.internal.container_control"
+local container_control = require "ark.lib.containers.control"
 local container_steps = require "ark.lib.container_steps"
-local container_types = require "ark.internal.container_types"
+local container_types = require "ark.lib.containers.types"
 local planned_containers = require "ark.lib.planned_containers"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
-local starting = require "ark.internal.starting"
+local starting = require "ark.lib.containers.starting"
 
 local M = {}
 

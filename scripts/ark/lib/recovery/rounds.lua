@@ -1,6 +1,6 @@
 -- The rounds of ark.recover: survey, ask, run the phases. A resume replays them from the journal.
 local agendas = require "ark.lib.recovery.agenda"
-local closing = require "ark.internal.closing"
+local closing = require "ark.lib.checks.closing"
 local diagnosis = require "ark.lib.recovery.diagnosis"
 local maintenance = require "ark.lib.recovery.maintenance"
 local ops = require "ops"

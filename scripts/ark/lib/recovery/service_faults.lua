@@ -2,7 +2,7 @@
 local answers = require "ark.lib.answers"
 local broker_steps = require "ark.lib.broker_steps"
 local container_faults = require "ark.lib.recovery.container_faults"
-local container_types = require "ark.internal.container_types"
+local container_types = require "ark.lib.containers.types"
 local domains = require "ark.lib.recovery.domains"
 local drds_ports = require "ark.lib.drds_ports"
 local ensembles = require "ark.lib.ensembles"

@@ -1,5 +1,5 @@
 -- The end of ark.recover: what is still broken, waits for a person or could not be checked; or that all is healthy.
-local closing = require "ark.internal.closing"
+local closing = require "ark.lib.checks.closing"
 local rounds = require "ark.lib.recovery.rounds"
 local site_hooks = require "ark.lib.site_hooks"
 local survey = require "ark.lib.survey"

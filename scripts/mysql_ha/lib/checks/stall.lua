@@ -1,7 +1,7 @@
 -- Explains why a switchover has run out of time. It reads the servers before the old primary reopens.
 local list, ops = require "ops.list", require "ops"
 local sessions, transactions = require "mysql_ha.lib.sessions", require "mysql_ha.lib.transactions"
-local server_text = require "shared.internal.server_text"
+local server_text = require "shared.lib.server.text"
 
 local stall = {}
 

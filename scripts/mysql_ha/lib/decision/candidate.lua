@@ -2,7 +2,7 @@
 local list, preference = require "ops.list", require "mysql_ha.lib.decision.preference"
 local history, rejoin = require "mysql_ha.lib.decision.history", require "mysql_ha.lib.decision.rejoin"
 local topology, transactions = require "mysql_ha.lib.decision.topology", require "mysql_ha.lib.transactions"
-local drift, effort = require "mysql_ha.internal.drift", require "mysql_ha.internal.effort"
+local drift, effort = require "mysql_ha.lib.decision.drift", require "mysql_ha.lib.decision.effort"
 local verdict = require "mysql_ha.lib.decision.verdict"
 
 local candidate = {}

@@ -3,8 +3,8 @@ local list = require "ops.list"
 local candidate, history = require "mysql_ha.lib.decision.candidate", require "mysql_ha.lib.decision.history"
 local pair, topology = require "mysql_ha.lib.decision.pair", require "mysql_ha.lib.decision.topology"
 local switchover, verdict = require "mysql_ha.lib.decision.switchover", require "mysql_ha.lib.decision.verdict"
-local effort, failed_logs = require "mysql_ha.internal.effort", require "mysql_ha.internal.failed_logs"
-local drift, silence = require "mysql_ha.internal.drift", require "mysql_ha.internal.silence"
+local effort, failed_logs = require "mysql_ha.lib.decision.effort", require "mysql_ha.lib.salvage.failed_logs"
+local drift, silence = require "mysql_ha.lib.decision.drift", require "mysql_ha.lib.decision.silence"
 
 local failover = {}
 

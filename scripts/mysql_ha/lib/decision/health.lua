@@ -4,8 +4,8 @@ local list, semi_sync = require "ops.list", require "mysql_ha.lib.semi_sync"
 local failover, rejoin = require "mysql_ha.lib.decision.failover", require "mysql_ha.lib.decision.rejoin"
 local repair, roles = require "mysql_ha.lib.decision.repair", require "mysql_ha.lib.decision.roles"
 local errant, topology = require "mysql_ha.lib.decision.errant", require "mysql_ha.lib.decision.topology"
-local drift, pair = require "mysql_ha.internal.drift", require "mysql_ha.lib.decision.pair"
-local silence = require "mysql_ha.internal.silence"
+local drift, pair = require "mysql_ha.lib.decision.drift", require "mysql_ha.lib.decision.pair"
+local silence = require "mysql_ha.lib.decision.silence"
 
 local health = {}
 

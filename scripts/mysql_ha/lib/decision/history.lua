@@ -1,7 +1,7 @@
 -- For a failover: which transactions are the old primary's, and where a candidate can get those that it lacks.
 local list, mysql = require "ops.list", require "mysql"
 local topology, transactions = require "mysql_ha.lib.decision.topology", require "mysql_ha.lib.transactions"
-local failed_logs, seeded = require "mysql_ha.internal.failed_logs", require "mysql_ha.internal.seeded"
+local failed_logs, seeded = require "mysql_ha.lib.salvage.failed_logs", require "mysql_ha.lib.decision.seeded"
 
 local history = {}
 

@@ -1,7 +1,7 @@
 -- Which replica takes over from a healthy primary.
 local list, preference = require "ops.list", require "mysql_ha.lib.decision.preference"
 local rejoin, topology = require "mysql_ha.lib.decision.rejoin", require "mysql_ha.lib.decision.topology"
-local drift, transactions = require "mysql_ha.internal.drift", require "mysql_ha.lib.transactions"
+local drift, transactions = require "mysql_ha.lib.decision.drift", require "mysql_ha.lib.transactions"
 
 local switchover = {}
 

@@ -1,6 +1,6 @@
 -- What a failover can promise about acknowledged writes. A setting alone is no evidence for that.
 local list, mysql, semi_sync = require "ops.list", require "mysql", require "mysql_ha.lib.semi_sync"
-local effort = require "mysql_ha.internal.effort"
+local effort = require "mysql_ha.lib.decision.effort"
 local topology, transactions = require "mysql_ha.lib.decision.topology", require "mysql_ha.lib.transactions"
 
 local verdict = {}

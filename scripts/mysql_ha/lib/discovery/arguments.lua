@@ -1,5 +1,5 @@
 -- The command line of mysql_ha.discover. No error repeats a value, because that may be a password.
-local absolute, list = require "mysql_ha.internal.absolute_path", require "ops.list"
+local absolute, list = require "mysql_ha.lib.discovery.absolute_path", require "ops.list"
 
 local arguments = {}
 

@@ -2,7 +2,7 @@
 local list, mysql, ops = require "ops.list", require "mysql", require "ops"
 local sets, statements = require "mysql_ha.lib.salvage.sets", require "mysql_ha.lib.statements"
 local times = require("mysql_ha.library").settings.times
-local server_text = require "shared.internal.server_text"
+local server_text = require "shared.lib.server.text"
 
 -- MariaDB locks its binary log for one SHOW BINLOG EVENTS, so each reads only this many events.
 local PAGE = 2000

@@ -1,7 +1,7 @@
 -- What the host of a server shows: whether the server runs, a fence, keepalived, and full disks.
 local container, ops = require "mysql_ha.lib.container", require "ops"
 local boot, fence = require "mysql_ha.lib.boot", require "mysql_ha.lib.fence"
-local probe, settings = require "mysql_ha.internal.probe", require("mysql_ha.library").settings
+local probe, settings = require "mysql_ha.lib.evidence.probe", require("mysql_ha.library").settings
 
 -- Less than this does not hold the next extension of a tablespace.
 local FULL_BELOW_KIB = 4096

@@ -1,8 +1,8 @@
 -- What a server that answers shows beyond replication: its sessions, databases, variables, and the start of its log.
 local list, mysql, ops = require "ops.list", require "mysql", require "ops"
 local sessions, transactions = require "mysql_ha.lib.evidence.sessions", require "mysql_ha.lib.transactions"
-local drift_evidence, settings = require "mysql_ha.internal.drift_evidence", require("mysql_ha.library").settings
-local server_text = require "shared.internal.server_text"
+local drift_evidence, settings = require "mysql_ha.lib.evidence.drift", require("mysql_ha.library").settings
+local server_text = require "shared.lib.server.text"
 
 --- A rebuild creates this schema before it deletes data, and drops it when the data is complete.
 local REBUILDING = "opshost_rebuilding"

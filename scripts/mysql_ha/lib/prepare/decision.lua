@@ -4,7 +4,7 @@ local list, merge, keys = require "ops.list", require("ops.table").merge, requir
 local accounts, option_files = require "mysql_ha.lib.prepare.accounts", require "mysql_ha.lib.prepare.option_files"
 local new_draft, promotion = require "mysql_ha.lib.prepare.draft", require "mysql_ha.lib.promotion"
 local options, refusals = require "mysql_ha.lib.prepare.options", require "mysql_ha.lib.prepare.refusals"
-local prepare_timeouts = require "mysql_ha.internal.prepare_timeouts"
+local prepare_timeouts = require "mysql_ha.lib.prepare.timeouts"
 
 ---@class mysql_ha.Preparation  The parameters, and the answers by the names of their questions.
 ---@field account string?

@@ -4,12 +4,12 @@ local mysql, ops = require "mysql", require "ops"
 local bypass, clients = require "mysql_ha.lib.checks.bypass", require "mysql_ha.lib.clients"
 local decision, evidence = require "mysql_ha.lib.decision", require "mysql_ha.lib.evidence"
 local grants, library = require "mysql_ha.lib.checks.grants", require "mysql_ha.library"
-local login_failure = require "mysql_ha.internal.login_failure"
+local login_failure = require "mysql_ha.lib.checks.login_failure"
 local memory_tables = require "mysql_ha.lib.checks.memory_tables"
 local option_files, privileges = require "mysql_ha.lib.prepare.option_files", require "mysql_ha.lib.checks.privileges"
 local readers, readiness = require "mysql_ha.lib.readers", require "mysql_ha.lib.checks.readiness"
 local shape = require "mysql_ha.lib.checks.shape"
-local settings, timeouts = library.settings, require "mysql_ha.internal.timeouts"
+local settings, timeouts = library.settings, require "mysql_ha.lib.checks.timeouts"
 
 ---@class mysql_ha.Site
 ---@field cluster mysql_ha.Facts

@@ -5,7 +5,7 @@ local facts, refusals = require "mysql_ha.lib.prepare.facts", require "mysql_ha.
 local transactions, version = require "mysql_ha.lib.transactions", require "ops.version"
 local times = require("mysql_ha.library").settings.times
 local procedure = require "ops.procedure"
-local server_text = require "shared.internal.server_text"
+local server_text = require "shared.lib.server.text"
 
 local gtids = {}
 

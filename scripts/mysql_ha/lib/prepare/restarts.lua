@@ -3,8 +3,8 @@ local list, ops, merge = require "ops.list", require "ops", require("ops.table")
 local promotion, replication = require "mysql_ha.lib.promotion", require "mysql_ha.lib.replication"
 local option_files, options = require "mysql_ha.lib.prepare.option_files", require "mysql_ha.lib.prepare.options"
 local keepalived, settings = require "keepalived", require("mysql_ha.library").settings
-local start_watch = require "mysql_ha.internal.start_watch"
-local scheduler, times = require "mysql_ha.internal.scheduler", settings.times
+local start_watch = require "mysql_ha.lib.server.start_watch"
+local scheduler, times = require "mysql_ha.lib.server.scheduler", settings.times
 
 local restarts = {}
 

@@ -1,6 +1,6 @@
 -- Seeds a replica with MySQL's clone plugin. The target fetches the files itself, so it has to run.
 local files, member = require "mysql_ha.lib.seed.files", require "mysql_ha.lib.member"
-local copy_methods, replication = require "mysql_ha.internal.copy_methods", require "mysql_ha.lib.replication"
+local copy_methods, replication = require "mysql_ha.lib.seed.copy_methods", require "mysql_ha.lib.replication"
 local times = require("mysql_ha.library").settings.times
 
 local M = { is_physical = true, new_work = files.new_work }

@@ -2,11 +2,11 @@
 -- the clients run on that host, and the file is copied.
 local data, member = require "mysql_ha.lib.seed.data", require "mysql_ha.lib.member"
 local machine, mysql, ops, ssh = require "local", require "mysql", require "ops", require "ssh"
-local contents, grants = require "mysql_ha.internal.contents", require "mysql_ha.lib.checks.grants"
+local contents, grants = require "mysql_ha.lib.seed.contents", require "mysql_ha.lib.checks.grants"
 local list = require "ops.list"
-local copy_methods, xa = require "mysql_ha.internal.copy_methods", require "mysql_ha.lib.seed.xa"
+local copy_methods, xa = require "mysql_ha.lib.seed.copy_methods", require "mysql_ha.lib.seed.xa"
 local times = require("mysql_ha.library").settings.times
-local server_text = require "shared.internal.server_text"
+local server_text = require "shared.lib.server.text"
 
 local M = { is_physical = false }
 

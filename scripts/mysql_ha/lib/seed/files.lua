@@ -1,7 +1,7 @@
 -- Replaces the data directory of a server by a copy that is staged beside it. The old one is kept.
 local data, member = require "mysql_ha.lib.seed.data", require "mysql_ha.lib.member"
-local fence, progress = require "mysql_ha.lib.fence", require "mysql_ha.internal.progress"
-local swap = require "mysql_ha.internal.swap"
+local fence, progress = require "mysql_ha.lib.fence", require "mysql_ha.lib.seed.progress"
+local swap = require "mysql_ha.lib.seed.swap"
 local times = require("mysql_ha.library").settings.times
 
 local M = {}

@@ -2,8 +2,8 @@
 -- that only this copy uses. The target need not run.
 local ops = require "ops"
 local data, files = require "mysql_ha.lib.seed.data", require "mysql_ha.lib.seed.files"
-local seed_0_5, transfer = require "mysql_ha.internal.seed_0_5", require "mysql_ha.internal.backups.transfer"
-local copy_methods, released = require "mysql_ha.internal.copy_methods", require "mysql_ha.internal.released"
+local seed_0_5, transfer = require "mysql_ha.internal.seed_0_5", require "mysql_ha.lib.backups.transfer"
+local copy_methods, released = require "mysql_ha.lib.seed.copy_methods", require "mysql_ha.internal.released"
 local programs_0_6, tools = require "mysql_ha.internal.programs_0_6", require "shared.tools"
 
 local M = { is_physical = true, new_work = files.new_work }

@@ -1,5 +1,5 @@
 -- The methods that seed a replica, and which of them can serve a rebuild.
-local copy_methods = require "mysql_ha.internal.copy_methods"
+local copy_methods = require "mysql_ha.lib.seed.copy_methods"
 local data, events = require "mysql_ha.lib.seed.data", require "mysql_ha.lib.events"
 local list, memory_tables = require "ops.list", require "mysql_ha.lib.checks.memory_tables"
 

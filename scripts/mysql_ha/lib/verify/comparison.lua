@@ -3,7 +3,7 @@ local data, keys, list, ops = require "data", require("ops.table").keys, require
 local chunk, tables = require "mysql_ha.lib.verify.chunk", require "mysql_ha.lib.verify.tables"
 local decision, evidence = require "mysql_ha.lib.decision", require "mysql_ha.lib.evidence"
 local settings = require("mysql_ha.library").settings
-local server_text = require "shared.internal.server_text"
+local server_text = require "shared.lib.server.text"
 
 local FAILURES = { "mysql.*", "ssh.*", "wait.timeout" }
 

@@ -1,6 +1,6 @@
 -- The tables of a server, and the SQL with which mysql_ha.verify reads one.
 local grants, list = require "mysql_ha.lib.checks.grants", require "ops.list"
-local column_types = require "mysql_ha.internal.column_types"
+local column_types = require "mysql_ha.lib.evidence.column_types"
 local settings = require("mysql_ha.library").settings
 
 local tables, quoted = {}, grants.quoted

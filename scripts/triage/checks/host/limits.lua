@@ -1,6 +1,6 @@
 -- Limits of the kernel that are almost reached: descriptors, tasks and connections. Also processes that cannot work.
 local format, settings = require "triage.lib.format", require("triage.library").settings
-local subjects = require "triage.internal.subjects"
+local subjects = require "triage.lib.result.subjects"
 
 local limits = {}
 

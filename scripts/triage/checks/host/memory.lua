@@ -1,6 +1,6 @@
 -- Memory and swap that run out, and processes that the kernel has killed for memory.
 local format, settings = require "triage.lib.format", require("triage.library").settings
-local subjects = require "triage.internal.subjects"
+local subjects = require "triage.lib.result.subjects"
 
 local memory = {}
 

@@ -1,7 +1,7 @@
 -- Tasks that wait for a CPU, for I/O or for memory. A host is sampled for a second only if its averages are high.
 local list = require "ops.list"
 local format, settings = require "triage.lib.format", require("triage.library").settings
-local memory, subjects = require "triage.checks.host.memory", require "triage.internal.subjects"
+local memory, subjects = require "triage.checks.host.memory", require "triage.lib.result.subjects"
 
 local pressure = {}
 

@@ -1,7 +1,7 @@
 -- Finds the replication groups among the MySQL servers of a site. mysql_ha judges one primary with its replicas, and
 -- would advise a rejoin for a server that has nothing to do with them.
 local list = require "ops.list"
-local mysql_pair, server = require "triage.internal.mysql_pair", require "triage.checks.mysql.server"
+local mysql_pair, server = require "triage.lib.mysql_pair", require "triage.checks.mysql.server"
 
 ---@class triage.MysqlMember
 ---@field name string

@@ -1,7 +1,7 @@
 -- The first queries of a MySQL server, which its checks share. They run in turn, so that triage takes few connections
 -- of a server that is near its limit.
 local list, mysql, ops = require "ops.list", require "mysql", require "ops"
-local settings, subjects = require("triage.library").settings, require "triage.internal.subjects"
+local settings, subjects = require("triage.library").settings, require "triage.lib.result.subjects"
 
 ---@class triage.MysqlServer
 ---@field db mysql.Database

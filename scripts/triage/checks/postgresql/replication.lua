@@ -1,5 +1,5 @@
 -- The replication of a PostgreSQL server: slots that retain WAL, and streams that have stopped.
-local list, subjects = require "ops.list", require "triage.internal.subjects"
+local list, subjects = require "ops.list", require "triage.lib.result.subjects"
 local format, limits = require "triage.lib.format", require("triage.library").settings.postgresql
 local mounts, servers = require "triage.checks.host.mounts", require "triage.checks.postgresql.servers"
 

@@ -1,6 +1,6 @@
 -- Finds the PostgreSQL servers of a host by their sockets, and reads each one once for all checks.
 local data, list, ops = require "data", require "ops.list", require "ops"
-local joined = require "triage.internal.joined"
+local joined = require "triage.lib.joined"
 local QUERIES = require "triage.checks.postgresql.queries"
 
 local servers = {}

@@ -1,5 +1,5 @@
 -- The sessions of a PostgreSQL server: who blocks whom, and how many there are.
-local evidence, list, tables = require "triage.internal.logs.evidence", require "ops.list", require "ops.table"
+local evidence, list, tables = require "triage.lib.logs.evidence", require "ops.list", require "ops.table"
 local format, limits = require "triage.lib.format", require("triage.library").settings.postgresql
 local servers = require "triage.checks.postgresql.servers"
 

@@ -1,6 +1,6 @@
 -- Finds the Redis and Valkey servers of a host, and reads each one once for all checks.
 local list, ops = require "ops.list", require "ops"
-local joined = require "triage.internal.joined"
+local joined = require "triage.lib.joined"
 
 local servers = {}
 

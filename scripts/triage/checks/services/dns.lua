@@ -1,6 +1,6 @@
 -- The check services.dns: name servers that do not answer. They are queried only after a service has logged a failed
 -- lookup, because a host that needs no DNS is healthy without it.
-local evidence = require "triage.internal.logs.evidence"
+local evidence = require "triage.lib.logs.evidence"
 local list = require "ops.list"
 local settings = require("triage.library").settings
 

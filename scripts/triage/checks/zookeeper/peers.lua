@@ -1,6 +1,6 @@
 -- Why a running member is not part of the quorum: it may not reach the ports of the other members.
 local list = require "ops.list"
-local configuration, links = require "zookeeper.lib.configuration", require "shared.internal.zookeeper_links"
+local configuration, links = require "zookeeper.lib.configuration", require "shared.lib.zookeeper_links"
 
 local peers = {}
 

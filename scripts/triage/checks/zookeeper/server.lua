@@ -1,6 +1,6 @@
 -- The four-letter commands of a ZooKeeper server, which its checks share. "wchc" and "wchp" are never sent, because
 -- they can stall a server that has many watches.
-local addresses, list = require "triage.internal.web.addresses", require "ops.list"
+local addresses, list = require "triage.lib.web.addresses", require "ops.list"
 local ops, ssh, zk = require "ops", require "ssh", require "zk"
 local settings = require("triage.library").settings
 

@@ -2,7 +2,7 @@
 local machine, ops, procedure = require "local", require "ops", require "ops.procedure"
 local secret, zk = require "ops.secret", require "zk"
 local group, layout = require "zookeeper.lib.group", require "zookeeper.lib.layout"
-local identities, nodes = require "zookeeper.internal.identities", require "zookeeper.lib.tree.nodes"
+local identities, nodes = require "zookeeper.lib.tree.identities", require "zookeeper.lib.tree.nodes"
 local param, times = procedure.param, require("zookeeper.library").settings.times
 
 local live = {}

@@ -1,7 +1,7 @@
 -- Reads a subtree from a backup as a server does at its start: it loads the snapshot, and applies the later logs.
 local machine, tables = require "local", require "ops.table"
 local format, nodes = require "zookeeper.lib.format", require "zookeeper.lib.tree.nodes"
-local stop_point = require "zookeeper.internal.stop_point"
+local stop_point = require "zookeeper.lib.tree.stop_point"
 
 local stored = {}
 

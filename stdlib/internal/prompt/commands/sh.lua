@@ -17,7 +17,7 @@ local function differences(results)
       truncated = answer.stdout_dropped + answer.stderr_dropped > 0 }
   end)
   local shown = {}
-  local peers = native.globals.require("shared.internal.peers")
+  local peers = native.globals.require("shared.lib.peers")
   for i, difference in ipairs(peers.differences(outputs)) do shown[answers[i]] = difference end
   return output.grouped(results, function(answer) return native.safe_lines(shown[answer], 0).text end)
 end

@@ -1,5 +1,5 @@
 -- What keeps a site from being healthy although no server is down, and what the verdict leaves out.
-local closing = require "ark.internal.closing"
+local closing = require "ark.lib.checks.closing"
 local diagnosis = require "ark.lib.recovery.diagnosis"
 local fake_site = require "products.ark.fake_site"
 local instances = require "ark.lib.recovery.instances"

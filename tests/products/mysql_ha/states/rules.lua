@@ -48,7 +48,7 @@ local FAST = {
 function rules.load(mutation)
   local loaded = setmetatable({}, { __index = FAST })
   local function load_module(name)
-    local is_rule = name:find("^mysql_ha%.lib%.decision") or name:find("^mysql_ha%.internal%.")
+    local is_rule = name:find("^mysql_ha%.lib%.decision") or name == "mysql_ha.lib.salvage.failed_logs"
       or name == "mysql_ha.lib.salvage.sets"
     if not loaded[name] and not is_rule then return require(name) end
     if loaded[name] then return loaded[name] end

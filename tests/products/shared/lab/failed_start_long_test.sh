@@ -12,7 +12,7 @@ return procedure.define {
   run = function(ctx, p)
     local host = require("ssh").connect { host = p.host, as_user = "root" }
     local control = require("shared.service").open(host, { [p.kind] = "probe" }, function() return { "true" } end)
-    local watch = require("shared.internal.start_failure").watch(ctx, "the probe", control, {
+    local watch = require("shared.lib.server.start_failure").watch(ctx, "the probe", control, {
       files = "echo /run/probe.out", arguments = {}, banners = { "^begins" },
       errors = function(lines) return list.filter(lines, function(line) return line:find("^ERROR") end) end })
     ctx:step("start", { repeatable = true, timeout = 90, every = 0.5, run = function() watch:restart(20) end,

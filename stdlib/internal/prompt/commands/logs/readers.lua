@@ -166,7 +166,7 @@ function readers.file(host, path, query)
     read_lines(at, { "tail", "-n", tostring(query.count), path }, {}, add)
     return log
   end
-  local program = native.globals.require("triage.internal.logs.times") .. FILE_PROGRAM
+  local program = native.globals.require("triage.lib.logs.times") .. FILE_PROGRAM
   read_lines(at, { "sh", "-c", FILE, "sh", path, query.expression, tostring(query.count),
     ("%d"):format(SEARCHED_MIB * 2 ^ 20), ("%d"):format(query.since or 0), program }, {}, function(line)
     if state then add(line) else state = line end

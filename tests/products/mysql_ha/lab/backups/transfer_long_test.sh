@@ -144,14 +144,14 @@ sudo_login() {
 
 long_route() {
   cat >route.lua <<'END'
-local transfer = require "mysql_ha.internal.backups.transfer"
+local transfer = require "mysql_ha.lib.backups.transfer"
 return require("ops.procedure").define { summary = "Send a long input", api = 2, uses = { ssh = "destroy", mysql = "observe" },
   run = function(ctx)
     local server = require("mysql_ha.lib.group").open({ "db3" }).servers[1]
     local lines = {}
     for i = 1, 4000 do lines[i] = ("logs/1-bin.%06d-4294967295 3e11fa47-71ca-11e1-9e33-c80aa9429562 %d %d\n"):format(i, i, i) end
     ctx:step("send", { repeatable = true, run = function()
-      transfer.run(ctx, server, require("mysql_ha.internal.backups.repository").open(), { name = "route", to_server = true,
+      transfer.run(ctx, server, require("mysql_ha.lib.backups.repository").open(), { name = "route", to_server = true,
         on_server = { "receive of=/root/route" }, in_repository = { "input | send" }, input = table.concat(lines) })
     end })
   end }

@@ -61,7 +61,7 @@ exits 0 "no errant transaction"
 cat >rotate.lua <<'END'
 return require("ops.procedure").define { summary = "Rotate", api = 1, uses = { mysql = "change" }, run = function(ctx)
   local db = require("mysql").connect { host = "10.93.0.12", user = "app", password = "lab-app" }
-  require("mysql_ha.internal.log_rotation").rotate(ctx, { name = "db2", db = db })
+  require("mysql_ha.lib.server.log_rotation").rotate(ctx, { name = "db2", db = db })
 end }
 END
 run run rotate.lua

@@ -1,0 +1,113 @@
+-- Checks that the server reads an SQL file as its author meant it. Files are sent as UTF-8. Nothing is converted,
+-- because the bytes do not distinguish GBK from Big5 or Latin-1.
+local sql_comments = require "hotdb.lib.sql.comments"
+local sql_text = require "hotdb.lib.sql_text"
+
+local M = {}
+
+local LONG_CHARACTERS = { "\224[\160-\191][\128-\191]", "[\225-\236\238\239][\128-\191][\128-\191]",
+  "\237[\128-\159][\128-\191]", "[\240-\244][\128-\191][\128-\191][\128-\191]" }
+
+---@param text string
+---@return boolean is_utf8
+---@return boolean has_long true: it has a character of three or four bytes, as all Chinese ones are
+local function read_as_utf8(text)
+  local has_long = false
+  for _, pattern in ipairs(LONG_CHARACTERS) do
+    local rest, count = text:gsub(pattern, "x")
+    text, has_long = rest, has_long or count > 0
+  end
+  return not text:gsub("[\194-\223][\128-\191]", "x"):find("[\128-\255]"), has_long
+end
+
+--- Some Chinese words in GBK are valid UTF-8 too, where they read as a row of rare letters.
+---@param sql string
+---@return boolean
+local function is_other_encoding(sql)
+  local is_utf8, has_long = read_as_utf8(sql)
+  if not is_utf8 or has_long then return not is_utf8 end
+  return not sql:find("[\128-\160]") and sql:find("[\196-\223][\161-\191][\194-\223]") ~= nil
+end
+
+---@param tokens hotdb.SqlToken[]
+---@param i integer
+---@return string? charset the one that the statement at this token sets for the client, in lower case
+local function declared_at(tokens, i)
+  local function word(offset) return tokens[i + offset] and tokens[i + offset].text:lower() end
+  if word(-1) == "set" and (word(0) == "names" or word(0) == "charset") then return word(1) end
+  if word(-1) == "set" and word(0) == "character" and word(1) == "set" then return word(2) end
+  if word(0) == "character_set_client" and word(1) == "=" then return word(2) end
+  return nil
+end
+
+local CONVERT = "Convert it with `iconv -f %s -t UTF-8`, or save it as UTF-8 in an editor"
+local CHINESE = { gbk = true, gb2312 = true, gb18030 = true, big5 = true }
+
+---@param text string of a token with bytes beyond ASCII
+---@param charset string? that the file has set before the token
+---@param is_other boolean the file as a whole is not UTF-8
+---@return string?
+local function token_problem(text, charset, is_other)
+  local is_utf8, has_long = read_as_utf8(text)
+  if charset and CHINESE[charset] then
+    if not is_other then
+      return ("is UTF-8, but the file sets the character set %s, so the server would store other text. Change that "
+        .. "statement to SET NAMES utf8mb4"):format(charset)
+    end
+    if not text:find("[\128-\255]\\") then return nil end
+    return ("has a character of %s that the mysql client takes for a backslash. %s, and change the file's character "
+      .. "set to SET NAMES utf8mb4"):format(charset, CONVERT:format(charset:upper()))
+  end
+  if charset and not charset:find("^utf8") and charset ~= "@" then return nil end
+  if is_utf8 and (has_long or charset or not is_other) then return nil end
+  return (is_utf8 and "looks like GBK, not UTF-8. %s. If it is UTF-8, begin it with SET NAMES utf8mb4"
+    or "is not UTF-8; the file is probably in GBK or GB18030. %s"):format(CONVERT:format("GB18030"))
+end
+
+-- Web pages and Chinese input methods produce these. The server reads them as a part of a name.
+local LOOKALIKES = { { "\194\160", "no-break space" }, { "\227\128\128", "full-width space" },
+  { "\239\188[\136\137\140\155]", "full-width parenthesis, comma or semicolon" } }
+
+---@param sql string
+---@param token hotdb.SqlToken
+---@return string?
+local function lookalike(sql, token)
+  if sql:find("^['\"`]", token.first) then return nil end
+  for _, one in ipairs(LOOKALIKES) do
+    if token.text:find(one[1]) then return ("has a %s outside of quotes. Type it again in ASCII"):format(one[2]) end
+  end
+  return nil
+end
+
+--- Why the file cannot be sent as it is, with the cure. Comments and literals such as _binary'...' may have any bytes.
+---@param name string
+---@param sql string
+---@return string?
+function M.problem(name, sql)
+  if sql:find("^\255\254") or sql:find("^\254\255") then
+    return ("%s is in UTF-16, which the mysql client cannot read. %s"):format(name, CONVERT:format("UTF-16"))
+  elseif sql:sub(1, 2):find("%z") then
+    return ("%s is in UTF-16, which the mysql client cannot read. %s"):format(name,
+      CONVERT:format(sql:byte() == 0 and "UTF-16BE" or "UTF-16LE"))
+  end
+  if not sql:find("\n.") and (sql:find("%-%-[^\r]*\r%s*%S") or sql:find("#[^\r]*\r%s*%S")) then
+    return name .. " ends its lines with CR alone, so a comment would hide all later statements. Save it with LF or "
+      .. "CR LF"
+  end
+  if not sql:find("[\128-\255]") then return nil end
+  local is_other, charset = is_other_encoding(sql), nil
+  sql = sql_comments.blank((sql:gsub("^\239\187\191", "")))
+  local tokens = sql_text.tokens(sql)
+  for i, token in ipairs(tokens) do
+    charset = declared_at(tokens, i) or charset
+    local has_own_charset = token.kind == "string" and i > 1 and tokens[i - 1].text:find("^_%w+$")
+    local problem = not has_own_charset and token.text:find("[\128-\255]")
+      and (token_problem(token.text, charset, is_other) or not is_other and lookalike(sql, token))
+    if problem then
+      return ("%s:%d %s"):format(name, select(2, sql:sub(1, token.first):gsub("\n", "")) + 1, problem)
+    end
+  end
+  return nil
+end
+
+return M
