@@ -7,7 +7,6 @@
 --     returns = "integer", doc = "Look at it", run = function(what, options) ... end }
 --   return module.seal()
 --
--- `replaced_by = "Container:edit"` marks an old function: it works, but help does not show it.
 --
 -- For a function that `waits`, `timeout` is the longest timeout of its calls. Set `repeatable = true` if all its
 -- changes are repeatable. Set `runs_commands = true` if the `timeout` in its last parameter is that of commands

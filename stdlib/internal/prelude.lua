@@ -324,13 +324,11 @@ end
 
 local function load_module(name)
   if libraries[name] then return rawget(base, name) end
-  -- A script may have put a stand-in into package.loaded under the old name.
-  local old_name = name:gsub("%.lib%.", ".", 1)
-  if loaded[old_name] ~= nil and native.current_module_name(old_name) == name then return loaded[old_name] end
   local built_in = native.unsafe_lua and (raw_package.preload[name] or raw_package.loaded[name])
   if built_in then return raw_type(built_in) == "function" and built_in(name) or built_in end
   local registry = registry_for(name)
   local library = registry and registry.use(name)
+  if registry or name == "site" then native.internal("library/needed_modules")(name) end
   if library then check_overrides_once() end
   -- A site's own module may hide the library.lua of a built-in library.
   local found = library and library.handle and name == library.name .. ".library" and native.find_script(name)
@@ -401,7 +399,6 @@ function base.require(name)
     raw_error(native.new_error("usage.argument",
       "require: argument 1 \"name\": expected string, got " .. raw_type(name)), 0)
   end
-  if loaded[name] == nil then name = native.current_module_name(name) end
   -- site.lua has the settings of a library, and may require its modules, so it comes first.
   local registry = loaded[name] == nil and loaded.site == nil and not loading.site and registry_for(name)
   if registry and registry.locate(name:match("^[^.]*")) then native.internal("site/file").read_if_module() end

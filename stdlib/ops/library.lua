@@ -17,7 +17,8 @@ local ark = require "ark.library"
 print(ark.name, ark.version, ark.settings.times.grace)]],
 })
 
-module.error("script.library", "a library is invalid, needs a newer opshost, or has the name of another one",
+module.error("script.library",
+  "a library is invalid, needs a newer opshost or has another one's name; or a copy of its module is outdated",
   "correct the file in the message, or the list of script directories")
 module.error("script.project", "opshost.toml is invalid or unsafe", "`opshost help projects` describes the file")
 

@@ -193,8 +193,11 @@ local function titles_by_field(header)
   return titles, false
 end
 
--- Scripts of 0.1.0 read the mount point as `mounted`.
-local ROW_OF_DF = { __index = function(row, name) return name == "mounted" and rawget(row, "mounted_on") or nil end }
+-- As nil, the likely name `mounted` would match no mount point, without an error.
+local ROW_OF_DF = { __index = function(_, name)
+  if name ~= "mounted" then return nil end
+  error(native.new_error("usage.unknown_name", 'a row of df has no field "mounted"; did you mean "mounted_on"?'), 0)
+end }
 
 local function cells_by_field(line, titles)
   local cells, record = split_at_blanks(line, #titles), {}

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# What a script or command line could name in a released opshost is there in this one, and takes and gives what it did:
+# What the manual of the last release showed is there in this opshost, and takes and gives what it did:
 # new names pass, one that is missing or has become another kind of thing fails.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
@@ -63,11 +63,6 @@ lost() {
 released=$OPSHOST_SOURCE/tests/project/api_names.txt
 "$OPSHOST_SOURCE/tests/support/api_names" "$OPSHOST" >now.txt
 "$OPSHOST_SOURCE/tests/support/api_names_of_libraries" "$OPSHOST" >>now.txt
-# A module that has moved is not listed under its old name, but `require` still loads it.
-moved=$(lost <(grep '^script ' "$released") now.txt | cut -d ' ' -f 2)
-printf '%s\n' 'for _, name in ipairs(require("ops").args) do' \
-  '  if pcall(require, name) then print("script " .. name .. "\t") end' 'end' >moved.lua
-xargs "$OPSHOST" run moved.lua <<<"$moved" >>now.txt
 lost "$released" now.txt >lost.txt
 same "the released names" "" "$(cat lost.txt)"
 

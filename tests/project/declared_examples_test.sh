@@ -24,7 +24,7 @@ done
 # The section of a function has a Lua block with its signature, and a second one with its example.
 awk 'function finish() { if (blocks == 1 && name != "") { print "not ok  no example for " name; bad = 1 } }
   /^#+ / { finish(); blocks = 0; name = $1 == "###" ? $2 " in " FILENAME : "" }
-  /^```lua$|^An old name/ { blocks++ }
+  /^```lua$/ { blocks++ }
   END { finish(); exit bad }' reference/*.md
 
 ran=0

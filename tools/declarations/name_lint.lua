@@ -149,7 +149,7 @@ function Lint:type(type)
   self.where = self.module .. "." .. type.name
   self:demand(type.name:find("^%u%w*$"), "a type's name is CamelCase")
   self:doc(type.doc, "doc")
-  self:members("field", types.current(type.fields),
+  self:members("field", type.fields,
     self.catalog.is_argument[type] and "option" or text.find(self.catalog.errors, type, "detail") and "detail"
     or "answer")
   self:choices(type)

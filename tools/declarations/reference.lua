@@ -60,12 +60,10 @@ local function fields(catalog, record)
     if not catalog.is_argument[record] then table.remove(cells, 3) end
     return cells
   end
-  return blocks(grid(row("field", "type", "default", "what it is"), types.current(record.fields), function(field)
+  return grid(row("field", "type", "default", "what it is"), record.fields, function(field)
     return row(code(field.name), code(field.type.name), field.required and "required" or code(field.default_text),
       types.with_rules(field.doc, types.choices(field.type)))
-  end), section("Old names, which still work:", record.fields, function(field)
-    return field.replaced_by and ("- `%s` (`%s`): now `%s`"):format(field.name, field.type.name, field.replaced_by)
-  end, "\n"))
+  end)
 end
 
 ---@param fn table
@@ -73,7 +71,6 @@ end
 local function callable(fn)
   local result = types.result(fn)
   return blocks("### " .. code(types.call_name(fn)), fenced(types.signature(fn)), types.sentence(fn.doc),
-    fn.replaced_by and "An old name: new scripts use " .. code(fn.replaced_by) .. ".",
     grid({ "parameter", "type", "what it is" }, fn.params, function(param)
       return { code(param.name), code(param.type.name),
         types.with_rules(types.doc(param.doc, param.type), types.choices(param.type)) }

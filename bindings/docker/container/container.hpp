@@ -21,8 +21,8 @@ struct LogLine;          // logs.hpp
 struct RecreateOptions;  // recreate.hpp
 // files.hpp
 struct FileInfo;
-struct WriteFileOptions;
-struct MkdirOptions;
+using place::MkdirOptions;
+using place::WriteFileOptions;
 // file_commands.hpp
 struct ListFilesOptions;
 struct DeletePathOptions;

@@ -320,7 +320,7 @@ class Run {
     StoppedCommand stopped;
     stopped.exec_id = id_;
     stopped.ended = ending.ended;
-    stopped.kill_failed = stopped.problem = ending.problem;
+    stopped.kill_failed = ending.problem;
     stopped.is_output_cut = outputs_.output().tail.dropped() + outputs_.errors().tail.dropped() > 0;
     stopped.output = outputs_.output().tail.take();
     stopped.errors = outputs_.errors().tail.take();
@@ -374,12 +374,11 @@ void check_command(const Command& command, const RunOptions& options) {
     if (has_nul(net::reveal(value))) refuse("env." + name + " has a NUL byte, which cannot be passed to a program");
     if (!is_utf8(net::reveal(value))) refuse("env." + name + " is not UTF-8, and Docker would change it; use stdin");
   }
-  place::check_stdout_file(options.stdout_file, options.accept, options.pty || options.tty);
+  place::check_stdout_file(options.stdout_file, options.accept, options.pty);
 }
 
 Awaitable<CommandResult> Container::run(Call& call, Command command, RunOptions options) {
   check_command(command, options);
-  options.pty = options.pty || options.tty;
   if (options.stdout_file) options.opened_file = co_await place::StdoutFile::open(call, *options.stdout_file);
   Run run(call, shared_from_this(), command, options);
   auto result = co_await run.run();

@@ -15,14 +15,12 @@ namespace opshost::docker {
 struct RunOptions : place::RunOptions {
   std::map<std::string, net::SecretText> env{};
   bool pty = false;
-  bool tty = false;
   Duration timeout = std::chrono::seconds(60);
 };
 OPSHOST_DERIVED_RECORD(
     RunOptions, place::RunOptions, "Options for running a program in a container",
     (env, "environment variables to add to those of the container"),
     (pty, "allocate a terminal; both outputs then arrive as stdout, and the end of stdin is sent as Ctrl-D"),
-    (tty, "the same as pty", replaced_by("pty")),
     (timeout,
      "timeout; the program is then killed with all its child processes, which needs sh and grep in the container. "
      "The default is 1h for `run`, and a step's `timeout` raises it"))
@@ -38,11 +36,9 @@ OPSHOST_DERIVED_RECORD(CommandResult, place::CommandOutput, "The result of a pro
 struct StoppedCommand : place::StoppedCommand {
   std::string exec_id{};
   bool ended = false;
-  std::optional<std::string> problem{};
 };
 OPSHOST_DERIVED_RECORD(StoppedCommand, place::StoppedCommand, "A program that was terminated before it finished",
-                       (exec_id, "the engine's id for this run"), (ended, "false: it may still run"),
-                       (problem, "the same as kill_failed", replaced_by("kill_failed")))
+                       (exec_id, "the engine's id for this run"), (ended, "false: it may still run"))
 
 struct ExecStatus {
   std::string id{};

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <charconv>
-#include <ctime>
 #include <optional>
 #include <string_view>
 
@@ -37,15 +36,6 @@ constexpr const char* kList =
     "cd \"$1\" && show ''\n";
 
 constexpr const char* kDeleteOne = "if [ -d \"$1\" ] && [ ! -L \"$1\" ]; then rmdir \"$1\"; else rm \"$1\"; fi\n";
-
-/// In the engine's format.
-std::string time_text(std::time_t seconds) {
-  struct tm parts = {};
-  gmtime_r(&seconds, &parts);
-  std::string text(32, '\0');
-  text.resize(strftime(text.data(), text.size(), "%Y-%m-%dT%H:%M:%SZ", &parts));
-  return text;
-}
 
 /// Reads a number and removes it with its separator; false: there is none.
 template <class Number>
@@ -88,7 +78,6 @@ std::optional<FileInfo> take_entry(std::string_view& text) {
   info.type = place::file_type(mode);
   info.mode = place::mode_text(mode);
   info.modified = static_cast<double>(modified);
-  info.mtime = time_text(modified);
   info.uid = uid;
   info.gid = gid;
   info.owner = known_name(std::move(owner));

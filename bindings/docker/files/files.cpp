@@ -147,7 +147,6 @@ FileInfo info_of(const PathStat& stat, const std::string& path) {
   info.size = stat.size;
   info.mode = place::mode_text(permissions_of(stat.mode));
   info.modified = parse_timestamp(stat.mtime).value_or(0);
-  info.mtime = stat.mtime;
   if (info.type == FileType::link) info.target = stat.link_target;
   return info;
 }
@@ -228,14 +227,9 @@ std::int64_t seconds_now() {
   return std::chrono::duration_cast<std::chrono::seconds>(std::chrono::system_clock::now().time_since_epoch()).count();
 }
 
-struct WantedOwner {
-  std::optional<std::uint64_t> uid;
-  std::optional<std::uint64_t> gid;
-};
-
-/// The numbers for `owner` and `group`, and for their old names.
+/// The numbers for `owner` and `group`.
 template <class Options>
-Awaitable<WantedOwner> wanted_owner(Call& call, std::shared_ptr<Container> container, const Options& options) {
+Awaitable<place::Owner> wanted_owner(Call& call, std::shared_ptr<Container> container, const Options& options) {
   place::Accounts accounts{.read =
                                [container](Call& reading, std::string path) {
                                  return container->read_file(reading, std::move(path), ReadFileOptions());
@@ -243,11 +237,7 @@ Awaitable<WantedOwner> wanted_owner(Call& call, std::shared_ptr<Container> conta
                            .place = "container " + container->name(),
                            .target = container->engine()->name(),
                            .unknown_code = "docker.user_unknown"};
-  const auto owner = co_await place::find_owner(call, options.owner, options.group, std::move(accounts));
-  WantedOwner wanted{.uid = options.uid, .gid = options.gid};
-  if (owner.uid) wanted.uid = owner.uid;
-  if (owner.gid) wanted.gid = owner.gid;
-  co_return wanted;
+  co_return co_await place::find_owner(call, options.owner, options.group, std::move(accounts));
 }
 
 /// Creates the missing directories above a path.

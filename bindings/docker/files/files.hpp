@@ -18,27 +18,11 @@ struct FileInfo : place::FileInfo {
   std::optional<std::uint32_t> gid{};
   std::optional<std::string> owner{};
   std::optional<std::string> group{};
-  std::string mtime{};
 };
 OPSHOST_DERIVED_RECORD(FileInfo, place::FileInfo, "A file, directory or link in a container",
                        (owner, "name of its owner, if it has one; set only by `list`"),
                        (group, "name of its group, like owner"), (uid, "user id of its owner; set only by `list`"),
-                       (gid, "its group id, like uid"),
-                       (mtime, "time of the last write, in the engine's format", replaced_by("modified")))
-
-struct WriteFileOptions : place::WriteFileOptions {
-  std::optional<std::uint64_t> uid{};
-  std::optional<std::uint64_t> gid{};
-};
-OPSHOST_DERIVED_RECORD(WriteFileOptions, place::WriteFileOptions, "Options for writing a file",
-                       (uid, "user id of the owner", replaced_by("owner")), (gid, "group id", replaced_by("group")))
-
-struct MkdirOptions : place::MkdirOptions {
-  std::optional<std::uint64_t> uid{};
-  std::optional<std::uint64_t> gid{};
-};
-OPSHOST_DERIVED_RECORD(MkdirOptions, place::MkdirOptions, "Options for creating a directory",
-                       (uid, "user id of the owner", replaced_by("owner")), (gid, "group id", replaced_by("group")))
+                       (gid, "its group id, like uid"))
 
 /// Throws Error("usage.argument") for an invalid or relative path.
 void check_path(const std::string& path);

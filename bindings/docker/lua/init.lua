@@ -142,20 +142,4 @@ if native.is_plan() then native.internal("plan/write_preview").add_to_methods(co
 
 native.internal("docker/stats")
 
-module.fn { "edit",
-  params = {
-    { "container", "Container", "the container" },
-    { "path", "string", "the file in it" },
-    { "change", "function", "called as change(text), returns the new text" },
-    { "options", "EditOptions?", "backup and other options" },
-  },
-  returns = "EditResult",
-  effect = "change",
-  touches = "container",
-  waits = true,
-  replaced_by = "Container:edit",
-  doc = "Edit a file in a container with a function; the file is written only if the text changes",
-  run = edit.apply,
-}
-
 return module.seal()

@@ -191,7 +191,6 @@ FileInfo describe_file(const std::string& path, const std::string& name, const s
   file.owner = names.user(info.st_uid);
   file.group = names.group(info.st_gid);
   file.modified = static_cast<double>(info.st_mtim.tv_sec) + static_cast<double>(info.st_mtim.tv_nsec) / 1e9;
-  file.mtime = file.modified;
   if (file.type == FileType::link) {
     std::array<char, PATH_MAX> target;
     const auto size = readlink(path.c_str(), target.data(), target.size());

@@ -30,12 +30,11 @@ struct FileInfo : place::FileInfo {
   std::uint32_t gid = 0;
   std::string owner{};
   std::string group{};
-  double mtime = 0;
 };
 OPSHOST_DERIVED_RECORD(FileInfo, place::FileInfo, "A file, directory or link",
                        (owner, "name of its owner, or the number if it has no name"),
                        (group, "name of its group, or the number if it has no name"), (uid, "user id of its owner"),
-                       (gid, "its group id"), (mtime, "the same as modified", replaced_by("modified")))
+                       (gid, "its group id"))
 
 // All of these functions may throw Error with a SystemFailure as detail and one of these codes:
 //   usage.argument     invalid path, mode or prefix

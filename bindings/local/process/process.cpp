@@ -167,7 +167,6 @@ CommandResult result_of(Child& child, TimePoint began, bool output_open) {
   result.errors = child.errors().kept.take();
   result.duration = child.exited_at() - began;
   result.output_open = output_open;
-  result.left_behind = output_open;
   return result;
 }
 

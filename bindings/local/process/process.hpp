@@ -20,11 +20,7 @@ OPSHOST_DERIVED_RECORD(RunOptions, place::RunOptions, "Options for running a pro
                         "timeout; the program is then killed with all its child processes. The default is 1h for "
                         "`run`, and a step's `timeout` raises it"))
 
-struct CommandResult : place::CommandResult {
-  bool left_behind = false;
-};
-OPSHOST_DERIVED_RECORD(CommandResult, place::CommandResult, "The result of a program",
-                       (left_behind, "the same as output_open", replaced_by("output_open")))
+using place::CommandResult;
 
 struct StoppedCommand : place::StoppedCommand {
   std::int64_t pid = 0;

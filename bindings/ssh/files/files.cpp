@@ -34,7 +34,6 @@ FileInfo info_of(std::string path, const Attributes& attributes) {
   info.uid = attributes.uid.value_or(0);
   info.gid = attributes.gid.value_or(0);
   info.modified = attributes.modified.value_or(0);
-  info.mtime = info.modified;
   return info;
 }
 

@@ -29,13 +29,12 @@ struct FileInfo : place::FileInfo {
   std::uint32_t gid = 0;
   std::optional<std::string> owner{};
   std::optional<std::string> group{};
-  double mtime = 0;
 };
 OPSHOST_DERIVED_RECORD(FileInfo, place::FileInfo, "A file, directory or link",
                        (owner,
                         "name of its owner; nil if it has none, or if the host's sshd does not report it (before 9.0)"),
                        (group, "name of its group; nil like owner"), (uid, "user id of its owner"),
-                       (gid, "its group id"), (mtime, "the same as modified", replaced_by("modified")))
+                       (gid, "its group id"))
 
 struct TransferOptions : AccessOptions {
   std::optional<std::string> mode{};

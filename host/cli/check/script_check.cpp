@@ -6,12 +6,20 @@
 
 namespace opshost::cli {
 
+void refuse_missing_modules(const lua::ScriptSource& script, Runtime& runtime) {
+  if (script.built_in && runtime.vm().options().script_path.empty()) return;
+  const ValueMap start{{"text", script.text}, {"file", script.chunk_name.substr(1)}, {"is_built_in", script.built_in}};
+  (void)call_front_end(runtime, "library/needed_modules", {start});
+}
+
 std::optional<int> refuse_mistakes(const lua::ScriptSource& script, const std::string& name,
                                    const SessionOptions& options, Runtime& runtime) {
-  // Built-in libraries were checked by the build.
-  if (options.unchecked || script.built_in || SourceLexer(script.text).next().kind == Token::Kind::end) return {};
+  if (SourceLexer(script.text).next().kind == Token::Kind::end) return {};
   Outcome outcome;
   try {
+    refuse_missing_modules(script, runtime);
+    // Built-in libraries were checked by the build.
+    if (options.unchecked || script.built_in) return {};
     const auto mistake = call_front_end(runtime, "check/before_run", {script.text, name});
     if (mistake.is_null()) return {};
     outcome.error = Error("script.mistake", text_field(mistake, "message"));

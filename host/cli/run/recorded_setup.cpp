@@ -16,7 +16,6 @@
 #include "host/runtime/journal/run_start.hpp"
 #include "host/runtime/log/log.hpp"
 #include "host/runtime/lua/source/manifests.hpp"
-#include "host/runtime/lua/source/old_names.hpp"
 
 namespace opshost::cli {
 
@@ -36,13 +35,8 @@ ValueList list_in(const Value* value) {
 /// The folder in which this file was found, if it replaces a built-in one or is the site's `site.lua`; else empty.
 std::string folder_of_override(const std::string& file) {
   for (const auto& script : lua::built_in_scripts()) {
-    auto names = lua::old_module_names(script.name);
-    names.push_back(script.name);
-    for (auto& name : names) {
-      std::ranges::replace(name, '.', '/');
-      const auto path = "/" + name + ".lua";
-      if (file.ends_with(path)) return file.substr(0, file.size() - path.size());
-    }
+    const auto path = "/" + std::string(script.path);
+    if (file.ends_with(path)) return file.substr(0, file.size() - path.size());
   }
   return file.ends_with("/site.lua") ? std::filesystem::path(file).parent_path().string() : std::string();
 }
@@ -53,7 +47,7 @@ std::string module_in(const std::string& folder, const std::string& file) {
   auto name = file.substr(folder.size() + 1, file.size() - folder.size() - 5);
   if (name.ends_with("/init")) name.resize(name.size() - 5);
   std::ranges::replace(name, '/', '.');
-  return lua::current_module_name(name);
+  return name;
 }
 
 /// True if one of the folders has the file's content under the last parts of its path, as on a standby machine.

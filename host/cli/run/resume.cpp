@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "host/cli/check/script_check.hpp"
 #include "host/cli/check/script_kind.hpp"
 #include "host/cli/commands.hpp"
 #include "host/cli/fleet/fleet_options.hpp"
@@ -193,6 +194,7 @@ lua::ScriptSource script_of_run(const std::string& name, const Checkout& checkou
     refuse("which is not in this checkout; take the run over in a checkout that has its files");
   auto script = find_named_script(name, runtime);
   if (checkout.bound && kind_of(script.text) == ScriptKind::script) refuse("but that is a plain script");
+  refuse_missing_modules(script, runtime);
   return script;
 }
 

@@ -301,9 +301,8 @@ void complain_no_list(lua_State* state, int key_index, std::size_t count, const 
 
 void complain_unknown_field(lua_State* state, int key_index, const Type& record, Mismatch& mismatch) {
   std::vector<std::string> names;
-  for (const auto& field : record.fields) {
-    if (field.replaced_by.empty()) names.push_back(field.name);
-  }
+  names.reserve(record.fields.size());
+  for (const auto& field : record.fields) names.push_back(field.name);
   if (lua_type(state, key_index) != LUA_TSTRING) {
     mismatch.problem = "expected named fields of " + record.name + ", got the key " + describe_value(state, key_index);
     return;

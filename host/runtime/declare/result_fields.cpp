@@ -23,11 +23,12 @@ struct Elsewhere {
   std::string_view here;
 };
 
-/// Names of fields in Python's subprocess, Ansible, Go and shells.
+/// Names of fields in Python's subprocess, Ansible, Go and shells, and former names.
 constexpr std::array kElsewhere{
-    Elsewhere{"code", "exit_code"}, Elsewhere{"exit", "exit_code"},       Elsewhere{"exit_status", "exit_code"},
-    Elsewhere{"rc", "exit_code"},   Elsewhere{"returncode", "exit_code"}, Elsewhere{"status", "exit_code"},
-    Elsewhere{"out", "stdout"},     Elsewhere{"output", "stdout"},        Elsewhere{"err", "stderr"},
+    Elsewhere{"code", "exit_code"}, Elsewhere{"exit", "exit_code"},          Elsewhere{"exit_status", "exit_code"},
+    Elsewhere{"rc", "exit_code"},   Elsewhere{"returncode", "exit_code"},    Elsewhere{"status", "exit_code"},
+    Elsewhere{"out", "stdout"},     Elsewhere{"output", "stdout"},           Elsewhere{"err", "stderr"},
+    Elsewhere{"mtime", "modified"}, Elsewhere{"left_behind", "output_open"},
 };
 
 bool has_field(const Type& record, std::string_view name) {
@@ -90,9 +91,8 @@ int missing_field(lua_State* state) {
 
 std::optional<std::string> meant_field(const Type& record, std::string_view name) {
   std::vector<std::string> names;
-  for (const auto& field : record.fields) {
-    if (field.replaced_by.empty()) names.push_back(field.name);
-  }
+  names.reserve(record.fields.size());
+  for (const auto& field : record.fields) names.push_back(field.name);
   if (auto nearest = nearest_name(name, names)) return nearest;
   const auto known =
       std::find_if(kElsewhere.begin(), kElsewhere.end(), [&](const Elsewhere& one) { return one.name == name; });

@@ -14,6 +14,28 @@ namespace {
 char error_key;
 char stop_key;
 
+// __index of an error's detail. Upvalues: the former name of a field, and its name.
+int read_renamed_detail(lua_State* state) {
+  if (lua_rawequal(state, 2, lua_upvalueindex(1)) == 0) return 0;
+  push_error(state, Error("usage.unknown_name", std::string("the detail of this error has no field \"") +
+                                                    lua_tostring(state, 2) + "\"; did you mean \"" +
+                                                    lua_tostring(state, lua_upvalueindex(2)) + "\"?"));
+  locate_error(state);
+  return lua_error(state);
+}
+
+/// If the detail on top of the stack has this field set, its former name must not read as nil.
+void guard_renamed_detail(lua_State* state, const Value& detail, const char* former, const char* name) {
+  const auto* value = detail.field(name);
+  if (value == nullptr || value->is_null() || *value == Value(false)) return;
+  lua_createtable(state, 0, 1);
+  lua_pushstring(state, former);
+  lua_pushstring(state, name);
+  lua_pushcclosure(state, read_renamed_detail, 2);
+  lua_setfield(state, -2, "__index");
+  lua_setmetatable(state, -2);
+}
+
 void push_metatable(lua_State* state, void* key) {
   lua_pushlightuserdata(state, key);
   lua_rawget(state, LUA_REGISTRYINDEX);
@@ -70,6 +92,8 @@ void push_fields(lua_State* state, const Error& error, void* metatable) {
   if (!error.detail().is_null()) {
     lua_pushliteral(state, "detail");
     push_value(state, error.detail());
+    guard_renamed_detail(state, error.detail(), "problem", "kill_failed");
+    guard_renamed_detail(state, error.detail(), "left_behind", "output_open");
     guard_cut_stdout(state);
     lua_rawset(state, -3);
   }

@@ -76,7 +76,7 @@ struct DeclarationWriter {
   }
   void push(const Field& field) const {
     table(8).set("name", field.name).set("doc", field.doc).set("type", field.type).set("required", field.required);
-    set("default_text", field.default_text).set("replaced_by", field.replaced_by);
+    set("default_text", field.default_text);
   }
   void push(const ParamInfo& param) const {
     table(4).set("name", param.name).set("doc", param.doc).set("type", param.type);
@@ -94,7 +94,7 @@ struct DeclarationWriter {
     set("reach", kReachNames.at(static_cast<std::size_t>(info.reach))).set("timeout", info.timeout);
     set("waits", info.waits).set("variadic", info.variadic).set("is_lua", info.is_lua).set("hidden", info.hidden);
     set("differs_each_run", info.differs_each_run).set("file_argument", info.file_argument);
-    set("file_field", info.file_field).set("replaced_by", info.replaced_by).set("example", info.example);
+    set("file_field", info.file_field).set("example", info.example);
   }
   void push(const Module& module) const {
     const auto& info = module.info();

@@ -150,7 +150,6 @@ std::shared_ptr<FunctionInfo> read_function_info(lua_State* state, const std::st
   info->repeatable = field_flag(state, 2, "repeatable");
   info->waits = field_flag(state, 2, "waits");
   info->timeout = parse_duration(field_text(state, 2, "timeout"));
-  info->replaced_by = field_text(state, 2, "replaced_by");
   info->variadic = field_flag(state, 2, "variadic");
   const auto result = field_text(state, 2, "returns");
   info->result = &type_from_text(module, result.empty() ? "nothing" : result);

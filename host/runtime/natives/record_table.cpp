@@ -85,15 +85,6 @@ class KeyFinder {
     found_.push_back({.key = number, .name = std::move(name)});
   }
 
-  /// Forgets fields that repeat another one under its old name.
-  void forget_old_names(const Type* type) {
-    if (type == nullptr) return;
-    std::erase_if(found_, [type](const FieldKey& key) {
-      return std::any_of(type->fields.begin(), type->fields.end(),
-                         [&key](const Field& field) { return field.name == key.name && !field.replaced_by.empty(); });
-    });
-  }
-
   /// The most telling first. `type`: their record; nullptr: it is not declared.
   std::vector<FieldKey> sorted(const Type* type) && {
     type == nullptr ? place_by_name() : place_by(*type);
@@ -199,7 +190,6 @@ class Columns {
       finder.look_at(lua_gettop(state_));
       lua_pop(state_, 1);
     }
-    finder.forget_old_names(type);
     return std::move(finder).sorted(type);
   }
 
@@ -299,7 +289,6 @@ OnStack field_names(const RawValue& record) {
   KeyFinder finder(state, keys);
   finder.look_at(record.index);
   const Type* type = record_of(state, record.index);
-  finder.forget_old_names(type);
   const auto fields = std::move(finder).sorted(type);
   lua_createtable(state, static_cast<int>(fields.size()), 0);
   int place = 0;

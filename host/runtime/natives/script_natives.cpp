@@ -13,7 +13,6 @@
 #include "host/runtime/journal/store/run_store.hpp"
 #include "host/runtime/journal/store/shared_files.hpp"
 #include "host/runtime/lua/source/manifests.hpp"
-#include "host/runtime/lua/source/old_names.hpp"
 #include "host/runtime/lua/source/script_files.hpp"
 #include "host/runtime/lua/source/source_lexer.hpp"
 #include "host/runtime/lua/vm.hpp"
@@ -76,7 +75,7 @@ std::optional<Fields> found_script(const RawString& name, std::optional<bool> on
   const auto& vm = Vm::of(name.state);
   auto folders = searched_folders({.state = name.state, .index = 1});
   if (only_built_in.value_or(false)) folders.clear();
-  const auto found = find_script(current_module_name(std::string(name.text)), folders);
+  const auto found = find_script(std::string(name.text), folders);
   if (!found) return std::nullopt;
   const auto file = found->chunk_name.substr(1);
   std::error_code missing;
@@ -162,7 +161,6 @@ OnStack source_lexer(const RawString& source) {
 }  // namespace
 
 void declare_script_natives(Module& natives) {
-  natives.observe("current_module_name", current_module_name, {{"name"}}, "The name itself, unless it is an old one");
   natives.observe("find_script", found_script, {{"name"}, {"only_built_in"}},
                   "{text, file, is_built_in, is_main} of the file that `require` would load, or nil");
   natives.observe("searched_folders", searched_folders, {{"unused"}}, "The folders of `require`, in their order");

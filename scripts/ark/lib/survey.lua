@@ -119,13 +119,6 @@ function M.ask_in_turn(engine, container, commands)
   return results
 end
 
---- For scripts of version 0.1.0: `ask_in_turn` with two commands. Returns both results, or nil and the problem.
-function M.ask_both(engine, container, first, second)
-  local results, problem = M.ask_in_turn(engine, container, { first, second })
-  if not results then return nil, problem end
-  return results[1], results[2]
-end
-
 local function role_in(text)
   return answers.role(text, table.concat(site.commands.database_client, " "):match("%d+"))
 end

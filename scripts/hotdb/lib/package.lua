@@ -186,14 +186,4 @@ function M.allows(name, from, to, is_confirmed)
   error(("hotdb.package.forms has no %q"):format(name), 0)
 end
 
---- All forms for a pair of versions: a list of {name, allowed, seen}.
-function M.allowed_forms(from, to)
-  local list = {}
-  for i, form in ipairs(M.forms) do
-    local allowed, seen = M.allows(form.name, from, to)
-    list[i] = { name = form.name, allowed = allowed, seen = seen }
-  end
-  return list
-end
-
 return M

@@ -1,6 +1,6 @@
 -- Which SQL allows an upgrade without downtime. Nodes of the old version go on working with the changed schema, so
 -- whatever breaks them is refused, and so is what no rule names. To change the rules, copy this file to
--- /etc/opshost/scripts/hotdb/sql_rule.lua and edit the copy, which then replaces this one.
+-- /etc/opshost/scripts/hotdb/lib/sql_rule.lua and edit the copy, which then replaces this one.
 local mysql = require "mysql"
 local ops = require "ops"
 local sql_text = require "hotdb.lib.sql_text"

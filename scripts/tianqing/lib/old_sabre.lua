@@ -23,9 +23,6 @@ local function for_a_new_one(document)
   return document
 end
 
---- Whether a site of this first version is expected to have it. Only M.kinds knows.
-function M.may_be_there(first) return not versions.has("new_sabre", first) end
-
 --- What is there of it: a list of kinds.
 function M.kinds(world)
   local kinds = {}

@@ -200,20 +200,4 @@ function report.new(check, host)
   return setmetatable({ check = check, host = host, findings = {}, unseen = {}, notes = {}, omitted = 0 }, Report)
 end
 
---- Findings from cause to effect, as far as that is known without their hosts.
----@param findings triage.Finding[]
----@return triage.Finding[]
-function report.ordered(findings)
-  local links, result = require "triage.lib.result.links", {}
-  ---@param entry triage.Entry
-  local function append(entry)
-    for _, finding in ipairs(entry.findings) do
-      result[#result + 1], finding.follows = finding, entry.cause and entry.cause.findings[1].check
-    end
-    for _, effect in ipairs(entry.effects) do append(effect) end
-  end
-  for _, root in ipairs(links.arrange({ hosts = {}, has_inventory = false }, findings, 0)) do append(root) end
-  return result
-end
-
 return report

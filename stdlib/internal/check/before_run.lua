@@ -14,7 +14,7 @@ return function(source, file)
   for _, finding in ipairs(findings(source, file, Declarations.load())) do
     if finding.is_mistake and not (may_catch and finding.may_be_caught) then
       mistakes[#mistakes + 1], at = at and finding.line or finding.text, at or finding.position
-    elseif not finding.is_old_name then
+    else
       native.warn(finding.line)
     end
   end

@@ -15,7 +15,6 @@ local tokens = native.internal("source/tokens")
 ---@field position string? "file:3:12"
 ---@field line string? the position and the text, as it is printed
 ---@field is_mistake boolean? false: only a suspicion
----@field is_old_name boolean? a name that was replaced, and still works
 ---@field is_missing boolean? no declaration has the name; a newer opshost may have it
 ---@field is_about_order boolean? it is from change_order.lua
 ---@field is_lost_variable boolean? a step sets a variable for other code
@@ -101,9 +100,8 @@ return function(source, file, declarations, script, has_api_1, has_private_varia
   if scope.defines_procedure and scope.sources[1] then native.internal("check/sources")(scope, source, file) end
   local findings, locate = scope:verdict(), tokens.locator(source)
   for _, finding in ipairs(findings) do
-    local is_certain = finding.is_mistake or finding.is_old_name
     finding.position = ("%s:%d:%d"):format(file, locate(finding.at))
-    finding.line = finding.position .. (is_certain and ": " or ": perhaps a mistake: ") .. finding.text
+    finding.line = finding.position .. (finding.is_mistake and ": " or ": perhaps a mistake: ") .. finding.text
   end
   return findings
 end

@@ -9,7 +9,7 @@ local names = native.internal("names")
 ---@field is_built_in boolean?
 ---@field text string
 ---@field tokens site.Token[]
----@field modules table<string, check.File?> the site's own that it requires
+---@field modules table<string, check.File?> the site's own that it requires, and the helpers of built-in libraries
 
 local own_modules = {}
 
@@ -126,7 +126,7 @@ function own_modules.findings(file, all)
     local owner, separator = code(tokens, i - 2, 2):match("^(%S+) ([.:])$")
     if owner and token.kind == "name" and not anywhere[token.text] then
       local module = code(tokens, i - 3, 1) ~= "." and aliases[owner]
-      if module then
+      if module and not names_in(module)[token.text] then
         found[#found + 1] = { at = position(file, token), is_mistake = true,
           text = ("%s has no function %q%s"):format(module.name, token.text,
             native.nearest(token.text, names.sorted(names_in(module)))) }

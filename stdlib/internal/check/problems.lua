@@ -59,20 +59,14 @@ function problems.handler_around_block()
     .. "handler inside the block" }
 end
 
----@param declared table a function or field
----@param owner string
----@return check.Finding
-function problems.old_name(declared, owner)
-  return { is_mistake = false, is_old_name = true, text = ('"%s" of %s is an old name, which still works; '
-    .. 'new scripts use "%s"'):format(declared.name, owner, declared.replaced_by) }
-end
-
 ---@param known check.Known
 ---@param name string
 ---@return check.Finding
 function problems.module(known, name)
+  local present = native.internal("library/moved_modules").present_name(name)
+  local hint = present and ('; it is now "%s"'):format(present) or native.nearest(name, known.declarations.names)
   return removed(known, name) or { is_missing = true, module = name,
-    text = ('unknown module "%s"%s'):format(name, native.nearest(name, known.declarations.names)) }
+    text = ('unknown module "%s"%s'):format(name, hint) }
 end
 
 ---@param module string
@@ -146,7 +140,7 @@ end
 ---@param name string
 ---@return check.Finding
 function problems.option(record, name)
-  local names = text.map(record.fields, function(field) return not field.replaced_by and field.name end)
+  local names = text.map(record.fields, function(field) return field.name end)
   local hint = native.nearest(name, names)
   if ALLOWS_FAILURE[name] and text.find(record.fields, "accept", "name") then
     hint = '; to allow a failure, list the expected codes in "accept"'
@@ -166,7 +160,7 @@ function problems.missing_option(record, name) return { text = ('%s needs a fiel
 ---@return check.Finding
 function problems.result_field(record, name)
   local meant = native.meant_field(record, name)
-  local names = text.map(record.fields, function(field) return not field.replaced_by and field.name end)
+  local names = text.map(record.fields, function(field) return field.name end)
   local hint = meant and ('did you mean "%s"?'):format(meant) or "it has " .. table.concat(names, ", ")
   return { is_mistake = meant ~= nil, is_missing = true, field = name,
     text = ('a %s has no field "%s"; %s'):format(record.name, name, hint) }

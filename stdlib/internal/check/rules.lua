@@ -103,7 +103,6 @@ function rules.option(scope, outer, type, name, at)
   if type.kind ~= "record" then return nil end
   local field = named(type.fields, name)
   if not field then return scope:suspect("option", at, outer, type, name) end
-  if field.replaced_by then scope:suspect("old_name", at, outer, field, type.name) end
   return rules.inside(outer, field.type, "." .. name, name)
 end
 
@@ -195,7 +194,6 @@ function rules.field(scope, owner, name, at)
   if type and type.kind == "record" then
     local field = named(type.fields, name)
     if not field then return scope:suspect("result_field", at, owner, type, name) end
-    if field.replaced_by then scope:suspect("old_name", at, owner, field, type.name) end
     return Declarations.value(field.type, owner.via)
   end
   local handle = type and type.kind == "handle" and scope.known.declarations:handle(type)
@@ -210,7 +208,6 @@ function rules.field(scope, owner, name, at)
     return { type = scope.known.declarations:handle("Params").type, via = owner.via }
   end
   local fn = scope.known.declarations:fn(module, name)
-  if fn and fn.replaced_by then scope:suspect("old_name", at, owner, fn, module) end
   if fn then return { fn = fn, via = owner.via } end
   local names = members(scope.known.declarations, module)
   for _, member in ipairs(names) do

@@ -51,6 +51,21 @@ local function find(module, folders)
   end
 end
 
+---@type table<string, check.File?>
+local helpers = {}
+
+--- An upgrade may remove the functions of these modules, which a site's copy of a procedure still calls.
+---@param module string
+---@return check.File?
+local function built_in_helper(module)
+  local is_helper = module:find("^[^.]+%.lib%.") or module:find("^shared%.")
+  local script = is_helper and not helpers[module] and native.find_script(module, true)
+  if script then
+    helpers[module] = { name = module, text = script.text, tokens = tokens.list(script.text), modules = {} }
+  end
+  return helpers[module]
+end
+
 --- The script, and the site's files that it requires directly or indirectly.
 ---@param name string
 ---@param text string
@@ -73,7 +88,7 @@ local function with_modules(name, text, folders)
       end
       -- A copy also has the functions of its original.
       local own = by_module[module]
-      file.modules[module] = own and not own.is_copy and own or nil
+      file.modules[module] = own and not own.is_copy and own or not own and built_in_helper(module) or nil
     end
   end
   return files
@@ -180,6 +195,7 @@ local function check_script(name, directory)
     checked[path] = true
   end
   is_fine = is_fine and not has_mistake
+  if named then reporting(native.internal("library/needed_modules"), name) end
   local of_site = not has_mistake and site_folder(name, script.text, folder)
   if of_site then check_site(of_site) end
 end
@@ -206,6 +222,9 @@ return function(arguments)
     reporting(function()
       local ok, info = pcall(machine.exists, name)
       if not (ok and info and info.type == "directory") then return check_script(name) end
+      for _, copy in ipairs(native.internal("library/moved_modules").copies { name }) do
+        reporting(error, native.new_error("script.library", copy.message), 0)
+      end
       for _, path in ipairs(files_below(name)) do reporting(check_script, path, name) end
     end)
   end

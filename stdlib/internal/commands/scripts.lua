@@ -6,7 +6,6 @@ local machine = native.globals.require("local")
 local names = native.internal("names")
 local overrides = native.internal("library/overrides")
 local private = native.internal("library/private")
-local private_copies = native.internal("library/private_copies")
 local registry = native.internal("library/registry")
 
 ---@class scripts.Options
@@ -118,19 +117,13 @@ local function original_of(name)
   return file and { text = machine.read_file(file), file = file, is_built_in = library.folder == "" }
 end
 
----@param name string
----@return boolean  false: it is the path of a library's other file
-local function is_module_name(name) return not name:find("/") end
-
 --- The site's copies of modules and other files, by their names.
 ---@param options scripts.Options
 ---@return table<string, string?> paths
----@return table<string, string> folders  the script folder of each module
 local function copies_of(options)
-  local paths, folders = {}, {}
+  local paths = {}
   for _, script in ipairs(native.script_listings((folders_of(options)))) do
     paths[script.name] = script.folder ~= "" and registry.is_copy(script.name, script.path) and script.path or nil
-    folders[script.name] = script.folder
   end
   for _, name in ipairs(registry.names()) do
     local library = assert(registry.locate(name))
@@ -139,7 +132,7 @@ local function copies_of(options)
       if original and original ~= file.path then paths[key] = paths[key] or file.path end
     end
   end
-  return paths, folders
+  return paths
 end
 
 --- The wanted names, or all.
@@ -150,7 +143,6 @@ end
 local function chosen(wanted, known, what)
   local found = {}
   for _, name in ipairs(wanted) do
-    name = native.current_module_name(name)
     found[name] = known[name] or error(native.new_error("usage.name",
       ('there is no %s "%s"%s; `opshost scripts` lists the libraries'):format(what, native.printable(name),
         native.nearest(name, names.sorted(known)))), 0)
@@ -169,14 +161,13 @@ function actions.diff(wanted, options)
     native.write(native.internal("plain_text").for_terminal(native.globals.require("ops.text").diff(before, after,
       { before_name = before_name, after_name = after_name })))
   end
-  local is_shown = {}
   for _, name in ipairs(chosen(wanted, paths, COPY)) do
     local path, original = paths[name], assert(original_of(name))
     local own = native.text_if_exists(path)
     local now, origin = overrides.normalized(original.text), original.is_built_in and "built in" or original.file
     local base = overrides.base_of(path) or now
     local base_name = base == now and origin or origin .. ", when it was copied"
-    show(base, overrides.normalized(is_module_name(name) and private.without_copies(own) or own), base_name, path)
+    show(base, overrides.normalized(own), base_name, path)
     if registry.section_of(name) and not overrides.base_of(path) then
       native.say(("%s is merged over the defaults, so settings that it omits still apply. `opshost scripts settings"
         .. " LIBRARY` shows the values in use.\n"):format(native.printable(path)))
@@ -185,20 +176,6 @@ function actions.diff(wanted, options)
       show(base, now, base_name, origin .. ", now")
       native.say(("Apply the second diff to %s, then run `opshost scripts merged %s`.\n"):format(path, name))
     end
-    local has_outdated = false
-    for _, copy in ipairs(is_module_name(name) and private_copies.used_by(own) or {}) do
-      if not is_shown[copy.file] then
-        local old_name = copy.module .. ", when it was copied"
-        show(copy.base, copy.text, old_name, copy.file)
-        show(copy.base, copy.now or "", old_name, copy.module .. (copy.now and ", now" or ", now removed"))
-      end
-      is_shown[copy.file], has_outdated = true, has_outdated or copy.base ~= copy.now
-    end
-    if has_outdated then
-      native.say(("%s uses copies of private modules that have changed since. `opshost scripts merged %s` switches it"
-        .. " to new copies. A copy that you have edited keeps its text, so apply the changes to that copy first.\n")
-        :format(native.printable(path), name))
-    end
   end
 end
 
@@ -206,28 +183,10 @@ end
 ---@param wanted string[]
 ---@param options scripts.Options
 function actions.merged(wanted, options)
-  local paths, folder_of = copies_of(options)
+  local paths = copies_of(options)
   for _, name in ipairs(chosen(wanted, paths, COPY)) do
-    local path = assert(paths[name])
-    if is_module_name(name) and not private.is_private(name) then
-      local text = native.text_if_exists(path)
-      local renewed = private_copies.renew(folder_of[name], text)
-      if renewed ~= text then machine.write_file(path, renewed) end
-    end
-    machine.write_file(overrides.base_path(path), assert(original_of(name)).text)
+    machine.write_file(overrides.base_path(assert(paths[name])), assert(original_of(name)).text)
   end
-  for _, directory in ipairs(private_copies.unused(native.script_listings((folders_of(options))))) do
-    native.say(("No file in the script folders uses %s any more. Delete it when its runs are finished.\n")
-      :format(native.printable(directory)))
-  end
-end
-
---- True if neither the site nor an upgrade has made an exported module differ from its original.
----@param text string
----@param original string
----@return boolean
-local function is_unchanged(text, original)
-  return private.without_copies(text) == original and not private_copies.has_outdated(text)
 end
 
 ---@param arguments string[]
@@ -236,15 +195,10 @@ function actions.export(arguments)
   local paths, prefix = registry.original_paths(), folder:gsub("[^/]$", "%0/")
   -- A second library.lua would make the copies a library of their own.
   for _, library in ipairs(registry.names()) do paths[library .. ".library"] = nil end
-  for name in pairs(paths) do
+  for name in pairs(arguments[1] and {} or paths) do
     if private.is_private(name) then paths[name] = nil end
   end
   for _, name in ipairs(arguments) do
-    if private.is_private(name) then
-      error(native.new_error("usage.name", ("%s is a private module, and is not exported by itself. Export the file"
-        .. " that uses it, and edit the copy of the private module that comes with that file")
-        :format(native.printable(name))), 0)
-    end
     if name:find("^[^/]+/") and not name:find("%.lua$") and original_of(name) then paths[name] = name end
   end
   native.set_script_folder(folder)
@@ -252,21 +206,14 @@ function actions.export(arguments)
     local original, copy = assert(original_of(name)), prefix .. name
     local present = not name:find("/") and native.find_script(name)
       or machine.exists(copy) and { file = copy, text = machine.read_file(copy) } or original
-    -- It may be there under an old name.
     local directory = prefix .. name:match("^[^./]*") .. "/"
     local is_present = not present.is_built_in and present.file:sub(1, #directory) == directory
     if not is_present then
-      local path, text, written = prefix .. paths[name], original.text, 0
-      if is_module_name(name) then text, written = private_copies.write(folder, text) end
-      native.create_file(path, text)
+      local path = prefix .. paths[name]
+      native.create_file(path, original.text)
       if machine.exists(overrides.base_path(path)) then machine.delete(overrides.base_path(path)) end
       native.create_file(overrides.base_path(path), original.text)
-      count = count + 1 + written
-    elseif is_module_name(name) and present.text ~= original.text and is_unchanged(present.text, original.text) then
-      -- Restores deleted copies of private modules.
-      if present.text == private_copies.text_for(original.text) then
-        count = count + select(2, private_copies.write(folder, original.text))
-      end
+      count = count + 1
     elseif present.text ~= original.text then
       error(native.new_error("script.exists", ("%s exists already and differs from the %s %s; compare them with"
         .. " `opshost scripts diff`, or export elsewhere"):format(native.printable(present.file),

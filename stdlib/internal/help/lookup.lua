@@ -8,7 +8,6 @@ local other_tools = native.internal("help/other_tools")
 local pages = native.internal("help/pages")
 local search = native.internal("help/search")
 local text = native.internal("front/text")
-local types = native.internal("help/types")
 
 local MOST_RECIPES, MOST_MENTIONS, MOST_BESIDE_RECIPES = 3, 20, 6
 
@@ -80,7 +79,7 @@ end
 ---@param codes string[]
 ---@return string
 local function suggestion(catalog, name, codes)
-  local longer = text.map(types.current(catalog.callables), function(fn)
+  local longer = text.map(catalog.callables, function(fn)
     return text.starts(fn.qualified, name .. "_") and fn.qualified
   end)
   if #longer == 1 then return ('; did you mean "%s"?'):format(longer[1]) end
@@ -119,7 +118,7 @@ local function add_phrase(page, catalog, words)
   other_tools.add(page, catalog, words)
   if #page > 0 then return end
   local whole, rest = table.concat(words, "_"):lower(), table.concat(words, "_", 2):lower()
-  local functions = text.map(types.current(catalog.callables), function(fn)
+  local functions = text.map(catalog.callables, function(fn)
     local owner = (fn.qualified:match("([%w_]+)[.:][%w_]+$") or ""):lower()
     return fn.module ~= "ops.test" and (fn.name == whole or fn.name == rest and owner == words[1]:lower()) and fn
   end)

@@ -27,7 +27,7 @@ return procedure.define {
 ---@return help.Row[]
 local function field_rows(catalog, record, is_nested)
   local is_argument = catalog.is_argument[record]
-  return text.map(types.current(record and record.fields or {}), function(field)
+  return text.map(record and record.fields or {}, function(field)
     return { field.name, types.with_rules(field.doc, types.choices(field.type),
       is_argument and field.required and "required",
       is_argument and field.default_text and "default " .. field.default_text), type = field.type.name,
@@ -95,9 +95,9 @@ function pages.module(page, module)
   page:paragraph(module.name .. ": " .. module.summary)
   page:heading(('  require "%s"'):format(module.name))
   page:markdown(module.doc and "\n" .. module.doc or "")
-  page:section("Functions", pages.function_rows(types.current(module.functions)))
+  page:section("Functions", pages.function_rows(module.functions))
   for _, handle in ipairs(module.handles) do
-    page:section(text.join(": ", handle.type.name, handle.type.doc), pages.function_rows(types.current(handle.methods)))
+    page:section(text.join(": ", handle.type.name, handle.type.doc), pages.function_rows(handle.methods))
   end
   page:section("Records and choices", text.map(module.named_types, function(type)
     return type.kind ~= "handle" and { type.name, type.doc, type = type.kind == "record" and "record" or "choice" }
@@ -113,7 +113,6 @@ function pages.callable(page, fn, catalog)
   page:heading(types.signature(fn))
   page:blank()
   page:paragraph(types.sentence(fn.doc))
-  if fn.replaced_by then page:paragraph("An old name: new scripts use " .. fn.replaced_by .. ".") end
   local rows, result, waiting = {}, types.result(fn), types.waiting(fn)
   for _, param in ipairs(fn.params) do
     rows[#rows + 1] = { param.name, types.with_rules(types.doc(param.doc, param.type), types.choices(param.type)),
@@ -145,7 +144,7 @@ function pages.type(page, type, catalog)
   end
   page:section("Fields", field_rows(catalog, type))
   local handle = text.map(catalog.modules, function(module) return text.find(module.handles, type, "type") end)[1]
-  page:section("Methods", pages.function_rows(types.current(handle and handle.methods or {})))
+  page:section("Methods", pages.function_rows(handle and handle.methods or {}))
   page:section("Used by", table.concat(catalog:users(type), ", "))
 end
 

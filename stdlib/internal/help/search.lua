@@ -98,14 +98,14 @@ end
 ---@return table[]
 local function candidates(catalog)
   local rows = text.map(native.embedded_below("scripts/"), function(file)
-    local definition = not file.path:find("^[^/]+/internal/") and file.text:find("procedure.define", 1, true)
+    local definition = file.text:find("procedure.define", 1, true)
     local summary = definition and file.text:match('summary = "([^"]+)', definition)
     local name = file.path:gsub("%.lua$", ""):gsub("/", ".")
     if summary then return { name, summary, type = "procedure" } end
     return native.internal("help/library_page").has_documented_functions(file.text)
       and { name, native.internal("names").summary_of(file.text), type = "module" }
   end)
-  text.append(rows, native.internal("help/pages").function_rows(types.current(catalog.callables)))
+  text.append(rows, native.internal("help/pages").function_rows(catalog.callables))
   for _, module in ipairs(catalog.modules) do
     rows[#rows + 1] = { module.name, module.summary, type = "module", more = module.doc }
     for _, type in ipairs(module.named_types) do rows[#rows + 1] = { type.name, type.doc, type = "type" } end
@@ -124,7 +124,7 @@ local function field_rows(catalog, describe)
   local rows = {}
   for _, module in ipairs(catalog.modules) do
     for _, type in ipairs(module.named_types) do
-      for _, field in ipairs(types.current(type.fields)) do
+      for _, field in ipairs(type.fields) do
         local doc = describe(field, type)
         rows[#rows + 1] = doc and { module.name .. "." .. type.name, doc, type = "field" }
       end
@@ -140,7 +140,7 @@ end
 function search.fields(catalog, name)
   return field_rows(catalog, function(field, type)
     if field.name ~= name or type.module == "ops.test" then return nil end
-    return text.join(". From ", field.doc, table.concat(text.map(types.current(catalog.callables), function(fn)
+    return text.join(". From ", field.doc, table.concat(text.map(catalog.callables, function(fn)
       return types.collect(fn.result, {})[type] and fn.qualified
     end), ", "))
   end)

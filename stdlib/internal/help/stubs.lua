@@ -109,8 +109,7 @@ function Stub:data(type)
     -- ssh's Lua part takes `as_user = false` before C++ checks the options.
     local takes_false = is_argument and field.name == "as_user" and self.catalog:class(type):find("^ssh%.")
     self:annotate("@field " .. field.name .. (is_optional and "?" or ""), types.required(field.type),
-      field.replaced_by and "old: use " .. field.replaced_by
-      or types.with_rules(field.doc, is_argument and field.default_text and "default " .. field.default_text),
+      types.with_rules(field.doc, is_argument and field.default_text and "default " .. field.default_text),
       takes_false and "|false" or nil)
   end
   -- The server accepts unknown keys in a table constructor, unless their value cannot have this type. It would then
@@ -144,7 +143,7 @@ function Stub:callable(fn, owner)
     self:comment(text.join(": ", "- `" .. code .. "`", one_line((self.catalog.error[code] or {}).meaning)))
   end
   if fn.example then self:comment("\n```lua\n" .. fn.example:gsub("\n$", "") .. "\n```") end
-  self:comment(text.join("\n", fn.replaced_by and "@deprecated", fn.waits and "@async"))
+  if fn.waits then self:comment("@async") end
   local names = { fn.variadic and "..." or nil }
   for i, param in ipairs(fn.params) do
     names[i] = fn.variadic and i == #fn.params and "..." or param.name

@@ -28,11 +28,6 @@ function types.may_be_omitted(type)
   return type.kind == "optional" or type.kind == "record" and not text.find(type.fields, true, "required")
 end
 
---- Fields or functions without those that have a newer name.
----@param list table[]
----@return table[]
-function types.current(list) return text.map(list, function(one) return not one.replaced_by and one end) end
-
 --- Also finds the options of a parameter that takes a function as their short form: "StepOptions|function".
 ---@param type table
 ---@return table?

@@ -60,20 +60,6 @@ function index.changing_runs_since(time, most)
   return native.find_runs({ with = { "changing" }, active_after = time, is_for_later_changes = true }, most)
 end
 
---- Iterates over the runs of a procedure, latest first. Unreadable runs are left out.
----@param procedure string  as in the first record
----@param with history.Trait[]?  only those that may have one of these, such as "changing"
----@return fun(): history.Folder?
-function index.runs_of(procedure, with)
-  local next_run = index.each { procedures = { procedure }, with = with }
-  return function()
-    for folder in next_run do
-      local summary = index.summary(folder)
-      if summary and summary.start.procedure == procedure then return folder end
-    end
-  end
-end
-
 ---@return history.Folder?
 function index.latest() return native.find_runs({}, 1)[1] end
 

@@ -161,7 +161,6 @@ local function options_of_name(name, field)
   if not host then host, port = address:match("^%[(.+)%]:(%d+)$") end
   return { host = host or address, user = user, port = port and tonumber(port) }
 end
-inventory_host.options_of_name = options_of_name
 
 --- The options that mean the same as `connect(HOST)`, so that a caller can add others.
 function inventory_host.options_of(host)

@@ -119,10 +119,10 @@ local function complete_member(cursor, declarations)
     notes[name] = declarations:module(owner.module .. "." .. name).summary or ""
   end
   for _, fn in ipairs(functions) do
-    if fn.replaced_by or fn.hidden then is_hidden[fn.name] = true else notes[fn.name] = fn.doc or "" end
+    if fn.hidden then is_hidden[fn.name] = true else notes[fn.name] = fn.doc or "" end
   end
   for _, field in ipairs(cursor.joint == "." and owner.type and owner.type.fields or {}) do
-    if not field.replaced_by then notes[field.name] = field.doc or "" end
+    notes[field.name] = field.doc or ""
   end
   for _, name in ipairs(is_path(cursor.owner) and values.fields(cursor.owner, cursor.name) or {}) do
     if not is_hidden[name] then notes[name] = notes[name] or "" end
@@ -241,7 +241,7 @@ local function complete_lua(line, hosts)
   if cursor.text then return complete_string(cursor, declarations, fn, hosts, line) end
   local record, notes = cursor.expects_field and record_at(cursor, fn), {}
   for _, field in ipairs(record and record.fields or {}) do
-    if not field.replaced_by and text.starts(field.name, cursor.name) then notes[field.name] = option_note(field) end
+    if text.starts(field.name, cursor.name) then notes[field.name] = option_note(field) end
   end
   if next(notes) then return offer(cursor.name, text.keys(notes), notes) end
   if fn and cursor.name == "" then return { typed = "", names = {}, about = about(fn) } end

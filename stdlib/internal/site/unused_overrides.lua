@@ -1,6 +1,7 @@
 -- Warns of files in the script folders that seem to replace a library's module, but are not used.
 local native = ...
 
+local moved_modules = native.internal("library/moved_modules")
 local registry = native.internal("library/registry")
 
 ---@class site.FolderFile
@@ -27,10 +28,10 @@ local function last_name(module) return module:match("^.*%.(.*)") or module end
 ---@return string?
 local function intended_module(name, paths, libraries)
   -- "scripts." comes from a copy of the whole folder scripts/ inside the script folder.
-  local module = native.current_module_name((name:lower():gsub("^scripts%.", "")))
+  local module = name:lower():gsub("^scripts%.", "")
   local library, rest = module:match("^([^.]*)(.*)")
   local similar = nearest(library, libraries)
-  local corrected = similar and native.current_module_name(similar .. rest)
+  local corrected = similar and similar .. rest
   if paths[corrected] then return corrected end
   if similar ~= library then return nil end
   local siblings, last_names, matches = {}, {}, {}
@@ -93,9 +94,9 @@ return function(files)
     if is_fixed[file.module] then
       messages[#messages + 1] = ("%s is not used: %s is part of opshost and cannot be replaced; rename the file")
         :format(file.shown, file.module)
-    elseif not (file.is_loadable and paths[native.current_module_name(file.module)]) then
-      local intended = not file.module:find(".internal.copy_", 1, true)
-        and intended_module(file.module, paths, libraries)
+    elseif not (file.is_loadable and paths[file.module]) then
+      local intended = moved_modules.present_name(file.module)
+        or not file.module:find(".internal.copy_", 1, true) and intended_module(file.module, paths, libraries)
       if intended and (file.module:lower() == intended or not is_own_module(file, files)) then
         messages[#messages + 1] = ("%s is not used as a replacement of a %s module. To replace %s, name it %s "
           .. "in its script folder"):format(file.shown,

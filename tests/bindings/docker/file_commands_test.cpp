@@ -21,7 +21,6 @@ TEST_CASE("a listing: names with anything in them, every type, in order of names
   CHECK(entries[1].mode == "0644");
   CHECK(entries[1].size == 12);
   CHECK(entries[1].modified == 1'700'000'000);
-  CHECK(entries[1].mtime == "2023-11-14T22:13:20Z");
   CHECK(entries[1].uid == 33U);
   CHECK(entries[1].gid == 99U);
   CHECK(entries[1].owner == "www-data");

@@ -131,7 +131,7 @@ TEST_CASE_FIXTURE(FileFixture, "stat says what a path leads to") {
   CHECK(info.mode == "0640");
   CHECK(info.owner == user_name(geteuid()));
   CHECK(info.group == group_name(getegid()));
-  CHECK(info.mtime == 1'000'000'000.5);
+  CHECK(info.modified == 1'000'000'000.5);
   CHECK_FALSE(info.target);
   CHECK(look(folder / "link").type == FileType::file);
   info = look(folder / "link", {.follow = false});

@@ -38,7 +38,7 @@ TEST_CASE_FIXTURE(ErrorFixture, "an exit code that was not accepted") {
   CHECK(*error.detail().field("exit_code") == Value(3));
   CHECK(*error.detail().field("stdout") == Value("out\n"));
   CHECK(*error.detail().field("stderr") == Value("first\n\nlast\n"));
-  CHECK(*error.detail().field("left_behind") == Value(false));
+  CHECK(*error.detail().field("output_open") == Value(false));
   CHECK(error.detail().field("signal") == nullptr);
   CHECK_FALSE(error.is_maybe_applied());
   CHECK_FALSE(error.is_retryable());

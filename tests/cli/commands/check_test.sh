@@ -170,6 +170,12 @@ run eval 'require("local").read({ "false" }, { accept = "any" }).rc'
 exits 1 "the same in eval"
 holds "with the name of other tools" grep -qF \
   'has no field "rc"; did you mean "exit_code"?' "$TMPDIR/stderr"
+run eval 'require("local").stat(".").mtime'
+exits 1 "a former field of a result"
+holds "has its present name" grep -qF 'has no field "mtime"; did you mean "modified"?' "$TMPDIR/stderr"
+run eval 'select(2, pcall(require("local").read, { "sh", "-c", "sleep 2 & exit 1" })).detail.left_behind'
+exits 1 "a former field of an error's detail"
+holds "has its present name too" grep -qF 'has no field "left_behind"; did you mean "output_open"?' "$TMPDIR/stderr"
 
 # The order of changes. A module has the version of its procedure.
 printf '%s\n' "$machine"'return function(ctx) ctx:step("s", function() machine.run { "true" } machine.run { "true" } end) end' >two.lua

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# A site's copy of a built-in script is used or refused, never ignored: under an old name, with a few settings, from an
-# older release, or misspelt.
+# A site's copy of a built-in script is used or refused, never ignored: under a former path, with a few settings, with
+# a module that is gone, or misspelt.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 
@@ -31,24 +31,88 @@ exits 0 "a full copy gets the settings that it lacks; removed entries of a map a
 prints $'4\t30s\tnil\tnil'
 says_nothing
 
-# Old names ---------------------------------------------------------------------------------------------------------------
+# Copies of modules -------------------------------------------------------------------------------------------------------
 rm -r own
-evaluates 'require "ark.maintenance.guards" == require "ark.guards" and require "ark.guards" == require "ark.lib.guards"'
-exits 0 "an old name loads the module"
-prints true
-own ark/maintenance/snapshot.lua <<<'return { mine = true }'
-evaluates 'local new = require "ark.snapshot" print(new.mine, new == require "ark.maintenance.snapshot", type(new.describe))'
-exits 0 "a copy under the old name replaces it, and gets the functions that it lacks"
-prints $'true\ttrue\tfunction'
-run scripts --scripts own
-holds "the list shows it under the present name" grep -qE '^ark.lib.snapshot +own/ark/maintenance/snapshot.lua' "$TMPDIR/stdout"
-own ark/maintenance/snapshot.lua <<<'local snapshot = require "ark.snapshot" snapshot.mine = true return snapshot'
-evaluates 'local new = require "ark.snapshot" print(new.mine, type(rawget(new, "describe")))'
+own ark/lib/snapshot.lua <<<'return { mine = true }'
+evaluates 'local new = require "ark.lib.snapshot" print(new.mine, type(new.describe))'
+exits 0 "a copy replaces the module, and gets the functions that it lacks"
+prints $'true\tfunction'
+own ark/lib/snapshot.lua <<<'local snapshot = require "ark.lib.snapshot" snapshot.mine = true return snapshot'
+evaluates 'local new = require "ark.lib.snapshot" print(new.mine, type(rawget(new, "describe")))'
 exits 0 "a copy can load the module that it replaces"
 prints $'true\tfunction'
-own ark/snapshot.lua <<<'return {}'
-evaluates 'require "ark.snapshot"'
-holds "copies under both names are refused" warned 'own/ark/maintenance/snapshot.lua: this file and own/ark/snapshot.lua both replace the module ark.lib.snapshot'
+
+# Modules that have moved -------------------------------------------------------------------------------------------------
+# procedure FILE CODE: its first step changes a file, and its second one runs the code.
+procedure() {
+  own "$1" <<END
+return require("ops.procedure").define { summary = "s", api = 2, uses = { ["local"] = "change" }, run = function(ctx)
+  ctx:step("first", { repeatable = true, run = function() require("local").write_file("changed", "") end })
+  ctx:step("second", { repeatable = true, run = function() $2 end })
+end }
+END
+}
+while read -r file module; do
+  rm -r own
+  own "$file" <<<'return {}'
+  procedure mine.lua "require '$module'"
+  run run --unchecked own/mine.lua
+  exits 1 "$file"
+  former=${file%.lua}
+  message="opshost: own/$file replaces the built-in module ${former//\//.}, which has moved, so the library would run without your changes. Move the file to ${module//.//}.lua in its script folder, or delete it. If it is no copy, rename it"
+  holds "the run is refused" warned "$message"
+  holds "before its first step" test ! -e changed
+  run check own
+  exits 1 "check of $file"
+  says <<<"$message"
+  evaluates "require '$module'"
+  exits 1 "the module is refused"
+  evaluates 'require "zookeeper.lib.format" return 1'
+  exits 0 "a script that does not need $module"
+done <<'END'
+ark/guards.lua ark.lib.guards
+ark/maintenance/snapshot.lua ark.lib.snapshot
+everyday/internal/compose_tag.lua everyday.lib.compose.tag
+shared/internal/sync.lua shared.lib.sync
+END
+rm -r own
+own mysql_ha/internal/effort.lua <<<'return {}'
+run run --scripts own mysql_ha.failover
+exits 1 "a built-in procedure that needs it indirectly"
+holds "the copy is named" warned 'own/mysql_ha/internal/effort.lua replaces the built-in module'
+
+# Copies that need a module which is gone ---------------------------------------------------------------------------------
+rm -r own
+procedure mysql_ha/failover.lua 'require "mysql_ha.lib.flags" error "stop"'
+procedure mysql_ha/rebuild.lua 'require "mysql_ha.lib.gone"'
+procedure mysql_ha/restart.lua 'require "mysql_ha.lib.single"'
+own mysql_ha/lib/single.lua <<<'return { later = function() return require "mysql_ha.internal.flags" end }'
+run run --scripts own --unchecked mysql_ha.rebuild
+exits 1 "a module that a step requires is gone"
+says <<'END'
+opshost: own/mysql_ha/rebuild.lua requires the module "mysql_ha.lib.gone", which does not exist. If the file is a copy, apply the changes that `opshost scripts diff` shows, or delete it [script.library]
+END
+run run --scripts own mysql_ha.restart
+exits 1 "the copy of a module needs one that has moved"
+says <<'END'
+opshost: own/mysql_ha/lib/single.lua requires the module "mysql_ha.internal.flags", which does not exist. Require "mysql_ha.lib.flags" instead [script.library]
+END
+holds "neither has changed anything" test ! -e changed
+run check own
+exits 1 "check"
+holds "it names the procedure" warned 'own/mysql_ha/rebuild.lua:3:'
+holds "and the new name" warned 'unknown module "mysql_ha.internal.flags"; it is now "mysql_ha.lib.flags"'
+own mysql_ha/status.lua <<<$'local report = require "mysql_ha.lib.report"\nreport.removed_since()'
+run check own/mysql_ha/status.lua
+exits 1 "a function that is gone"
+says <<<'own/mysql_ha/status.lua:2:8: mysql_ha.lib.report has no function "removed_since"'
+run run --scripts own mysql_ha.failover
+exits 1 "a copy that has all its modules runs beside them"
+holds "it has made its change" rm changed
+procedure mysql_ha/failover.lua 'require "mysql_ha.lib.gone"'
+run resume last --edited
+exits 1 "a resume"
+holds "is refused too" warned 'requires the module "mysql_ha.lib.gone"'
 
 # Wrong names -------------------------------------------------------------------------------------------------------------
 while read -r file module; do
@@ -79,23 +143,18 @@ evaluates 'require "ark.billing" require "ark.site" return 1'
 exits 0 "the site's own modules and procedures"
 says_nothing
 
-# What the releases export ------------------------------------------------------------------------------------------------
-for release in cf2f6ff 8b391838; do
-  rm -r own && mkdir own
-  if ! git -c safe.directory='*' -C "$OPSHOST_SOURCE" archive "$release:scripts" | tar -xC own; then
-    ((failures == 0)) || finish
-    echo "skipped: this clone lacks the commit $release"
-    exit 77
-  fi
-  guards=own/ark/guards.lua
-  [[ -e $guards ]] || guards=own/ark/maintenance/guards.lua
-  sed -i '1i print "the copy runs"' "$guards"
-  evaluates 'require "ark.maintenance.stop" require "ark.maintenance.start" require "hotdb.upgrade.pair" return 1'
-  exits 0 "all files of $release"
-  prints $'the copy runs\n1'
-  says_nothing
-  evaluates 'local answers = require "ark.answers" return answers.role("[RW]") .. " " .. type(answers.no_such)'
-  exits 0 "a copy of $release gets the functions that were added since"
-  prints "RW nil"
+# An export of 0.7.0 has its own copies of the modules that were in internal/ ----------------------------------------------
+rm -r own
+own mysql_ha/status.lua <<<'print(require "mysql_ha.internal.copy_0123abcd.flags")'
+own mysql_ha/internal/copy_0123abcd/flags.lua <<<'return "of the copy"'
+own mysql_ha/internal/copy_0123abcd/.flags.lua.base <<<'return "of the copy"'
+for script in mysql_ha.status own/mysql_ha/status.lua; do
+  run run --scripts own "$script"
+  exits 0 "$script"
+  prints "of the copy"
+  holds "the copy is reported" warned 'copy_0123abcd/flags.lua is an exported copy of a private module that has changed or moved since'
 done
+run check own
+exits 0 "check accepts them"
+says_nothing
 finish

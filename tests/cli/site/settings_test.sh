@@ -50,11 +50,11 @@ exits 1 "an unknown setting in a copy"
 traced ""
 rm -r ark hotdb
 
-run scripts export . ark.pairs
+run scripts export . ark.lib.pairs
 sed -i '1s/.*/-- as it was/' ark/lib/pairs.lua ark/lib/.pairs.lua.base
 echo '-- ours' >>ark/lib/pairs.lua
 sed -i 's/$/\r/' ark/lib/pairs.lua
-run eval 'require "ark.pairs" require "ark.lib.pairs" return 1'
+run eval 'require "ark.lib.pairs" return 1'
 says <<'END'
 HH:MM:SS warning: the built-in ark.lib.pairs has changed since ./ark/lib/pairs.lua was copied from it; `opshost scripts diff ark.lib.pairs` shows how
 END
@@ -65,8 +65,8 @@ same "two diffs" "--- built in, when it was copied
 --- built in, when it was copied
 +++ built in, now
 --- as it was" "$(grep '^[-+]' "$TMPDIR/stdout" | head -n -1)"
-run scripts merged ark.pairs
-run eval 'require "ark.pairs" return 1'
+run scripts merged ark.lib.pairs
+run eval 'require "ark.lib.pairs" return 1'
 exits 0 "after the merge"
 says_nothing
 

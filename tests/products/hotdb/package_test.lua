@@ -113,7 +113,9 @@ end)
 
 test("all forms for a pair of versions", function()
   local allowed = {}
-  for i, form in ipairs(packages.allowed_forms("2.4.9", "2.5.4")) do allowed[i] = { form.name, form.allowed } end
+  for i, form in ipairs(packages.forms) do
+    allowed[i] = { form.name, (packages.allows(form.name, "2.4.9", "2.5.4")) }
+  end
   t.equal(allowed, {
     { "single node", true }, { "pair with downtime", true }, { "pair without downtime", true },
     { "cluster with downtime", true }, { "cluster without downtime", false },

@@ -1,5 +1,5 @@
 -- What a server sends stays text: in a finding, in JSON, and in the next command.
-local data, list, machine, t = require "data", require "ops.list", require "local", require "testing"
+local data, machine, t = require "data", require "local", require "testing"
 local commands, reports = require "triage.lib.commands", require "triage.lib.report"
 
 t.test("control characters, invalid UTF-8 and bidirectional overrides are escaped", function()
@@ -66,7 +66,12 @@ t.test("an effect follows its cause, and unknowns come last", function()
   report:problem { text = "crash", stage = "process", because = { "memory" } }
   report:problem { text = "applier", cause = "applier", because = { "disk" } }
   report:problem { text = "disk", stage = "resource", cause = "disk", because = { "disk", "applier" } }
-  t.equal(list.map(reports.ordered(report.findings), function(finding)
-    return (finding.follows and "so " or "") .. finding.text
-  end), { "disk", "so applier", "so lag", "crash", "silent" })
+  local texts = {}
+  local function append(entry)
+    for _, finding in ipairs(entry.findings) do texts[#texts + 1] = (entry.cause and "so " or "") .. finding.text end
+    for _, effect in ipairs(entry.effects) do append(effect) end
+  end
+  local roots = require("triage.lib.result.links").arrange({ hosts = {}, has_inventory = false }, report.findings, 0)
+  for _, root in ipairs(roots) do append(root) end
+  t.equal(texts, { "disk", "so applier", "so lag", "crash", "silent" })
 end)

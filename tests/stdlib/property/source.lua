@@ -19,7 +19,7 @@ local function box() return docker.connect(%q):container(%q) end
 local machine = {
   read_file = function(file) return box():read_file(folder .. file) end,
   write_file = function(file, text) box():write_file(folder .. file, text) end,
-  edit = function(file, change) docker.edit(box(), folder .. file, change) end,
+  edit = function(file, change) box():edit(folder .. file, change) end,
   exists = function(file) return box():exists(folder .. file) end,
   stat = function(file) return box():stat(folder .. file) end,
   run = function(command, options)

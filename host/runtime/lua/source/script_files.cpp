@@ -19,7 +19,6 @@
 #include "host/runtime/base/text/names.hpp"
 #include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/lua/source/embedded.hpp"
-#include "host/runtime/lua/source/old_names.hpp"
 
 namespace opshost::lua {
 
@@ -110,22 +109,6 @@ std::optional<ScriptSource> find_in(const std::string& folder, const std::string
   return std::nullopt;
 }
 
-/// The file of the module in one folder, under its present name or an old one. Throws Error if there are two.
-std::optional<ScriptSource> find_under_any_name(const std::string& folder, const std::string& module) {
-  auto found = find_in(folder, module);
-  for (const auto& old_name : old_module_names(module)) {
-    auto old = find_in(folder, old_name);
-    if (!old || is_forwarder_to(module, old->text)) continue;
-    if (found) {
-      cannot_read(old->chunk_name.substr(1),
-                  "this file and " + printable(found->chunk_name.substr(1)) + " both replace the module " + module +
-                      ", which was renamed; move your changes into the second file, and delete the first");
-    }
-    found = std::move(old);
-  }
-  return found;
-}
-
 /// An exported file that is run by its path has only its own directory as a script folder. The copies of its private
 /// modules (stdlib/internal/library/private.lua) are in the folder of the export, which is above that directory.
 std::optional<ScriptSource> find_private_copy_above(const std::string& folder, const std::string& module) {
@@ -166,11 +149,6 @@ bool leads_back(const fs::directory_entry& entry) {
   return !failed && std::mismatch(target.begin(), target.end(), here.begin(), here.end()).first == target.end();
 }
 
-bool is_exported_forwarder(const std::string& path, const std::string& module) {
-  std::ifstream file(path, std::ios::binary);
-  return file && is_forwarder_to(module, read_text(file, path));
-}
-
 void add_files_of(const std::vector<std::string>& folders, std::size_t order,
                   std::map<std::string, std::vector<Found>>& found) {
   const auto& folder = folders[order];
@@ -188,9 +166,7 @@ void add_files_of(const std::vector<std::string>& folders, std::size_t order,
     // No name leads to files such as "v1.2.lua" and ".old/x.lua".
     const auto paths = candidates(name);
     if (std::ranges::find(paths, relative) == paths.end()) continue;
-    const auto current = current_module_name(name);
-    if (current != name && is_exported_forwarder(entry->path().string(), current)) continue;
-    found[current].push_back({.order = {order, is_whole_folder(relative)}, .path = entry->path().string()});
+    found[name].push_back({.order = {order, is_whole_folder(relative)}, .path = entry->path().string()});
   }
 }
 
@@ -242,13 +218,8 @@ ScriptSource read_script_from_stdin() {
 
 std::optional<ScriptSource> find_script(const std::string& module, const std::vector<std::string>& folders) {
   if (module.find('\0') != std::string::npos) return std::nullopt;
-  if (const auto current = current_module_name(module); current != module) {
-    return ScriptSource{.text = forwarder_to(current),
-                        .chunk_name = "@" + std::string(kBuiltInFolder) + candidates(module).front(),
-                        .built_in = true};
-  }
   for (const auto& folder : folders) {
-    if (auto found = find_under_any_name(folder, module)) return found;
+    if (auto found = find_in(folder, module)) return found;
   }
   if (auto found = folders.empty() ? std::nullopt : find_private_copy_above(folders.front(), module)) return found;
   for (const auto& candidate : candidates(module)) {

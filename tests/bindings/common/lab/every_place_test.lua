@@ -229,21 +229,6 @@ test("checksum, chmod, edit and delete", function()
   end)
 end)
 
-test("old names work as before", function()
-  everywhere(function(place, folder, binding)
-    place.write_file(folder .. "/file", "x")
-    local info = place.stat(folder .. "/file")
-    if binding ~= "docker" then
-      t.equal(info.mtime, info.modified)
-    else
-      t.truthy(info.mtime:find("^%d%d%d%d%-%d%d%-%d%dT"), info.mtime)
-      t.equal(place.read(ops.shell "test -t 1 && echo terminal", { tty = true }).stdout, "terminal\r\n")
-      place.write_file(folder .. "/owned", "x", { uid = 12, gid = 34 })
-      t.equal(place.read({ "stat", "-c", "%u %g", folder .. "/owned" }).stdout, "12 34\n")
-    end
-  end)
-end)
-
 test("a failure and a timeout quote both outputs", function()
   local function check(failure)
     t.equal(failure.message:match("; stderr: .*"), "; stderr: no space; stdout: unpacking | shop")

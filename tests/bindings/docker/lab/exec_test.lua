@@ -35,7 +35,7 @@ in_container("every byte survives stdin and stdout", function(container)
 end)
 
 in_container("with a terminal both outputs come as one", function(container)
-  local result = container:read(ops.shell "test -t 1 && echo terminal; echo error >&2", { tty = true })
+  local result = container:read(ops.shell "test -t 1 && echo terminal; echo error >&2", { pty = true })
   t.equal({ result.stdout, result.stderr }, { "terminal\r\nerror\r\n", "" })
 end)
 
@@ -147,7 +147,7 @@ in_container("a program whose child has an environment of its own is ended with 
     .. container:name() .. " had not ended after 1s and was killed; it wrote nothing", function()
       container:run({ "/bin/sh", "-c", "env -i /bin/sleep 4801; true" }, { timeout = "1s", grace = "1s" })
     end)
-  t.equal({ failure.detail.ended, failure.detail.problem }, { true, nil })
+  t.equal({ failure.detail.ended, failure.detail.kill_failed }, { true, nil })
   t.equal(container:read(ops.shell "ps | grep -c '[s]leep 4801'", { accept = "any" }).stdout, "0\n")
   -- Its children are known although the parent ends first, and takes SIGTERM lightly.
   failure = t.raises("docker.timeout", nil, function()
@@ -175,8 +175,8 @@ in_container("a program that is not there, with little output kept", function(co
 end)
 
 in_container("with a terminal stdin ends too, with and without a line break at its end", function(container)
-  t.equal(container:read({ "cat" }, { tty = true, stdin = "one\n", timeout = "20s" }).stdout, "one\r\none\r\n")
-  t.equal(container:read({ "cat" }, { tty = true, stdin = "two", timeout = "20s" }).stdout, "twotwo")
+  t.equal(container:read({ "cat" }, { pty = true, stdin = "one\n", timeout = "20s" }).stdout, "one\r\none\r\n")
+  t.equal(container:read({ "cat" }, { pty = true, stdin = "two", timeout = "20s" }).stdout, "twotwo")
 end)
 
 in_container("stdin and variables may be secrets, which nothing shows", function(container)

@@ -1,5 +1,4 @@
 -- Files in a container.
-local docker = require "docker"
 local lab = require "bindings.docker.lab.support"
 local ops = require "ops"
 local t = require "testing"
@@ -10,7 +9,7 @@ test("what is written is read back, byte for byte, also where the container does
   for i = 0, 255 do bytes[#bytes + 1] = string.char(i) end
   local all = table.concat(bytes):rep(3000)
   lab.with_container({ create_only = true }, function(container)
-    container:write_file("/tmp/all bytes", all, { mode = "0640", uid = 12, gid = 34 })
+    container:write_file("/tmp/all bytes", all, { mode = "0640", owner = "12", group = "34" })
     t.equal(container:read_file("/tmp/all bytes") == all, true)
     container:write_file("/tmp/empty", "")
     t.equal(container:read_file("/tmp/empty"), "")
@@ -78,9 +77,9 @@ test("edit changes a file where it differs", function()
   lab.with_container({}, function(container)
     container:write_file("/etc/app.cnf", "port = 1\n", { mode = "0600" })
     local function change(text) return (text:gsub("port = %d+", "port = 2")) end
-    t.equal(docker.edit(container, "/etc/app.cnf", change, { backup = ".old" }), { changed = true,
+    t.equal(container:edit("/etc/app.cnf", change, { backup = ".old" }), { changed = true,
       diff = "--- /etc/app.cnf\n+++ /etc/app.cnf (new)\n@@ -1 +1 @@\n-port = 1\n+port = 2\n" })
-    t.equal(docker.edit(container, "/etc/app.cnf", change), { changed = false })
+    t.equal(container:edit("/etc/app.cnf", change), { changed = false })
     t.equal({ container:stat("/etc/app.cnf").mode, container:stat("/etc/app.cnf.old").mode }, { "0600", "0600" })
     t.equal({ container:read_file("/etc/app.cnf"), container:read_file("/etc/app.cnf.old") }, { "port = 2\n",
       "port = 1\n" })
@@ -108,7 +107,7 @@ test("list, checksum, chmod and delete_path, by the container's own programs", f
     local seen = {}
     for i, info in ipairs(container:list("/tmp/dir")) do
       seen[i] = { info.name, info.type, info.mode, info.path }
-      t.truthy(info.mtime:find("^%d%d%d%d%-%d%d%-%d%dT%d%d:%d%d:%d%dZ$"), info.mtime)
+      t.truthy(math.abs(info.modified - os.time()) < 3600, info.modified)
     end
     t.equal(seen, {
       { ".hidden", "file", "0644", "/tmp/dir/.hidden" }, { "link", "link", "0777", "/tmp/dir/link" },

@@ -1,5 +1,4 @@
 -- Secrets and configs of Swarm: files that a container has and the engine does not see.
-local docker = require "docker"
 local lab = require "bindings.docker.lab.support"
 local machine = require "local"
 local ops = require "ops"
@@ -25,7 +24,7 @@ local function check(container)
   for _, path in ipairs({ "/run/secrets/pw", "/etc/app.conf", "/alias/secrets/pw" }) do
     t.raises("docker.in_memory", '"' .. path .. '"' .. where, function() container:read_file(path) end)
     t.raises("docker.in_memory", '"' .. path .. '"' .. where, function() container:write_file(path, "x") end)
-    t.raises("docker.in_memory", nil, function() docker.edit(container, path, function() return "x" end) end)
+    t.raises("docker.in_memory", nil, function() container:edit(path, function() return "x" end) end)
   end
   t.equal(container:read({ "cat", "/run/secrets/pw", "/etc/app.conf" }).stdout, "s3cretport = 1\n")
   t.equal(container:checksum("/etc/app.conf"), container:read(ops.shell "sha256sum /etc/app.conf").stdout:match("^%x+"))

@@ -1,6 +1,6 @@
 -- Replication as a script sees it; other servers' answers are in tests/bindings/mysql.
 local mysql = require "mysql"
-local refused_row = require "ark.recovery.refused_row"
+local refused_row = require "ark.lib.recovery.refused_row"
 local support = require "bindings.mysql.lab.support"
 local t = require "testing"
 local test = t.test

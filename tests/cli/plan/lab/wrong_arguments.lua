@@ -56,7 +56,6 @@ local CALLS = {
   ["Session:execute"] = { SESSION, "DO ?", { 1 } },
   ["mysql.dump"] = { mysql, db, PATH, { databases = { "missing" } } },
   ["mysql.restore"] = { mysql, db, PATH, { database = "missing", sha256 = ("0"):rep(64) } },
-  ["docker.edit"] = { docker, box, PATH, unchanged },
   ["Client:set"] = { keeper, PATH, "data" }, ["Client:create"] = { keeper, PATH, "data", { acl = "open" } },
   ["Client:set_acl"] = { keeper, PATH, { { scheme = "world", id = "anyone", permissions = "r" } } },
   ["Client:ensure_path"] = { keeper, "/made" }, ["Client:delete"] = { keeper, PATH },

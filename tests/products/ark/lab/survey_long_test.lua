@@ -1,10 +1,10 @@
 -- A survey of the lab's Ark site: what it says of a site that is well, and of each thing that is broken.
-local addresses = require "ark.addresses"
+local addresses = require "ark.lib.addresses"
 local docker = require "docker"
-local ensembles = require "ark.ensembles"
-local health = require "ark.health"
+local ensembles = require "ark.lib.ensembles"
+local health = require "ark.lib.health"
 local machine = require "local"
-local survey = require "ark.survey"
+local survey = require "ark.lib.survey"
 local t = require "testing"
 local test = t.test
 

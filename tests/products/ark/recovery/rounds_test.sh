@@ -5,15 +5,15 @@ set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 export OPSHOST_STATE=$PWD/state OPSHOST_SCRIPTS=$PWD/own
 
-mkdir -p own/ark/recovery
-cat >own/ark/recovery/world.lua <<'END'
+mkdir -p own/ark/recovery own/ark/lib/recovery
+cat >own/ark/lib/recovery/world.lua <<'END'
 return { open = function() return { machines = {}, hosts = {} } end }
 END
-cat >own/ark/recovery/component.lua <<'END'
+cat >own/ark/lib/recovery/component.lua <<'END'
 for _, name in ipairs { "ops.service", "docker", "ssh", "zk", "mysql", "http" } do require(name) end
 return { USES = { ["local"] = "change" }, FAULTS = { "software", "crash" } }
 END
-cat >own/ark/recovery/diagnosis.lua <<'END'
+cat >own/ark/lib/recovery/diagnosis.lua <<'END'
 local machine = require "local"
 return { read = function()
   local list = {}

@@ -16,15 +16,15 @@ test("a file keeps its owner, which only the container itself knows", function()
   with_container({}, function(container)
     local function owner() return container:read({ "stat", "-c", "%u:%g %a", "/tmp/conf" }).stdout end
     container:run(ops.shell "echo old >/tmp/conf; chown 33:44 /tmp/conf; chmod 640 /tmp/conf")
-    docker.edit(container, "/tmp/conf", function(text) return text .. "more\n" end)
+    container:edit("/tmp/conf", function(text) return text .. "more\n" end)
     t.equal({ container:read_file("/tmp/conf"), owner() }, { "old\nmore\n", "33:44 640\n" })
-    container:write_file("/tmp/conf", "new", { gid = 7 })
+    container:write_file("/tmp/conf", "new", { group = "7" })
     t.equal(owner(), "33:7 640\n")
     container:stop({ grace = 0 })
     t.raises("docker.not_running", 'nothing was written: Podman does not report whose "/tmp/conf" in container '
       .. container:name() .. " is, and the container does not run, so it cannot be queried; give `owner` and `group`",
       function() container:write_file("/tmp/conf", "newer") end)
-    container:write_file("/tmp/conf", "newer", { uid = 5, gid = 6 })
+    container:write_file("/tmp/conf", "newer", { owner = "5", group = "6" })
     container:write_file("/tmp/new", "x")
     container:start()
     t.equal({ container:read_file("/tmp/conf"), owner() }, { "newer", "5:6 640\n" })

@@ -2,7 +2,7 @@
 local data = require "data"
 local lab = require "bindings.docker.lab.support"
 local machine = require "local"
-local run_scripts = require "ark.run_scripts"
+local run_scripts = require "ark.lib.run_scripts"
 local t = require "testing"
 
 -- `docker create` sets these for `docker start --attach`; `docker run -d` does not.

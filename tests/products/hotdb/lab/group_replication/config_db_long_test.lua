@@ -1,6 +1,6 @@
 -- A config database that is a replication group (MySQL's), as `hotdb.config_db` sees it: the lab's primary and replica
 -- form one for the time of the test.
-local config_db = require "hotdb.config_db"
+local config_db = require "hotdb.lib.config_db"
 local mysql = require "mysql"
 local ops = require "ops"
 local t = require "testing"

@@ -1,0 +1,83 @@
+-- Recognises a site's copies of built-in modules that have moved into a library's lib/. Nothing loads such a copy.
+local native = ...
+
+local private = native.internal("library/private")
+local registry = native.internal("library/registry")
+local text = native.internal("front/text")
+
+---@class library.MovedCopy
+---@field module string  the present name of its original
+---@field message string
+
+local moved_modules = {}
+
+--- Their helper modules were beside their procedures.
+local WAS_FLAT = { ark = true, hotdb = true, tianqing = true }
+local OF_ARK_MAINTENANCE = { "broker_steps", "container_steps", "database_steps", "docker_steps", "drds_ports",
+  "drds_steps", "guards", "network_steps", "site_access", "snapshot" }
+--- Two modules have the words of each of these names.
+local AMBIGUOUS = { ["mysql_ha.internal.drift"] = "decision.drift", ["mysql_ha.internal.probe"] = "evidence.probe",
+  ["mysql_ha.internal.timeouts"] = "checks.timeouts" }
+
+---@type table<string, string?>?
+local built_in
+
+--- A module of internal/ has kept the words of its name: compose_tag is compose.tag, and kill is server.kill.
+---@param former string  below internal/
+---@param module string
+---@return boolean
+local function has_words_of(former, module)
+  for word in former:gmatch("%w+") do
+    if not module:find(word, 1, true) then return false end
+  end
+  return former:find(module:match("[^.]*$"), 1, true) ~= nil
+end
+
+--- The present name of a module; nil if it has not moved.
+---@param name string
+---@return string?
+function moved_modules.present_name(name)
+  built_in = built_in or native.built_in_paths()
+  local library, rest = name:match("^([^.]+)%.(.+)")
+  local is_built_in = library == "shared" or library and (registry.locate(library) or {}).folder == ""
+  if not is_built_in or built_in[name] or private.is_exported_copy(name) then return nil end
+  local lib, former = library .. ".lib.", AMBIGUOUS[name] or rest:match("^internal%.(.+)")
+  local present = lib .. (former or text.find(OF_ARK_MAINTENANCE, name:match("^ark%.maintenance%.(.+)")) or rest)
+  if built_in[present] and (former or WAS_FLAT[library]) then return present end
+  for _, module in ipairs(former and text.keys(built_in) or {}) do
+    if text.starts(module, lib) and has_words_of(former, module:sub(#lib + 1)) then return module end
+  end
+end
+
+--- The directories that can have copies of built-in modules.
+---@param folders string[]  script folders
+---@return { path: string, library: string }[]
+function moved_modules.directories(folders)
+  local found = {}
+  for _, library in ipairs(text.append({ { name = "shared" } }, native.library_manifests("", {}))) do
+    for _, folder in ipairs(folders) do
+      local path = folder:gsub("/$", "") .. "/" .. library.name
+      if native.path_exists(path) then found[#found + 1] = { path = path, library = library.name } end
+    end
+  end
+  return found
+end
+
+---@param folders string[]  script folders
+---@return library.MovedCopy[]
+function moved_modules.copies(folders)
+  local copies = {}
+  for _, directory in ipairs(moved_modules.directories(folders)) do
+    for _, script in ipairs(native.script_listings { directory.path }) do
+      local name = directory.library .. "." .. script.name
+      local module = script.folder ~= "" and moved_modules.present_name(name)
+      copies[#copies + 1] = module and { module = module,
+        message = ("%s replaces the built-in module %s, which has moved, so the library would run without your"
+          .. " changes. Move the file to %s.lua in its script folder, or delete it. If it is no copy, rename it")
+          :format(native.printable((script.path:gsub("^%./", ""))), name, (module:gsub("%.", "/"))) } or nil
+    end
+  end
+  return copies
+end
+
+return moved_modules
