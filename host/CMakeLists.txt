@@ -6,6 +6,6 @@ add_library(opshost_host STATIC ${sources})
 target_link_libraries(opshost_host PUBLIC
   opshost_options opshost_embedded opshost_build_info
   opshost::luajit opshost::libedit opshost::boost opshost::cli11 opshost::rapidjson opshost::spdlog opshost::openssl
-  opshost::libsodium opshost::utf8proc)
+  opshost::utf8proc opshost::zlib)
 opshost_precompile(opshost_host)
 opshost_unite(opshost_host)

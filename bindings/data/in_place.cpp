@@ -19,8 +19,8 @@ std::string Source::in_line(std::size_t offset) const {
 }
 
 void refuse_wide_text(std::string_view text, const std::string& file) {
-  if (!is_wide_text(text)) return;
-  throw document_error("data.syntax", file, {}, "the text is UTF-16; save it as UTF-8 to change it in place");
+  const auto problem = raw_text_problem(text);
+  if (problem) throw document_error("data.syntax", file, problem->place, problem->text);
 }
 
 std::string with_cut(std::string_view text, std::size_t begin, std::size_t end, std::string_view by) {

@@ -22,7 +22,7 @@ struct Source {
   [[nodiscard]] std::string in_line(std::size_t offset) const;
 };
 
-/// Throws Error data.syntax for UTF-16 and UTF-32: every byte would change.
+/// Throws Error data.syntax for UTF-16 and UTF-32, where every byte would change, and for NUL bytes.
 void refuse_wide_text(std::string_view text, const std::string& file);
 
 /// The text with [begin, end) replaced.

@@ -14,7 +14,6 @@
 #include "bindings/data/yaml/value.hpp"
 #include "host/cli/binding.hpp"
 #include "host/runtime/base/text/text_encoding.hpp"
-#include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/declare/raw_value.hpp"
 #include "host/runtime/gate/touches_nothing.hpp"
 #include "host/runtime/json/document_error.hpp"
@@ -72,10 +71,9 @@ void check_text(const RawString& text, const std::string& file) {
 
 std::string decoded(std::string text, const std::string& file) {
   check_lines(text, file);
-  if (const auto problem = decode_text(text)) throw document_error("data.syntax", file, problem->place, problem->text);
-  const std::size_t bad = find_ill_formed(text);
-  if (bad == std::string::npos) return text;
-  throw document_error("data.syntax", file, text_place(text, bad), "this byte is not UTF-8; save the text as UTF-8");
+  const auto problem = decode_text(text, OtherBytes::refuse);
+  if (problem) throw document_error("data.syntax", file, problem->place, problem->text);
+  return text;
 }
 
 Document from_toml(std::string text, const ReadOptions& options) {

@@ -20,7 +20,6 @@
 #include "bindings/docker/files/files.hpp"
 #include "bindings/net/named_error.hpp"
 #include "host/cli/binding.hpp"
-#include "host/runtime/base/text/base64.hpp"
 #include "host/runtime/gate/touches_nothing.hpp"
 #include "host/runtime/json/to_lua.hpp"
 
@@ -60,8 +59,6 @@ Awaitable<void> write_text(Call& call, std::shared_ptr<Container> container, std
       container->write_file(call, std::move(path), net::take_revealed(std::move(content)), std::move(options));
   co_await std::move(writing);
 }
-
-std::optional<std::string> from_base64(const std::string& text) { return base64_decoded(text); }
 
 void declare_engine(Module& module) {
   module.type<Connection>("Engine", "A Docker engine", &Connection::subject)
@@ -391,8 +388,7 @@ void declare(Module& module) {
   const Touches nothing{gate::kTouchesNothing};
   module.observe("registry_of", registry_of, {{"name"}}, "The registry of an image", Hidden{}, nothing)
       .observe("check_create", check_create, {{"options"}}, "Refuse wrong options of `create`", Hidden{}, nothing)
-      .observe("use_login", use_login, {{"registry"}, {"login"}}, "Set the default login", Hidden{}, nothing)
-      .observe("from_base64", from_base64, {{"text"}}, "The bytes, or nil if it is not base64", Hidden{}, nothing);
+      .observe("use_login", use_login, {{"registry"}, {"login"}}, "Set the default login", Hidden{}, nothing);
   declare_errors(module);
 }
 

@@ -1,2 +1,1 @@
-opshost_package(http_zlib zlib)
-target_link_libraries(binding_http PRIVATE opshost::http_zlib)
+target_link_libraries(binding_http PRIVATE opshost::zlib)

@@ -8,7 +8,6 @@
 #include "bindings/k8s/shard.hpp"
 #include "bindings/net/no_proxy.hpp"
 #include "host/cli/binding.hpp"
-#include "host/runtime/base/digest.hpp"
 #include "host/runtime/base/secrets/secret_registry.hpp"
 #include "host/runtime/base/text/base64.hpp"
 #include "host/runtime/base/text/json_text.hpp"
@@ -89,8 +88,6 @@ std::shared_ptr<Manifest> manifest(const Body& content, Any shown, std::string n
       Manifest{.json = content.manifest->json, .shown = std::move(shown), .name = std::move(name)});
 }
 
-std::optional<std::string> from_base64(const std::string& text) { return base64_decoded(text); }
-std::string text_to_base64(const std::string& text) { return base64_encoded(text); }
 /// The value of a Secret; nullopt: not base64. `redacted`: it is a password, which nothing may show; other values are
 /// ordinary words, such as names of users.
 std::optional<Secret> open_secret(const std::string& text, std::string origin, bool redacted) {
@@ -105,8 +102,6 @@ Secret to_base64(const Secret& secret) {
   const UnregisteredSecrets scope;
   return {base64_encoded(secret.reveal()), secret.origin()};
 }
-
-std::string sha256(const std::string& text) { return sha256_hex(text); }
 
 /// {id, file}, or nil.
 std::optional<std::vector<std::string>> known(const std::string& name, const std::optional<std::string>& id) {
@@ -245,13 +240,10 @@ void declare(Module& module) {
       .observe("use_token", use_token, {{"cluster"}, {"token"}}, "The token of further requests", Hidden{}, nothing)
       .observe("use_certificate", use_certificate, {{"cluster"}, {"certificate"}, {"from"}, {"key"}},
                "The client certificate of new connections", Hidden{}, nothing)
-      .observe("from_base64", from_base64, {{"text"}}, "The bytes, or nil if it is not base64", Hidden{}, nothing)
-      .observe("text_to_base64", text_to_base64, {{"text"}}, "The same in base64", Hidden{}, nothing)
       .observe("open_secret", open_secret, {{"text"}, {"origin"}, {"redacted"}}, "A value in base64", Hidden{}, nothing)
       .observe("to_base64", to_base64, {{"secret"}}, "A secret with the text in base64", Hidden{}, nothing)
       .observe("bypasses_proxy", net::bypasses_proxy, {{"list"}, {"host"}, {"port"}}, "Whether NO_PROXY has a server",
                Hidden{}, nothing)
-      .observe("sha256", sha256, {{"text"}}, "Its SHA-256", Hidden{}, nothing)
       .observe("known", known, {{"name"}, {"id"}}, "The id that a name had before, and where that is written down",
                Hidden{}, nothing);
 }

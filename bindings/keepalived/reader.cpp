@@ -60,7 +60,7 @@ Reader::Reader(const ConfOptions& options, MustStop must_stop)
 Tree Reader::read(std::string_view text) {
   tree_.files.push_back(options_.file.value_or(""));
   tree_.statements.emplace_back();
-  if (is_wide_text(text)) throw syntax(1, "the text is UTF-16, which keepalived cannot read; save it as UTF-8");
+  if (const auto problem = raw_text_problem(text)) throw syntax(problem->place.line, problem->text);
   read_file(0, text);
   if (open_.size() > 1) refuse_open_block();
   tree_.statements.front().next = tree_.statements.size();

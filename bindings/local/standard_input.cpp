@@ -13,6 +13,7 @@
 #include "host/runtime/base/os/terminal.hpp"
 #include "host/runtime/base/size.hpp"
 #include "host/runtime/base/text/text.hpp"
+#include "host/runtime/base/text/text_encoding.hpp"
 #include "host/runtime/fiber/shared_descriptor.hpp"
 
 namespace opshost::local {
@@ -68,9 +69,9 @@ Awaitable<void> fill_stdin_buffer(Call& call) {
 }
 
 std::string_view without_byte_order_mark(std::string_view line) {
-  if (line.starts_with("\xFF\xFE") || line.starts_with("\xFE\xFF"))
-    throw Error("local.no_stdin", "standard input is UTF-16; convert it: iconv -f UTF-16 -t UTF-8");
-  return line.starts_with("\xEF\xBB\xBF") ? line.substr(3) : line;
+  if (line.starts_with(kUtf8Mark)) return line.substr(kUtf8Mark.size());
+  if (!has_byte_order_mark(line)) return line;
+  throw Error("local.no_stdin", "standard input is UTF-16; convert it: iconv -f UTF-16 -t UTF-8");
 }
 
 Awaitable<std::optional<std::string>> next_stdin_line(Call& call, Size max_size) {

@@ -14,6 +14,7 @@ if(NOT mysqlcppconn_LIBRARY MATCHES "\\.a$")
   endif()
 endif()
 opshost_package(libssl libssl)
+opshost_package(libsodium libsodium)
 target_include_directories(binding_mysql SYSTEM PRIVATE ${mysqlcppconn_INCLUDE_DIR})
 target_link_libraries(binding_mysql PRIVATE ${mysqlcppconn_LIBRARY} opshost::mariadb opshost::libssl opshost::openssl
   opshost::libsodium)

@@ -107,7 +107,7 @@ void add_targets_of(const std::string& file, std::string& lines) {
   const auto refuse = [&file](TextPlace place, const std::string& why) {
     return Error("usage.argument", "--file " + place_text(file, place) + ": " + why);
   };
-  if (const auto problem = decode_text(*text)) throw refuse(problem->place, problem->text);
+  if (const auto problem = decode_text(*text, OtherBytes::keep)) throw refuse(problem->place, problem->text);
   std::istringstream listed(*text);
   TextPlace place;
   for (std::string line; std::getline(listed, line); ++place.line) {

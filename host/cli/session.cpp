@@ -347,9 +347,10 @@ lua::ScriptSource find_script_source(const std::string& name, lua::Vm& vm) {
   std::error_code ignored;
   if (std::filesystem::exists(name, ignored) || name.ends_with(".lua") || name.find('/') != std::string::npos) {
     auto source = lua::read_script_file(name);
-    if (is_wide_text(source.text)) {
+    constexpr std::size_t kStart = 4;  // further on, a string may have NUL bytes
+    if (const auto problem = raw_text_problem(source.text.substr(0, kStart))) {
       throw Error("script.not_readable",
-                  "cannot run " + printable(name) + ": it is saved as UTF-16 or UTF-32; save it as UTF-8");
+                  "cannot run " + place_text(printable(name), problem->place) + ": " + problem->text);
     }
     const auto folder = std::filesystem::path(name).parent_path().string();
     vm.set_script_folder(lua::script_root(folder.empty() ? "." : folder));

@@ -13,7 +13,6 @@ local FLAGS = { "agent-forwarding", "port-forwarding", "pty", "touch-required", 
   "x11-forwarding" }
 local OPTIONS = { "cert-authority", "restrict", 'command=""', 'environment=""', 'expiry-time=""', 'from=""',
   'permitlisten=""', 'permitopen=""', 'principals=""', 'tunnel=""' }
-local BASE64 = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"
 
 --- In a plan: "HOST USER" -> blob -> whether the key will allow a login after the steps so far.
 ---@type table<string, table<string, boolean>>
@@ -23,17 +22,12 @@ local planned = {}
 ---@param key everyday.AuthorizedKey
 ---@return boolean
 local function is_complete(key)
-  local bytes, bits, count = {}, 0, 0
-  for digit in key.blob:gmatch("[^=]") do
-    bits, count = bits % 256 * 64 + BASE64:find(digit, 1, true) - 1, count + 6
-    if count >= 8 then bytes[#bytes + 1], count = math.floor(bits / 2 ^ (count - 8)) % 256, count - 8 end
-  end
-  local at, fields = 1, 0
+  local bytes, at, fields = text.from_base64(key.blob) or "", 1, 0
   while at + 3 <= #bytes do
-    at, fields = at + 4 + ((bytes[at] * 256 + bytes[at + 1]) * 256 + bytes[at + 2]) * 256 + bytes[at + 3], fields + 1
+    local a, b, c, d = bytes:byte(at, at + 3)
+    at, fields = at + 4 + ((a * 256 + b) * 256 + c) * 256 + d, fields + 1
   end
-  return #key.blob % 4 == 0 and at == #bytes + 1 and fields > 1 and bytes[4] == #key.type
-    and string.char(unpack(bytes, 5, 4 + #key.type)) == key.type
+  return at == #bytes + 1 and fields > 1 and bytes:byte(4) == #key.type and bytes:sub(5, 4 + #key.type) == key.type
 end
 
 --- The messages do not quote the text, which may be a private key.

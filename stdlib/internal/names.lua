@@ -1,4 +1,6 @@
 -- Sorted keys, and patterns in which * is any text.
+local native = ...
+
 local names = {}
 
 --- The keys of a table, sorted as texts.
@@ -31,7 +33,7 @@ end
 ---@param text string
 ---@return "procedure"|"library"|"script"
 function names.kind_of(text)
-  local line = ("\n" .. text:gsub("^\239\187\191", "")):match("^.*\n(return[^\n]*)")
+  local line = ("\n" .. native.internal("plain_text").split_mark(text)):match("^.*\n(return[^\n]*)")
   if not line then return "script" end
   local defines_other = line:find("ensure%.define") or line:find("library%.define") or line:find("ops%.ensure")
     or line:find("ops%.library")

@@ -2,6 +2,15 @@
 -- for long lines.
 local plain_text = {}
 
+--- For editors, which keep a file's bytes. Readers use native.decode_text.
+---@param text string
+---@return string rest
+---@return string mark  the byte order mark of UTF-8, or ""
+function plain_text.split_mark(text)
+  local mark = text:match("^\u{feff}") or ""
+  return text:sub(#mark + 1), mark
+end
+
 --- The text without blanks and line breaks at its end.
 function plain_text.trim_right(text)
   local back = text:reverse():find("%S")

@@ -1,4 +1,6 @@
 -- Splits text into words with the quoting of a POSIX shell. Nothing is expanded.
+local native = ...
+
 local shell_words = {}
 
 --- What ends plain text, as parts of patterns: outside of quotes, and in double quotes.
@@ -80,7 +82,7 @@ end
 ---@param script string
 ---@return string[][]?, string?
 function shell_words.of_script(script)
-  local text = script:gsub("\r\n", "\n"):gsub("^\239\187\191", "") .. "\n"
+  local text = native.internal("plain_text").split_mark(script):gsub("\r\n", "\n") .. "\n"
   local commands, words, at = {}, {}, 1
   while at <= #text do
     local char = text:sub(at, at)

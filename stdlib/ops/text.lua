@@ -3,7 +3,7 @@ local native = ...
 
 local declare = native.internal("declare")
 local plain_text = native.internal("plain_text")
-local module = declare.module("ops.text", "Parse the output of commands; compare, escape and sign texts", {
+local module = declare.module("ops.text", "Parse the output of commands; compare, encode, escape and sign texts", {
   doc = [[
 Use it for text output. If a program can write JSON, prefer that (`data.from_json`).]],
   example = [[
@@ -14,6 +14,9 @@ for _, row in ipairs(rows) do print(row.name, row.state) end]],
 
 module.error("text.columns", "a table's header lacks an expected column",
   "compare the header in the message with `names`")
+
+module.error("text.encoding", "the bytes are no text in UTF-8, and no byte order mark states another encoding",
+  "save the file as UTF-8")
 
 module.error("text.shell", "the script has an open quote, or syntax that needs a shell, such as a pipe or `$`",
   "close the quote, or write the values as text")
@@ -247,14 +250,67 @@ print(commands[1][4])]],
   end,
 }
 
+module.fn { "decode",
+  params = { { "bytes", "string", "the content of a file" } },
+  returns = "string", returns_doc = "the text in UTF-8, without a byte order mark",
+  raises = { "text.encoding" },
+  doc = "Decode a file that an editor has saved: UTF-8, or UTF-16 or UTF-32 with a byte order mark (BOM)",
+  example = [[
+print(require("ops.text").decode("\255\254o\0k\0"))]],
+  run = function(bytes)
+    local decoded = native.decode_text(bytes)
+    return decoded.text or error(native.new_error("text.encoding", decoded.problem), 0)
+  end,
+}
+
+module.fn { "is_utf8",
+  params = { { "bytes", "string", "any bytes" } },
+  returns = "boolean",
+  doc = "Check whether bytes are valid UTF-8",
+  example = [[
+print(require("ops.text").is_utf8("caf\233"))]],
+  run = function(bytes) return native.is_utf8(bytes) end,
+}
+
+module.fn { "to_base64",
+  params = { { "bytes", "string|secret", "any bytes" } },
+  returns = "any", returns_doc = "one line with padding; a secret if the bytes are one",
+  doc = "Encode bytes in Base64",
+  example = [[
+print(require("ops.text").to_base64("port = 1\n"))]],
+  run = function(bytes)
+    local secret = native.reveal(bytes)
+    return secret and native.hidden_text(native.to_base64(secret), "a secret in Base64") or native.to_base64(bytes)
+  end,
+}
+
+module.fn { "from_base64",
+  params = { { "text", "string", "with its padding; blanks and line breaks are skipped" } },
+  returns = "string?", returns_doc = "the bytes; nil if the text is not Base64",
+  doc = "Decode Base64",
+  example = [[
+print(require("ops.text").from_base64("cG9ydA=="))]],
+  run = function(text) return native.from_base64(text) end,
+}
+
+local ENCODERS = { hex = native.to_hex, base64 = native.to_base64, bytes = tostring }
+
+module.record("TextChecksumOptions", "Which checksum", {
+  { "algorithm", '"sha256"|"sha1"|"sha384"|"sha512"|"md5"|"crc32"', "the hash function", default = "sha256" },
+  { "encoding", '"hex"|"base64"|"bytes"', "the form of the result", default = "hex" },
+})
+
 module.fn { "checksum",
-  params = { { "text", "string", "the text" } },
+  params = { { "text", "string|secret", "the text" },
+    { "options", "TextChecksumOptions?", "hash function and encoding" } },
   returns = "string",
-  returns_doc = "its SHA-256, in hexadecimal",
+  returns_doc = "by default its SHA-256, in hexadecimal",
   doc = "Compute the checksum of a text",
   example = [[
 print(require("ops.text").checksum("port = 1\n"))]],
-  run = function(text) return native.sha256(text) end,
+  run = function(text, options)
+    return ENCODERS[options.encoding](native.digest(options.algorithm, native.reveal(text) or text))
+  end,
 }
 
 module.record("HmacOptions", "Which HMAC", {
@@ -270,10 +326,8 @@ module.fn { "hmac",
   example = [[
 print(require("ops.text").hmac("key", '{"text":"disk full"}', { encoding = "base64" }))]],
   run = function(key, message, options)
-    local bytes = native.hmac(options.algorithm, native.reveal(key) or key, native.reveal(message) or message)
-    if options.encoding == "base64" then return native.to_base64(bytes) end
-    if options.encoding == "bytes" then return bytes end
-    return (bytes:gsub(".", function(byte) return ("%02x"):format(byte:byte()) end))
+    local bytes = native.digest(options.algorithm, native.reveal(message) or message, native.reveal(key) or key)
+    return ENCODERS[options.encoding](bytes)
   end,
 }
 

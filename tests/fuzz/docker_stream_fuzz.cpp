@@ -2,8 +2,8 @@
 #include <string>
 
 #include "bindings/docker/exec/multiplex.hpp"
-#include "bindings/docker/files/tar.hpp"
 #include "host/runtime/base/error.hpp"
+#include "host/runtime/base/tar.hpp"
 #include "tests/fuzz/property.hpp"
 
 namespace {
@@ -34,18 +34,18 @@ std::pair<std::string, bool> outputs_of(const std::string& bytes, std::size_t st
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string bytes = text_of(data, size);
   holds(outputs_of(bytes, bytes.size() + 1) == outputs_of(bytes, 1), "the outputs do not depend on the pieces");
-  TarEntry entry;
+  opshost::TarEntry entry;
   try {
-    const auto length = opshost::docker::read_tar_entry(bytes, entry);
+    const auto length = opshost::read_tar_entry(bytes, entry);
     if (length) holds(*length <= bytes.size(), "headers are no longer than the archive");
     if (!length) return 0;
     if (entry.name.find('\0') != std::string::npos || entry.target.find('\0') != std::string::npos) return 0;
     entry.size = 0;
-    TarEntry again;
-    const auto header = opshost::docker::tar_header(entry);
-    holds(opshost::docker::read_tar_entry(header, again) == header.size(), "what is written can be read");
+    opshost::TarEntry again;
+    const auto header = opshost::tar_header(entry);
+    holds(opshost::read_tar_entry(header, again) == header.size(), "what is written can be read");
     holds(again.name == entry.name && again.target == entry.target, "names survive");
-  } catch (const opshost::Error&) {
+  } catch (const std::invalid_argument&) {
     return 0;
   }
   return 0;

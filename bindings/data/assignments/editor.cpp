@@ -159,11 +159,6 @@ Editor::Editor(std::string text, std::string file) : file_(std::move(file)) {
                          "the text begins with a byte order mark, which the shell reads as part of the first word; "
                          "save it without one");
   }
-  const std::size_t nul = text.find('\0');
-  if (nul != std::string::npos) {
-    const Source source{.text = text, .file = file_};
-    throw source.error("data.syntax", nul, "there is a NUL byte here, which shells skip or refuse; delete it");
-  }
   if (text.find('\r') != std::string::npos && text.find('\n') == std::string::npos) {
     throw document_error("data.syntax", file_, {},
                          "the lines end with carriage returns alone, as on old Macs, so the shell reads only one line; "

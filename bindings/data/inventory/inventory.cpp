@@ -31,7 +31,7 @@ Error without_vault_text(const Error& error, const std::string& file) {
 
 std::string readable(std::string text, const std::string& file) {
   check_lines(text, file);
-  if (const auto problem = decode_text(text)) {
+  if (const auto problem = decode_text(text, OtherBytes::keep)) {
     throw document_error("inventory.syntax", file, problem->place, problem->text);
   }
   if (is_encrypted(text)) {
@@ -87,7 +87,7 @@ void Inventory::add_files(const std::vector<VariableFile>& files) {
   for (const auto& file : files) {
     auto& variables = file.kind == VariableOwner::group ? model_.group_files(file.name) : model_.host_files(file.name);
     std::string text = file.text;
-    if (const auto problem = decode_text(text)) {
+    if (const auto problem = decode_text(text, OtherBytes::keep)) {
       variables.problems.push_back(document_error("inventory.syntax", file.path, problem->place, problem->text));
     } else if (is_encrypted(text)) {
       variables.encrypted.push_back(file.path);

@@ -2,6 +2,7 @@
 -- CRLF, spaces around "=", and an unquoted value with spaces or quotes in it.
 local native = ...
 
+local plain_text = native.internal("plain_text")
 local Source = native.internal("data/source")
 
 ---@class data.DotenvEntry
@@ -47,7 +48,7 @@ end
 ---@return data.DotenvEntry[]
 local function read(source)
   local text, entries = source.text, {}
-  local at = text:match("^\239\187\191()") or 1
+  local at = #select(2, plain_text.split_mark(text)) + 1
   while at <= #text do
     local first, exported = at, text:match("^[ \t]*export[ \t]+()[%a_]", at)
     local name, after = text:match("^[ \t]*(" .. NAME .. ")()", exported or at)
@@ -67,8 +68,7 @@ end
 ---@return data.Dotenv
 function Dotenv.new(text, file)
   local source = Source.new(text, file)
-  local nul = text:find("%z")
-  if nul then source:fail("data.syntax", nul, "there is a NUL byte here, as in UTF-16; save the file as UTF-8") end
+  native.hidden("data").check_text(text, file or "")
   return setmetatable({ source = source, entries = read(source) }, Dotenv)
 end
 
@@ -158,7 +158,7 @@ function Dotenv:add(name, word)
     user = user or self:word(entry):find("%${?" .. name:gsub("%p", "%%%0") .. "%f[^%w_]") and entry
   end
   local newline, at = text:match("\r?\n") or "\n", user and user.first or #text + 1
-  local before = not user and text:gsub("^\239\187\191", ""):find("[^\n]$") and newline or ""
+  local before = not user and plain_text.split_mark(text):find("[^\n]$") and newline or ""
   self:replace(at, at - 1, before .. (exports and "export " or "") .. name .. "=" .. word .. newline)
 end
 

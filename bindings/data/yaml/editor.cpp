@@ -220,9 +220,7 @@ struct Editor::Reading {
 
 Editor::Editor(std::string text, std::string file, Documents documents)
     : file_(std::move(file)), documents_(documents) {
-  if (is_wide_text(text)) {
-    throw document_error("data.syntax", file_, {}, "the text is UTF-16; save it as UTF-8 to change it in place");
-  }
+  refuse_wide_text(text, file_);
   if (text.starts_with(kUtf8Mark)) {
     mark_ = kUtf8Mark;
     text.erase(0, kUtf8Mark.size());

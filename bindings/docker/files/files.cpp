@@ -8,8 +8,8 @@
 #include "bindings/docker/exec/exec.hpp"
 #include "bindings/docker/files/file_owner.hpp"
 #include "bindings/docker/files/memory_mounts.hpp"
-#include "bindings/docker/files/tar.hpp"
 #include "bindings/docker/parsed.hpp"
+#include "host/runtime/base/tar.hpp"
 #include "host/runtime/base/text/output_text.hpp"
 #include "host/runtime/base/timestamp.hpp"
 #include "host/runtime/declare/value_of.hpp"
@@ -155,9 +155,13 @@ FileInfo info_of(const PathStat& stat, const std::string& path) {
 Awaitable<TarEntry> first_entry(Call& call, Connection& engine, net::HttpAnswer& answer, std::string& rest) {
   TarEntry entry;
   for (;;) {
-    if (const auto length = read_tar_entry(rest, entry)) {
-      rest.erase(0, *length);
-      co_return entry;
+    try {
+      if (const auto length = read_tar_entry(rest, entry)) {
+        rest.erase(0, *length);
+        co_return entry;
+      }
+    } catch (const std::invalid_argument& problem) {
+      throw Error("docker.protocol", std::string("the engine's archive is broken: ") + problem.what());
     }
     const auto piece = co_await engine.read(call, answer);
     if (piece.empty()) throw Error("docker.protocol", "the engine's archive is empty").on(engine.name());

@@ -5,8 +5,6 @@ local native = ...
 local plain_text = native.internal("plain_text")
 local with_local_reads = native.internal("with_local_reads")
 
-local hidden = native.hidden("docker")
-
 ---@class docker.Login
 ---@field origin string
 ---@field user string?
@@ -114,7 +112,7 @@ local function from_auths(config, registry, origin)
   local user, password = field(entry, "username", "string", origin), field(entry, "password", "string", origin)
   local auth = field(entry, "auth", "string", origin)
   if auth then
-    user, password = (hidden.from_base64(auth) or ""):match("^([^:]+):(.-)%z*$")
+    user, password = (native.from_base64(auth) or ""):match("^([^:]+):(.-)%z*$")
     if not user then fail(origin, ("\"auth\" of %s is not USER:PASSWORD in base64"):format(registry)) end
   end
   local login = { origin = origin, user = user, password = secret(password ~= "" and password or nil, origin),

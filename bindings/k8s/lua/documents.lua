@@ -121,7 +121,7 @@ function documents.merge_string_data(document)
     if native.is_unknown(value) or is_secret(value) then
       values[key], texts[key] = value, nil
     elseif type(value) == "string" or value == native.null then
-      values[key], texts[key] = hidden.text_to_base64(value == native.null and "" or value), nil
+      values[key], texts[key] = native.to_base64(value == native.null and "" or value), nil
     end
   end
   document.data, document.stringData = next(values) and values or nil, next(texts) and texts or nil

@@ -10,7 +10,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <span>
 #include <string_view>
 
 #include "bindings/local/accounts.hpp"
@@ -19,6 +18,7 @@
 #include "bindings/local/files/folder.hpp"
 #include "bindings/local/files/nearest_file.hpp"
 #include "bindings/local/system_error.hpp"
+#include "host/runtime/base/digest.hpp"
 #include "host/runtime/base/os/descriptor.hpp"
 
 namespace opshost::local {
@@ -82,27 +82,6 @@ std::string read_whole(const std::string& path, Size limit, const StopFlag& flag
   return content;
 }
 
-std::string hex(std::span<const unsigned char> bytes) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string text;
-  for (const unsigned char byte : bytes) text.append(1, kDigits[byte >> 4U]).append(1, kDigits[byte & 0xFU]);
-  return text;
-}
-
-const EVP_MD* digest_of(ChecksumAlgorithm algorithm) {
-  switch (algorithm) {
-    case ChecksumAlgorithm::md5:
-      return EVP_md5();
-    case ChecksumAlgorithm::sha1:
-      return EVP_sha1();
-    case ChecksumAlgorithm::sha512:
-      return EVP_sha512();
-    case ChecksumAlgorithm::sha256:
-      break;
-  }
-  return EVP_sha256();
-}
-
 struct FreeDigest {
   void operator()(EVP_MD_CTX* context) const { EVP_MD_CTX_free(context); }
 };
@@ -110,7 +89,8 @@ struct FreeDigest {
 std::string checksum_of(const std::string& path, ChecksumAlgorithm algorithm, const StopFlag& flag) {
   const OpenFile file = open_file(path);
   const std::unique_ptr<EVP_MD_CTX, FreeDigest> context(EVP_MD_CTX_new());
-  if (!context || EVP_DigestInit_ex(context.get(), digest_of(algorithm), nullptr) != 1) {
+  if (!context ||
+      EVP_DigestInit_ex(context.get(), EVP_get_digestbyname(place::name_of(algorithm).c_str()), nullptr) != 1) {
     throw refusal("local.system", "read", path, ENOTSUP,
                   "this machine's OpenSSL does not offer that checksum (FIPS mode?): sha256 is always available");
   }
@@ -125,7 +105,7 @@ std::string checksum_of(const std::string& path, ChecksumAlgorithm algorithm, co
   std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
   unsigned size = 0;
   check(EVP_DigestFinal_ex(context.get(), digest.data(), &size));
-  return hex(std::span(digest).first(size));
+  return to_hex(std::string(digest.begin(), digest.begin() + size));
 }
 
 FileInfo look_at(const std::string& path, bool follow) {

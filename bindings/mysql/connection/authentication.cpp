@@ -15,6 +15,7 @@
 
 #include "bindings/mysql/connection/authentication_by_signature.hpp"
 #include "bindings/mysql/connection/handshake.hpp"
+#include "host/runtime/base/digest.hpp"
 
 namespace opshost::mysql {
 
@@ -31,21 +32,9 @@ struct Freed {
 };
 using Key = std::unique_ptr<EVP_PKEY, Freed<EVP_PKEY, EVP_PKEY_free>>;
 using KeyContext = std::unique_ptr<EVP_PKEY_CTX, Freed<EVP_PKEY_CTX, EVP_PKEY_CTX_free>>;
-using DigestContext = std::unique_ptr<EVP_MD_CTX, Freed<EVP_MD_CTX, EVP_MD_CTX_free>>;
 
 std::string_view bytes(const unsigned char* data, std::size_t size) {
   return {reinterpret_cast<const char*>(data), size};  // the same bytes, as text
-}
-
-std::optional<Digest> sha256(std::initializer_list<std::string_view> parts) {
-  Digest digest{};
-  const DigestContext context(EVP_MD_CTX_new());
-  if (!context || EVP_DigestInit_ex(context.get(), EVP_sha256(), nullptr) != 1) return std::nullopt;
-  for (const auto part : parts) {
-    if (EVP_DigestUpdate(context.get(), part.data(), part.size()) != 1) return std::nullopt;
-  }
-  if (EVP_DigestFinal_ex(context.get(), digest.data(), nullptr) != 1) return std::nullopt;
-  return digest;
 }
 
 /// Reads the server's nonce: 20 bytes and a NUL. False: the server sent something else.
@@ -57,16 +46,13 @@ bool read_scramble(MYSQL_PLUGIN_VIO* vio, Scramble& scramble) {
   return true;
 }
 
-/// SHA256(password) xor SHA256(SHA256(SHA256(password)) + nonce). nullopt: OpenSSL failed.
-std::optional<Digest> fast_answer(std::string_view password, const Scramble& scramble) {
-  const auto once = sha256({password});
-  if (!once) return std::nullopt;
-  const auto twice = sha256({bytes(once->data(), once->size())});
-  if (!twice) return std::nullopt;
-  const auto mask = sha256({bytes(twice->data(), twice->size()), bytes(scramble.data(), scramble.size())});
-  if (!mask) return std::nullopt;
-  Digest answer = *once;
-  for (std::size_t i = 0; i < answer.size(); ++i) answer[i] ^= (*mask)[i];
+/// SHA256(password) xor SHA256(SHA256(SHA256(password)) + nonce).
+Digest fast_answer(std::string_view password, const Scramble& scramble) {
+  const std::string once = Sha256().add(password).bytes();
+  const std::string twice = Sha256().add(once).bytes();
+  const std::string mask = Sha256().add(twice).add(bytes(scramble.data(), scramble.size())).bytes();
+  Digest answer{};
+  for (std::size_t i = 0; i < answer.size(); ++i) answer[i] = static_cast<unsigned char>(once[i] ^ mask[i]);
   return answer;
 }
 
@@ -139,8 +125,7 @@ int caching_sha2(MYSQL_PLUGIN_VIO* vio, MYSQL* mysql) {
   if (!has_password(mysql)) return send_empty(vio);
 
   const auto answer = fast_answer(mysql->passwd, scramble);
-  if (!answer) return refuse_handshake(mysql, "OpenSSL could not hash the password with SHA-256");
-  if (vio->write_packet(vio, answer->data(), static_cast<int>(answer->size())) != 0) return CR_ERROR;
+  if (vio->write_packet(vio, answer.data(), static_cast<int>(answer.size())) != 0) return CR_ERROR;
   unsigned char* packet = nullptr;
   const int size = vio->read_packet(vio, &packet);
   if (size <= 0) return CR_ERROR;

@@ -263,7 +263,7 @@ void follow(const Include& include, const std::string& from, Defaults& options, 
 
 void take_file(File file, const std::string& path, Defaults& options, int depth, LoginPath* login_path) {
   if (is_login_file(file.text)) file.text = decrypt_login_file(file.text, path);
-  if (const auto problem = decode_text(file.text)) fail_at(path, problem->place, problem->text);
+  if (const auto problem = decode_text(file.text, OtherBytes::keep)) fail_at(path, problem->place, problem->text);
   Parser parser(path, options, [&](const Include& include) { follow(include, path, options, depth); }, login_path);
   parser.parse(file.text);
   if (parser.has_password() && (file.mode & 077) != 0) {

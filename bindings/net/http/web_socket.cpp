@@ -1,12 +1,11 @@
 #include "bindings/net/http/web_socket.hpp"
 
-#include <openssl/evp.h>
-
 #include <array>
 #include <random>
 #include <utility>
 
 #include "bindings/net/failure.hpp"
+#include "host/runtime/base/digest.hpp"
 #include "host/runtime/base/text/base64.hpp"
 
 namespace opshost::net {
@@ -33,11 +32,7 @@ std::string number_text(std::uint64_t number, std::size_t count) {
 
 /// What the server says to prove that it knows this protocol.
 std::string answer_to(const std::string& key) {
-  const std::string text = key + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
-  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
-  unsigned size = 0;
-  if (EVP_Digest(text.data(), text.size(), digest.data(), &size, EVP_sha1(), nullptr) != 1) return {};
-  return base64_encoded(std::string(digest.begin(), digest.begin() + size));
+  return base64_encoded(digest_bytes("sha1", key + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11").value_or(""));
 }
 
 }  // namespace

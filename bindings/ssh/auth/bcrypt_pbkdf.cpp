@@ -1,12 +1,11 @@
 #include "bindings/ssh/auth/bcrypt_pbkdf.hpp"
 
-#include <openssl/evp.h>
-
 #include <array>
 #include <stdexcept>
 
 #include "bindings/ssh/auth/blowfish.hpp"
 #include "bindings/ssh/transport/wire.hpp"
+#include "host/runtime/base/digest.hpp"
 #include "host/runtime/base/error.hpp"
 
 namespace opshost::ssh {
@@ -17,13 +16,8 @@ constexpr std::size_t kBcryptBlock = 32;
 constexpr int kExpansions = 64;
 
 std::string sha512(std::string_view bytes) {
-  std::string digest(64, '\0');
-  unsigned size = 0;
-  void* out = digest.data();
-  if (EVP_Digest(bytes.data(), bytes.size(), static_cast<unsigned char*>(out), &size, EVP_sha512(), nullptr) != 1) {
-    throw Error("ssh.system", "OpenSSL cannot compute SHA-512, which an encrypted key needs; check openssl.cnf");
-  }
-  return digest;
+  if (auto digest = digest_bytes("sha512", bytes)) return std::move(*digest);
+  throw Error("ssh.system", "OpenSSL cannot compute SHA-512, which an encrypted key needs; check openssl.cnf");
 }
 
 std::string bcrypt_hash(std::string_view pass_digest, std::string_view salt_digest) {

@@ -1,13 +1,10 @@
 #include "bindings/ssh/auth/known_hosts.hpp"
 
-#include <openssl/evp.h>
-#include <openssl/hmac.h>
-
 #include <algorithm>
-#include <array>
 
 #include "bindings/ssh/config/wildcard.hpp"
 #include "bindings/ssh/transport/wire.hpp"
+#include "host/runtime/base/digest.hpp"
 #include "host/runtime/base/error.hpp"
 #include "host/runtime/base/text/text.hpp"
 #include "host/runtime/base/text/text_encoding.hpp"
@@ -34,18 +31,14 @@ bool is_hash_of(std::string_view entry, const std::string& name) {
   if (bar == std::string_view::npos) return false;
   const std::string salt = base64_decoded(entry.substr(0, bar)).value_or("");
   const std::string wanted = base64_decoded(entry.substr(bar + 1)).value_or("");
-  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
-  unsigned size = 0;
-  const void* text = name.data();
   if (salt.empty()) return false;
-  if (HMAC(EVP_sha1(), salt.data(), static_cast<int>(salt.size()), static_cast<const unsigned char*>(text), name.size(),
-           digest.data(), &size) == nullptr) {
+  const auto digest = hmac_bytes("sha1", salt, name);
+  if (!digest) {
     // "No match" would make a known host a new one, whose key may be accepted.
     throw Error("ssh.system",
                 "OpenSSL cannot compute HMAC-SHA1, which hashed names in known_hosts need; check openssl.cnf");
   }
-  const void* bytes = digest.data();
-  return wanted == std::string_view(static_cast<const char*>(bytes), size);
+  return wanted == *digest;
 }
 
 bool names_host(std::string_view names, const std::string& name) {
@@ -56,7 +49,7 @@ bool names_host(std::string_view names, const std::string& name) {
 }  // namespace
 
 KnownHosts KnownHosts::parse(std::string text, const std::string& file) {
-  if (const auto problem = decode_text(text)) {
+  if (const auto problem = decode_text(text, OtherBytes::keep)) {
     throw Error("ssh.known_hosts", place_text(file, problem->place) + ": " + problem->text);
   }
   KnownHosts hosts;

@@ -391,9 +391,8 @@ void LocalFiles::add_known_host(const std::string& file, const std::string& line
   if (!folder.empty() && mkdir(folder.c_str(), 0700) != 0 && errno != EEXIST) throw failed("has no folder");
   const Descriptor out(open(file.c_str(), O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC, 0600));
   if (!out) throw failed("cannot be written");
-  if (is_wide_text(read_text(file).value_or(""))) {
-    throw Error("ssh.known_hosts", "known hosts " + file + " is UTF-16, which ssh cannot read: save it as UTF-8")
-        .on(file);
+  if (const auto problem = raw_text_problem(read_text(file).value_or(""))) {
+    throw Error("ssh.known_hosts", "known hosts " + place_text(file, problem->place) + ": " + problem->text).on(file);
   }
   // If the last line has no line end, add one: otherwise the new line would be appended to it.
   std::string text = line;

@@ -81,7 +81,7 @@ TokenSource ConfigReader::known() const {
 bool ConfigReader::read_file(const std::string& path, const Source& source) {
   auto text = machine_.read(path, source.guarded);
   if (!text) return false;
-  if (const auto problem = decode_text(*text)) {
+  if (const auto problem = decode_text(*text, OtherBytes::keep)) {
     throw Error("ssh.config", place_text(path, problem->place) + ": " + problem->text);
   }
   const Block before = block_;

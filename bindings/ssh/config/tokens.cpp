@@ -1,12 +1,10 @@
 #include "bindings/ssh/config/tokens.hpp"
 
-#include <openssl/evp.h>
-
 #include <algorithm>
-#include <array>
 #include <cctype>
 #include <cstdlib>
 
+#include "host/runtime/base/digest.hpp"
 #include "host/runtime/base/error.hpp"
 
 namespace opshost::ssh {
@@ -14,18 +12,8 @@ namespace opshost::ssh {
 namespace {
 
 std::string sha1_digits(const std::string& text) {
-  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
-  unsigned size = 0;
-  if (EVP_Digest(text.data(), text.size(), digest.data(), &size, EVP_sha1(), nullptr) != 1) {
-    throw Error("ssh.system", "OpenSSL cannot compute SHA-1, which %C in ssh_config needs; check openssl.cnf");
-  }
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string digits;
-  for (unsigned i = 0; i < size; ++i) {
-    digits += kDigits[digest.at(i) >> 4U];
-    digits += kDigits[digest.at(i) & 15U];
-  }
-  return digits;
+  if (const auto digest = digest_bytes("sha1", text)) return to_hex(*digest);
+  throw Error("ssh.system", "OpenSSL cannot compute SHA-1, which %C in ssh_config needs; check openssl.cnf");
 }
 
 std::string filled(std::string_view text, const ConfigTokens& tokens, bool variables) {

@@ -8,6 +8,7 @@
 
 #include "bindings/common/stdout_file.hpp"
 #include "bindings/ssh/exec/secret_variables.hpp"
+#include "host/runtime/base/digest.hpp"
 #include "host/runtime/base/error.hpp"
 
 namespace opshost::ssh {
@@ -190,13 +191,7 @@ std::string random_token() {
   if (RAND_bytes(bytes.data(), static_cast<int>(bytes.size())) != 1) {
     throw Error("ssh.system", "the operating system has no random bytes");
   }
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string text;
-  for (const unsigned char byte : bytes) {
-    text += kDigits[byte >> 4U];
-    text += kDigits[byte & 15U];
-  }
-  return text;
+  return to_hex(std::string(bytes.begin(), bytes.end()));
 }
 
 void check_command(const Command& command, const RunOptions& options) {

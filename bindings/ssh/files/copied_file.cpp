@@ -12,7 +12,6 @@
 
 #include "bindings/common/extended_attributes.hpp"
 #include "bindings/ssh/files/remote_file.hpp"
-#include "host/runtime/base/digest.hpp"
 #include "host/runtime/base/os/follow_links.hpp"
 #include "host/runtime/base/os/write_all.hpp"
 #include "host/runtime/log/log.hpp"
@@ -20,10 +19,6 @@
 namespace opshost::ssh {
 
 namespace {
-
-void require_checksum(bool has_worked) {
-  if (!has_worked) throw Error("ssh.system", "OpenSSL cannot compute the SHA-256 of the file; check openssl.cnf");
-}
 
 /// Content that is read at a time.
 constexpr std::size_t kBlock = 1024U * 1024U;
@@ -73,8 +68,8 @@ std::uint32_t mode_over_existing(std::uint32_t original, std::uint32_t existing,
   return mode;
 }
 
-CopiedFile::CopiedFile(bool checksum) : sha_(checksum ? EVP_MD_CTX_new() : nullptr, &EVP_MD_CTX_free) {
-  if (checksum) require_checksum(sha_ && EVP_DigestInit_ex(sha_.get(), EVP_sha256(), nullptr) == 1);
+CopiedFile::CopiedFile(bool checksum) {
+  if (checksum) sha_.emplace();
 }
 
 CopiedFile::~CopiedFile() {
@@ -171,14 +166,12 @@ void CopiedFile::put_in_place() {
 }
 
 void CopiedFile::add_to_checksum(std::string_view bytes) {
-  if (sha_) require_checksum(EVP_DigestUpdate(sha_.get(), bytes.data(), bytes.size()) == 1);
+  if (sha_) sha_->add(bytes);
 }
 
 std::optional<std::string> CopiedFile::sha256() const {
   if (!sha_) return std::nullopt;
-  std::array<unsigned char, 32> digest{};
-  require_checksum(EVP_DigestFinal_ex(sha_.get(), digest.data(), nullptr) == 1);
-  return to_hex(std::string(digest.begin(), digest.end()));
+  return to_hex(sha_->bytes());
 }
 
 }  // namespace opshost::ssh

@@ -1,6 +1,5 @@
 #pragma once
 // The file on this machine that `put` reads or `get` writes. Everything here blocks: it runs on the file thread.
-#include <openssl/evp.h>
 
 #include <cstdint>
 #include <memory>
@@ -10,6 +9,7 @@
 #include <vector>
 
 #include "bindings/ssh/files/remote_stream.hpp"
+#include "host/runtime/base/digest.hpp"
 #include "host/runtime/base/os/descriptor.hpp"
 
 namespace opshost::ssh {
@@ -57,7 +57,7 @@ class CopiedFile {
   std::uint64_t size_ = 0;
   std::uint64_t at_ = 0;
   std::uint32_t mode_ = 0644;
-  std::unique_ptr<EVP_MD_CTX, decltype(&EVP_MD_CTX_free)> sha_;
+  std::optional<Sha256> sha_;
 };
 
 }  // namespace opshost::ssh

@@ -1,10 +1,9 @@
 #include "bindings/ssh/transport/wire.hpp"
 
-#include <openssl/evp.h>
-
 #include <algorithm>
 #include <array>
 
+#include "host/runtime/base/digest.hpp"
 #include "host/runtime/base/error.hpp"
 #include "host/runtime/base/text/base64.hpp"
 
@@ -73,12 +72,7 @@ bool has_name(std::string_view list, std::string_view name) {
 }
 
 std::string fingerprint(std::string_view public_key) {
-  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
-  unsigned size = 0;
-  if (EVP_Digest(public_key.data(), public_key.size(), digest.data(), &size, EVP_sha256(), nullptr) != 1) {
-    throw Error("ssh.system", "OpenSSL cannot compute the SHA-256 fingerprint of a key; check openssl.cnf");
-  }
-  std::string text = base64_encoded(std::string(digest.begin(), digest.begin() + size));
+  std::string text = base64_encoded(Sha256().add(public_key).bytes());
   text.erase(std::find(text.begin(), text.end(), '='), text.end());
   return "SHA256:" + text;
 }

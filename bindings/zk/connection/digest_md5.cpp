@@ -1,13 +1,12 @@
 #include "bindings/zk/connection/digest_md5.hpp"
 
 #include <openssl/crypto.h>
-#include <openssl/err.h>
-#include <openssl/evp.h>
 #include <openssl/rand.h>
 
 #include <array>
 #include <map>
 
+#include "host/runtime/base/digest.hpp"
 #include "host/runtime/base/error.hpp"
 #include "host/runtime/base/text/text.hpp"
 
@@ -16,7 +15,6 @@ namespace opshost::zk {
 namespace {
 
 using Directives = std::map<std::string, std::string>;
-using Md5 = std::array<unsigned char, 16>;
 
 /// Parses `name=token,name="quoted"`. The first of equal names counts: a server may offer several realms.
 std::optional<Directives> directives_of(std::string_view text) {
@@ -52,21 +50,9 @@ std::string in_quotes(std::string_view text) {
   return result + '"';
 }
 
-Md5 md5(std::string_view text) {
-  Md5 digest{};
-  if (EVP_Digest(text.data(), text.size(), digest.data(), nullptr, EVP_md5(), nullptr) == 1) return digest;
-  ERR_clear_error();
+std::string md5(std::string_view text) {
+  if (auto digest = digest_bytes("md5", text)) return std::move(*digest);
   throw Error("zk.auth_failed", "OpenSSL on this machine has no MD5, as in FIPS mode, so DIGEST-MD5 is not possible");
-}
-
-std::string hex_of(const Md5& bytes) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string text;
-  for (const unsigned char byte : bytes) {
-    text += kDigits[byte >> 4U];
-    text += kDigits[byte & 15U];
-  }
-  return text;
 }
 
 /// The mechanism hashes a text in ISO 8859-1 if that has all its characters, and otherwise in UTF-8.
@@ -96,11 +82,11 @@ bool offers_plain_authentication(const Directives& challenge) {
 }  // namespace
 
 std::string new_client_nonce() {
-  Md5 bytes{};
+  std::array<unsigned char, 16> bytes{};
   if (RAND_bytes(bytes.data(), static_cast<int>(bytes.size())) != 1) {
     throw Error("zk.system", "OpenSSL gives no random bytes for the SASL login");
   }
-  return hex_of(bytes);
+  return to_hex(std::string(bytes.begin(), bytes.end()));
 }
 
 std::optional<DigestAnswer> answer_digest_challenge(std::string_view challenge, const DigestLogin& login) {
@@ -109,12 +95,11 @@ std::optional<DigestAnswer> answer_digest_challenge(std::string_view challenge, 
   if (!offers_plain_authentication(*given)) return std::nullopt;
   const std::string& realm = (*given)["realm"];
   const std::string& nonce = (*given)["nonce"];
-  const Md5 secret = md5(as_hashed(login.user) + ':' + as_hashed(realm) + ':' + as_hashed(login.password));
-  const std::string key =
-      hex_of(md5(std::string(secret.begin(), secret.end()) + ':' + nonce + ':' + login.client_nonce));
+  const std::string secret = md5(as_hashed(login.user) + ':' + as_hashed(realm) + ':' + as_hashed(login.password));
+  const std::string key = to_hex(md5(secret + ':' + nonce + ':' + login.client_nonce));
   const auto proof = [&](const std::string& method) {
-    const std::string request = hex_of(md5(method + ':' + login.uri));
-    return hex_of(md5(key + ':' + nonce + ":00000001:" + login.client_nonce + ":auth:" + request));
+    const std::string request = to_hex(md5(method + ':' + login.uri));
+    return to_hex(md5(key + ':' + nonce + ":00000001:" + login.client_nonce + ":auth:" + request));
   };
   const bool is_utf8 = (*given)["charset"] == "utf-8";
   std::string response = is_utf8 ? "charset=utf-8," : "";

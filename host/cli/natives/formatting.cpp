@@ -1,6 +1,7 @@
 // Text and terminal functions of the runtime, for the front end.
 #include <unistd.h>
 
+#include "host/cli/natives/certificate.hpp"
 #include "host/cli/natives/front_end.hpp"
 #include "host/runtime/base/command.hpp"
 #include "host/runtime/base/digest.hpp"
@@ -37,7 +38,7 @@ std::optional<bool> ask_yes_or_no(const std::string& question) {
   return confirm(question);
 }
 
-std::string sha256_base64(const std::string& text) { return base64_encoded(from_hex(sha256_hex(text))); }
+std::string sha256_base64(const std::string& text) { return base64_encoded(Sha256().add(text).bytes()); }
 
 std::optional<std::size_t> secret_in_lua(const std::string& text) {
   const auto found = find_secret_values(text, TextKind::lua);
@@ -79,6 +80,7 @@ void declare_formatting(lua::Module& natives) {
   natives.observe("short_value", short_value, {{"value"}}, "The value in Lua syntax, without long texts");
   natives.observe("shorten", shortened_to, {{"text"}, {"columns"}}, "Cut a text, with an ellipsis at its end");
   natives.observe("sha256_base64", sha256_base64, {{"text"}}, "The digest for a Content-Security-Policy");
+  natives.observe("read_certificate", read_certificate, {{"der"}}, "{expires, subject, names}; nil: it is none");
   natives.observe("secret_in_lua", secret_in_lua, {{"text"}}, "The position of the first secret in Lua source");
   natives.observe("write_verbatim", write_unredacted, {{"text"}}, "Write to stdout without redaction");
   natives.observe("output_width", output_width, {}, "The columns of stdout");

@@ -1,15 +1,15 @@
 #include "host/runtime/base/digest.hpp"
 
 #include <fcntl.h>
+#include <openssl/err.h>
 #include <openssl/evp.h>
-#include <openssl/hmac.h>
-#include <sodium/crypto_hash_sha256.h>
 #include <sys/stat.h>
+#include <zlib.h>
 
 #include <array>
+#include <boost/algorithm/hex.hpp>
 #include <cerrno>
-#include <memory>
-#include <stdexcept>
+#include <iterator>
 #include <vector>
 
 #include "host/runtime/base/os/descriptor.hpp"
@@ -17,8 +17,6 @@
 namespace opshost {
 
 namespace {
-
-constexpr std::string_view kDigits = "0123456789abcdef";
 
 constexpr std::size_t kCrcStride = 8;
 using CrcTables = std::array<std::array<std::uint32_t, 256>, kCrcStride>;
@@ -39,67 +37,78 @@ constexpr CrcTables crc_tables() {
   return tables;
 }
 
-void require_sha256(bool has_worked) {
-  if (!has_worked) throw std::runtime_error("SHA-256 is not available in libcrypto");
+using DigestBuffer = std::array<unsigned char, EVP_MAX_MD_SIZE>;
+
+const unsigned char* unsigned_bytes(std::string_view text) {
+  return reinterpret_cast<const unsigned char*>(text.data());  // the libraries' type for bytes
 }
 
-int digit_value(char digit) {
-  const auto found = kDigits.find(digit);
-  return found == std::string_view::npos ? -1 : static_cast<int>(found);
+std::optional<std::string> digest_if(bool has_worked, const DigestBuffer& digest, std::size_t size) {
+  if (has_worked) return std::string(digest.begin(), digest.begin() + static_cast<std::ptrdiff_t>(size));
+  ERR_clear_error();
+  return std::nullopt;
 }
 
 }  // namespace
 
-// libcrypto is faster for long texts, but its first digest costs more than the start of a script: it reads its
-// configuration and registers all its algorithms. The function of libsodium needs no preparation.
-std::string sha256_hex(std::string_view bytes) {
-  constexpr std::size_t kShort = std::size_t{256} * 1024;
-  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
-  unsigned length = crypto_hash_sha256_BYTES;
-  if (bytes.size() <= kShort) {
-    // NOLINTNEXTLINE(cppcoreguidelines-pro-type-reinterpret-cast): the same bytes, unsigned
-    const auto* data = reinterpret_cast<const unsigned char*>(bytes.data());
-    if (crypto_hash_sha256(digest.data(), data, bytes.size()) != 0)
-      throw std::runtime_error("SHA-256 failed in libsodium");
-  } else {
-    require_sha256(EVP_Digest(bytes.data(), bytes.size(), digest.data(), &length, EVP_sha256(), nullptr) == 1);
-  }
-  const std::string raw(digest.begin(), digest.begin() + length);
-  return to_hex(raw);
+// Every start hashes its script. The first EVP digest costs more than that whole start, because it reads OpenSSL's
+// configuration and registers all algorithms. These deprecated functions need no preparation, and cannot fail.
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
+Sha256::Sha256() { SHA256_Init(&context_); }
+
+Sha256& Sha256::add(std::string_view bytes) {
+  SHA256_Update(&context_, bytes.data(), bytes.size());
+  return *this;
 }
+
+std::string Sha256::bytes() const {
+  SHA256_CTX last = context_;
+  std::array<unsigned char, SHA256_DIGEST_LENGTH> digest{};
+  SHA256_Final(digest.data(), &last);
+  return {digest.begin(), digest.end()};
+}
+#pragma GCC diagnostic pop
+
+std::string sha256_hex(std::string_view bytes) { return to_hex(Sha256().add(bytes).bytes()); }
 
 std::optional<std::string> sha256_of_file(const std::string& path) {
   constexpr std::size_t kPiece = std::size_t{256} * 1024;
   const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));  // a pipe must not hold this up
   struct stat info{};
   if (!file || ::fstat(file.get(), &info) != 0 || !S_ISREG(info.st_mode)) return std::nullopt;
-  const std::unique_ptr<EVP_MD_CTX, decltype(&EVP_MD_CTX_free)> context(EVP_MD_CTX_new(), &EVP_MD_CTX_free);
-  require_sha256(context && EVP_DigestInit_ex(context.get(), EVP_sha256(), nullptr) == 1);
+  Sha256 digest;
   std::vector<char> piece(kPiece);
   for (;;) {
     const auto size = ::read(file.get(), piece.data(), piece.size());
     if (size < 0 && errno == EINTR) continue;
     if (size < 0) return std::nullopt;
-    if (size == 0) break;
-    require_sha256(EVP_DigestUpdate(context.get(), piece.data(), static_cast<std::size_t>(size)) == 1);
+    if (size == 0) return to_hex(digest.bytes());
+    digest.add({piece.data(), static_cast<std::size_t>(size)});
   }
-  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
-  unsigned length = 0;
-  require_sha256(EVP_DigestFinal_ex(context.get(), digest.data(), &length) == 1);
-  return to_hex(std::string(digest.begin(), digest.begin() + length));
 }
 
-std::string hmac_bytes(const std::string& algorithm, const std::string& key, const std::string& message) {
-  const EVP_MD* digest = EVP_get_digestbyname(algorithm.c_str());
-  const std::vector<unsigned char> input(message.begin(), message.end());
-  std::array<unsigned char, EVP_MAX_MD_SIZE> output{};
-  unsigned size = 0;
-  if (digest == nullptr || HMAC(digest, key.data(), static_cast<int>(key.size()), input.data(), input.size(),
-                                output.data(), &size) == nullptr)
-    throw std::runtime_error("HMAC with " + algorithm + " is not available in libcrypto");
-  return {output.begin(), output.begin() + size};
+std::optional<std::string> digest_bytes(const std::string& algorithm, std::string_view bytes) {
+  DigestBuffer digest{};
+  std::size_t size = 0;
+  const int result =
+      EVP_Q_digest(nullptr, algorithm.c_str(), nullptr, bytes.data(), bytes.size(), digest.data(), &size);
+  return digest_if(result == 1, digest, size);
 }
 
+std::optional<std::string> hmac_bytes(const std::string& algorithm, std::string_view key, std::string_view message) {
+  DigestBuffer digest{};
+  std::size_t size = 0;
+  const auto* result = EVP_Q_mac(nullptr, "HMAC", nullptr, algorithm.c_str(), nullptr, key.data(), key.size(),
+                                 unsigned_bytes(message), message.size(), digest.data(), digest.size(), &size);
+  return digest_if(result != nullptr, digest, size);
+}
+
+std::uint32_t crc32_of(std::string_view bytes) {
+  return static_cast<std::uint32_t>(::crc32_z(0, unsigned_bytes(bytes), bytes.size()));
+}
+
+// Every line of a journal has this checksum. zlib and OpenSSL have no CRC-32C, and Boost's takes six times as long.
 std::uint32_t crc32c(std::string_view bytes) {
   static constexpr auto kTables = crc_tables();
   std::uint32_t crc = 0xFFFFFFFFU;
@@ -114,23 +123,17 @@ std::uint32_t crc32c(std::string_view bytes) {
 }
 
 std::string to_hex(std::string_view bytes) {
-  std::string digits;
-  digits.reserve(bytes.size() * 2);
-  for (const char byte : bytes) {
-    const auto value = static_cast<unsigned char>(byte);
-    digits += kDigits[value >> 4U];
-    digits += kDigits[value & 0xFU];
-  }
+  std::string digits(bytes.size() * 2, '0');
+  boost::algorithm::hex_lower(bytes.begin(), bytes.end(), digits.begin());
   return digits;
 }
 
 std::string from_hex(std::string_view digits) {
   std::string bytes;
-  for (std::size_t i = 0; i + 1 < digits.size(); i += 2) {
-    const int high = digit_value(digits[i]);
-    const int low = digit_value(digits[i + 1]);
-    if (high < 0 || low < 0) return {};
-    bytes += static_cast<char>(high * 16 + low);
+  try {
+    boost::algorithm::unhex(digits.begin(), digits.end(), std::back_inserter(bytes));
+  } catch (const boost::algorithm::hex_decode_error&) {
+    return {};
   }
   return bytes;
 }

@@ -1,4 +1,6 @@
 #pragma once
+#include <openssl/sha.h>
+
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -6,14 +8,29 @@
 
 namespace opshost {
 
+/// The SHA-256 of bytes that arrive in pieces.
+class Sha256 {
+ public:
+  Sha256();
+  Sha256& add(std::string_view bytes);
+  [[nodiscard]] std::string bytes() const;
+
+ private:
+  SHA256_CTX context_{};
+};
+
 /// SHA-256 as lower-case hexadecimal digits.
 std::string sha256_hex(std::string_view bytes);
 /// The same of a regular file. Blocking. nullopt: it cannot be read.
 std::optional<std::string> sha256_of_file(const std::string& path);
 
-/// The bytes of an HMAC (RFC 2104). `algorithm` is OpenSSL's name of a digest, such as "sha256".
-std::string hmac_bytes(const std::string& algorithm, const std::string& key, const std::string& message);
+/// `algorithm` is OpenSSL's name of a digest, such as "sha1". nullopt: OpenSSL does not offer it, as in FIPS mode.
+std::optional<std::string> digest_bytes(const std::string& algorithm, std::string_view bytes);
+/// The same for an HMAC (RFC 2104).
+std::optional<std::string> hmac_bytes(const std::string& algorithm, std::string_view key, std::string_view message);
 
+/// The CRC-32 of gzip, zip and binary logs.
+std::uint32_t crc32_of(std::string_view bytes);
 /// CRC-32C (Castagnoli).
 std::uint32_t crc32c(std::string_view bytes);
 

@@ -6,9 +6,9 @@
 namespace opshost {
 
 DocumentText::DocumentText(std::string_view bytes, const std::string& file) : view_(bytes) {
-  if (!has_byte_order_mark(bytes) && !is_wide_text(bytes)) return;
+  if (!has_byte_order_mark(bytes) && !raw_text_problem(bytes)) return;
   decoded_ = bytes;
-  if (const auto problem = decode_text(decoded_)) {
+  if (const auto problem = decode_text(decoded_, OtherBytes::keep)) {
     throw document_error("data.syntax", file, problem->place, problem->text);
   }
   view_ = decoded_;

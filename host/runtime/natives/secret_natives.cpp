@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "host/runtime/base/digest.hpp"
 #include "host/runtime/base/secrets/account_passwords.hpp"
 #include "host/runtime/base/secrets/credentials.hpp"
 #include "host/runtime/base/secrets/mask_watch.hpp"
@@ -62,8 +61,6 @@ std::string redacted(const RawString& text) { return redact(text.text); }
 
 std::string redacted_as_stored(const RawString& text) { return redact(text.text, TextKind::stored); }
 
-std::string digest_of_text(const RawString& text) { return sha256_hex(text.text); }
-
 void check_text_filled_in(std::string text) { check_filled_in({Value(std::move(text))}); }
 
 bool has_word_for_credentials(const RawString& text) { return speaks_of_credentials(text.text); }
@@ -115,8 +112,6 @@ void declare_secret_natives(Module& natives) {
                   "Create a secret for a whole text, whose words are not redacted elsewhere");
   natives.observe("redact", redacted, {{"text"}}, "The text with *** in place of secrets");
   natives.observe("redact_as_stored", redacted_as_stored, {{"text"}}, "The text as a journal has it");
-  natives.observe("sha256", digest_of_text, {{"text"}}, "The SHA-256 in hexadecimal digits");
-  natives.observe("hmac", hmac_bytes, {{"algorithm"}, {"key"}, {"message"}}, "The bytes of the HMAC");
   natives.observe("check_filled_in", check_text_filled_in, {{"text"}},
                   "Raise if the text contains a secret's placeholder or a template of the inventory");
   natives.observe("refuse_template", refuse_template, {{"template"}, {"origin"}},

@@ -130,7 +130,7 @@ Awaitable<Secret> secret_from_file(Call& call, std::string path) {
   auto work = [path = std::move(path)] { return read_private_file(in_home(path)); };
   auto text = co_await call.blocking().run_file_work(call, std::move(work));
   // Notepad and PowerShell write byte order marks. Bytes that cannot be decoded are kept: the secret is then binary.
-  if (has_byte_order_mark(text)) (void)decode_text(text);
+  if (auto decoded = text; has_byte_order_mark(text) && !decode_text(decoded, OtherBytes::keep)) text = decoded;
   co_return note_source(make_secret(std::move(text), origin), origin);
 }
 

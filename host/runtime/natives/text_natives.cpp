@@ -1,7 +1,10 @@
-// Text: columns and tables for terminals, base64.
+// Text: columns and tables for terminals, encodings, hashes.
 #include <algorithm>
 
+#include "host/runtime/base/digest.hpp"
+#include "host/runtime/base/tar.hpp"
 #include "host/runtime/base/text/base64.hpp"
+#include "host/runtime/base/text/text_encoding.hpp"
 #include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/lua/interrupt.hpp"
 #include "host/runtime/natives/declared.hpp"
@@ -96,6 +99,37 @@ std::string to_base64(const std::string& bytes) { return base64_encoded(bytes); 
 
 std::optional<std::string> from_base64(const std::string& text) { return base64_decoded(text); }
 
+Any decoded_text(std::string text, std::optional<bool> keeps_other_bytes) {
+  const auto problem = decode_text(text, keeps_other_bytes.value_or(false) ? OtherBytes::keep : OtherBytes::refuse);
+  if (!problem) return ValueMap{{"text", std::move(text)}};
+  return ValueMap{{"problem", place_text("", problem->place) + ": " + problem->text}};
+}
+
+bool text_is_utf8(const RawString& text) { return is_utf8(text.text); }
+
+std::string sha256_of_text(const RawString& text) { return sha256_hex(text.text); }
+
+std::string hex_of_text(const RawString& bytes) { return to_hex(bytes.text); }
+
+std::string digest_of_text(const std::string& algorithm, const RawString& text, const std::optional<std::string>& key) {
+  if (algorithm == "crc32") {
+    const std::uint32_t crc = crc32_of(text.text);
+    return {static_cast<char>(crc >> 24U), static_cast<char>(crc >> 16U), static_cast<char>(crc >> 8U),
+            static_cast<char>(crc)};
+  }
+  if (auto digest = key ? hmac_bytes(algorithm, *key, text.text) : digest_bytes(algorithm, text.text)) return *digest;
+  throw Error("usage.argument", "this machine's OpenSSL does not offer " + algorithm + "; check openssl.cnf");
+}
+
+std::string header_of_member(std::string name, const std::string& type, std::int64_t size, std::int64_t mode,
+                             std::int64_t modified) {
+  return tar_header({.name = std::move(name),
+                     .type = type.at(0),
+                     .mode = static_cast<std::uint32_t>(mode),
+                     .size = static_cast<std::uint64_t>(size),
+                     .mtime = modified});
+}
+
 std::string printable_text(const std::string& text) { return printable(text); }
 
 // ascending(one, other) -> one < other; for table.sort. Raises the stop if the script has to end
@@ -114,6 +148,14 @@ void add_text_natives(lua_State* state) {
 
 void declare_text_natives(Module& natives) {
   natives.observe("printable", printable_text, {{"text"}}, "The text with its control characters escaped");
+  natives.observe("decode_text", decoded_text, {{"bytes"}, {"keeps_other_bytes"}},
+                  "{text} in UTF-8 without a byte order mark, or {problem}");
+  natives.observe("is_utf8", text_is_utf8, {{"text"}}, "True if all bytes are UTF-8");
+  natives.observe("sha256", sha256_of_text, {{"text"}}, "The SHA-256 in hexadecimal digits");
+  natives.observe("digest", digest_of_text, {{"algorithm"}, {"text"}, {"key"}}, "Its bytes; with a key, of the HMAC");
+  natives.observe("tar_header", header_of_member, {{"name"}, {"type"}, {"size"}, {"mode"}, {"modified"}},
+                  "The blocks before the content of a member");
+  natives.observe("to_hex", hex_of_text, {{"bytes"}}, "Two lower-case digits for each byte");
   natives.observe("to_base64", to_base64, {{"bytes"}}, "With padding, on one line");
   natives.observe("from_base64", from_base64, {{"text"}}, "The bytes; nil: the text is not base64");
   natives.observe("columns_of", columns_of, {{"line"}, {"offsets"}}, "The terminal columns of these bytes of a line");

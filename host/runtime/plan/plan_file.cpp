@@ -67,7 +67,7 @@ std::shared_ptr<SignedPlan> SignedPlan::read(const std::string& path) {
   std::ostringstream text;
   text << file.rdbuf();
   auto json = std::move(text).str();
-  if (const auto problem = is_wide_text(json) ? decode_text(json) : std::nullopt)
+  if (const auto problem = decode_text(json, OtherBytes::keep))
     throw Error("usage.option", path + ": " + problem->text);
   auto document = parse_json(json);
   const auto* version = document ? document->field("version") : nullptr;

@@ -4,7 +4,6 @@
 --   - { name: drds-server, count: 2, labels: { nodetype: drds } }
 -- Changes nothing.
 local addresses = require "ark.lib.addresses"
-local csv = require "shared.csv"
 local data = require "data"
 local host_labels = require "ark.lib.deployment.host_labels"
 local inventory = require "ops.inventory"
@@ -77,7 +76,7 @@ local function run(ctx, p)
   if p.format == "json" then
     print(data.to_json(data.list(placed), { indent = 2 }))
   elseif p.format == "csv" then
-    print((csv.text(placed, COLUMNS):gsub("\n$", "")))
+    print((data.to_csv(placed, { columns = COLUMNS }):gsub("\n$", "")))
   else
     ops.print(data.list(placed), { columns = COLUMNS })
   end

@@ -51,15 +51,6 @@ end
 ---@return boolean
 function chinese.is_used_in(asked) return asked:find(HAN) ~= nil end
 
---- Whether the text is not UTF-8, as Chinese words are when the terminal is set to GBK.
----@param asked string
----@return boolean
-function chinese.has_other_encoding(asked)
-  local rest = asked:gsub("[\240-\244][\128-\191][\128-\191][\128-\191]", "")
-  rest = rest:gsub("[\224-\239][\128-\191][\128-\191]", "")
-  return rest:gsub("[\194-\223][\128-\191]", ""):find("[\128-\255]") ~= nil
-end
-
 --- Adds the procedures that have all Latin words and the most of the Chinese ones. Adds nothing if none has any.
 ---@param page help.Page
 ---@param asked string

@@ -176,7 +176,7 @@ local function look_up(catalog, words, usage)
     return ('opshost help: no error "%s"%s\nopshost help error lists them all\n'):format(words[2],
       native.nearest(words[2], codes)), false
   end
-  if chinese.has_other_encoding(name) then
+  if not native.is_utf8(name) then
     return "opshost help: the words are not UTF-8. If the terminal is set to GBK, set it to UTF-8\n", false
   end
   if #words == 0 then

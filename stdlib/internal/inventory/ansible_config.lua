@@ -28,7 +28,7 @@ local IS_SECTION = { defaults = true, ssh_connection = true, privilege_escalatio
 ---@return boolean
 function Config.is_config(path, content)
   local has_the_name, section, has_host = ("/" .. path):find("/%.?ansible%.cfg$") ~= nil, nil, false
-  for line in content:gsub("^\239\187\191", ""):gmatch("[^\r\n]+") do
+  for line in (native.decode_text(content, true).text or content):gmatch("[^\r\n]+") do
     section = line:match("^%s*%[(.*)%]") or section
     if IS_SECTION[section] and (has_the_name or line:find("^%s*[%w_]+%s*=")) then return true end
     has_host = has_host or line:find("^%w") ~= nil and not line:find("^[%w_]+%s*[=:]")
@@ -51,7 +51,9 @@ function Config.parse(file, content)
   local sections, number = {}, 0
   local section, last, last_indent
   local function fail(problem, ...) text.fail("inventory.syntax", "%s: " .. problem, file .. ":" .. number, ...) end
-  for line in (content:gsub("^\239\187\191", "") .. "\n"):gmatch("([^\n]*)\n") do
+  local decoded = native.decode_text(content, true)
+  if decoded.problem then text.fail("inventory.syntax", "%s, %s", file, decoded.problem) end
+  for line in (decoded.text .. "\n"):gmatch("([^\n]*)\n") do
     number = number + 1
     local written, indent = without_comment(line), #line:match("^%s*")
     local header = written:match("^%[(.+)%]")

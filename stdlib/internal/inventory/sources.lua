@@ -61,7 +61,7 @@ local function ask_script(path, directory, ...)
     fail(("ended with exit code %s: %s"):format(result.exit_code, plain_text.last_line(result.stderr) or "no message"))
   end
   if result.stdout_dropped > 0 then fail("printed more than 64MiB") end
-  local text = plain_text.trim((result.stdout:gsub("^\239\187\191", "")))
+  local text = plain_text.trim(native.decode_text(result.stdout, true).text or "")
   local value = text:sub(1, 1) == "{" and native.parse_json(text)
   if not value then fail(("printed %d bytes that are not a JSON object"):format(#result.stdout)) end
   return text, value --[[@as table]]

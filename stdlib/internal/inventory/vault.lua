@@ -55,16 +55,6 @@ function vault.is_program(path, text)
   return (text:find("^#!") or text:find("^\127ELF")) ~= nil and machine.stat(path).mode:sub(-3):find("[1357]") ~= nil
 end
 
---- The text as UTF-8, if it has a byte order mark.
----@param text string
----@param name string
----@return string
-local function decoded(text, name)
-  if not (text:find("^\239\187\191") or text:find("^\255\254") or text:find("^\254\255")) then return text end
-  native.globals.require("data")
-  return native.hidden("data").decoded(text, name)
-end
-
 --- A script gets the label if its name ends in -client, as in Ansible.
 ---@param path string
 ---@param source inventory.VaultSource
@@ -88,7 +78,7 @@ local function read_password(source)
   if not machine.exists(path) then fail("the vault password file %s does not exist", path) end
   local text = machine.read_file(path)
   if vault.is_program(path, text) then return secret.command(command_of(path, source)) end
-  text = plain_text.trim(decoded(text, path))
+  text = plain_text.trim(native.decode_text(text, true).text or text)
   if text == "" then fail("the vault password file %s is empty", path) end
   return native.hidden_text(text, "the vault password")
 end
@@ -185,7 +175,7 @@ function vault.open(text, path)
   local is_vault = text:sub(1, 40):gsub("[%z\128-\255]", ""):find("^$ANSIBLE_VAULT;")
   -- A bundle has only the first line of a vault.
   if not is_vault or text:find("^%S*%s*$") or not vault.has_password() then return text, false end
-  return vault.decrypt(decoded(text, path), path), true
+  return vault.decrypt(native.decode_text(text, true).text or text, path), true
 end
 
 return vault

@@ -13,7 +13,7 @@ function overrides.base_path(file) return (file:gsub("([^/]*)$", ".%1.base", 1))
 --- A text without what editors and Git add on Windows.
 ---@param text string
 ---@return string
-function overrides.normalized(text) return (text:gsub("^\239\187\191", ""):gsub("\r\n", "\n")) end
+function overrides.normalized(text) return ((native.decode_text(text, true).text or text):gsub("\r\n", "\n")) end
 
 --- The text of the original that the copy began as; nil: unknown.
 ---@param file string

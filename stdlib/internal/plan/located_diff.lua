@@ -1,6 +1,8 @@
 -- The diff of the plan page. The header of a hunk says where it is: "@@ [mysqld]" in an INI file, "@@ at line 7:" if
 -- the file has the same line elsewhere, and otherwise only "@@". Without line numbers, hosts whose files differ in
 -- other lines can share a diff. "@@:" precedes the heading of a section, and "=" an unchanged line.
+local native = ...
+
 local located_diff = {}
 
 local CONTEXT = 2
@@ -22,7 +24,8 @@ local function hunks_of(script)
   local hunks, owners, section, hunk = {}, {}, nil, nil
   for position, entry in ipairs(script) do
     local line = entry[2]
-    local is_header = line:gsub("^\239\187\191", ""):find("^%s*%[") ~= nil
+    local unmarked = native.internal("plain_text").split_mark(line)
+    local is_header = unmarked:find("^%s*%[") ~= nil
     if entry[1] == " " then
       hunk = nil
     elseif hunk then
@@ -32,7 +35,7 @@ local function hunks_of(script)
       hunks[#hunks + 1] = hunk
     end
     owners[line] = (owners[line] == nil or owners[line] == hunk) and hunk or false
-    if is_header and entry[1] ~= "-" then section = section_of((line:gsub("^\239\187\191", ""))) end
+    if is_header and entry[1] ~= "-" then section = section_of(unmarked) end
   end
   return hunks, owners
 end

@@ -31,7 +31,7 @@ local function read_lines(file)
   local bytes = machine.read_file(file, { max_size = MOST_BYTES })
   local is_decoded, content = native.pcall(native.hidden("data").decoded, bytes, file)
   -- UTF-16 has single NUL bytes.
-  local is_binary = is_decoded and content:find("\0", 1, true) or not is_decoded and bytes:find("\0\0\0", 1, true)
+  local is_binary = not is_decoded and bytes:find("\0\0\0", 1, true)
   if is_binary or bytes:find("^%%PDF") or bytes:find("^PK\3\4") or bytes:find("^{\\rtf") then
     text.fail("usage.option", "%s is not a plain text file; export the runbook as Markdown", file)
   elseif not is_decoded then

@@ -102,11 +102,11 @@ test("a text that is not INI is refused with its line", function()
     ["[a\n"] = '1:1: this line is not [SECTION]; end it with "]"',
     ["b=1\n"] = "1:1: this setting is outside any section; add a line [SECTION] above it",
     ["[a]\n=1\n"] = "2:1: this line is not NAME=VALUE; add the name or the value, or make it a comment",
-    ["[a]\rb=1\r"] = "1:4: a carriage return or NUL byte is inside this line; save the text with Unix "
+    ["[a]\rb=1\r"] = "1:4: a carriage return is inside this line; save the text with Unix "
       .. "or Windows line endings",
     ["[a]\nb=\u{a0}1"] = '2:3: "\u{a0}1" begins or ends with a no-break, wide or invisible space; type an ordinary '
       .. "space instead",
-    ["\255\254[\0a\0"] = "1:1: the text is UTF-16; save it as UTF-8 to change it in place",
+    ["\255\254[\0a\0"] = "1:1: the text is UTF-16; save it as UTF-8",
   } do
     t.raises("data.syntax", "my.cnf:" .. problem, function() data.edit_ini(text, { file = "my.cnf" }) end)
   end

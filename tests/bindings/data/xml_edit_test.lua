@@ -169,7 +169,7 @@ test("a text that is not XML, or not UTF-8, is refused with its line", function(
     ["<a>\n\255</a>"] = "2:1: this byte is not UTF-8; save the text as UTF-8 to change it in place",
     ["<?xml version='1.0' encoding='IBM037'?><a/>"] = "1:1: the text says that its encoding is IBM037; save it as "
       .. 'UTF-8 and write encoding="UTF-8" here to change it in place',
-    ["\255\254<\0a\0/\0>\0"] = "1:1: the text is UTF-16; save it as UTF-8 to change it in place",
+    ["\255\254<\0a\0/\0>\0"] = "1:1: the text is UTF-16; save it as UTF-8",
     ["<!DOCTYPE a SYSTEM 'a.dtd'>\n<a>&nbsp;</a>"] = "2:4: the entity &nbsp; comes from a DTD, which is not loaded, or "
       .. "is not declared; write the character itself",
     ["<!DOCTYPE a SYSTEM 'a.dtd'>\n<a x='&b;'/>"] = "2:7: the entity &b; comes from a DTD, which is not loaded, or is "

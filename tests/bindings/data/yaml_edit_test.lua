@@ -228,6 +228,6 @@ end)
 
 test("a byte order mark stays in front, and UTF-16 is refused", function()
   becomes("\u{feff}a: 1 # one\n", { { "a", 2 } }, "\u{feff}a: 2 # one\n")
-  t.raises("data.syntax", "x.yml:1:1: the text is UTF-16; save it as UTF-8 to change it in place",
+  t.raises("data.syntax", "x.yml:1:1: the text is UTF-16; save it as UTF-8",
     function() data.edit_yaml("\255\254a\0:\0 \0001\0", { file = "x.yml" }) end)
 end)

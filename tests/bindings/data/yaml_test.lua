@@ -82,7 +82,8 @@ test("what is no YAML is refused at its line and column", function()
   refused("a: !mine [1]", "data.syntax", 1, 10, 'the tag "!mine" is not supported')
   refused("--- 1\n--- 2\n", "data.syntax", 2, 5, "a second document begins here; from_yaml_all reads all of them")
   refused("a: \255", "data.syntax", 1, 4, "this byte is not valid UTF-8, which YAML requires")
-  refused("a: é\0", "data.syntax", 1, 5, "YAML does not allow NUL bytes")
+  refused("a: é\0", "data.syntax", 1, 5,
+    "there is a NUL byte here, as in UTF-16; save the text as UTF-8, or delete the byte")
   local failure = t.raises("data.syntax", "site.yml:1:4: the tag \"!x\" is not supported", function()
     data.from_yaml("!x 1", { file = "site.yml" })
   end)
@@ -209,7 +210,8 @@ test("a document is read as editors save it", function()
   local document = { a = 1, b = { "x", "y" } }
   for _, saved in ipairs { "\u{feff}" .. text, utf16(text, "\255\254"), (text:gsub("\n", "\r\n")),
     (text:gsub("\n", "\r")), text:sub(1, -2) } do t.equal(data.from_yaml(saved), document) end
-  t.raises("data.syntax", "x.yml:1:1: the text is UTF-16 without a byte order mark; save it as UTF-8",
+  t.raises("data.syntax",
+    "x.yml:1:2: there is a NUL byte here, as in UTF-16; save the text as UTF-8, or delete the byte",
     function() data.from_yaml(utf16(text), { file = "x.yml" }) end)
 end)
 

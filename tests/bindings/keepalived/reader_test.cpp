@@ -158,8 +158,7 @@ TEST_CASE("what keepalived cannot read is refused, with the line") {
                                          "a\0",
                                          4),
                              {});
-        }) ==
-        "keepalived.syntax: line 1, column 1: the text is UTF-16, which keepalived cannot read; save it as UTF-8");
+        }) == "keepalived.syntax: line 1, column 1: the text is UTF-16; save it as UTF-8");
   CHECK(refusal([] { read_configuration(std::string(100, '{'), {}); }) ==
         "keepalived.syntax: line 1, column 1: the blocks are nested too deeply");
 }

@@ -121,7 +121,7 @@ exits 0 "a saved plan keeps the --"
 
 printf '\xff\xfep\0r\0' >wide.lua
 run run wide.lua
-holds "UTF-16 is named" grep -q 'cannot run wide.lua: it is saved as UTF-16 or UTF-32; save it as UTF-8' "$TMPDIR/stderr"
+holds "UTF-16 is named" grep -q 'cannot run wide.lua:1:1: the text is UTF-16; save it as UTF-8' "$TMPDIR/stderr"
 : >empty.ini
 run run restart.lua -i empty.ini
 says <<'END'

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# A script starts without libcrypto, whose first use takes longer than all the rest. The digests in its journal are right
-# on both sides of the size from which libcrypto computes them.
+# A script starts without libcrypto's providers, whose first use takes longer than all the rest. The digests in its
+# journal are right.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 
@@ -19,7 +19,7 @@ OPENSSL_CONF=$PWD/nothing.cnf run run short.lua
 exits 0 "a script that needs no cryptography"
 prints begun
 
-for size in 100 262144 262145; do
+for size in 100 300000; do
   printf '%-*s' "$size" 'require("local").write_file("made", "x")' >sized.lua
   run run sized.lua
   exits 0 "a script of $size bytes"

@@ -13,7 +13,8 @@ local function has(text, part) t.truthy(text and text:find(part, 1, true), tostr
 
 test("files that the server reads as they are meant", function()
   t.equal(problem("\239\187\191", UTF8), nil)
-  t.equal(problem("", "é ü привет"), nil)
+  t.equal(problem("", "é ü привет 中"), nil)
+  t.equal(problem("\239\187\191", "é ü привет"), nil)
   t.equal(problem("-- " .. GBK, UTF8), nil)
   t.equal(problem("#" .. GBK .. "\n/* " .. GBK .. " */\n--" .. GBK, "a"), nil)
   t.equal(problem("\239\187\191--（1）", UTF8), nil)
@@ -27,7 +28,11 @@ test("GBK and GB18030", function()
     .. "`iconv -f GB18030 -t UTF-8`, or save it as UTF-8 in an editor")
   has(problem("SET NAMES utf8;", GB18030), "is not UTF-8")
   has(problem("", "\n--" .. GBK), "is not UTF-8")
-  has(problem("", VALID_AS_UTF8), "looks like GBK")
+  t.equal(problem("", VALID_AS_UTF8), "a.sql:2 is valid both as UTF-8 and as GBK. Begin the file with SET NAMES "
+    .. "utf8mb4. If it is in GBK, also convert it with `iconv -f GB18030 -t UTF-8`")
+  has(problem("", "é"), "is valid both as UTF-8 and as GBK")
+  has(problem("-- " .. GBK, VALID_AS_UTF8), "is valid both as UTF-8 and as GBK")
+  has(problem("SET NAMES gbk;", "é"), "Delete the statement that sets gbk")
   has(problem("SET NAMES gbk;", WITH_BACKSLASH), "takes for a backslash")
 end)
 

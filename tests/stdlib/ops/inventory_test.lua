@@ -538,7 +538,7 @@ test("an inventory is read as editors save it", function()
     t.equal({ host.port, host.user, host.groups }, { 2222, "admin", { "all", "db" } })
   end
   refused(ini, "d\0b\0001\0", "inventory.syntax",
-    "site:1:1: the text is UTF-16 without a byte order mark; save it as UTF-8")
+    "site:1:2: there is a NUL byte here, as in UTF-16; save the text as UTF-8, or delete the byte")
   refused(ini, "# caf\233\ndb1 x=caf\233\n", "inventory.syntax",
     "site:2:10: this byte is not valid UTF-8; save the file as UTF-8")
 end)

@@ -182,3 +182,30 @@ end)
 test("checksum is SHA-256", function()
   t.equal(text.checksum("a\0b\n"), machine.read({ "sha256sum" }, { stdin = "a\0b\n" }).stdout:sub(1, 64))
 end)
+
+test("checksum has other algorithms and encodings, and takes a secret", function()
+  t.equal(text.checksum("123456789", { algorithm = "crc32" }), "cbf43926")
+  t.equal(text.checksum("", { algorithm = "crc32", encoding = "bytes" }), "\0\0\0\0")
+  t.equal(text.checksum("abc", { algorithm = "md5" }), "900150983cd24fb0d6963f7d28e17f72")
+  -- The id of ZooKeeper's manual for the login super:test.
+  t.equal(text.checksum(ops.secret.hide("super:test"), { algorithm = "sha1", encoding = "base64" }),
+    "D/InIHSb7yEEbrWz8b9l71RjZJU=")
+end)
+
+test("Base64, both ways", function()
+  t.equal({ text.to_base64(""), text.to_base64("\0\255"), text.from_base64("AP\r\n8=") }, { "", "AP8=", "\0\255" })
+  t.equal(text.from_base64("AP8"), nil)
+  t.equal(text.from_base64("AP8!"), nil)
+  local encoded = text.to_base64(ops.secret.hide("not for eyes"))
+  t.equal(tostring(encoded):find("bm90"), nil)
+  t.equal(text.checksum(encoded), text.checksum("bm90IGZvciBleWVz"))
+end)
+
+test("decode takes the encoding from the byte order mark, and otherwise expects UTF-8", function()
+  for _, bytes in ipairs { "é\n", "\239\187\191é\n", "\255\254\233\0\n\0", "\254\255\0\233\0\n", "é\r" } do
+    t.equal(text.decode(bytes), "é\n")
+  end
+  t.raises("text.encoding", "line 2, column 4: this byte is not UTF-8; save the text as UTF-8",
+    function() text.decode("\ncaf\233") end)
+  t.equal({ text.is_utf8("é\0"), text.is_utf8("\233"), text.is_utf8("\237\160\128") }, { true, false, false })
+end)

@@ -159,10 +159,10 @@ end
 ---@param number integer
 function Reader:take_line(line, first, after, number)
   local content, dialect = trimmed(line), self.dialect
-  local stray = line:find("[\r%z]")
+  local stray = line:find("\r", 1, true)
   if stray then
     self.source:fail("data.syntax", first + stray - 1,
-      "a carriage return or NUL byte is inside this line; save the text with Unix or Windows line endings")
+      "a carriage return is inside this line; save the text with Unix or Windows line endings")
   end
   if content:find("^[#;]") then
     self.comment_seen = self.open ~= nil

@@ -62,7 +62,7 @@ local function for_plugins(entry, ca)
     server = field(value, "server"),
     ["tls-server-name"] = field(value, "tls-server-name"),
     ["insecure-skip-tls-verify"] = field(value, "insecure-skip-tls-verify"),
-    ["certificate-authority-data"] = ca and hidden.text_to_base64(ca) or nil,
+    ["certificate-authority-data"] = ca and native.to_base64(ca) or nil,
     ["proxy-url"] = field(value, "proxy-url"),
     config = config,
   }

@@ -33,7 +33,7 @@ function credentials.pem(entry, name, where)
   if inline and file then fail("config", ("%s has both %s and %s-data; remove one"):format(where, name, name)) end
   if file then return kubeconfig.read_named(kubeconfig.beside(entry.file, file), where .. ": " .. name) end
   if not inline then return nil end
-  return hidden.from_base64(inline) or fail("config", ("%s: %s-data is not base64"):format(where, name), where)
+  return native.from_base64(inline) or fail("config", ("%s: %s-data is not base64"):format(where, name), where)
 end
 
 -- The plugins that replace what client-go no longer has.
@@ -244,7 +244,7 @@ end
 --- When a JSON web token expires, in seconds since 1970; nil: it does not say.
 local function expiry_of(token)
   local claims = (token:match("^[^.]*%.([^.]*)%.") or ""):gsub("[-_]", { ["-"] = "+", _ = "/" })
-  local json = hidden.from_base64(claims .. ("="):rep(-#claims % 4)) or ""
+  local json = native.from_base64(claims .. ("="):rep(-#claims % 4)) or ""
   return tonumber((field(waiting.try(function() return data().from_json(json) end, { "data.*" }), "exp")))
 end
 

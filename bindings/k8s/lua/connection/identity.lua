@@ -13,8 +13,8 @@ local identity = {}
 --- A short text for the authority; clusters that share one look the same.
 local function authority_of(cluster)
   local body = cluster.ca and cluster.ca:match("%-%-%-%-%-BEGIN CERTIFICATE%-%-%-%-%-(.-)%-%-%-%-%-END")
-  local bytes = body and hidden.from_base64(body)
-  return bytes and hidden.sha256(bytes):sub(1, 32) or nil
+  local bytes = body and native.from_base64(body)
+  return bytes and native.sha256(bytes):sub(1, 32) or nil
 end
 
 --- {uid, authority, server} of a connection; `uid` is nil where the user may not read it.

@@ -8,7 +8,7 @@ namespace opshost {
 /// ulimit -d, vm.overcommit_memory = 2), the kernel refuses, or a sanitizer has its own heap.
 ///
 /// Cost: memory that a script has freed stays with the process until it ends.
-/// Gain: reading a million rows takes a fifth to a third less CPU time, inserting 100,000 rows half or less.
+/// Gain: parsing a JSON document of half a million objects takes a fifth less CPU time.
 void use_huge_pages() noexcept;
 
 }  // namespace opshost

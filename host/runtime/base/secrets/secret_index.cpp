@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "host/runtime/base/text/base64.hpp"
 #include "host/runtime/base/text/text.hpp"
 
 namespace opshost {
@@ -11,8 +12,6 @@ namespace {
 /// Maximum nesting of escapes: JSON in JSON, a URL in JSON, XML that Go's JSON writes as \u0026lt;.
 constexpr int kEscapings = 2;
 
-constexpr std::string_view kBase64 = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-
 bool is_base64_digit(char c) {
   return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '+' || c == '/' ||
          c == '-' || c == '_';
@@ -20,26 +19,9 @@ bool is_base64_digit(char c) {
 
 /// The base64 digits that depend only on `secret`, if `before` bytes precede it in its group of three.
 std::string base64_core(std::string_view secret, std::size_t before) {
-  std::string digits;
-  unsigned bits = 0;
-  unsigned pending = 0;
-  std::size_t to_skip = (8 * before + 5) / 6;  // digits with bits of the preceding bytes
-  const auto push = [&](unsigned byte) {
-    bits = (bits << 8U) | byte;
-    pending += 8;
-    while (pending >= 6) {
-      pending -= 6;
-      if (to_skip > 0) {
-        --to_skip;
-      } else {
-        digits += kBase64[(bits >> pending) & 0x3FU];
-      }
-    }
-    bits &= (1U << pending) - 1U;
-  };
-  for (std::size_t i = 0; i < before; ++i) push(0);
-  for (const char c : secret) push(static_cast<unsigned char>(c));
-  return digits;
+  const std::size_t first = (8 * before + 5) / 6;  // the digits before it have bits of the preceding bytes
+  const std::size_t end = 8 * (before + secret.size()) / 6;
+  return base64_encoded(std::string(before, '\0').append(secret)).substr(0, end).substr(std::min(first, end));
 }
 
 std::string url_safe(std::string digits) {

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 #include <array>
+#include <boost/endian/conversion.hpp>
+#include <boost/locale/encoding_utf.hpp>
+#include <cstring>
 
 #include "host/runtime/base/text/utf8.hpp"
 
@@ -9,73 +12,43 @@ namespace opshost {
 
 namespace {
 
-struct Encoding {
+using ByteOrder = boost::endian::order;
+
+/// nullopt: the bytes are damaged. Not iconv, whose converters the static executable cannot load.
+template <class Unit, ByteOrder Order>
+std::optional<std::string> utf8_of(std::string_view bytes) {
+  namespace conv = boost::locale::conv;
+  if (bytes.size() % sizeof(Unit) != 0) return std::nullopt;
+  std::basic_string<Unit> units(bytes.size() / sizeof(Unit), 0);
+  std::memcpy(units.data(), bytes.data(), bytes.size());
+  for (Unit& unit : units) unit = boost::endian::conditional_reverse<Order, ByteOrder::native>(unit);
+  try {
+    return conv::utf_to_utf<char>(units, conv::stop);
+  } catch (const conv::conversion_error&) {
+    return std::nullopt;
+  }
+}
+
+struct WideEncoding {
   std::string_view mark;
   const char* name;
-  std::size_t unit;  ///< bytes
-  bool is_big_endian;
+  std::optional<std::string> (*to_utf8)(std::string_view bytes);
 };
 
 using namespace std::string_view_literals;
 
 /// The order matters: the mark of UTF-32 begins with the mark of UTF-16.
-constexpr std::array<Encoding, 5> kEncodings{{{kUtf8Mark, "UTF-8", 1, false},
-                                              {"\xFF\xFE\0\0"sv, "UTF-32", 4, false},
-                                              {"\0\0\xFE\xFF"sv, "UTF-32", 4, true},
-                                              {"\xFF\xFE"sv, "UTF-16", 2, false},
-                                              {"\xFE\xFF"sv, "UTF-16", 2, true}}};
+constexpr std::array<WideEncoding, 4> kWideEncodings{
+    {{"\xFF\xFE\0\0"sv, "UTF-32", utf8_of<char32_t, ByteOrder::little>},
+     {"\0\0\xFE\xFF"sv, "UTF-32", utf8_of<char32_t, ByteOrder::big>},
+     {"\xFF\xFE"sv, "UTF-16", utf8_of<char16_t, ByteOrder::little>},
+     {"\xFE\xFF"sv, "UTF-16", utf8_of<char16_t, ByteOrder::big>}}};
 
-const Encoding* marked_encoding(std::string_view bytes) {
-  const auto* found = std::find_if(kEncodings.begin(), kEncodings.end(),
-                                   [&](const Encoding& encoding) { return bytes.starts_with(encoding.mark); });
-  return found == kEncodings.end() ? nullptr : found;
+const WideEncoding* wide_encoding(std::string_view bytes) {
+  const auto* found =
+      std::ranges::find_if(kWideEncodings, [&](const auto& one) { return bytes.starts_with(one.mark); });
+  return found == kWideEncodings.end() ? nullptr : found;
 }
-
-/// Detects UTF-16 by its zero bytes: all formats read here begin with ASCII characters.
-bool is_unmarked_utf16(std::string_view bytes) {
-  if (bytes.size() < 4) return false;
-  const auto is_ascii_pair = [&](std::size_t letter, std::size_t zero) {
-    return bytes[letter] != 0 && bytes[letter + 2] != 0 && bytes[zero] == 0 && bytes[zero + 2] == 0;
-  };
-  return is_ascii_pair(0, 1) || is_ascii_pair(1, 0);
-}
-
-class WideText {
- public:
-  WideText(std::string_view bytes, const Encoding& encoding)
-      : bytes_(bytes.substr(encoding.mark.size())), encoding_(encoding) {}
-
-  /// False: the input is damaged after the part that is now in `text`.
-  bool decode(std::string& text) {
-    while (!bytes_.empty()) {
-      if (bytes_.size() < encoding_.unit) return false;
-      char32_t value = unit();
-      if (encoding_.unit == 2 && value >= 0xD800 && value <= 0xDBFF) {
-        const char32_t second = bytes_.size() < 2 ? 0 : unit();
-        if (second < 0xDC00 || second > 0xDFFF) return false;
-        value = 0x10000 + ((value - 0xD800) << 10U) + (second - 0xDC00);
-      } else if (value > 0x10FFFF || (value >= 0xD800 && value <= 0xDFFF)) {
-        return false;
-      }
-      append_utf8(text, value);
-    }
-    return true;
-  }
-
- private:
-  char32_t unit() {
-    char32_t value = 0;
-    for (std::size_t i = 0; i < encoding_.unit; ++i) {
-      const std::size_t at = encoding_.is_big_endian ? i : encoding_.unit - 1 - i;
-      value = (value << 8U) | static_cast<unsigned char>(bytes_[at]);
-    }
-    bytes_.remove_prefix(encoding_.unit);
-    return value;
-  }
-
-  std::string_view bytes_;
-  const Encoding& encoding_;
-};
 
 struct FalseBlank {
   char32_t first;
@@ -103,31 +76,35 @@ bool is_ascii(char byte) { return static_cast<unsigned char>(byte) < 0x80; }
 
 }  // namespace
 
-std::optional<TextProblem> decode_text(std::string& text) {
-  const Encoding* encoding = marked_encoding(text);
-  if (encoding == nullptr && is_unmarked_utf16(text)) {
-    return TextProblem{.place = {}, .text = "the text is UTF-16 without a byte order mark; save it as UTF-8"};
-  }
-  if (encoding != nullptr && encoding->unit == 1) {
-    text.erase(0, encoding->mark.size());
-  } else if (encoding != nullptr) {
-    std::string decoded;
-    if (!WideText(text, *encoding).decode(decoded)) {
-      return TextProblem{.place = text_place(decoded, decoded.size()),
-                         .text = "the byte order mark says " + std::string(encoding->name) +
-                                 ", but the text is damaged here; save it as UTF-8"};
+std::optional<TextProblem> decode_text(std::string& text, OtherBytes other_bytes) {
+  if (const WideEncoding* wide = wide_encoding(text)) {
+    auto decoded = wide->to_utf8(text);
+    if (!decoded) {
+      return TextProblem{
+          {}, "the byte order mark says " + std::string(wide->name) + ", but the text is damaged; save it as UTF-8"};
     }
-    text = std::move(decoded);
+    text = std::move(*decoded);
   }
-  if (text.find('\n') == std::string::npos) std::replace(text.begin(), text.end(), '\r', '\n');
-  return std::nullopt;
+  if (text.starts_with(kUtf8Mark)) text.erase(0, kUtf8Mark.size());
+  if (text.find('\n') == std::string::npos) std::ranges::replace(text, '\r', '\n');
+  if (auto problem = raw_text_problem(text)) return problem;
+  const std::size_t bad = other_bytes == OtherBytes::refuse ? find_ill_formed(text) : std::string::npos;
+  if (bad == std::string::npos) return std::nullopt;
+  return TextProblem{text_place(text, bad), "this byte is not UTF-8; save the text as UTF-8"};
 }
 
-bool has_byte_order_mark(std::string_view bytes) { return marked_encoding(bytes) != nullptr; }
+bool has_byte_order_mark(std::string_view bytes) {
+  return bytes.starts_with(kUtf8Mark) || wide_encoding(bytes) != nullptr;
+}
 
-bool is_wide_text(std::string_view bytes) {
-  const Encoding* encoding = marked_encoding(bytes);
-  return encoding == nullptr ? is_unmarked_utf16(bytes) : encoding->unit > 1;
+std::optional<TextProblem> raw_text_problem(std::string_view bytes) {
+  if (const WideEncoding* wide = wide_encoding(bytes)) {
+    return TextProblem{{}, "the text is " + std::string(wide->name) + "; save it as UTF-8"};
+  }
+  const std::size_t nul = bytes.find('\0');
+  if (nul == std::string_view::npos) return std::nullopt;
+  return TextProblem{text_place(bytes, nul),
+                     "there is a NUL byte here, as in UTF-16; save the text as UTF-8, or delete the byte"};
 }
 
 std::size_t find_false_blank(std::string_view text, std::size_t from) {

@@ -1,6 +1,7 @@
 #pragma once
-// Decodes text files: byte order marks, UTF-16, UTF-32, old line ends. All file formats use it.
+// Turns the bytes of a file into text. All file formats use it.
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -17,16 +18,19 @@ struct TextProblem {
   std::string text;  ///< the problem and its fix, without the place
 };
 
-/// Converts a file's bytes to UTF-8 without a byte order mark, with lines that end in \n or \r\n. The byte order mark
-/// decides the encoding (Notepad, Excel and PowerShell write one). Without a mark only the lone \r of old Macs is
-/// converted. Returns a problem, and leaves `text` unchanged, for UTF-16 that has no mark or is damaged.
-std::optional<TextProblem> decode_text(std::string& text);
+/// What to do with bytes that are not UTF-8. Programs such as ssh and mysql accept any bytes in their comments.
+enum class OtherBytes : std::uint8_t { refuse, keep };
+
+/// Converts a file's bytes to UTF-8 without a byte order mark, with lines that end in \n or \r\n. The mark states the
+/// encoding (Notepad, Excel and PowerShell write one), and a file without one is UTF-8. A text has no NUL bytes.
+/// After a problem, `text` is unspecified.
+std::optional<TextProblem> decode_text(std::string& text, OtherBytes other_bytes);
 
 /// True for UTF-8, UTF-16 and UTF-32 with a byte order mark.
 bool has_byte_order_mark(std::string_view bytes);
 
-/// True for UTF-16 and UTF-32, with or without a mark. UTF-8 must not be appended to such a file.
-bool is_wide_text(std::string_view bytes);
+/// For a file that is edited or run without decoding: the problem if it is UTF-16 or UTF-32, or has a NUL byte.
+std::optional<TextProblem> raw_text_problem(std::string_view bytes);
 
 /// The first character that looks like a blank or is invisible, but does not separate words: no-break and other wide
 /// spaces (from web pages and word processors), zero-width spaces, a byte order mark inside the text. npos: none.

@@ -1,15 +1,19 @@
 #include "host/runtime/base/text/utf8.hpp"
 
+#include <utf8proc.h>
+
 #include <algorithm>
 #include <array>
 #include <cstdint>
 #include <cstring>
 
+#include "host/runtime/base/digest.hpp"
+
 namespace opshost {
 
 namespace {
 
-constexpr char32_t kReplacement = 0xFFFD;
+constexpr utf8proc_int32_t kReplacement = 0xFFFD;
 constexpr char32_t kLast = 0x10FFFF;
 
 struct Range {
@@ -32,54 +36,21 @@ constexpr std::array<Range, 13> kUnprintable{{{0x0000, 0x001F},
                                               {0xFFFE, 0xFFFF},
                                               {0xE0000, 0xE0FFF}}};
 
-void append_hex_escape(std::string& text, char byte) {
-  constexpr std::string_view kHex = "0123456789abcdef";
-  const auto value = static_cast<unsigned char>(byte);
-  text.append("\\x").append(1, kHex[value >> 4U]).append(1, kHex[value & 0xFU]);
-}
-
-bool is_continuation(char c) { return (static_cast<unsigned char>(c) & 0xC0U) == 0x80U; }
-bool is_surrogate(char32_t value) { return value >= 0xD800 && value <= 0xDFFF; }
-
 }  // namespace
 
 std::optional<CodePoint> decode_utf8(std::string_view text) {
-  if (text.empty()) return std::nullopt;
-  const auto lead = static_cast<unsigned char>(text.front());
-  if (lead < 0x80) return CodePoint{lead, 1};
-  constexpr std::array<char32_t, 5> kSmallest{0, 0, 0x80, 0x800,
-                                              0x10000};  // by length; smaller code points are overlong
-  const std::size_t length = lead >= 0xF0 ? 4 : lead >= 0xE0 ? 3 : 2;
-  if (lead < 0xC2 || lead > 0xF4 || text.size() < length) return std::nullopt;
-  char32_t value = lead & (0x7FU >> length);
-  for (const char c : text.substr(1, length - 1)) {
-    if (!is_continuation(c)) return std::nullopt;
-    value = (value << 6U) | (static_cast<unsigned char>(c) & 0x3FU);
-  }
-  if (value < kSmallest[length] || value > kLast || is_surrogate(value)) return std::nullopt;
-  return CodePoint{value, length};
+  utf8proc_int32_t value = 0;
+  const auto* bytes = reinterpret_cast<const utf8proc_uint8_t*>(text.data());  // utf8proc's type for bytes
+  const auto length = utf8proc_iterate(bytes, std::ssize(text), &value);
+  if (length <= 0) return std::nullopt;
+  return CodePoint{static_cast<char32_t>(value), static_cast<std::size_t>(length)};
 }
 
 void append_utf8(std::string& text, char32_t code_point) {
-  if (code_point > kLast || is_surrogate(code_point)) code_point = kReplacement;
-  const auto trail = [&](unsigned shift) {
-    text.push_back(static_cast<char>(0x80U | ((code_point >> shift) & 0x3FU)));
-  };
-  if (code_point < 0x80) {
-    text.push_back(static_cast<char>(code_point));
-  } else if (code_point < 0x800) {
-    text.push_back(static_cast<char>(0xC0U | (code_point >> 6U)));
-    trail(0);
-  } else if (code_point < 0x10000) {
-    text.push_back(static_cast<char>(0xE0U | (code_point >> 12U)));
-    trail(6);
-    trail(0);
-  } else {
-    text.push_back(static_cast<char>(0xF0U | (code_point >> 18U)));
-    trail(12);
-    trail(6);
-    trail(0);
-  }
+  const auto value = static_cast<utf8proc_int32_t>(code_point);
+  std::array<utf8proc_uint8_t, 4> bytes{};
+  const auto length = utf8proc_encode_char(utf8proc_codepoint_valid(value) ? value : kReplacement, bytes.data());
+  text.append(bytes.begin(), bytes.begin() + length);
 }
 
 bool is_printable(char32_t code_point) {
@@ -101,7 +72,7 @@ std::size_t append_printable(std::string& text, std::string_view from) {
   if (code_point && is_printable(code_point->value)) {
     text.append(from.substr(0, length));
   } else {
-    for (const char byte : from.substr(0, length)) append_hex_escape(text, byte);
+    for (std::size_t i = 0; i < length; ++i) text += "\\x" + to_hex(from.substr(i, 1));
   }
   return length;
 }

@@ -1,6 +1,8 @@
 #pragma once
 // A matcher for Lua 5.1 patterns that Ctrl-C and deadlines can stop. Results are the same as LuaJIT's, whose own
-// matcher can run for minutes on ("a?"):rep(30) and cannot be interrupted.
+// matcher cannot be interrupted. An ordinary pattern such as "(.-)error" takes quadratic time on a command's output
+// that lacks the word. The run would ignore its timeout, and only a kill, which skips its clean-ups, would end it.
+// tests/host/runtime/lua/string_functions_spin_test.cpp stops such searches.
 #include <array>
 #include <cstddef>
 #include <lua.hpp>

@@ -1,42 +1,31 @@
--- Reads ark.properties as people have it: in UTF-8, UTF-16 or GBK, with a byte-order mark, with lines of Windows, with
+-- Reads ark.properties as people have it: with a byte-order mark, with comments in GBK, with lines of Windows, with
 -- blanks that only look like blanks. Every mistake is named, and read as it was meant, so that all show at once.
 local data = require "data"
-local machine = require "local"
 local ops = require "ops"
+local ops_text = require "ops.text"
 
 local M = {}
 
--- GB18030 has all characters of GBK at the same places.
-local CHINESE = "GB18030"
-local UTF8_MARK = "\239\187\191"
-local UTF16_MARKS = { ["\255\254"] = true, ["\254\255"] = true }
-
-local function is_utf8(text)
-  return ops.try(function() return data.to_json(text) end, { "data.unwritable" }) ~= nil
-end
-
-local function converted(bytes, encoding, name)
-  local result, failure = ops.try(function()
-    return machine.read({ "iconv", "-f", encoding, "-t", "UTF-8" }, { stdin = bytes, max_output = "64MiB" })
-  end, { "local.not_found", "local.exit" })
-  if result then return result.stdout end
-  return error(("%s is not UTF-8, and iconv does not convert it from %s: %s; save it as UTF-8"):format(name, encoding,
-    failure.message), 0)
-end
-
--- The text in UTF-8 without a mark, and what to say of its encoding.
-local function decoded(bytes, name, add)
-  if UTF16_MARKS[bytes:sub(1, 2)] then
+-- The text in UTF-8 without a mark. Characters of another encoding become "?", which is a problem outside of comments.
+local function decoded(bytes, add)
+  if bytes:find("^\255\254") or bytes:find("^\254\255") then
     add("problem", 1, "the file is in UTF-16; save it as UTF-8 without a byte-order mark")
-    return converted(bytes, "UTF-16", name)
+    return ops_text.decode(bytes)
   end
-  if bytes:sub(1, 3) == UTF8_MARK then
+  local text, marks = bytes:gsub("^\u{feff}", "")
+  if marks > 0 then
     add("problem", 1, "a byte-order mark becomes a part of the first name; save the file without one")
-    bytes = bytes:sub(4)
   end
-  if is_utf8(bytes) then return bytes end
-  add("warning", nil, "the file is in GBK; non-ASCII characters may be misread")
-  return converted(bytes, CHINESE, name)
+  local number = 0
+  return (text:gsub("[^\n]*\n?", function(line)
+    number = number + 1
+    if ops_text.is_utf8(line) then return line end
+    if not line:find("^%s*[#!]") then
+      add("problem", number, "this line is not UTF-8; convert a file in GBK with `iconv -f GB18030 -t UTF-8`")
+    end
+    -- The second byte of a character can be a backslash, which would continue the line.
+    return (line:gsub("[\128-\255]+\\?", "?"))
+  end))
 end
 
 local CHARACTER = "[%z\1-\127\194-\244][\128-\191]*"
@@ -126,7 +115,7 @@ end
 function M.read(bytes, name)
   local found = { problem = {}, warning = {} }
   local function add(kind, line, text) table.insert(found[kind], { line = line, text = text }) end
-  local text = decoded(bytes, name, add)
+  local text = decoded(bytes, add)
   if text:find("\r\n", 1, true) then
     add("warning", nil, "the file has Windows line endings; shell scripts read the carriage return as part of a value")
   end

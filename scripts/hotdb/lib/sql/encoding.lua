@@ -2,32 +2,9 @@
 -- because the bytes do not distinguish GBK from Big5 or Latin-1.
 local sql_comments = require "hotdb.lib.sql.comments"
 local sql_text = require "hotdb.lib.sql_text"
+local is_utf8 = require("ops.text").is_utf8
 
 local M = {}
-
-local LONG_CHARACTERS = { "\224[\160-\191][\128-\191]", "[\225-\236\238\239][\128-\191][\128-\191]",
-  "\237[\128-\159][\128-\191]", "[\240-\244][\128-\191][\128-\191][\128-\191]" }
-
----@param text string
----@return boolean is_utf8
----@return boolean has_long true: it has a character of three or four bytes, as all Chinese ones are
-local function read_as_utf8(text)
-  local has_long = false
-  for _, pattern in ipairs(LONG_CHARACTERS) do
-    local rest, count = text:gsub(pattern, "x")
-    text, has_long = rest, has_long or count > 0
-  end
-  return not text:gsub("[\194-\223][\128-\191]", "x"):find("[\128-\255]"), has_long
-end
-
---- Some Chinese words in GBK are valid UTF-8 too, where they read as a row of rare letters.
----@param sql string
----@return boolean
-local function is_other_encoding(sql)
-  local is_utf8, has_long = read_as_utf8(sql)
-  if not is_utf8 or has_long then return not is_utf8 end
-  return not sql:find("[\128-\160]") and sql:find("[\196-\223][\161-\191][\194-\223]") ~= nil
-end
 
 ---@param tokens hotdb.SqlToken[]
 ---@param i integer
@@ -43,14 +20,27 @@ end
 local CONVERT = "Convert it with `iconv -f %s -t UTF-8`, or save it as UTF-8 in an editor"
 local CHINESE = { gbk = true, gb2312 = true, gb18030 = true, big5 = true }
 
+---@alias hotdb.SqlEncoding "utf8"|"ambiguous"|"other"
+
+--- A character of two bytes in UTF-8, such as é, can be one of GBK too. A longer one, as all Chinese characters and
+--- the byte order mark are, makes the file UTF-8.
+---@param sql string
+---@return hotdb.SqlEncoding
+local function encoding_of(sql)
+  if not is_utf8(sql) then return "other" end
+  return sql:find("[\224-\244]") and "utf8" or "ambiguous"
+end
+
 ---@param text string of a token with bytes beyond ASCII
 ---@param charset string? that the file has set before the token
----@param is_other boolean the file as a whole is not UTF-8
+---@param encoding hotdb.SqlEncoding of the whole file
 ---@return string?
-local function token_problem(text, charset, is_other)
-  local is_utf8, has_long = read_as_utf8(text)
+local function token_problem(text, charset, encoding)
+  local ambiguous = "is valid both as UTF-8 and as GBK. Begin the file with SET NAMES utf8mb4. If it is in GBK, also "
+    .. "convert it with `iconv -f GB18030 -t UTF-8`"
   if charset and CHINESE[charset] then
-    if not is_other then
+    if encoding == "ambiguous" then return ambiguous .. ". Delete the statement that sets " .. charset end
+    if encoding == "utf8" then
       return ("is UTF-8, but the file sets the character set %s, so the server would store other text. Change that "
         .. "statement to SET NAMES utf8mb4"):format(charset)
     end
@@ -59,9 +49,10 @@ local function token_problem(text, charset, is_other)
       .. "set to SET NAMES utf8mb4"):format(charset, CONVERT:format(charset:upper()))
   end
   if charset and not charset:find("^utf8") and charset ~= "@" then return nil end
-  if is_utf8 and (has_long or charset or not is_other) then return nil end
-  return (is_utf8 and "looks like GBK, not UTF-8. %s. If it is UTF-8, begin it with SET NAMES utf8mb4"
-    or "is not UTF-8; the file is probably in GBK or GB18030. %s"):format(CONVERT:format("GB18030"))
+  if not is_utf8(text) then
+    return "is not UTF-8; the file is probably in GBK or GB18030. " .. CONVERT:format("GB18030")
+  end
+  return not charset and encoding ~= "utf8" and encoding_of(text) ~= "utf8" and ambiguous or nil
 end
 
 -- Web pages and Chinese input methods produce these. The server reads them as a part of a name.
@@ -95,14 +86,14 @@ function M.problem(name, sql)
       .. "CR LF"
   end
   if not sql:find("[\128-\255]") then return nil end
-  local is_other, charset = is_other_encoding(sql), nil
+  local encoding, charset = encoding_of(sql), nil
   sql = sql_comments.blank((sql:gsub("^\239\187\191", "")))
   local tokens = sql_text.tokens(sql)
   for i, token in ipairs(tokens) do
     charset = declared_at(tokens, i) or charset
     local has_own_charset = token.kind == "string" and i > 1 and tokens[i - 1].text:find("^_%w+$")
     local problem = not has_own_charset and token.text:find("[\128-\255]")
-      and (token_problem(token.text, charset, is_other) or not is_other and lookalike(sql, token))
+      and (encoding ~= "other" and lookalike(sql, token) or token_problem(token.text, charset, encoding))
     if problem then
       return ("%s:%d %s"):format(name, select(2, sql:sub(1, token.first):gsub("\n", "")) + 1, problem)
     end

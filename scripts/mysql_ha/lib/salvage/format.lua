@@ -1,9 +1,10 @@
 -- Decodes the events of a binary log that say where a transaction begins and ends. `at` is the index of an event's
 -- first byte in `bytes`. An event has a header of 19 bytes: time (4), type (1), server id (4), size (4), end (4),
 -- flags (2).
+local checksum = require("ops.text").checksum
 local sets = require "mysql_ha.lib.salvage.sets"
 
-local band, bxor, rshift, byte = bit.band, bit.bxor, bit.rshift, string.byte
+local band, rshift, byte = bit.band, bit.rshift, string.byte
 
 local format = {
   MAGIC = "\254bin", ENCRYPTED_MAGIC = "\253bin", HEADER = 19,
@@ -27,28 +28,15 @@ format.u32 = u32
 ---@return integer
 local function u64(bytes, at) return u32(bytes, at) + u32(bytes, at + 4) * 0x100000000 end
 
--- Four tables of CRC-32, for four bytes in a round.
-local CRC = {}
-for i = 0, 1023 do
-  local value = i < 256 and i or CRC[i - 256]
-  for _ = 1, 8 do value = bxor(rshift(value, 1), band(0xEDB88320, -band(value, 1))) end
-  CRC[i] = value
-end
+--- The CRC-32 of any bytes that end with their own CRC-32.
+local INTACT_CRC32, AS_CRC32 = "2144df1c", { algorithm = "crc32" }
 
 ---@param bytes string
 ---@param at integer
 ---@param size integer
 ---@return boolean
 function format.has_right_checksum(bytes, at, size)
-  local crc, stop = -1, at + size - 4
-  local tail = stop - band(size, 3)
-  for i = at, tail - 1, 4 do
-    local a, b, c, d = byte(bytes, i, i + 3)
-    crc = bxor(CRC[768 + band(bxor(crc, a), 255)], CRC[512 + band(bxor(rshift(crc, 8), b), 255)],
-      CRC[256 + band(bxor(rshift(crc, 16), c), 255)], CRC[bxor(rshift(crc, 24), d)])
-  end
-  for i = tail, stop - 1 do crc = bxor(CRC[band(bxor(crc, byte(bytes, i)), 255)], rshift(crc, 8)) end
-  return bxor(crc, u32(bytes, stop)) == -1
+  return checksum(bytes:sub(at, at + size - 1), AS_CRC32) == INTACT_CRC32
 end
 
 ---@param raw string

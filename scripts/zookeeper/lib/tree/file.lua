@@ -4,6 +4,8 @@
 --   PATH <tab> ACL <tab> =DATA      for each node, parents first; "null" in place of =DATA
 --   sha256 HEX                      of the lines before it
 local machine, nodes = require "local", require "zookeeper.lib.tree.nodes"
+local ops = require "ops"
+local checksum, decode = require("ops.text").checksum, require("ops.text").decode
 
 local file = {}
 
@@ -11,10 +13,6 @@ local HEADING, FORMAT = "opshost zookeeper export ", "1"
 
 --- An export is read and written in one piece.
 file.MAX_SIZE = 128 * 2 ^ 20
-
----@param text string
----@return string
-local function checksum(text) return machine.read({ "sha256sum" }, { stdin = text }).stdout:match("^%x+") end
 
 ---@param list zookeeper.Node[]
 ---@return string
@@ -35,8 +33,9 @@ local function verified(path)
   local found = machine.exists(path)
   if not found or found.type == "directory" then return nil, found and "is a directory" or "does not exist" end
   if found.size > file.MAX_SIZE then return nil, "is larger than 128 MiB, the limit of an export" end
-  local text = machine.read_file(path, { max_size = file.MAX_SIZE }):gsub("^\239\187\191", ""):gsub("\r\n?", "\n")
-  if text:find("^\255\254") or text:find("^\254\255") then return nil, "was saved as UTF-16; save it as UTF-8" end
+  local bytes = machine.read_file(path, { max_size = file.MAX_SIZE })
+  local text, failure = ops.try(function() return (decode(bytes):gsub("\r\n?", "\n")) end, { "text.encoding" })
+  if not text then return nil, "is damaged, or is no export: " .. failure.message end
   local format = text:match("^" .. HEADING .. "(%d+)")
   if not format then return nil, "does not begin with the line that zookeeper.export writes" end
   if format ~= FORMAT then return nil, "has format " .. format .. ", which needs a later opshost" end

@@ -1,5 +1,5 @@
 -- A session with the ensemble, and the nodes that it has now.
-local machine, ops, procedure = require "local", require "ops", require "ops.procedure"
+local ops, procedure = require "ops", require "ops.procedure"
 local secret, zk = require "ops.secret", require "zk"
 local group, layout = require "zookeeper.lib.group", require "zookeeper.lib.layout"
 local identities, nodes = require "zookeeper.lib.tree.identities", require "zookeeper.lib.tree.nodes"
@@ -70,20 +70,14 @@ function live.session(ctx, p)
   end, ensemble or nil
 end
 
-local BASE64 = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"
-
 --- The login as an ACL names it: the user, and the SHA-1 of user and password in Base64. An ACL from before a change
 --- of the password has the same user, and does not admit the login.
 ---@param p table  with the parameters of live.with_params
 ---@return string?
 function live.login_id(p)
   if not p.user then return nil end
-  local text = secret.format("%s:%s", p.user, secret.from(p.password))
-  local digits = machine.read({ "sha1sum" }, { stdin = text }).stdout:sub(1, 40) .. "00"
-  return p.user .. ":" .. digits:gsub("%x%x%x", function(three)
-    local high, low = math.floor(tonumber(three, 16) / 64) + 1, tonumber(three, 16) % 64 + 1
-    return BASE64:sub(high, high) .. BASE64:sub(low, low)
-  end):sub(1, 27) .. "="
+  local login = secret.format("%s:%s", p.user, secret.from(p.password))
+  return p.user .. ":" .. require("ops.text").checksum(login, { algorithm = "sha1", encoding = "base64" })
 end
 
 --- The node `top` and all below it, parents first. Empty if it does not exist.

@@ -1,4 +1,5 @@
 -- Reads the members of a zip archive from its central directory (PKWARE's APPNOTE.TXT, sections 4.3 to 4.6).
+-- Not libarchive: it slows every start (host/runtime/base/tar.hpp), and cannot wait for the parts of a file on a host.
 local native = ...
 
 local source = native.internal("ensure/content/source")
@@ -102,23 +103,16 @@ local function seconds_of(time, date)
   return midnight + bit.rshift(time, 11) * 3600 + bit.band(bit.rshift(time, 5), 63) * 60 + bit.band(time, 31) * 2
 end
 
----@param name string
----@return boolean
-local function is_utf8(name)
-  return not name:gsub("[\194-\223][\128-\191]", "."):gsub("[\224-\239][\128-\191][\128-\191]", ".")
-    :gsub("[\240-\244][\128-\191][\128-\191][\128-\191]", "."):find("[\128-\255]")
-end
-
 ---@param stored string
 ---@param unicode string?  Info-ZIP's field with the name in UTF-8; outdated unless it has the CRC of `stored`
 ---@param is_unix boolean
 ---@return string
 function Zip:name_of(stored, unicode, is_unix)
-  local is_current = unicode and number_at(unicode, 1, 4) == native.internal("ensure/archives/crc32")(stored)
+  local is_current = unicode and unicode:sub(2, 5) == native.digest("crc32", stored):reverse()
   local name = unicode and is_current and #unicode > 5 and unicode:sub(6) or stored
   if name == "" or name:find("\0", 1, true) then self.refuse("the name of a member is empty, or has a NUL byte") end
   if is_unix then return name end
-  if not is_utf8(name) then
+  if not native.is_utf8(name) then
     self.refuse(("the name of the member %s is in an unknown code page; create the archive with UTF-8 names"):format(
       native.describe(name)))
   end

@@ -5,7 +5,6 @@
 -- Deflate stream, a CRC-32 and a size. gzip verifies them when tar lists the result.
 local native = ...
 
-local crc32 = native.internal("ensure/archives/crc32")
 local open_zip = native.internal("ensure/archives/zip_directory")
 local Spool = native.internal("ensure/content/spool")
 local with_local_reads = native.internal("with_local_reads")
@@ -32,28 +31,11 @@ end
 ---@return string
 local function padding(size) return ("\0"):rep(-size % 512) end
 
---- A header in GNU's format.
----@param name string
----@param flag string
----@param size integer
----@param member ensure.ZipMember
----@return string
-local function tar_header(name, flag, size, member)
-  local size_field = size < 8 ^ 11 and ("%011o\0"):format(size) or "\128" .. little_endian(size, 11):reverse()
-  local head = name:sub(1, 100) .. ("\0"):rep(100 - #name) .. ("%07o\0%07o\0%07o\0"):format(member.mode, 0, 0)
-    .. size_field .. ("%011o\0"):format(member.modified)
-  local tail, sum = flag .. ("\0"):rep(100) .. "ustar  \0", 8 * 32
-  for _, byte in ipairs { (head .. tail):byte(1, -1) } do sum = sum + byte end
-  local header = head .. ("%06o\0 "):format(sum) .. tail
-  return header .. padding(#header)
-end
-
 ---@param member ensure.ZipMember
 ---@return string
 local function headers_of(member)
-  local name = member.name
-  local long = #name > 99 and tar_header("././@LongLink", "L", #name + 1, member) .. name .. "\0" .. padding(#name + 1)
-  return (long or "") .. tar_header(name, TYPE_FLAGS[member.type], member.type == "file" and member.size or 0, member)
+  local size = member.type == "file" and member.size or 0
+  return native.tar_header(member.name, TYPE_FLAGS[member.type], size, member.mode, member.modified)
 end
 
 --- Adds a gzip member. `read(offset, size)` returns a part of its `packed_size` bytes.
@@ -76,7 +58,7 @@ end
 ---@param spool ensure.Spool
 ---@param bytes string
 local function add_text(spool, bytes)
-  add_gzip(spool, { packed_size = #bytes, size = #bytes, crc = little_endian(crc32(bytes), 4) },
+  add_gzip(spool, { packed_size = #bytes, size = #bytes, crc = native.digest("crc32", bytes):reverse() },
     function(at, size) return bytes:sub(at + 1, at + size) end)
 end
 
@@ -107,7 +89,7 @@ function zip_to_tar.convert(file, size, timeout, refuse)
         refuse(("the link %s has a target of %d bytes"):format(native.describe(member.name), member.size))
       end
       -- The target may be compressed, so it becomes the data of a record for long targets.
-      add_data(tar_header("././@LongLink", "K", member.size + 1, member))
+      add_data(native.tar_header("././@LongLink", "K", member.size + 1, member.mode, member.modified))
       pending = "\0" .. padding(member.size + 1) .. headers_of(member)
     else
       add_text(spool, pending .. headers_of(member))

@@ -9,7 +9,6 @@ local states = native.internal("ensure/paths/states")
 local content = {}
 
 local LARGEST_EDIT = 16 * 1024 * 1024
-local BOM = "\239\187\191"
 
 --- A text or a secret of the script.
 ---@param value any
@@ -118,7 +117,7 @@ end
 ---@param text string
 ---@return ensure.Lines
 function content.lines(text)
-  local bom = text:sub(1, 3) == BOM and BOM or ""
+  local _, bom = native.internal("plain_text").split_mark(text)
   local lines, parts, at = {}, {}, #bom + 1
   while at <= #text do
     local stop = text:find("\n", at, true) or #text

@@ -1,6 +1,7 @@
 -- Edits a text with one "key value" a line, such as redis.conf and sshd_config.
 local native = ...
 
+local plain_text = native.internal("plain_text")
 local text = native.internal("front/text")
 
 ---@class ensure.KeyValueLine
@@ -10,7 +11,6 @@ local text = native.internal("front/text")
 
 local key_value = {}
 
-local BOM = "\239\187\191"
 
 --- By the name of the file. sshd uses the first value of a key, and Redis the last one.
 ---@param path string
@@ -115,8 +115,8 @@ end
 function key_value.edit(content, setting, refuse)
   -- sshd and Redis would read one long line, and replacing that would delete all settings in it.
   if content:find("\r[^\r\n]") then refuse("a line ends in a carriage return alone; convert the line breaks to LF") end
-  local bom, is_sshd = text.starts(content, BOM) and BOM or "", setting.dialect == "sshd"
-  local lines, words, values = parse(content:sub(#bom + 1), is_sshd), text.words(setting.key, "%S+"), setting.values
+  local is_sshd, unmarked, bom = setting.dialect == "sshd", plain_text.split_mark(content)
+  local lines, words, values = parse(unmarked, is_sshd), text.words(setting.key, "%S+"), setting.values
   local found, global = {}, #lines
   for i, line in ipairs(lines) do
     -- The rest of an sshd_config applies only to some connections.
@@ -165,7 +165,7 @@ function key_value.scope(setting)
   local redis = setting.dialect == "redis" and native.internal("ensure/content/redis_values")
   if redis then words[1] = redis.keyword(words[1]:lower()) end
   local function find(content)
-    local lines, found = parse(content:gsub("^" .. BOM, ""), is_sshd), {}
+    local lines, found = parse(plain_text.split_mark(content), is_sshd), {}
     local global = #lines
     for i, line in ipairs(lines) do
       if line.keyword == "match" and not redis then

@@ -23,12 +23,11 @@ local is_used = {}
 ---@return table<string, any>
 function answers.parse(json)
   local usage = '--answers takes a JSON file such as {"path": answer}'
-  local parsed = native.parse_json(json)
+  local parsed = native.parse_json(native.decode_text(json, true).text or json)
   if parsed == nil then
-    -- This reader knows UTF-16, and names the place of a mistake.
+    -- This reader names the place of a mistake.
     local ok, failure = native.pcall(native.globals.require("data").from_json, json, { file = "the file" })
     if not ok then fail("usage.option", usage .. "; " .. native.to_error(failure).message) end
-    parsed = native.parse_json(native.hidden("data").decoded(json, "the file"))
   end
   if type(parsed) ~= "table" or parsed[1] ~= nil then fail("usage.option", usage) end
   for path, answer in pairs(parsed) do

@@ -25,7 +25,7 @@ local function key_of(seed)
     return { seed % WORD, seed >= WORD and math.floor(seed / WORD) or nil }
   end
   if type(seed) ~= "string" then values.expected("a string or an integer as the seed", seed) end
-  local bytes, key = (seed .. native.internal("template/sha512")(seed)):gsub("^%z+", ""):reverse(), {}
+  local bytes, key = (seed .. native.digest("sha512", seed)):gsub("^%z+", ""):reverse(), {}
   for at = 1, #bytes, 4 do
     local a, b, c, d = (bytes:sub(at, at + 3) .. "\0\0\0"):byte(1, 4)
     key[#key + 1] = a + 256 * (b + 256 * (c + 256 * d))

@@ -3,7 +3,7 @@ local native = ...
 
 local codec = native.internal("test/seam/codec")
 
-local data = require "data"
+require "data"
 
 local file = {}
 
@@ -18,8 +18,7 @@ local FIELDS = { t = "number", took = "number", part = "string", on = "string", 
 ---@param text string
 ---@return any
 local function as_json_text(text)
-  if not text:find("[\128-\255]") or pcall(data.to_json, text) then return text end
-  return { ["$hex"] = text:gsub(".", function(char) return ("%02x"):format(char:byte()) end) }
+  return native.is_utf8(text) and text or { ["$hex"] = native.to_hex(text) }
 end
 
 --- Cuts a long text after lines that their own length chooses, so that similar texts have most pieces in common.
@@ -114,7 +113,7 @@ function file.parse(path, text)
   local refuse = function(problem) error(("the recording %s %s"):format(path, problem), 0) end
   local damaged = function(problem) refuse("is damaged: " .. problem .. "; restore it, or record it again") end
   if #text > file.LARGEST then refuse("is larger than 64MiB, the limit") end
-  text = native.hidden("data").decoded(text, path):gsub("^\239\187\191", ""):gsub("\r\n?", "\n")
+  text = native.hidden("data").decoded(text, path):gsub("\r\n?", "\n")
   local is_json, header = pcall(codec.read, text:match("%S[^\n]*") or "")
   if not is_json or type(header) ~= "table" or header.format ~= FORMAT then
     refuse("does not begin with the header that `opshost run --record` writes")

@@ -17,8 +17,7 @@ end
 --- They only compute, although their module has servers.
 local PURE = set_of [[
 mysql.parse mysql.parse_changes mysql.to_epoch mysql.from_epoch mysql.to_seconds mysql.normalize_replica_status
-zk.server_names k8s.manifest k8s.from_base64 k8s.text_to_base64 k8s.open_secret k8s.to_base64 k8s.sha256
-k8s.bypasses_proxy
+zk.server_names k8s.manifest k8s.open_secret k8s.to_base64 k8s.bypasses_proxy
 ]]
 
 --- Credentials, and opshost's own bookkeeping. A test has built-in answers for them.

@@ -11,19 +11,18 @@ using opshost::decode_text;
 using opshost::false_blank_problem;
 using opshost::find_false_blank;
 using opshost::has_byte_order_mark;
-using opshost::is_wide_text;
+using opshost::OtherBytes;
+using opshost::raw_text_problem;
 
 std::string decoded(std::string bytes) {
-  const auto problem = decode_text(bytes);
+  const auto problem = decode_text(bytes, OtherBytes::keep);
   CHECK_FALSE(problem);
   return bytes;
 }
 
-/// "line 2, column 3: what is wrong"; the bytes have to be as they were.
-std::string refused(const std::string& bytes) {
-  std::string text = bytes;
-  const auto problem = decode_text(text);
-  CHECK(text == bytes);
+/// "line 2, column 3: what is wrong"
+std::string refused(std::string bytes) {
+  const auto problem = decode_text(bytes, OtherBytes::refuse);
   return problem ? opshost::place_text("", problem->place) + ": " + problem->text : "nothing is wrong";
 }
 
@@ -44,7 +43,7 @@ TEST_CASE("a text is decoded by the mark it begins with") {
 }
 
 TEST_CASE("a text without a mark stays as it is, byte for byte") {
-  for (const std::string& text : {""s, "x"s, "caf\xE9\r\n"s, "a\0b"s, "\xFE"s, "a\r\nb\rc\n"s, "1\0"s}) {
+  for (const std::string& text : {""s, "x"s, "caf\xE9\r\n"s, "\xFE"s, "a\r\nb\rc\n"s}) {
     CHECK(decoded(text) == text);
   }
 }
@@ -60,20 +59,21 @@ TEST_CASE("lines that end in a lone carriage return are lines") {
                 "a\0\r\0b\0"s) == "a\nb");
 }
 
-TEST_CASE("UTF-16 without a mark and damaged UTF-16 are told") {
-  const std::string unmarked = "line 1, column 1: the text is UTF-16 without a byte order mark; save it as UTF-8";
-  CHECK(refused("a\0b\0"s) == unmarked);
-  CHECK(refused("\0a\0b"s) == unmarked);
-  const std::string damaged = ": the byte order mark says UTF-16, but the text is damaged here; save it as UTF-8";
+TEST_CASE("other bytes, NUL bytes and damaged UTF-16 are refused") {
+  CHECK(refused("a\ncaf\xE9") == "line 2, column 4: this byte is not UTF-8; save the text as UTF-8");
+  const std::string nul = ": there is a NUL byte here, as in UTF-16; save the text as UTF-8, or delete the byte";
+  CHECK(refused("a\0b\0"s) == "line 1, column 2" + nul);
+  CHECK(refused("a\n\0b"s) == "line 2, column 1" + nul);
+  const std::string damaged = ": the byte order mark says UTF-16, but the text is damaged; save it as UTF-8";
   CHECK(refused("\xFF\xFE"
-                "a\0\n\0b\0c"s) == "line 2, column 2" + damaged);
+                "a\0\n\0b\0c"s) == "line 1, column 1" + damaged);
   CHECK(refused("\xFF\xFE"
                 "\x3D\xD8"
                 "a\0"s) == "line 1, column 1" + damaged);
   CHECK(refused("\xFF\xFE"
                 "\0\xDE"s) == "line 1, column 1" + damaged);
   CHECK(refused("\xFF\xFE\0\0\0\0\x11\0"s) ==
-        "line 1, column 1: the byte order mark says UTF-32, but the text is damaged here; save it as UTF-8");
+        "line 1, column 1: the byte order mark says UTF-32, but the text is damaged; save it as UTF-8");
 }
 
 TEST_CASE("a mark is seen, and UTF-16 without one is none") {
@@ -84,13 +84,13 @@ TEST_CASE("a mark is seen, and UTF-16 without one is none") {
 }
 
 TEST_CASE("what nobody may append UTF-8 to is known") {
-  CHECK(is_wide_text("\xFF\xFE"));
-  CHECK(is_wide_text("a\0b\0"s));
+  CHECK(raw_text_problem("\xFF\xFE"));
+  CHECK(raw_text_problem("a\0b\0"s));
   CHECK_FALSE(
-      is_wide_text("\xEF\xBB\xBF"
-                   "a"));
-  CHECK_FALSE(is_wide_text("ab"));
-  CHECK_FALSE(is_wide_text(""));
+      raw_text_problem("\xEF\xBB\xBF"
+                       "a"));
+  CHECK_FALSE(raw_text_problem("ab"));
+  CHECK_FALSE(raw_text_problem(""));
 }
 
 TEST_CASE("blanks that separate no words are found and named") {

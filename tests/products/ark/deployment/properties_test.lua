@@ -17,15 +17,15 @@ local function values(file)
 end
 
 local BYTE_ORDER_MARK = "1 a byte-order mark becomes a part of the first name; save the file without one"
-local IN_GBK = "- the file is in GBK; non-ASCII characters may be misread"
 local OF_WINDOWS = "- the file has Windows line endings; shell scripts read the carriage return as part of a value"
 
-test("GBK, with a character whose second byte is a backslash, and lines of Windows", function()
+test("GBK is accepted in a comment, even with a backslash as its second byte, and named in a value", function()
   -- 0xB8 0x5C is a character of GBK; 0xB1 0xB1 0xBE 0xA9 is Beijing.
   local file = properties_file.read("# \184\92\r\nregion=\177\177\190\169\r\nname=\184\92\r\nvlan_id=7\r\n", "f")
-  t.equal(values(file), { region = "北京", name = "竆", vlan_id = "7" })
-  t.equal(texts(file.problems), {})
-  t.equal(texts(file.warnings), { IN_GBK, OF_WINDOWS })
+  t.equal(values(file), { region = "?", name = "?", vlan_id = "7" })
+  local not_utf8 = " this line is not UTF-8; convert a file in GBK with `iconv -f GB18030 -t UTF-8`"
+  t.equal(texts(file.problems), { 2 .. not_utf8, 3 .. not_utf8 })
+  t.equal(texts(file.warnings), { OF_WINDOWS })
 end)
 
 test("a byte-order mark, in UTF-8 and in UTF-16", function()

@@ -98,11 +98,15 @@ holds "passwords are not" test "$(grep -c 'password .*\*\*\*  *ok$' "$TMPDIR/std
 iconv -f UTF-8 -t GBK ark/bin/ark.properties | sed 's/$/\r/' >of_windows.properties
 before=$(sha256sum of_windows.properties)
 properties of_windows.properties
-exits 0 "the same in GBK, with lines of Windows"
-holds "values are the same" grep -Eqx 'region +region +北京 +ok' "$TMPDIR/stdout"
-same "what to know of it" "the file is in GBK; non-ASCII characters may be misread
-the file has Windows line endings; shell scripts read the carriage return as part of a value" "$(tail -n 2 "$TMPDIR/stdout")"
+exits 2 "a value in GBK"
+holds "its line is named" grep -q 'line 14: this line is not UTF-8; convert a file in GBK with' "$TMPDIR/stderr"
 same "the file" "$before" "$(sha256sum of_windows.properties)"
+{ echo '# 北京' | iconv -f UTF-8 -t GBK && cat ark/bin/ark.properties; } | sed 's/$/\r/' >of_windows.properties
+properties of_windows.properties
+exits 0 "a comment in GBK, with lines of Windows"
+holds "values are the same" grep -Eqx 'region +region +北京 +ok' "$TMPDIR/stdout"
+same "what to know of it" "the file has Windows line endings; shell scripts read the carriage return as part of a value" \
+  "$(tail -n 1 "$TMPDIR/stdout")"
 
 {
   printf '\357\273\277'

@@ -1,11 +1,10 @@
-#include "bindings/docker/files/tar.hpp"
+#include "host/runtime/base/tar.hpp"
 
 #include <doctest/doctest.h>
 
-#include "host/runtime/base/error.hpp"
+#include <stdexcept>
 
 using namespace opshost;
-using namespace opshost::docker;
 
 TEST_CASE("an entry reads back as it was written") {
   TarEntry entry{
@@ -66,14 +65,8 @@ TEST_CASE("an archive's end, and what is no archive") {
   TarEntry read;
   CHECK(tar_end().size() == 1024);
   CHECK_FALSE(read_tar_entry(tar_end(), read));
-  CHECK_THROWS_AS(read_tar_entry(std::string(512, 'x'), read), Error);
+  CHECK_THROWS_AS(read_tar_entry(std::string(512, 'x'), read), std::invalid_argument);
   auto header = tar_header({.name = "file"});
   header[0] = 'g';
-  try {
-    read_tar_entry(header, read);
-    FAIL("nothing was thrown");
-  } catch (const Error& error) {
-    CHECK(error.code() == "docker.protocol");
-    CHECK(error.message() == "the engine's archive is broken: a header does not match its checksum");
-  }
+  CHECK_THROWS_WITH(read_tar_entry(header, read), "a header does not match its checksum");
 }

@@ -1,12 +1,13 @@
 #pragma once
-// Reads and writes the archives in which the Engine API transfers files: ustar, with extensions for long names and
-// large files.
+// Reads and writes the headers of tar archives, for Docker's file transfers, converted zip archives and tests. It
+// writes GNU's format, and also reads ustar and pax.
+// Not libarchive: loading it with its dependencies adds a sixth to the instructions of every start.
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 
-namespace opshost::docker {
+namespace opshost {
 
 struct TarEntry {
   std::string name{};
@@ -26,8 +27,8 @@ std::uint64_t tar_padded(std::uint64_t size);
 std::string tar_end();
 
 /// Reads the first entry, including its extension headers, from the front of `archive`. Returns the length of the
-/// headers; nullopt: more bytes are needed, or the archive ends here. Throws Error("docker.protocol") for an invalid
+/// headers; nullopt: more bytes are needed, or the archive ends here. Throws std::invalid_argument for an invalid
 /// archive.
 std::optional<std::size_t> read_tar_entry(std::string_view archive, TarEntry& entry);
 
-}  // namespace opshost::docker
+}  // namespace opshost

@@ -1,13 +1,12 @@
-#include "bindings/docker/files/tar.hpp"
+#include "host/runtime/base/tar.hpp"
 
 #include <algorithm>
 #include <array>
 #include <charconv>
 #include <cstring>
+#include <stdexcept>
 
-#include "host/runtime/base/error.hpp"
-
-namespace opshost::docker {
+namespace opshost {
 
 namespace {
 
@@ -31,9 +30,7 @@ constexpr Place kTarget{157, 100};
 constexpr Place kMagic{257, 8};
 constexpr Place kPrefix{345, 155};
 
-[[noreturn]] void broken(const std::string& what) {
-  throw Error("docker.protocol", "the engine's archive is broken: " + what);
-}
+[[noreturn]] void broken(const char* what) { throw std::invalid_argument(what); }
 
 void put_text(std::string& block, Place place, std::string_view text) {
   std::copy_n(text.begin(), std::min(text.size(), place.length),
@@ -99,26 +96,19 @@ std::string block_of(const TarEntry& entry) {
   put_number(block, kMtime, static_cast<std::uint64_t>(std::max<std::int64_t>(entry.mtime, 0)));
   block[kType] = entry.type;
   put_text(block, kTarget, entry.target);
-  put_text(block, kMagic,
-           std::string_view("ustar\0"
-                            "00",
-                            8));
+  put_text(block, kMagic, "ustar  ");
   put_number(block, {kChecksum.offset, 7}, checksum_of(block));
   block[kChecksum.offset + 7] = ' ';
   return block;
 }
 
-/// "27 path=some/long/name\n": the number is the length of the record, itself included.
-std::string pax_record(const std::string& key, const std::string& value) {
-  const std::string rest = " " + key + "=" + value + "\n";
-  std::size_t length = rest.size() + 1;
-  while (std::to_string(length).size() + rest.size() != length) length = std::to_string(length).size() + rest.size();
-  return std::to_string(length) + rest;
-}
-
-std::string padded(std::string content) {
-  content.resize(static_cast<std::size_t>(tar_padded(content.size())), '\0');
-  return content;
+/// GNU's record for a name ('L') or a link's target ('K') that its field cannot hold.
+std::string long_text(const TarEntry& entry, char type, std::string text) {
+  if (text.size() < kName.length) return {};
+  const std::uint64_t size = text.size() + 1;
+  text.resize(static_cast<std::size_t>(tar_padded(size)), '\0');
+  return block_of({.name = "././@LongLink", .type = type, .mode = entry.mode, .size = size, .mtime = entry.mtime}) +
+         text;
 }
 
 /// Values of extension headers for the entry after them.
@@ -185,14 +175,7 @@ std::uint64_t tar_padded(std::uint64_t size) { return (size + kBlock - 1) / kBlo
 std::string tar_end() { return std::string(2 * kBlock, '\0'); }
 
 std::string tar_header(const TarEntry& entry) {
-  std::string extension;
-  if (entry.name.size() > kName.length) extension += pax_record("path", entry.name);
-  if (entry.target.size() > kTarget.length) extension += pax_record("linkpath", entry.target);
-  std::string header;
-  if (!extension.empty()) {
-    header = block_of({.name = "././@PaxHeader", .type = 'x', .size = extension.size()}) + padded(extension);
-  }
-  return header + block_of(entry);
+  return long_text(entry, 'K', entry.target) + long_text(entry, 'L', entry.name) + block_of(entry);
 }
 
 std::optional<std::size_t> read_tar_entry(std::string_view archive, TarEntry& entry) {
@@ -225,4 +208,4 @@ std::optional<std::size_t> read_tar_entry(std::string_view archive, TarEntry& en
   return std::nullopt;
 }
 
-}  // namespace opshost::docker
+}  // namespace opshost
