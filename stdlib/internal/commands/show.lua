@@ -147,6 +147,9 @@ local function lines_of(run)
   section("not checked", text.map(compared.not_checked, comparison.line))
   section("due handlers", run:handlers_left_due())
   section("answers", answers(run))
+  section("backups", text.map(run:backups(), function(backup)
+    return ("%s: %s:%s"):format(backup.step, backup.host, backup.path)
+  end))
   section("generated secrets", run:secret_files())
   for _, title in ipairs { "still in effect", "pending clean-ups" } do
     section(title, text.map(run.owed, function(cleanup)
@@ -164,22 +167,22 @@ local function lines_of(run)
   return lines
 end
 
---- Has `differences`, `not_checked` and `not_restored` only if the run has any.
+--- Has `backups`, `differences`, `not_checked` and `not_restored` only if the run has any.
 ---@param folder { id: string, path: string }
 ---@return string
 local function json_of(folder)
   local json = native.run_json(folder)
   local function has(part) return json:find(part, 1, true) ~= nil end
   local is_open = (native.run_summary(folder) or {}).unfinished or has('"obstacles"')
-  if not (is_open or has(comparison.FACT) or has("not restored: ")) then return json end
+  if not (is_open or has(comparison.FACT) or has("not restored: ") or has("backup")) then return json end
   local run = Run.read(folder, 0)
   local usual, members = run.commands, ""
   run.commands = next_commands.of(run)
   local has_later_runs = is_open and run:check_later_runs()[1]
   if has_later_runs or run.commands ~= usual then json = native.run_json(folder, run.commands) end
   local lists = run:comparison()
-  lists.not_restored = run:not_restored()
-  for _, name in ipairs { "differences", "not_checked", "not_restored" } do
+  lists.not_restored, lists.backups = run:not_restored(), run:backups()
+  for _, name in ipairs { "backups", "differences", "not_checked", "not_restored" } do
     members = members .. (lists[name][1] and (',"%s":%s'):format(name, native.json_text(lists[name])) or "")
   end
   return json:sub(1, -2) .. members .. "}"

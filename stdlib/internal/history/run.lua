@@ -272,6 +272,23 @@ function Run:secret_files()
   end))
 end
 
+--- The directories in which ready steps have kept what they replaced (ensure/paths/backups.lua).
+---@return { step: string, host: string, path: string }[]
+function Run:backups()
+  local step_id, by_id, is_listed = native.internal("procedure/steps/step_facts").step_id, {}, {}
+  for _, step in ipairs(self.steps) do by_id[step_id(step.path)] = step.path end
+  return text.map(self:records_of("fact"), function(fact)
+    -- The name of a fact may be masked, so the directory's name identifies the step.
+    local is_candidate = fact.path:find("backup$") or fact.path:find("***", 1, true)
+    local value = is_candidate and fact.value
+    local path = type(value) == "table" and type(value.path) == "string" and value.path
+    local step = path and not is_listed[path] and by_id[path:sub(-16)]
+    if not step then return nil end
+    is_listed[path] = true
+    return { step = step, host = tostring(value.name or self.start.who.host), path = path }
+  end)
+end
+
 --- What a finished rollback has left as it is (procedure/rollback/obstacles.lua).
 ---@return { what: string, reason: string, step: string }[]
 function Run:not_restored()
