@@ -164,12 +164,6 @@ Value files_with_diffs(const lua::Context* context) {
   return files;
 }
 
-Value saved_plan_version(const lua::Context* context) {
-  const auto& plan = context->gate->signed_plan;
-  const auto* version = plan ? plan->document().field("version") : nullptr;
-  return version == nullptr ? Value() : *version;
-}
-
 std::optional<std::size_t> change_without_file(const lua::Context* context) {
   const auto& changes = context->gate->plan.changes();
   if (changes.empty() || changes.back().unless_so || missing_file_of(changes.back()).empty()) return std::nullopt;
@@ -228,7 +222,6 @@ void pretend_sent(std::size_t after, const lua::Context* context) {
 void declare_plan_table(lua::Module& natives) {
   natives.observe("pretend_sent", pretend_sent, {{"after"}},
                   "In the plan of a resume: record the planned changes after this number as successful");
-  natives.observe("saved_plan_version", saved_plan_version, {}, "The format of the run's saved plan; nil: it has none");
   natives.observe("change_without_file", change_without_file, {},
                   "The number of the last planned change, if it surely sends a file that is missing now");
   natives.observe("changes_of_local_file", changes_of_local_file, {{"file"}},

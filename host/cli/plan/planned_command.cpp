@@ -9,6 +9,7 @@
 #include "host/runtime/journal/records.hpp"
 #include "host/runtime/journal/run_start.hpp"
 #include "host/runtime/plan/checkouts.hpp"
+#include "host/runtime/plan/saved_plan.hpp"
 
 namespace opshost::cli {
 
@@ -19,11 +20,8 @@ Value command_of(const Value& document) {
   return command == nullptr ? Value() : journal::from_journal_form(*command);
 }
 
-/// The directory of the plan's checkout. Version 1 has only its working directory.
-std::string root_of(const Value& document) {
-  const auto root = text_field(command_of(document), "root");
-  return root.empty() ? journal::bytes_field(document, "folder") : root;
-}
+/// The directory of the plan's checkout.
+std::string root_of(const Value& document) { return text_field(command_of(document), "root"); }
 
 /// "/ops" for a plan that was made in that directory of its checkout.
 std::string folder_below_root(const Value& document) {
@@ -44,12 +42,23 @@ std::vector<std::string> words_here(const Value& command) {
   return words;
 }
 
+ValueList files_of(const Value& document) {
+  const auto* files = document.field("files") == nullptr ? nullptr : document.field("files")->get_if<ValueList>();
+  return files == nullptr ? ValueList() : *files;
+}
+
+std::string other_libraries(const Value& document) {
+  std::string lines;
+  for (const auto& library : journal::changed_libraries(files_of(document)))
+    lines += "\n  " + library + " has changed since the plan";
+  return lines;
+}
+
 }  // namespace
 
 std::string other_files(const Value& document) {
-  std::string lines;
-  const auto* files = document.field("files") == nullptr ? nullptr : document.field("files")->get_if<ValueList>();
-  for (const auto& file : files == nullptr ? ValueList() : *files) {
+  auto lines = other_libraries(document);
+  for (const auto& file : files_of(document)) {
     const auto name = gate::checkouts::here(journal::bytes_field(file, "name"));
     if (text_field(file, "origin") == "built in" || journal::is_unchanged(name, text_field(file, "sha256"))) continue;
     std::error_code ignored;
@@ -67,6 +76,26 @@ std::shared_ptr<gate::SignedPlan> read_plan_of(const RunOptions& options) {
   }
 }
 
+void refuse_old_format(const gate::SignedPlan& plan, const std::string& advice) {
+  const auto& version = *plan.document().field("version");
+  if (const auto* number = version.get_if<std::int64_t>(); number != nullptr && *number >= gate::kOldestPlanToRun)
+    return;
+  throw Error("gate.not_planned", "the plan " + plan.name() + " has the format " + describe(version) +
+                                      ", which this opshost can show, but not run.\nNothing was sent. " + advice);
+}
+
+std::shared_ptr<gate::SignedPlan> read_plan_of_new_run(const RunOptions& options) {
+  auto plan = read_plan_of(options);
+  refuse_plan_of_resume(*plan, options);
+  const std::string advice = "Run it with the opshost that saved it, or save a new plan";
+  refuse_old_format(*plan, advice);
+  if (const auto lines = other_libraries(plan->document()); !lines.empty()) {
+    throw Error("gate.not_planned", "the plan " + plan->name() + " was made with another opshost:" + lines +
+                                        "\nNothing was sent. " + advice);
+  }
+  return plan;
+}
+
 bool move_plan_to(const gate::SignedPlan& plan, const std::string& folder) {
   const auto below = folder_below_root(plan.document());
   if (!folder.ends_with(below)) return false;
@@ -75,8 +104,7 @@ bool move_plan_to(const gate::SignedPlan& plan, const std::string& folder) {
 }
 
 std::vector<std::string> take_planned_command(SessionOptions& session, RunOptions& options) {
-  const auto saved = read_plan_of(options);
-  refuse_plan_of_resume(*saved, options);
+  const auto saved = read_plan_of_new_run(options);
   const auto command = command_of(saved->document());
   const auto withheld = text_list_field(command, "withheld");
   if (text_list_field(command, "words").empty() || !withheld.empty()) {

@@ -78,8 +78,7 @@ void hold_to(std::shared_ptr<gate::SignedPlan> plan, Runtime& runtime) {
 
 void hold_to_plan(const RunOptions& options, Runtime& runtime) {
   if (!options.as_planned || runtime.gate().signed_plan) return;
-  const auto plan = read_plan_of(options);
-  refuse_plan_of_resume(*plan, options);
+  const auto plan = read_plan_of_new_run(options);
   hold_to(plan, runtime);
   const auto* command = plan->document().field("command");
   call_front_end(runtime, "history/plan_use",
@@ -97,6 +96,7 @@ void hold_to_plan(const std::shared_ptr<gate::SignedPlan>& given, Runtime& runti
   } else if (given) {
     hold_to(given, runtime);
   }
+  if (const auto& plan = runtime.gate().signed_plan) refuse_old_format(*plan, "Continue with --without-plan");
   // The move to the checkout in which the run began. stdlib/internal/inputs/checkout.lua adds the later ones.
   const auto& start = *run.history().start();
   if (const auto time = parse_timestamp(start.time)) gate::note_start_of_run(static_cast<std::int64_t>(*time));

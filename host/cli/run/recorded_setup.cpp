@@ -192,6 +192,7 @@ FileDifferences compare_with(const ValueList& files, const journal::History& his
     folders.insert(folders.begin(), lua::script_root(script.parent_path().string()));
   std::ranges::transform(folders, folders.begin(), absolute_path);
   FileDifferences differences;
+  differences.libraries = journal::changed_libraries(files);
   std::set<std::string> contents;
   std::set<std::string> modules;
   for (const auto& file : files) {
@@ -226,7 +227,9 @@ FileDifferences compare_with(const ValueList& files, const journal::History& his
 
 FileDifferences compare_files(journal::RunJournal& run, const std::vector<std::string>& folders,
                               const Checkout& checkout) {
-  const auto is_empty = [](const FileDifferences& found) { return found.edited.empty() && found.missing.empty(); };
+  const auto is_empty = [](const FileDifferences& found) {
+    return found.edited.empty() && found.missing.empty() && found.libraries.empty();
+  };
   auto differences = compare_with(run.history().files(), run.history(), folders, checkout);
   if (is_empty(differences)) return differences;
   // A refused command has changed nothing, so the operator may have restored the files.

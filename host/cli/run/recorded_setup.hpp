@@ -15,11 +15,12 @@ namespace opshost::cli {
 SessionOptions with_recorded_setup(SessionOptions given, const journal::RunFolder& run, const Checkout& checkout);
 
 struct FileDifferences {
-  std::vector<std::string> edited;   ///< they have another content, replace a file of the run, or are a new site.lua
-  std::vector<std::string> missing;  ///< deleted, and not found with the same content in another script folder
+  std::vector<std::string> edited;     ///< they have another content, replace a file of the run, or are a new site.lua
+  std::vector<std::string> missing;    ///< deleted, and not found with the same content in another script folder
+  std::vector<std::string> libraries;  ///< journal::changed_libraries
 };
 
-/// Compares the Lua files of the run with those that `folders` have now. Built-in files may be newer.
+/// Compares the Lua files of the run with those that `folders` and this opshost have now.
 FileDifferences compare_files(journal::RunJournal& run, const std::vector<std::string>& folders,
                               const Checkout& checkout);
 

@@ -84,7 +84,7 @@ bool report_idle_rollback(journal::RunJournal& run, Runtime& runtime) {
 /// Files of the run decide which steps follow, so a difference needs a confirmation. Returns the files that differ.
 std::vector<std::string> check_files(journal::RunJournal& run, Runtime& runtime, bool only_warns,
                                      const RunOptions& options, const Checkout& checkout) {
-  auto [edited, missing] = compare_files(run, runtime.vm().options().script_path, checkout);
+  auto [edited, missing, libraries] = compare_files(run, runtime.vm().options().script_path, checkout);
   const auto lines = [](const std::vector<std::string>& files) {
     std::string text;
     for (const auto& file : files) text += "  " + file + "\n";
@@ -98,23 +98,32 @@ std::vector<std::string> check_files(journal::RunJournal& run, Runtime& runtime,
             "--edited continues without them");
   }
   edited.insert(edited.end(), missing.begin(), missing.end());
-  if (edited.empty() || options.edited) return edited;
+  auto all = edited;
+  all.insert(all.end(), libraries.begin(), libraries.end());
+  if (all.empty() || options.edited) return all;
+  const auto since_upgrade =
+      " has changed since the run began with opshost " + printable(run.history().start()->text("version"));
   if (only_warns) {
     for (const auto& file : edited) log(Level::warn, file + " was edited since the run began");
-    return edited;
+    for (const auto& library : libraries) log(Level::warn, library + since_upgrade);
+    return all;
   }
-  const auto text = (checkout.is_new ? "These files of this checkout differ from those of the run:\n"
-                                     : "These files of the run were edited since it began:\n") +
-                    lines(edited);
-  const auto answer = confirm(text + "Resume with the edited files?");
+  std::string text;
+  for (const auto& library : libraries) text += "T" + library.substr(1) + since_upgrade + ".\n";
+  if (!edited.empty()) {
+    text += (checkout.is_new ? "These files of this checkout differ from those of the run:\n"
+                             : "These files of the run were edited since it began:\n") +
+            lines(edited);
+  }
+  const auto answer = confirm(text + (edited.empty() ? "Resume with this opshost?" : "Resume with the edited files?"));
   if (!answer) {
-    throw Error("answer.needed", text +
-                                     "There is no terminal to confirm this; check the "
-                                     "differences, then resume with --edited")
+    throw Error("answer.needed", text + "There is no terminal to confirm this; " +
+                                     (edited.empty() ? "use that opshost, or resume with --edited"
+                                                     : "check the differences, then resume with --edited"))
         .with(ValueMap{{"option", "--edited"}});
   }
   if (!*answer) throw Error("procedure.refused", "not resumed with edited files");
-  return edited;
+  return all;
 }
 
 /// `last` may be another run than the operator thinks, and a step without an undo may make the rollback harmful.

@@ -6,16 +6,19 @@
 #include <filesystem>
 #include <fstream>
 #include <random>
+#include <set>
 #include <sstream>
 
 #include "host/runtime/base/build_info.hpp"
 #include "host/runtime/base/digest.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
+#include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/journal/fleet/shard_journal.hpp"
 #include "host/runtime/journal/identity.hpp"
 #include "host/runtime/journal/incident.hpp"
 #include "host/runtime/journal/store/reserve.hpp"
 #include "host/runtime/journal/store/run_index.hpp"
+#include "host/runtime/lua/source/embedded.hpp"
 
 namespace opshost::journal {
 
@@ -128,8 +131,20 @@ bool is_unchanged(const std::string& path, const std::string& sha256) {
   return sha256_hex(std::move(text).str()) == sha256;
 }
 
+std::vector<std::string> changed_libraries(const ValueList& files) {
+  std::set<std::string> libraries;
+  for (const auto& file : files) {
+    const auto name = bytes_field(file, "name");
+    if (text_field(file, "origin") != "built in") continue;
+    if (sha256_hex(embedded_file(name).text) == text_field(file, "sha256")) continue;
+    const auto below_scripts = name.substr(name.find('/') + 1);
+    libraries.insert("the built-in library " + printable(below_scripts.substr(0, below_scripts.find('/'))));
+  }
+  return {libraries.begin(), libraries.end()};
+}
+
 std::vector<std::string> edited_files(const History& history) {
-  std::vector<std::string> edited;
+  auto edited = changed_libraries(history.files());
   for (const auto& file : history.files()) {
     const auto name = bytes_field(file, "name");
     const bool on_disk = text_field(file, "origin") == "disk" && name.starts_with('/');

@@ -24,7 +24,10 @@ void write_result(RunJournal& run, ValueMap fields);
 /// True if the file exists and has that SHA-256.
 bool is_unchanged(const std::string& path, const std::string& sha256);
 
-/// Files of the run that have changed on disk: "/etc/opshost/scripts/a.lua (edited)".
+/// "the built-in library ark" for each library of which this opshost has changed or lost one of `files` (file_fields).
+std::vector<std::string> changed_libraries(const ValueList& files);
+
+/// The changed_libraries of the run, and its files that have changed on disk.
 std::vector<std::string> edited_files(const History& history);
 
 }  // namespace opshost::journal

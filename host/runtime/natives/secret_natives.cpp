@@ -126,8 +126,6 @@ void declare_secret_natives(Module& natives) {
   natives.observe("private_key_positions", key_positions, {{"text"}}, "The same for the secret parts of private keys");
   natives.observe("password_input_positions", input_positions, {{"command"}, {"input"}},
                   "The same for the passwords in the standard input of a command line");
-  natives.observe("switch_account_passwords", switch_account_passwords, {{"is_off"}},
-                  "Stop or resume masking the passwords of chpasswd and its kind; nothing may wait in between");
   natives.observe("private_key_mark", key_mark_position, {{"text"}},
                   "Where the first line of a private key is, even without the rest; nil: nowhere");
   natives.observe("secrecy_of_name", secrecy_level, {{"name"}}, "0: none, 1: possible, 2: probable, 3: certain");

@@ -12,6 +12,8 @@ namespace opshost::gate {
 inline constexpr std::int64_t kPlanFormat = 4;
 /// Version 4 adds only the plan of a resume, with which an older opshost would start a new run.
 inline constexpr std::int64_t kPlanFormatOfNewRun = 3;
+/// Versions 1 and 2 mask other texts and have other diffs, so a run cannot be compared with them.
+inline constexpr std::int64_t kOldestPlanToRun = 3;
 inline constexpr const char* kPlanFormatName = "opshost plan";
 /// The field with the SHA-256 of all others.
 inline constexpr const char* kPlanDigest = "sha256";

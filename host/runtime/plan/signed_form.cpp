@@ -57,10 +57,7 @@ bool fits_list(const ValueList& planned, const ValueList& sent) {
 bool fits_map(const ValueMap& planned, const ValueMap& sent) {
   return std::equal(planned.begin(), planned.end(), sent.begin(), sent.end(), [](const auto& one, const auto& other) {
     if (one.first != redact(other.first, TextKind::stored)) return false;
-    const bool is_masked = one.second == Value(std::string(kAnySecret));
-    if (is_secret_field(other.first, other.second)) return is_masked;
-    // Plans of older versions have also masked a switch, such as nopasswd = "yes".
-    if (is_masked && is_secret_name(other.first) && !is_secret_field(other.first, Value("yes"))) return true;
+    if (is_secret_field(other.first, other.second)) return one.second == Value(std::string(kAnySecret));
     return fits(one.second, other.second);
   });
 }

@@ -9,6 +9,7 @@
 #include "host/runtime/gate/place.hpp"
 #include "host/runtime/journal/history.hpp"
 #include "host/runtime/journal/records.hpp"
+#include "host/runtime/journal/run_start.hpp"
 #include "host/runtime/plan/checkouts.hpp"
 #include "host/runtime/plan/departure.hpp"
 #include "host/runtime/plan/made_diffs.hpp"
@@ -141,10 +142,11 @@ bool SignedPlan::may_also_do(const std::string& step) const {
 }
 
 /// The Lua files of the run that are not as the plan had them. One that the plan did not need may be new, if it stands
-/// beside one that it knows. Built-in files may be newer, as in a resume: an upgrade must not block a rollback.
+/// beside one that it knows.
 std::vector<std::string> SignedPlan::edited_files() const {
-  std::vector<std::string> edited;
   const auto& known = list_in(document_, "files");
+  auto edited = journal::changed_libraries(known);
+  for (auto& library : edited) library += " has changed since the plan";
   for (const auto& file : loaded_ ? loaded_() : ValueList()) {
     if (text_field(file, "origin") == "built in") continue;
     const auto name = journal::bytes_field(file, "name");

@@ -5,7 +5,6 @@ local native = ...
 local saved_diffs = native.internal("plan/saved_diffs")
 
 return function()
-  saved_diffs.has_format_2 = native.saved_plan_version() == 2
   if saved_diffs.is_wanted or not native.files_with_diffs()[1] then return end
   saved_diffs.is_wanted = true
   local preview = native.internal("plan/write_preview")

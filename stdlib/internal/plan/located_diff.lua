@@ -64,7 +64,7 @@ local function add_changes(out, hunk)
   end
 end
 
---- Only the changed lines. Saved plans of format 2 have this form, so it must not change.
+--- Only the changed lines.
 ---@param script table[]  the result of diff.compare
 ---@param path string
 ---@return string

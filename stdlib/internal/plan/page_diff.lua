@@ -1,4 +1,4 @@
--- Makes the diff of a file for the plan page. The run of a saved plan makes it again, by the rules of that plan.
+-- Makes the diff of a file for the plan page. The run of a saved plan makes it again.
 local native = ...
 
 local certificates = native.internal("plan/certificates")
@@ -22,10 +22,6 @@ local page_diff = {}
 ---@param keeps_base64 boolean?  `mask` needs the whole texts
 ---@return string?
 function page_diff.of(path, old, new, is_private, mask, keeps_base64)
-  if saved_diffs.has_format_2 then
-    local script = diff.compare(old, new)
-    return saved_diffs.as_saved(mask, script, old, new) and located_diff.plain(script, path) or nil
-  end
   local short_old, number_in_old = certificates.summarized(old)
   local short_new = certificates.summarized(new)
   local is_summarized = not keeps_base64 and (short_old or old) ~= (short_new or new)
@@ -46,7 +42,7 @@ end
 ---@param new string
 ---@return string?
 function page_diff.of_certificates(path, old, new)
-  if saved_diffs.has_format_2 or not (native.is_plan() or saved_diffs.is_wanted) then return nil end
+  if not (native.is_plan() or saved_diffs.is_wanted) then return nil end
   old, new = certificates.alone(old), certificates.alone(new)
   if old == new then return nil end
   local lines = { ("--- %s\n+++ %s (new)\n@@\n"):format(path, path) }

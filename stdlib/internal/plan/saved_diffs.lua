@@ -5,33 +5,18 @@ local native = ...
 local saved_diffs = {
   --- True if the run is held to a plan with diffs.
   is_wanted = false,
-  --- True if that plan has format 2. Its diffs have no context, certificates as base64, and other masks:
-  --- fewer for accounts, and the rest of a line after a word such as "password".
-  has_format_2 = false,
 }
 
 ---@type table<string, true?>?
 local files
 
---- Calls a function that masks, with the masks that the plan of this run has. The function must not wait.
----@param fn function
----@param ... any
----@return any
-function saved_diffs.as_saved(fn, ...)
-  native.switch_account_passwords(saved_diffs.has_format_2)
-  local ok, result = native.pcall(fn, ...)
-  native.switch_account_passwords(false)
-  if not ok then error(result, 0) end
-  return result
-end
-
 --- The lines of a diff as a saved plan has them.
 ---@param lines string[]  of diff_lines.lua
 ---@return string
 function saved_diffs.text_of(lines)
-  local safe, mask = {}, saved_diffs.has_format_2 and native.without_credentials or nil
+  local safe = {}
   for i, line in ipairs(lines) do
-    safe[i] = line:sub(1, 1) .. (native.internal("plan/render").safe(line:sub(2), mask) or "")
+    safe[i] = line:sub(1, 1) .. (native.internal("plan/render").safe(line:sub(2)) or "")
   end
   return table.concat(safe, "\n")
 end
@@ -56,7 +41,7 @@ end
 function saved_diffs.note(file, diff)
   if diff == nil or not saved_diffs.has(file) then return end
   native.note_made_diff(native.step_path() or "", file,
-    diff and saved_diffs.as_saved(saved_diffs.text_of, native.internal("plan/diff_lines")(diff, false)) or nil)
+    diff and saved_diffs.text_of(native.internal("plan/diff_lines")(diff, false)) or nil)
 end
 
 return saved_diffs

@@ -21,8 +21,6 @@ constexpr auto kAccountMarks =
     std::to_array<std::string_view>({"passwd", "useradd", "usermod", "groupadd", "groupmod", "newusers", "htdigest",
                                      "pdbedit", "kinit", "cryptsetup", "smbclient", "sudo -", "--password-stdin"});
 
-thread_local bool are_account_passwords_off = false;
-
 bool is_among(char letter, std::string_view letters) { return letters.find(letter) != kNotFound; }
 
 bool is_among(std::string_view word, std::initializer_list<std::string_view> words) {
@@ -319,7 +317,6 @@ class AccountFinder {
 }  // namespace
 
 void find_account_passwords(std::string_view text, std::vector<TextRange>& found) {
-  if (are_account_passwords_off) return;
   // A view takes many times the memory of its text, so a long text is searched in parts that overlap.
   constexpr std::size_t kPart = 16 * kAroundProgram;
   for (std::size_t begin = 0; begin < text.size(); begin += kPart) {
@@ -364,7 +361,5 @@ ValueList without_password_input(ValueList arguments) {
   }
   return arguments;
 }
-
-void switch_account_passwords(bool is_off) { are_account_passwords_off = is_off; }
 
 }  // namespace opshost

@@ -18,8 +18,4 @@ std::vector<TextRange> find_passwords_in_input(std::string_view command, std::st
 /// The arguments of a call, with "***" in place of the passwords in its option `stdin`.
 ValueList without_password_input(ValueList arguments);
 
-/// While `is_off` is true, find_account_passwords finds nothing on this thread. The diffs in a saved plan of format 2
-/// were masked without it, and the run has to make the same ones.
-void switch_account_passwords(bool is_off);
-
 }  // namespace opshost

@@ -142,11 +142,29 @@ local function has_name(source, name)
   return false
 end
 
+--- The texts of a built-in library's files with this base name. An upgrade may have moved the file.
+---@param library string
+---@param base_name string
+---@return string
+local function built_in_text(library, base_name)
+  local texts = {}
+  for _, path in pairs(native.built_in_paths()) do
+    local matches = text.starts(path, library .. "/") and path:match("[^/]*$") == base_name
+    if matches then table.insert(texts, native.built_in_text(path)) end
+  end
+  return table.concat(texts, "\n")
+end
+
 --- True if the file that had the step is edited, and no longer has its name.
 ---@param step procedure.RecordedStep
 ---@return boolean
 function check.has_lost_name(step)
   local own = (step.at or ""):match("([^/]+):%d+$")
+  local library = (step.at or ""):match("^scripts/([^/]+)/")
+  if own and library and text.find(dropped.files, "the built-in library " .. library) then
+    contents[step.at] = contents[step.at] or built_in_text(library, own)
+    if not has_name(contents[step.at], step.name) then return true end
+  end
   for _, file in ipairs(dropped.files) do
     if file:match("[^/]*$") == own then
       contents[file] = contents[file] or native.file_bytes(file, 0, LARGEST_SCRIPT) or ""

@@ -27,7 +27,7 @@ local text = native.internal("front/text")
 local dropped = {
   ---@type procedure.RecordedStep[]  those that have sent a change
   changed = {},
-  ---@type string[]  all files that were edited since the run began
+  ---@type string[]  all files and built-in libraries that have changed since the run began
   files = {},
   ---@type string[]  the paths of the items that an earlier process has finished
   finished_items = {},
