@@ -59,10 +59,6 @@ local OF_REVISION_3 = {
 ---@param revision integer?
 function earlier.adapt_module(name, module, revision)
   if (revision or 1) >= 3 then return end
-  if name == "mysql_ha.internal.released" then
-    module.expects_0_6 = function() return true end
-    if not revision then module.is_expected = module.expects_0_6 end
-  end
   for _, field in ipairs(OF_REVISION_3[name] or {}) do module[field] = function() end end
 end
 

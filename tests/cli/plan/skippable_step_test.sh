@@ -46,5 +46,4 @@ run plan --save newer.json p.lua
 leaves "no plan" ./work p.lua
 leaves "the older plan" ./tidy --as-planned older.json
 leaves "the newer plan" ./work --as-planned newer.json
-same "the scanner that plans of 0.5.0 name" "3980129541 9904" "$(cksum <"$OPSHOST_SOURCE/scripts/mysql_ha/files/scanner_0_5.pl")"
 finish

@@ -1,8 +1,7 @@
 -- A server that only opshost can reach, on a copy of the data. It has the program and the options of the host's
 -- service, without those that would touch that service's files, filter changes, or start replication or events.
 local boot, list = require "mysql_ha.lib.boot", require "ops.list"
-local library, programs_0_6 = require "mysql_ha.library", require "mysql_ha.internal.programs_0_6"
-local released = require "mysql_ha.internal.released"
+local library = require "mysql_ha.library"
 
 local private_server = {}
 
@@ -81,10 +80,6 @@ private_server.OOM_FIRST = "echo 1000 >/proc/self/oom_score_adj\n"
 ---@param before string  sets the variables that they need
 ---@param after string
 ---@return string
-function private_server.script(before, after)
-  local former = before .. programs_0_6.FUNCTIONS .. after
-  if released.expects_0_6(former) then return former end
-  return before .. library:read "files/private_server.sh" .. after
-end
+function private_server.script(before, after) return before .. library:read "files/private_server.sh" .. after end
 
 return private_server

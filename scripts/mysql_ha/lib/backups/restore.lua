@@ -4,8 +4,7 @@ local list, data = require "ops.list", require "mysql_ha.lib.seed.data"
 local history, private_server = require "mysql_ha.lib.backups.history",
   require "mysql_ha.lib.backups.private_server"
 local copy_methods, kept = require "mysql_ha.lib.seed.copy_methods", require "mysql_ha.lib.backups.kept"
-local library, programs_0_6 = require "mysql_ha.library", require "mysql_ha.internal.programs_0_6"
-local released = require "mysql_ha.internal.released"
+local library = require "mysql_ha.library"
 local progress, scanner = require "mysql_ha.lib.seed.progress", require "mysql_ha.lib.backups.scanner"
 local transfer, times = require "mysql_ha.lib.backups.transfer", library.settings.times
 local server_text = require "shared.lib.server.text"
@@ -166,8 +165,6 @@ end
 ---@return string
 local function replay_script(job)
   local start = restore.disk_guard(job) .. BEGIN_REPLAY
-  local former = start .. programs_0_6.FUNCTIONS .. programs_0_6.REPLAY
-  if released.expects_0_6(former) then return former end
   return private_server.script(start, copy_methods.PREPARE .. library:read "files/replay.sh")
 end
 

@@ -1,18 +1,14 @@
 -- Reads archived binary logs on the machine of the repository. It is Perl, because Lua without the JIT compiler would
 -- need minutes for a gigabyte, and the bytes would have to cross the network. The program is files/scanner.pl.
 local library, list = require "mysql_ha.library", require "ops.list"
-local released, times = require "mysql_ha.internal.released", library.settings.times
-local sets = require "mysql_ha.lib.salvage.sets"
+local sets, times = require "mysql_ha.lib.salvage.sets", library.settings.times
 local server_text = require "shared.lib.server.text"
 
 local scanner = {}
 
 --- The text of the Perl program.
 ---@return string
-function scanner.program()
-  local former = library:read("files/scanner_0_5.pl"):gsub("\n$", "")
-  return released.is_expected(former) and former or library:read "files/scanner.pl"
-end
+function scanner.program() return library:read "files/scanner.pl" end
 
 --- The input of the script.
 ---@param pieces mysql_ha.Piece[]

@@ -97,7 +97,7 @@ end
 --- A script that first ends an earlier one of its name.
 ---@param script string
 ---@return string
-function transfer.marked(script)
+local function marked(script)
   return transfer.PROCESSES .. 'end_earlier "$0"; begin "$0"; mark=/run/opshost-$0\n' .. script
 end
 
@@ -108,7 +108,7 @@ end
 function transfer.peer(server, name)
   local peer = { name = server.name, host = server:host() }
   function peer.run(_, script, arguments, stdin, accept)
-    return peer.host:run({ "bash", "-c", transfer.marked(script), name, unpack(arguments) },
+    return peer.host:run({ "bash", "-c", marked(script), name, unpack(arguments) },
       { stdin = stdin, repeatable = true, tracked = false, timeout = settings.times.copy, accept = accept })
   end
   return peer

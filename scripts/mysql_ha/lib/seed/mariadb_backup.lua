@@ -2,9 +2,8 @@
 -- that only this copy uses. The target need not run.
 local ops = require "ops"
 local data, files = require "mysql_ha.lib.seed.data", require "mysql_ha.lib.seed.files"
-local seed_0_5, transfer = require "mysql_ha.internal.seed_0_5", require "mysql_ha.lib.backups.transfer"
-local copy_methods, released = require "mysql_ha.lib.seed.copy_methods", require "mysql_ha.internal.released"
-local programs_0_6, tools = require "mysql_ha.internal.programs_0_6", require "shared.tools"
+local copy_methods, transfer = require "mysql_ha.lib.seed.copy_methods", require "mysql_ha.lib.backups.transfer"
+local tools = require "shared.tools"
 
 local M = { is_physical = true, new_work = files.new_work }
 
@@ -43,9 +42,6 @@ end
 --- Ends the scripts of an interrupted copy.
 ---@param job mysql_ha.Rebuild
 function M.cancel(job)
-  -- An unfinished run of that version may have left its jobs.
-  seed_0_5.cancel(job)
-  if seed_0_5.is_expected() then return end
   local on_donor, on_target = names_of(job)
   transfer.cancel(job.target, on_target)
   -- A lost donor must not prevent the rollback. Its script ends when its connection breaks.
@@ -55,17 +51,14 @@ end
 
 ---@param job mysql_ha.Rebuild
 ---@param directory string
----@param ctx ops.procedure.Context?  a site's copy of an older files.lua passes none
----@return nil
+---@param ctx ops.procedure.Context
 function M.copy(job, directory, ctx)
-  if not ctx or seed_0_5.is_expected() then return seed_0_5.copy(job, directory) end
   local on_donor, on_target = names_of(job)
   local paths = job.donor.db:one("SELECT @@datadir AS directory, @@socket AS socket")
   local target = transfer.peer(job.target, on_target)
   transfer.run(ctx, job.donor, target, { name = on_donor, on_server = { SEND, paths.directory, paths.socket },
     in_repository = { RECEIVE, directory } })
-  local is_former = released.expects_0_6(transfer.marked(programs_0_6.PREPARE))
-  target:run(is_former and programs_0_6.PREPARE or PREPARE, { directory })
+  target:run(PREPARE, { directory })
 end
 
 ---@param ctx ops.procedure.Context

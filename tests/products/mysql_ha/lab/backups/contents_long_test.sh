@@ -122,24 +122,4 @@ search() {
   wait_until answers db3
 }
 
-# Old saved plans still send the scanner of 0.5.0, so both have to read each log alike.
-scanned_by() {
-  local program=$OPSHOST_SOURCE/scripts/mysql_ha/files/$1 log piece count
-  for log in "$REPOSITORY"/logs/*.json; do
-    echo "${log%.json} 0" | perl "$program" index 4000000000 | tee index
-    piece="${log%.json} 4000000000 $(awk '/^run/ { printf "%s %s %s ", $2, $3, $4 }' index)"
-    count=$(awk '/^run/ { count += $4 - $3 + 1 } END { print count + 0 }' index)
-    perl "$program" cut "$count" <<<"$piece" | cksum
-    awk '/^run/ { for (n = $3; n <= $4 && n < $3 + 60; n++) print $2, n }' index |
-      while read -r origin number; do perl "$program" stop "$origin" "$number" <<<"$piece"; done
-  done
-}
-both_scanners() {
-  scanned_by scanner_0_5.pl >former
-  holds "the logs have transactions" grep -aq ^stop former
-  same "what the scanners print differently" "" "$(scanned_by scanner.pl | diff -a former -)"
-}
-
-compared_transactions() { unusual_transactions; both_scanners; }
-
-run_cases compared_transactions times search
+run_cases unusual_transactions times search

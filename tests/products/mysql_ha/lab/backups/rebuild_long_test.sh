@@ -1,6 +1,5 @@
 #!/usr/bin/env bash
-# mysql_ha.rebuild with the transfer of the backups; and the saved plans and recordings of 0.5.0, which had other programs.
-# RELEASED_OPSHOST may name the program of that version; otherwise only the recordings have the old programs.
+# mysql_ha.rebuild with the transfer of the backups, its recording, and the saved plans of a rebuild and a recovery.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/products/mysql_ha/lab/backups/support.sh"
 
@@ -35,43 +34,39 @@ many_tables() {
   is_rebuilt "more tables than the login may open files"
 }
 
-# as_released PROCEDURE LUA_PARAMETERS FLAG...: plans and records with the old programs, and then follows both with today's library.
-as_released() {
-  local procedure=$1 old=${RELEASED_OPSHOST:-$OPSHOST} parameters=$2
-  shift 2
-  mkdir -p mysql_ha/internal
-  [[ -n ${RELEASED_OPSHOST:-} ]] ||
-    echo 'local function yes() return true end return { is_expected = yes, expects_0_6 = yes }' >mysql_ha/internal/released.lua
-  OPSHOST=$old long run --yes --answers answers.json --record old.rec "$procedure" "$@"
-  exits 0 "the recorded run"
-  rm -r mysql_ha
-  sed -i '1s/,"revision":[0-9]*//' old.rec
+as_planned() {
+  long plan --yes --answers answers.json --save plan.json "$@"
+  exits 10 "the plan"
+  long run --yes --answers answers.json --as-planned plan.json "$@"
+}
+
+replayed() {
+  whole_cluster
+  long run --yes --record rebuild.rec "${REBUILD[@]}"
+  is_rebuilt "the recorded run"
   cat >replay_test.lua <<END
 local t = require "ops.test"
 t.test("the recording", function(site)
-  site:replay "old.rec"
-  site:run({ "$procedure", $parameters }, { inventory = "hosts.ini", scripts = "." })
+  site:replay "rebuild.rec"
+  site:run({ "mysql_ha.rebuild", target = "db3", from = "db2" }, { inventory = "hosts.ini", scripts = "." })
   t.equal(site:differences(), {})
 end)
 END
   long test replay_test.lua
-  exits 0 "the recording of $procedure"
-  OPSHOST=$old long plan --yes --answers answers.json --save plan.json "$procedure" "$@"
-  exits 10 "the plan"
-  long run --yes --answers answers.json --as-planned plan.json "$procedure" "$@"
+  exits 0 "its replay"
 }
 
-released_rebuild() {
+planned_rebuild() {
   whole_cluster
-  as_released mysql_ha.rebuild 'target = "db3", from = "db2"' "${REBUILD[@]:1}"
+  as_planned "${REBUILD[@]}"
   is_rebuilt "the saved plan of a rebuild"
 }
 
-released_recovery() {
+planned_recovery() {
   backed_up
-  as_released mysql_ha.recover "target = 'db3', before = '$D'" --target db3 --before "$D"
+  as_planned mysql_ha.recover --target db3 --before "$D"
   is_recovered "the saved plan of a recovery" a,b,c
 }
 
-is_mariadb || run_cases released_recovery
-! is_mariadb || run_cases closed_port many_tables released_rebuild released_recovery
+is_mariadb || run_cases planned_recovery
+! is_mariadb || run_cases closed_port many_tables replayed planned_rebuild planned_recovery
