@@ -85,7 +85,7 @@ end
 ---@class everyday.CertificateBefore
 ---@field file string  the first certificate of the file
 ---@field served table<string, string>  by name
----@field versions table<string, string[]>?  of TLS, by name; nil in a run of an older opshost
+---@field versions table<string, string[]>  of TLS, by name
 ---@field needs_reload boolean?
 ---@field parameters string?
 
@@ -223,11 +223,11 @@ certificate.install(ctx, host, new, { certificate_path = "/etc/nginx/tls/site.cr
     local on, subject = ensure.on(ctx, host), options.certificate_path
     local before = ctx:fact("old " .. subject, function() return inspect(ctx, host, new, options) end)
     local timeout = options.timeout
-    for _, versions in pairs(before.versions or {}) do timeout = timeout + #versions * HANDSHAKE_TIME end
+    for _, versions in pairs(before.versions) do timeout = timeout + #versions * HANDSHAKE_TIME end
     local function reload() options.reload(host) end
     local function works(expected, replaced)
       local is_served, problem = serves(host, options.address, new.names, expected)
-      for _, name in ipairs(is_served and before.versions and new.names or {}) do
+      for _, name in ipairs(is_served and new.names or {}) do
         problem = problem or tls_versions.problem(host, options.address, name, before.versions[name], replaced)
       end
       return problem == nil, problem

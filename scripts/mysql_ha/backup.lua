@@ -49,7 +49,7 @@ end
 ---@param group mysql_ha.Group
 ---@return string?  its server
 local function restart_applier(ctx, group)
-  local left = ctx:fact("stopped applier", function() return applier.left_stopped(group) end, { if_unrecorded = false })
+  local left = ctx:fact("stopped applier", function() return applier.left_stopped(group) end)
   if not left then return nil end
   ctx:step("start the applier", {
     title = ("start the applier of %s, which a killed backup has stopped"):format(left.server), repeatable = true,

@@ -13,7 +13,6 @@ local log_rotation, merge = require "mysql_ha.lib.server.log_rotation", require(
 local survivors = require "mysql_ha.lib.decision.survivors"
 local param, settings = procedure.param, require("mysql_ha.library").settings
 
---- The roles of a run that began with version 0.3.0 have only the fields of a promotion, and `received`.
 ---@class mysql_ha.FailoverRoles: mysql_ha.Promotion, mysql_ha.Failover
 ---@field refusing string[]?  as in the situation
 ---@field locked string[]?  the survivors that a backup has locked
@@ -156,11 +155,11 @@ local function complete(ctx, group, roles, p, attempt)
   if not (roles.sources and roles.sources[1]) then return roles end
   local spent = ctx:fact(failed_logs.fact(attempt), function()
     return not ctx.planning and spent_logs(group, roles, failures)
-  end, { if_unrecorded = false })
+  end)
   -- The earlier verdict may count transactions that the new primary has not got.
   local final = ctx:fact(attempt == 1 and "final roles" or "roles after " .. name, function()
     if ctx.planning then return roles end
-    -- A site's copy of an earlier decision knows no failed logs, and would name them again.
+    -- A site's own decision may ignore failed logs, and would then name them in every attempt.
     local stays = not spent or not roles.failed_logs
     local chosen = choose(ctx, group, roles, p, { to = stays and roles.new or nil, failed_logs = spent or nil,
       is_final = true })

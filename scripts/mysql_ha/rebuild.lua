@@ -11,7 +11,7 @@ local donors, ring = require "mysql_ha.lib.seed.donors", require "mysql_ha.lib.r
 local archive, scheduler = require "mysql_ha.lib.backups.archive", require "mysql_ha.lib.server.scheduler"
 local copy_methods, checks = require "mysql_ha.lib.seed.copy_methods", require "mysql_ha.lib.seed.rebuild_checks"
 local param, settings = procedure.param, require("mysql_ha.library").settings
-local server_text = require "shared.lib.server.text"
+local contents, server_text = require "mysql_ha.lib.seed.contents", require "shared.lib.server.text"
 
 ---@class mysql_ha.Rebuild
 ---@field servers mysql_ha.Group
@@ -32,9 +32,9 @@ local server_text = require "shared.lib.server.text"
 ---@field is_source boolean?  true: the primary has a channel from the target
 ---@field is_pair boolean?  true: that channel is not stopped, as one would be that is left from a promotion by hand
 ---@field own_xa string?  a prepared XA transaction that only the target has
----@field has_checks boolean?  nil: a run of version 0.3.0, which checks neither the dump nor XA transactions
+---@field has_checks true  for a later rebuild: this run records whether its delay is pending
 ---@field is_position_stale boolean?  true: the donor's gtid_slave_pos is older than its data
----@field contents mysql_ha.Contents?  of the donor; nil: a run of version 0.6.0
+---@field contents mysql_ha.Contents  of the donor
 ---@field method string
 ---@field work string  the directory for the copy and the old data; for a dump, the start of the names of its files
 ---@field size number  the bytes of the copy
@@ -117,7 +117,7 @@ local DELAY_PENDING, DELAY_SET = "the delay is pending", "the delay is set"
 ---@return integer?
 local function lost_delay(facts, is_attached)
   local before = facts.servers or {}
-  -- A run of version 0.3.0 has neither of the two facts.
+  -- A stored run without `has_checks` has neither of the two facts.
   local is_pending = facts[DELAY_PENDING] or before.is_delay_inherited or not before.has_checks
   if is_attached and (facts[DELAY_SET] or not is_pending) then return nil end
   return (before.delay or 0) > 0 and before.delay or nil
@@ -162,7 +162,7 @@ local function inspect(ctx, servers, p)
   return {
     is_emptied = is_emptied, own_xa = has_own and xa.without(prepared, xa.prepared(primary))[1] or nil,
     is_position_stale = is_position_stale(servers:get(donor)), has_checks = true,
-    contents = checks.contents(servers:get(donor)),
+    contents = contents.read(servers:get(donor)),
     is_source = back ~= nil, is_pair = back ~= nil and back.io ~= "stopped",
     primary = survey.primary, from = donor, version = survey.by_name[donor].version:match("^[%d.]+"),
     target_version = own.version and own.version:match("^[%d.]+"),
@@ -196,7 +196,7 @@ end
 local function measure(ctx, job)
   local on_target = job.directory and job.donor.has_files and {
     place = job.target.name, free = data.disk(job.target, job.directory),
-    size = data.size_of_copy(job.donor, data.layout(job.donor)) + ((job.contents or {}).outer_size or 0),
+    size = data.size_of_copy(job.donor, data.layout(job.donor)) + (job.contents.outer_size or 0),
     old = data.size_of_databases(job.target, job.directory),
   } or nil
   if on_target and on_target.free + on_target.old < on_target.size * MARGIN then
@@ -253,7 +253,7 @@ local function replicates(ctx, job)
   local servers, target, lacking = job.servers, job.target, nil
   local _, failure = ops.try(function()
     member.replicate(ctx, servers, target, job.primary, job.channel, job.is_pair, true)
-    lacking = job.has_checks and not ctx.planning and ctx:fact("prepared XA transactions", function()
+    lacking = not ctx.planning and ctx:fact("prepared XA transactions", function()
       local is_complete, seen = xa.is_complete(target, member.primary_of(ctx, servers, target, job.primary))
       return not is_complete and seen
     end)
@@ -349,14 +349,14 @@ return procedure.define {
     end
 
     method.seed(ctx, job)
-    if (job.delay or 0) > 0 then ctx:fact(DELAY_PENDING, function() return true end, { if_unrecorded = true }) end
+    if (job.delay or 0) > 0 then ctx:fact(DELAY_PENDING, function() return true end) end
     if not (replicates(ctx, job) and checks.has_all_tables(ctx, job)) then
       delay_after_finding(ctx, job)
       return { method = job.method, donor = job.donor.name, old_data = job.old_data }
     end
     if (job.delay or 0) > 0 then
       member.delay(ctx, target, job.delay)
-      ctx:fact(DELAY_SET, function() return true end, { if_unrecorded = true })
+      ctx:fact(DELAY_SET, function() return true end)
     end
     restore_protection(ctx, job)
     if job.old_data then

@@ -39,7 +39,7 @@ local function save(ctx, target, primary, extra, directory, cure)
       host:get(copy, path)
       return result
     end })
-    -- Version 0.3.0 has recorded no value.
+    -- The step has no value if a hook has replaced it, or if that value looks like a secret.
     return (ops.try(function() return step.value end, { "procedure.no_value" }))
   end, { "mysql.*", "local.*", "ssh.*" })
   local missing = saved and saved.missing or ""

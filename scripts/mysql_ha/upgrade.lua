@@ -30,7 +30,7 @@ local function former_versions(ctx, servers, primary)
       versions[name] = versions[name] or (last.facts["program of " .. name] or {}).version
     end
     return versions
-  end, { if_unrecorded = {} })
+  end)
 end
 
 --- Refuses a server that cannot be upgraded. Returns its program.

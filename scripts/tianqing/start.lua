@@ -41,8 +41,7 @@ end
 -- Without a known port of the BM platform, only a person can tell whether its services run.
 local function runs_already(ctx, world, stop, expected)
   if #world.bigdata > 0 and #health.bm_ports(world, expected.machines) == 0 then return false end
-  local found = ctx:fact("first health check", function() return health.look(world, expected) end,
-    { if_unrecorded = { problems = { "unknown" } } })
+  local found = ctx:fact("first health check", function() return health.look(world, expected) end)
   if #found.problems > 0 then return false end
   health.tell_unchecked(ctx, found)
   ctx:log(("%s runs; run %s has brought it back"):format(world.name, stop.back_by))

@@ -22,16 +22,8 @@ local verification = require "tianqing.lib.verification"
 local versions = require "tianqing.lib.versions"
 local param = procedure.param
 
--- Snapshots are made in addition to the installer's backup. An installer that an earlier release has started in this
--- run has none, and a resume must not wait for room for it.
-local function backup_beside_snapshots(ctx, p, world, earlier)
-  return p.backup ~= "none" and ctx:fact("backup beside snapshots", function()
-    return earlier.begun or not installer.has_begun(world, versions.target)
-  end, { if_unrecorded = false }) and p.backup or nil
-end
-
 -- The folder for the installer's backup, or nil. Without any way back a person has to type that.
-local function choose_way_back(ctx, p, world, earlier)
+local function choose_way_back(ctx, p)
   local stop = ctx:last("tianqing.stop", { target = p.target })
   local way = ctx:choose("way back", {
     text = ("If the upgrade fails, what can you restore the site from? Snapshots count only if all services were "
@@ -42,7 +34,8 @@ local function choose_way_back(ctx, p, world, earlier)
     choices = { "snapshots", "the installer's backup", "nothing" }, assume = "the installer's backup",
   })
   if way == "the installer's backup" then return p.backup end
-  if way == "snapshots" then return backup_beside_snapshots(ctx, p, world, earlier) end
+  -- Snapshots are made in addition to the installer's backup.
+  if way == "snapshots" then return p.backup ~= "none" and p.backup or nil end
   ctx:manual("no way back", {
     text = "Without snapshots and without a backup, a failed upgrade leaves the site down until the vendor repairs it.",
     answer = "no way back",
@@ -171,7 +164,7 @@ local function look_for_later_package(ctx, p, world, is_there)
       ctx:refuse(later_package.advice(found))
     end
     return found or false
-  end, { if_unrecorded = false })
+  end)
   if path then ctx:log(later_package.advice(path)) end
 end
 
@@ -204,7 +197,7 @@ local function run(ctx, p)
   world.is_upgrading = true
   local earlier = look_at_earlier(ctx, world)
   local account = check_login(ctx, p, world)
-  local backup = choose_way_back(ctx, p, world, earlier)
+  local backup = choose_way_back(ctx, p)
   local package = package_steps.find(ctx, world, versions.target, p.package)
   -- The setting may have been changed since the run began.
   later_package.check_name(ctx, package.name)

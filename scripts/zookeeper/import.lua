@@ -151,9 +151,8 @@ return procedure.define {
     local ranges = ctx:fact("comparison", function() return compare(job, export, p) end)
     local missing, created = comparison.select(export, ranges.missing), {}
     local to_overwrite = p.overwrite and comparison.select(export, ranges.differing) or {}
-    -- A resume with a corrected login has to finish the same ACLs. Older runs have not recorded them.
-    local guarded, is_guarded = ranges.guarded and comparison.select(export, ranges.guarded)
-      or guarded_parents(missing, { digest = job.login }), {}
+    -- A resume with a corrected login has to finish the same ACLs.
+    local guarded, is_guarded = comparison.select(export, ranges.guarded), {}
     for _, node in ipairs(guarded) do is_guarded[node.path] = true end
     for _, node in ipairs(missing) do created[node.path] = true end
 

@@ -51,12 +51,11 @@ return procedure.define {
     if member.layout.error then ctx:refuse("the files of " .. member.name .. " cannot be read", member.layout.error) end
     local found = check(ctx, ensemble, member, p.accept_loss)
     local old = files.name_for_old(ctx, { member })
-    local hangs = ctx:fact("hangs", function() return found ~= nil and found.state == "hanging" end,
-      { if_unrecorded = false })
+    local hangs = ctx:fact("hangs", function() return found ~= nil and found.state == "hanging" end)
     -- A stopped server no longer shows its user.
     local user = ctx:fact("user", function()
       return found and found.access and found.access.source == "process" and found.access.user or false
-    end, { if_unrecorded = false })
+    end)
 
     -- Between an interruption and its resume, stale and empty members can form a quorum. So the guards apply all rules
     -- of a rebuild until the files are moved.

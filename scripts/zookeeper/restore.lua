@@ -243,8 +243,7 @@ return procedure.define {
 
     local job = { from = p.from, backup = backup, old = files.name_for_old(ctx, members), epoch = found.epoch,
       accept_loss = p.accept_loss, found = found }
-    job.addition = ctx:fact("addition to the snapshot", function() return backups.config_addition(p.from, backup) end,
-      { if_unrecorded = false })
+    job.addition = ctx:fact("addition to the snapshot", function() return backups.config_addition(p.from, backup) end)
     -- Each phase ends on all members before the next begins. So a failed upload stops no server, and no server still
     -- runs with the old data when the first member is cleared.
     on_all("prepare", function(member) upload(ctx, member, job) end)

@@ -97,13 +97,11 @@ local function scale_down(ctx, world, node)
     timeout = site.times.start,
   })
   -- For a start after this run was abandoned.
-  ctx:fact("scaled down", function() return node end, { if_unrecorded = false })
+  ctx:fact("scaled down", function() return node end)
   if site_hooks.find("ark.drds.node") then
     ctx:wait("it is in no instance", function() return has_left(world, node) end, { timeout = site.times.start })
   end
-  node.needs_start = ctx:fact("it still runs", function() return (world.machine:runs(node.container)) end,
-    { if_unrecorded = false })
-  -- In the resume of an older run, a new step here would look like its renamed step "hold back".
+  node.needs_start = ctx:fact("it still runs", function() return (world.machine:runs(node.container)) end)
   if node.needs_start then
     container_steps.stop(ctx, world.machine, { name = node.container }, world.grace or site.times.grace)
   end

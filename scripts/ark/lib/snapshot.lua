@@ -159,7 +159,7 @@ function M.merge(before, now)
   return now
 end
 
---- Gives containers on the host's network its address, which older journals lack. `nodes`: DRDS nodes of that journal.
+--- Gives containers on the host's network its address, which a stored stop may lack. `nodes`: that stop's DRDS nodes.
 function M.complete(snapshot, machine, nodes)
   for _, container in ipairs(snapshot.containers) do
     if container.networks and container.networks.host then container.address = container.address or machine.address end

@@ -336,7 +336,7 @@ local function run(ctx, p)
 
   world.order = part_order.of_run(ctx, "stop_order")
   -- The start needs these nodes even if this run ends before its part "DRDS".
-  ctx:fact("drained earlier", function() return earlier.drained or {} end, { if_unrecorded = {} })
+  ctx:fact("drained earlier", function() return earlier.drained or {} end)
 
   ctx:point_of_no_return("stop " .. world.machine.name, ("no rollback starts the containers again. Bring the host back "
     .. "with ark.maintenance.start --target %s; abandon an unfinished stop first"):format(world.machine.name))

@@ -25,7 +25,6 @@ local function runs(world, container, console)
 end
 
 -- The old process has to be gone before the new one starts: it has the port. Returns the error if it stays.
--- `state` lacks `has_fallback` in a run of 0.3.0, whose journal has this step outside of a `try`.
 local function end_console(ctx, world, container, console, state)
   local function send_signal()
     ctx:step("end " .. console, {
@@ -45,7 +44,6 @@ local function end_console(ctx, world, container, console, state)
       timeout = site.times.grace,
     })
   end
-  if not state.has_fallback then return send_signal() end
   return select(2, ctx:try("SIGTERM", send_signal, { "procedure.goal" }))
 end
 
@@ -84,9 +82,7 @@ return component.define {
     local console = settings.consoles[container.component]
     local state = console and ctx:fact("state of " .. console, function()
       local now = starting.look(ctx, world, container, revival.look)
-      now = world.force == "restart" and revival.judge(ctx, world, container, now) or now
-      now.has_fallback = true
-      return now
+      return world.force == "restart" and revival.judge(ctx, world, container, now) or now
     end)
     if state and state.is == "failing" then
       restart_console(ctx, world, container, console, state)

@@ -243,8 +243,7 @@ local function service_of(now)
   return "NOBODY CAN WRITE"
 end
 
--- The roles, and `starts`: the sides that are down and have their data, the primary first, while nobody can write. A
--- journal of 0.3.0 lacks that list.
+-- The roles, and `starts`: the sides that are down and have their data, the primary first, while nobody can write.
 local function survey_pair(ctx, world, listed)
   local now = look_at_both(world, listed)
   now.starts = {}
@@ -304,7 +303,7 @@ local function serve(ctx, world, listed, fault)
     pair[name] = member_of(ctx, world, listed, name, pair)
     pair[name].role = ANSWERS[before[name]] and before[name] or nil
   end
-  for index, name in ipairs(before.starts or {}) do pair.starts[index] = pair[name] end
+  for index, name in ipairs(before.starts) do pair.starts[index] = pair[name] end
   pair.primary = before.own == "RW" and pair.own or nil
   function pair.bring_back()
     local server = pair.own.server()
@@ -327,13 +326,6 @@ local function serve(ctx, world, listed, fault)
     end
   end
   ctx:log(("%s: %s"):format(before.seen, service_of(before)))
-  -- A run of 0.3.0 started the partner in this step.
-  if not before.starts and not pair.own.role and listed.other and before.other == "down"
-    and (listed.other.role == "master" or before.own == "incomplete")
-    and ctx:fact("the other side has its data", function() return instances.can_start(world, listed.other) end) then
-    pair.other.start()
-    pair.other.role = "RO"
-  end
   pair_recovery.serve(ctx, pair)
   return pair
 end

@@ -66,7 +66,7 @@ end
 local function find_copies(ctx, world, found, is_lost)
   local containers = survey.containers(world.swarm)
   local copies = { own = not is_lost and not found.side.role }
-  -- A run of 0.3.0 may have opened a server since it recorded the pair.
+  -- Somebody may have opened a server since the run recorded the pair.
   for _, side in ipairs(survey_pair(world, found.name).sides) do
     if side.role == "RW" then return {} end
   end

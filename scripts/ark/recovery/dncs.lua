@@ -94,7 +94,7 @@ return component.define {
   can_be_remade = true,
   recover = function(ctx, world, container, fault)
     local were_lost = world.force == "dncs-lost"
-      or ctx:fact("all nodes are lost", function() return are_all_lost(world, fault) end, { if_unrecorded = false })
+      or ctx:fact("all nodes are lost", function() return are_all_lost(world, fault) end)
     revival.revive(ctx, world, container, { look = look })
     restore_domains(ctx, world, were_lost)
   end,

@@ -152,7 +152,7 @@ local function restart_hung(ctx, world, forced)
   for _, container in ipairs(snapshot.of_class(world.before, "base")) do
     local hangs = container.is_manager and container.running and ctx:fact(container.name .. " hangs", function()
       return managers.state(world.machine) == "hangs"
-    end, { if_unrecorded = false })
+    end)
     if hangs or container.name == forced then revival.restart(ctx, world, container, world.grace) end
     if hangs then
       ctx:wait(container.name .. " answers", function()

@@ -14,7 +14,6 @@ local M = {}
 ---@field version string as the node reports it
 ---@field build string? the version with a build date from another source
 ---@field has_files boolean? whether its files are those of the new package; nil: unknown
----@field is_identified boolean? absent in journals of earlier releases
 
 ---@param node any
 ---@param numbers string
@@ -35,7 +34,6 @@ end
 ---@param p {old_package: string?, from: string?}
 function M.identify(node, state, package, p)
   local numbers = packages.numbers(state.version)
-  state.is_identified = true
   if numbers == packages.numbers(package.version) then state.has_files = installed.is(node, package) end
   if version.parse(state.version).build_date then return end
   local date = package.build_date
@@ -73,9 +71,6 @@ function M.is_upgraded(ctx, state, package)
     choices = { "same", "other" },
     assume = differs and "other" or "same",
   })
-  if answer == "other" and not state.is_identified then
-    ctx:refuse("this run began without the checks for another build; abandon it, and run the procedure again")
-  end
   -- From here on, `matches` agrees with the answer.
   state.has_files = answer == "same" or state.has_files
   return answer == "same"

@@ -38,12 +38,11 @@ function M.find(ctx, program, options)
 end
 
 -- Returns a file as `sql_files.read` does, its checksum, and why it cannot be sent. Such a file has no statements.
-local function read_file(path, is_unchecked)
+local function read_file(path)
   local file, checksum = { path = path, name = path:match("[^/]*$") }, nil
   local problem, failure = ops.try(function()
     file, checksum = sql_files.read({ path })[1], machine.checksum(path)
-    file.is_unchecked = is_unchecked
-    local encoding = not is_unchecked and sql_encoding.problem(file.name, file.sql) or nil
+    local encoding = sql_encoding.problem(file.name, file.sql)
     if not encoding then mysql.parse_changes(file.sql) end
     return encoding
   end, { "local.*", "mysql.parse" })
@@ -60,10 +59,9 @@ function M.read_files(ctx, paths)
     for i, path in ipairs(paths) do sums[i] = machine.checksum(path) end
     return { sums = sums }
   end)
-  -- A run of an earlier release has recorded the bare list, and may have sent text that is refused today.
-  local files, sums = {}, known.sums or known
+  local files, sums = {}, known.sums
   for i, path in ipairs(paths) do
-    local file, checksum, problem = read_file(path, not known.sums)
+    local file, checksum, problem = read_file(path)
     -- A rollback skips a precondition that the journal lacks.
     if problem then ctx:require(file.name .. " can be read", function() return false, problem end) end
     files[i], file.revision = file, checksum ~= sums[i] and checksum:sub(1, 8) or nil
@@ -90,7 +88,7 @@ function M.check_files(ctx, target, files, from, to)
     local complete, seen = sql_files.are_complete(files, from, to)
     if complete == false then ctx:refuse("the SQL files do not lead to the new version without a gap", seen) end
     return not complete and seen
-  end, { if_unrecorded = false })
+  end)
   unfinished_sql.take_over(ctx, target, files)
   if doubt then
     ctx:confirm("SQL files", {
@@ -242,7 +240,7 @@ function M.restore(target, dump, is_whole)
 end
 
 local function read_again(ctx, old)
-  local file, checksum, problem = read_file(old.path, old.is_unchecked)
+  local file, checksum, problem = read_file(old.path)
   if problem then ctx:refuse(problem) end
   if file.sql == (old.whole or old.sql) then return old end
   file.ran, file.revision = old.ran, checksum:sub(1, 8)

@@ -15,7 +15,7 @@ local M = {}
 ---@field version string
 ---@field licence hotdb.Licence? nil: the node is switched off
 ---@field data_nodes integer
----@field databases integer? absent in journals of earlier releases
+---@field databases integer? nil: no node serves
 
 local DAY = 86400
 

@@ -192,9 +192,7 @@ function M.confirm(ctx, upgrade, effects, more)
   end
   for _, node in ipairs(upgrade.pending) do
     add(("Settings of %s that change:"):format(node.name), folder_swap.differences(node, upgrade.settings[node.name]))
-    -- A site's copy of folder_swap.lua may be older than this function.
-    local review_files = upgrade.settings[node.name].review_files
-    sections[#sections + 1] = review_files and review_files(upgrade.before[node.name].log_sizes)
+    sections[#sections + 1] = upgrade.settings[node.name].review_files(upgrade.before[node.name].log_sizes)
   end
   sections[#sections + 1] = environment.review(ctx, upgrade.nodes)
   page.sign(ctx, ("Upgrade of compute nodes to %s (%s)"):format(upgrade.to, upgrade.package.name), sections)

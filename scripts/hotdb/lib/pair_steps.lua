@@ -27,7 +27,6 @@ function M.open(ctx, names, check)
   local world = { hosts = hosts, pair = pairs_of_nodes.open(site_access.programs(records, "node")), ports = {} }
   local function take(seen)
     world.primary, world.before = world.pair:node(seen.primary), seen.before
-    world.checks_config = seen.checks_config
     world.backup = world.pair:partner(world.primary)
     for name, state in pairs(seen.before) do
       world.ports[name], world.pair:node(name).environment = state.ports, state.environment
@@ -37,7 +36,7 @@ function M.open(ctx, names, check)
   return take(ctx:fact("before", function()
     local holder = world.pair:holder()
       or ctx:refuse("no host has the virtual address; start the pair first", table.concat(names, ", "))
-    local seen = { primary = holder.name, before = snapshot.of_nodes(world.pair.nodes), checks_config = true }
+    local seen = { primary = holder.name, before = snapshot.of_nodes(world.pair.nodes) }
     if check then check(take(seen)) end
     return seen
   end))
@@ -51,8 +50,7 @@ local CHECK = "In the management platform, Configuration > Configuration check (
 function M.configuration_check() return not site_hooks.find(CHECK_HOOK) and CHECK or nil end
 
 local function check_in_platform(ctx, world)
-  -- Journals of earlier releases lack this mark, and their runs may be past the switch.
-  if not world.checks_config or M.configuration_check() then return end
+  if M.configuration_check() then return end
   ctx:manual("configuration check", { text = CHECK, hook = CHECK_HOOK, args = { host = world.primary.name } })
 end
 

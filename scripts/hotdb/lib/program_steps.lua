@@ -121,8 +121,7 @@ function M.is_stopped(one, ports)
   return true, "it is stopped"
 end
 
--- Whether a start gets `one.environment`. A saved plan of an earlier release allows only a start without it, and that
--- plan lacks this step.
+-- Whether a start gets `one.environment`.
 local function try_environment(ctx, one, goal)
   if environment.summary(one.environment) == "" then return false end
   return ctx:step(("try the environment of the %s on %s"):format(one.title, one.name), {
@@ -132,7 +131,7 @@ local function try_environment(ctx, one, goal)
       one.machine.ssh:run(command, { as_user = goal.user or site.owner.user, env = variables })
     end,
     undo = not goal.keep and function() M.require_way_back(one) end or nil,
-    impact = "none", repeatable = true, skip_if_unplanned = true,
+    impact = "none", repeatable = true,
   }).changed
 end
 

@@ -124,8 +124,7 @@ function M.confirm(ctx, upgrade, p, effects, sections)
     versions[i] = ("%s: from %s to %s"):format(program.name, from.version, upgrade.to)
     table.insert(parts,
       { ("Settings of %s that change:"):format(program.name), folder_swap.differences(program, settings) })
-    -- A site's copy of folder_swap.lua may be older than this function.
-    parts[#parts + 1] = settings.review_files and settings.review_files(from.log_sizes)
+    parts[#parts + 1] = settings.review_files(from.log_sizes)
   end
   parts[#parts + 1] = environment.review(ctx, upgrade.pending)
   local all = { { "Versions:", table.concat(versions, "\n") }, { "What others will notice:", effects } }

@@ -159,15 +159,6 @@ function File:get(key)
   return entry and entry.value
 end
 
---- The entry of a key; nil: there is none. Journals of earlier releases have keys without "[marker=...]".
-function File:find(key)
-  if self.entries[key] then return self.entries[key] end
-  for _, own in ipairs(self.keys) do
-    if own:gsub("%[marker=.-%]", "") == key then return self.entries[own] end
-  end
-  return nil
-end
-
 --- The value to compare with a key that is there more than once in another file: an XML element with all that is in it.
 function File:get_whole(key)
   local entry = self.entries[key]

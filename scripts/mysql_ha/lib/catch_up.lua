@@ -77,7 +77,7 @@ local function apply(ctx, server, path)
       if not failure then return false end
       return replay_login.is_denied(failure) and replay_login.socket_of_root(server) or error(failure, 0)
     end })
-  -- A run of an earlier version has recorded no value.
+  -- The step has no value if a hook has replaced it, or if that value looks like a secret.
   local socket = ops.try(function() return step.value end, { "procedure.no_value" })
   -- A plan does not read the transactions, so it lists the second step wherever the run may need it.
   if ctx.planning then socket = replay_login.may_be_denied(server) and replay_login.socket_of_root(server) end

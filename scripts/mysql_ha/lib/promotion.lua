@@ -214,7 +214,7 @@ function promotion.pass_on_finished(ctx, primary)
   ctx:fact(FINISHED_EARLIER, function()
     local rest = rest_of_abandoned(ctx, primary)
     return rest.is_finished and rest.run or false
-  end, { if_unrecorded = false })
+  end)
 end
 
 --- Steps that an abandoned switchover or failover has left undone. No server shows where the hook has sent the clients,
@@ -224,8 +224,7 @@ end
 ---@param primary mysql_ha.Server
 ---@param former string?  another server that may have been the primary, by the evidence
 function promotion.finish_abandoned(ctx, group, primary, former)
-  local abandoned = ctx:fact("abandoned promotion", function() return rest_of_abandoned(ctx, primary) end,
-    { if_unrecorded = {} })
+  local abandoned = ctx:fact("abandoned promotion", function() return rest_of_abandoned(ctx, primary) end)
   former = abandoned.old or former
   if former or abandoned.events then
     ctx:group("rest of the promotion", function()

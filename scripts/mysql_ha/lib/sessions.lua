@@ -35,11 +35,8 @@ function sessions.prepared(server, in_hex)
     return not in_hex and part:find("[^%w%p ]") == nil and part:find("['\\]") == nil and "'" .. part .. "'"
       or "X'" .. hex(part):lower() .. "'"
   end
-  -- Both statements give the same ids. Recordings of a rebuild on MySQL have only the second.
-  local is_converted = in_hex and not server:is_mariadb()
-  return list.map(server.db:query(not is_converted and "XA RECOVER" or "XA RECOVER CONVERT XID"), function(row)
+  return list.map(server.db:query("XA RECOVER"), function(row)
     local data, length = row.data or "", tonumber(row.gtrid_length) or 0
-    if is_converted then data = data:sub(3):gsub("%x%x", function(byte) return string.char(tonumber(byte, 16)) end) end
     return ("%s,%s,%d"):format(literal(data:sub(1, length)), literal(data:sub(length + 1)), tonumber(row.formatID))
   end)
 end

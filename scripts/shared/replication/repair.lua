@@ -230,7 +230,7 @@ local function repair(ctx, policy, server, partner, state, why_not)
     end)
   end
   local saved = rows and rows.here and ctx:fact("tables to save", function()
-    -- The run of an earlier release may have applied the transaction already.
+    -- The transaction may have been applied since the run recorded the row.
     if refused.position > 0 and has_applied(server.look().replication, refused.log, refused.position) then
       return { tables = {} }
     end

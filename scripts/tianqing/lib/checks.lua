@@ -35,7 +35,7 @@ function M.run(ctx, world, about)
     template = template,
     leaves_check_out = platform_check.require_well(ctx, world, old_folder, template),
     -- The first version is only what a person remembers, so it does not decide whether to check.
-    old_sabre = ctx:fact("old sabre", function() return old_sabre.kinds(world) end, { if_unrecorded = {} }),
+    old_sabre = ctx:fact("old sabre", function() return old_sabre.kinds(world) end),
   }
 end
 

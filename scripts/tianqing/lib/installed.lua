@@ -36,7 +36,7 @@ function M.folder(ctx, world, current, given)
   return ctx:fact("folder of the old package", function()
     local folder, problem = M.find_folder(world.first, current, given)
     return folder or ctx:refuse(problem)
-  end, { if_unrecorded = paths.of(current).folder })
+  end)
 end
 
 --- The product's versions in the names of images, oldest first, and how many workloads have each: two tables.

@@ -73,8 +73,6 @@ function M.read_checksum(ctx, world, version, package, program)
   local found = ctx:fact("checksum of the package", function()
     return inspect(ctx, world, version, package, program)
   end)
-  -- Older runs have recorded only the checksum.
-  if type(found) == "string" then found = { sha256 = found } end
   package.sha256, package.size = found.sha256, found.size or package.size
 end
 

@@ -69,7 +69,7 @@ local function ask_for_version(ctx, world, before)
   local doubt = #before > 0 and ctx:fact("images name no version", function()
     local now = workloads.read(world.cluster)
     return not has_new_version(now) and ("%d of %d"):format(count_changed(before, now), #before)
-  end, { assume = false, if_unrecorded = false })
+  end, { assume = false })
   if not doubt then return end
   ctx:manual("version in the console", {
     text = ("%s workloads have a new image, but no image names version %s. Check the version in the console."):format(

@@ -36,7 +36,6 @@ local function row_of(member, own)
   if not own.error then
     has_data, failure = ops.try(function()
       own.free = own.free or files.free(member)
-      survey.assume_disk(member, own)
       return files.has_log(member)
     end, service.ERRORS)
     if failure then own.error, own.disk, own.held_by = failure.message, nil, nil end

@@ -6,7 +6,7 @@ local links = require "shared.lib.zookeeper_links"
 local server_text = require "shared.lib.server.text"
 local roles, servers_of = configuration.roles, configuration.servers
 
---- Paths are those of the host, also for a container. The facts of older runs have only the fields up to `log_dir`.
+--- Paths are those of the host, also for a container.
 ---@class zookeeper.MemberLayout
 ---@field error string?  why its files cannot be read; the other fields, except for the ports and TLS, are then missing
 ---@field id string?
@@ -248,7 +248,7 @@ function layout.change_of(member, reads_mounts)
     if read.error then return member.name .. ": " .. read.error end
     after = { read.data_dir, read.log_dir }
   elseif member.container then
-    before = own.directories or after
+    before = own.directories
   end
   for i, name in ipairs { "dataDir", "dataLogDir" } do
     if before[i] ~= after[i] then

@@ -12,8 +12,8 @@ local list = require "ops.list"
 local process = {}
 
 -- Arguments: a process of the container or nothing, the member's zoo.cfg, and its client port. The host's /proc also
--- has the processes of containers, whose paths and ports mean something else. The first line has to stay: the
--- script is an argument of changes, which saved plans of 0.4.0 compare.
+-- has the processes of containers, whose paths and ports mean something else. Journals and recordings identify
+-- the changes that use this script by its text, so even an edit of its first line would make them differ.
 local FUNCTIONS = [[
 # opshost: health check
 main='^org\.apache\.zookeeper\.server\.(quorum\.QuorumPeerMain|ZooKeeperServerMain)$'

@@ -148,8 +148,7 @@ local function join(ctx, job, other, has_quorum)
   -- After the clean-up that lowers the epoch, a resume repeats these steps. A member that still runs then joins the
   -- leader at once, and the guard allows no change of a member that the quorum needs.
   local function has_started()
-    return not has_quorum and job.plan.needs_epoch == true and job.plan.members[other.name].access ~= nil
-      and not ctx.planning and answers(member)
+    return not has_quorum and job.plan.needs_epoch == true and not ctx.planning and answers(member)
   end
   ctx:guard(job.leader.name .. " runs", function() return is_led(job, member) end, function()
     if other.keeps_files then
@@ -198,10 +197,8 @@ end
 ---@return { message: string }? failure
 local function start_leader(ctx, job, p, may_fail)
   local plan, leader = job.plan, job.leader
-  -- The journals and recordings of earlier versions lack `access`. Their runs always raise the epoch, at once.
-  local is_older = plan.members[leader.name].access == nil
   -- A standalone server has no epochs.
-  local raises = #job.group.members > 1 and (is_older or plan.needs_epoch)
+  local raises = #job.group.members > 1 and plan.needs_epoch
   if raises then
     ctx:cleanup("lower the epoch", function()
       if not job.has_quorum then preference.withdraw(leader, plan.epoch, assert(plan.members[plan.source].disk)) end
@@ -212,8 +209,7 @@ local function start_leader(ctx, job, p, may_fail)
       if plan.source == plan.leader then copy_logs(ctx, job, leader) else hand_over(ctx, job) end
       -- No clean-up runs at a kill, so a member that may lack writes is preferred only once it is known to start. In a
       -- resume other voters may run, and would hold an election against its low epoch.
-      if raises and not is_older and plan.risks[1] and plan.source == plan.leader
-        and not plan.members[leader.name].disk.obstacle then
+      if raises and plan.risks[1] and plan.source == plan.leader and not plan.members[leader.name].disk.obstacle then
         start(ctx, leader, { rivals = list.filter(job.group.members, function(one)
           return one ~= leader and plan.members[one.name].is_voter and not plan.members[one.name].error
         end) })
@@ -232,7 +228,7 @@ end
 ---@return string?
 local function heir_of(plan)
   local voters, own = list.filter(plan.others, function(other) return other.is_voter end), plan.members[plan.leader]
-  local heir = own.access and #voters > plan.helpers and list.filter(voters, function(other)
+  local heir = #voters > plan.helpers and list.filter(voters, function(other)
     return list.contains(plan.copies or {}, other.name) and plan.members[other.name].disk.accepted == own.disk.accepted
   end)[1]
   return heir and heir.name or nil
@@ -273,9 +269,7 @@ local function form_quorum(ctx, job)
       spare = spare - 1
     else
       quorum[#quorum + 1] = group:get(other.name)
-      if #quorum > plan.helpers and plan.members[other.name].access then
-        spare = spare - helpers.replace_idle(ctx, job, quorum, kept, spare)
-      end
+      if #quorum > plan.helpers then spare = spare - helpers.replace_idle(ctx, job, quorum, kept, spare) end
     end
   end
   ctx:wait("quorum", function() return helpers.have_quorum(job, quorum, kept) end,

@@ -1,6 +1,6 @@
 -- Collects the evidence for the decision as plain data: what each member answers, and what its files say.
 local list, ops, service = require "ops.list", require "ops", require "shared.service"
-local disk, files = require "zookeeper.lib.survey.disk", require "zookeeper.lib.files"
+local disk = require "zookeeper.lib.survey.disk"
 local access, causes = require "zookeeper.lib.checks.access", require "zookeeper.lib.checks.start_causes"
 local health, links = require "zookeeper.lib.health", require "shared.lib.zookeeper_links"
 local settings = require("zookeeper.library").settings
@@ -19,7 +19,7 @@ local server_text = require "shared.lib.server.text"
 ---@field is_full boolean?
 ---@field disk zookeeper.Disk?  nil: the question did not need it, or there is an error
 ---@field held_by table<string, "has"|"lacks"|"never had">?  if it does not serve: who has its last transaction
----@field access zookeeper.Access?  nil: there is an error, or a test has no answer
+---@field access zookeeper.Access?  nil: there is an error
 ---@field blocker { text: string, remedy: string, is_of_owner: boolean? }?  why it cannot start, or write a new epoch
 ---@field failure zookeeper.StartFailure?
 ---@field cuts table<string, string>?  the voters to whose ports it cannot connect, with the reason
@@ -53,7 +53,6 @@ local function read_disks(group, found, target)
   local probes, states, serving, is_routine = {}, {}, {}, false
   on_hosts(group, found, function(member, own, i)
     probes[i] = disk.probe(member)
-    if not probes[i] then return end
     states[i], own.free, own.is_full = health.state_of(member), probes[i].free, probes[i].is_full
     own.access = access.read(member)
     serving[i] = states[i].zxid ~= nil and (states[i].mode ~= "standalone" or #found == 1)
@@ -63,7 +62,7 @@ local function read_disks(group, found, target)
   -- Serving members come last, so that none of their new transactions seems to be only on another member.
   for _, serves in ipairs { false, true } do
     on_hosts(group, found, function(member, own, i)
-      if probes[i] and serving[i] == serves and (member == target or not is_routine) then
+      if serving[i] == serves and (member == target or not is_routine) then
         own.disk = disk.read(member, probes[i], { is_thorough = member == target or not serves,
           version = states[i].version })
         own.held_by = not serves and own.disk.state ~= "empty" and {} or nil
@@ -90,7 +89,7 @@ end
 local function read_links(group, found)
   local states = {}
   for _, own in ipairs(found) do states[own.name] = not own.error and own or nil end
-  on_hosts(group, found, function(member, own) own.cuts = own.access and links.cuts(group, member, states) end)
+  on_hosts(group, found, function(member, own) own.cuts = links.cuts(group, member, states) end)
   -- A server opens its election port shortly after its client port, and one may have stopped since its answer.
   local is_refused = false
   for _, own in ipairs(found) do
@@ -100,16 +99,6 @@ local function read_links(group, found)
   ops.sleep(1)
   for name, state in pairs(health.survey(group).by_name) do states[name] = states[name] and state end
   on_hosts(group, found, function(member, own) own.cuts = own.cuts and links.cuts(group, member, states) end)
-end
-
---- The stubs and recordings of tests for 0.3.0 do not answer the probe. They know only whether a member has a log.
----@param member zookeeper.Member
----@param own zookeeper.MemberFacts
-function survey.assume_disk(member, own)
-  if own.disk then return end
-  local has_log = files.has_log(member)
-  own.disk = { state = has_log and "intact" or "empty", zxid = health.zxid("0"), epoch = 0, accepted = 0,
-    has_log = has_log, size = 0, logs = {}, jumps = {} }
 end
 
 --- Changes nothing. A member that hangs or cannot be read does not hide the others.
@@ -138,7 +127,6 @@ function survey.read(group, target)
   on_hosts(group, found, function(member, own)
     if own.state ~= "unknown" or target and member ~= target and not own.disk then return end
     own.state = member:is_down() and "down" or "hanging"
-    if member == target and not answers.leader then survey.assume_disk(member, own) end
   end)
   on_hosts(group, found, causes.note)
   -- Only an election needs new connections, and of all stops only the leader's causes one.

@@ -48,14 +48,12 @@ On db1, copy these settings from the files in /old to those in /new. Do not star
     -Da]])
 end)
 
-test("one of several log filters is carried over, also by the key of an older journal", function()
+test("one of several log filters is carried over", function()
   local function file(action)
     return { ["conf/log4j2.xml"] = ('<Configuration><MarkerFilter marker="A" onMatch="%s"/>'
       .. '<MarkerFilter marker="B" onMatch="DENY"/></Configuration>'):format(action) }
   end
   local texts = { old = file "DENY", live = file "ACCEPT", new = file "DENY" }
   local list = carry_over.compare("node", texts, VERSIONS)
-  t.equal(carry_over.apply("node", texts, list), texts.live)
-  list[1].key = "MarkerFilter/@onMatch"
   t.equal(carry_over.apply("node", texts, list), texts.live)
 end)

@@ -13,7 +13,7 @@ M.is_deferred = false
 ---@return string?
 local function unprobed_text(seen, target)
   local names = {}
-  for _, one in ipairs(seen.unprobed or {}) do
+  for _, one in ipairs(seen.unprobed) do
     if not target or one.host == target.host and not target.port
       and (target.container or one.container) == one.container then
       names[#names + 1] = one.container
@@ -52,7 +52,7 @@ end
 ---@param world any
 ---@param options ark.Closing
 ---@return { own: string[], others: string[], coverage: string }
-function M.find_faults(world, options)
+local function find_faults(world, options)
   -- Loaded here, because these need most of the library.
   local targets, site = require "ark.lib.recovery.targets", require("ark.lib.recovery.world").of_hosts(world.hosts)
   site.lacks_mysql = options.lacks_mysql
@@ -80,9 +80,7 @@ end
 function M.check(ctx, world, options)
   if ctx.planning or M.is_deferred then return "skipped" end
   -- Recorded, because a caller may go on to stop something: its resume or rollback must not judge the site again.
-  local found = ctx:fact("closing health check", function() return M.find_faults(world, options) end,
-    { if_unrecorded = false })
-  if not found then return "skipped" end
+  local found = ctx:fact("closing health check", function() return find_faults(world, options) end)
   local host = world.machine.name
   local function listed(list)
     return ("; run ark.recover --target %s:\n  %s"):format(host, table.concat(list, "\n  "))

@@ -72,25 +72,12 @@ local function hidden_recoveries(defaults)
     .. "and add yours before the last one"):format(table.concat(hidden, ", "))
 end
 
----@return string? warning
-local function unused_priorities()
-  if require("ark.lib.recovery.urgency").set == require("ark.lib.recovery.decision").decide_for_copies then
-    return nil
-  end
-  return "your copy of ark/lib/recovery/urgency.lua has no effect, because ark.recover follows phases and not "
-    .. "priorities. Make your change in a copy of ark/lib/recovery/decision.lua, and delete the old copy"
-end
-
 --- What a site has changed about its recoveries, with an effect that it probably does not intend.
 ---@param section string
 ---@param defaults table
 ---@return string[]
 function M.warnings(section, defaults)
-  local warnings = {}
-  if section ~= "ark.recovery" then return warnings end
-  warnings[#warnings + 1] = hidden_recoveries(defaults)
-  warnings[#warnings + 1] = unused_priorities()
-  return warnings
+  return section == "ark.recovery" and { hidden_recoveries(defaults) } or {}
 end
 
 return M

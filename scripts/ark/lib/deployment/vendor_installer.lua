@@ -46,7 +46,7 @@ function M.is_chosen(ctx, p)
   local exists = ctx:fact("has the vendor's installer", function()
     local host = site_access.host(ctx, inventory.hosts(), p.target)
     return ssh.connect { host = host, as_user = false }:exists(path) ~= nil
-  end, { if_unrecorded = false })
+  end)
   local is_vendors = exists and ctx:choose("installer", {
     text = ("%s has Ark's own installer, %s. Run it yourself while opshost checks each step (vendor), or let opshost "
       .. "install the site in its own way, which is not the vendor's (opshost)? With --yes or without a terminal, the "

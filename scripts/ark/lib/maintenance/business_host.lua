@@ -63,7 +63,7 @@ function M.survey(ctx, world)
       end
     end
     return found
-  end, { if_unrecorded = { servers = {} } })
+  end)
   if world.business.problem then
     return (" It is unknown whether business databases run on it: %s."):format(world.business.problem)
   end

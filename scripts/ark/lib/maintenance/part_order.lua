@@ -82,7 +82,7 @@ function M.of_run(ctx, setting)
     local problems = M.problems(setting)
     if problems[1] then ctx:refuse(table.concat(problems, "; ")) end
     return site[setting]
-  end, { if_unrecorded = DEFAULTS[setting] })
+  end)
   local text = table.concat(order, ", ")
   if text ~= table.concat(site[setting], ", ") then
     ctx:log(("%s has changed, but this run keeps the order with which it began: %s"):format(setting, text))

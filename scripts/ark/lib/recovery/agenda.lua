@@ -20,16 +20,7 @@ local name_of = M.name
 
 -- Order ---------------------------------------------------------------------------------------------------------------
 
--- For copies of recover.lua from 0.3.0, which name none.
-local PHASES = { "hosts", "start", "roles", "recreate", "redundancy" }
-
--- The journal of 0.3.0 has a priority in `place` instead of a phase. A resume has to repeat the stages of that release.
-local function released_stage(place, has_failed)
-  return place >= 1000 and 6 or has_failed and 5 or place < -1 and 1 or place == -1 and 2 or place == 0 and 3 or 4
-end
-
 local function stage_of(finding, phases, has_failed)
-  if not finding.phase then return released_stage(finding.place, has_failed) end
   for index = 1, #phases - 1 do
     if phases[index] == finding.phase then return has_failed and #phases or index end
   end
@@ -40,8 +31,7 @@ end
 --- list of lists: the findings in one are recovered at the same time.
 function Agenda:stages(list, phases)
   local stages = {}
-  phases = phases or PHASES
-  for number = 1, math.max(#phases, #PHASES) + 1 do
+  for number = 1, #phases + 1 do
     local stage, switches = {}, nil
     for _, finding in ipairs(list) do
       if stage_of(finding, phases, self.failed[name_of(finding)]) == number then

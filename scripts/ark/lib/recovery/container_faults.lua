@@ -246,8 +246,7 @@ function M.failing(world, containers, found, more)
     -- Brokers and ZooKeeper servers have checks of their own, like those that get `more`.
     if not more and probed[index].class ~= "broker" and probed[index].component ~= site.components.zookeeper
       and (check.state == "no probe" or check.is_empty) then
-      -- A site's copy of ark.lib.recovery.findings may lack this list.
-      table.insert(found.unprobed or {}, { host = check.host, container = check.container })
+      table.insert(found.unprobed, { host = check.host, container = check.container })
     end
     if check.state == "unknown" then
       found:miss(("the probe of %s: %s"):format(check.container, check.says), check.host)

@@ -100,14 +100,6 @@ function M.decide(findings, databases, containers)
   table.sort(findings, comes_first)
 end
 
---- `decide`, as copies of diagnosis.lua from 0.3.0 call it through ark.lib.recovery.urgency.
----@param found {findings: ark.Finding[]}
----@param databases {pairs: table[]}?
----@param containers table[]
-function M.decide_for_copies(found, databases, containers)
-  M.decide(found.findings, databases and databases.pairs or {}, containers)
-end
-
 --- Whether the recovery of `one` needs that of `other`, also if the alarm does not name it.
 ---@param one ark.Finding
 ---@param other ark.Finding

@@ -33,9 +33,6 @@ function M.new()
   return setmetatable({ findings = {}, notes = {}, unseen = {}, skipped = {}, unprobed = {} }, Findings)
 end
 
--- Only for copies of modules from 0.3.0.
-M.FIRST, M.HOST, M.REDUNDANCY, M.LAST = -1, 0, 900, 1000
-
 -- Servers tell an error at length, and its first words are enough to know it.
 local LONGEST = 120
 local function short(text)

@@ -5,7 +5,7 @@ local ops = require "ops"
 
 local M = {}
 
--- A stop in these states holds no lock, and what it has stopped stays so. Earlier releases could roll one back.
+-- A stop in these states holds no lock, and what it has stopped stays so. Stored stops may be "rolled_back".
 local ENDED = { done = true, rolled_back = true, abandoned = true }
 
 --- The hosts that were stopped, and not started since.

@@ -131,7 +131,7 @@ local function attend_to(ctx, world, batch, states)
   local agenda, items, succeeded = world.agenda, {}, 0
   for _, finding in ipairs(batch) do
     -- The recovery of a pair takes both of its servers.
-    local is_over = finding.phase and finding.is_decided_once and agenda.decided[finding.pair or ""]
+    local is_over = finding.is_decided_once and agenda.decided[finding.pair or ""]
     local name, is_left = not is_over and agenda:begin(finding), is_over or agenda:is_left(finding)
     local other = not is_left and agenda:leave_with(finding)
     if other then

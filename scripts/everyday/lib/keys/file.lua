@@ -131,7 +131,7 @@ local function keys_in(content)
   return keys
 end
 
---- Saved plans and recordings have the exact command for the default file.
+--- `script` is written for the default file.
 ---@param verb string
 ---@param user string
 ---@param path string

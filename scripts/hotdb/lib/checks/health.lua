@@ -74,7 +74,7 @@ local function check_program(report, program, goal)
   end)
 end
 
--- One that was unavailable before the run is only a warning. Journals of earlier releases do not say which were.
+-- One that was unavailable before the run is only a warning.
 ---@param report hotdb.HealthReport
 ---@param scope hotdb.HealthScope
 ---@param node any
@@ -85,7 +85,7 @@ local function has_sources(report, scope, node)
   for _, source in ipairs(node:manager(scope.before[node.name].ports.manager):datasources()) do
     local name, was_available = ("%s:%d/%s"):format(source.host, source.port, source.schema), true
     for _, state in pairs(scope.before) do
-      if state.status == "ON" and ops.list.contains(state.unavailable or { name }, name) then was_available = false end
+      if state.status == "ON" and ops.list.contains(state.unavailable, name) then was_available = false end
     end
     if not source.available and was_available then add(lost, name) end
     if not source.available and not was_available then
@@ -203,7 +203,7 @@ end
 --- Repeats the check until it finds no problem, a program has ended, or the time is over.
 ---@param scope hotdb.HealthScope
 ---@return hotdb.HealthReport
-function M.await_report(scope)
+local function await_report(scope)
   return (select(2, patience.look(site.times.switch, function()
     local seen = look(scope)
     return #seen.problems == 0 or seen.has_ended, seen
@@ -215,9 +215,7 @@ end
 ---@param scope hotdb.HealthScope
 function M.close(ctx, scope)
   if ctx.planning then return end
-  local report = ctx:fact("closing health check", function() return M.await_report(scope) end,
-    { if_unrecorded = false })
-  if not report then return end
+  local report = ctx:fact("closing health check", function() return await_report(scope) end)
   for _, text in ipairs(report.warnings) do ctx:log("warning: " .. text) end
   if report.checked[1] then ctx:log("healthy: " .. table.concat(report.checked, "; ")) end
   ctx:log("not checked: " .. table.concat(report.unchecked, "; "))

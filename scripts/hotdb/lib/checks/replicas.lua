@@ -17,17 +17,16 @@ local function written(db, member)
   return rows, failure and server_text.message(failure.message)
 end
 
---- In the form of shared.replication.state. A test's stub may lack positions and filters; reading those would raise.
+--- In the form of shared.replication.state.
 ---@param status table
 ---@param source string?
 ---@return table
 local function replication_of(status, source)
   local failure = (status.io ~= "running" or status.applier ~= "running") and (status.applier_error or status.io_error)
-  local applied = rawget(status, "applied") or {}
   return { from = source, io = status.io == "running", connecting = status.io == "connecting",
-    sql = status.applier == "running", lag = status.lag, errno = failure and (rawget(failure, "errno") or 0) or nil,
-    error = failure and server_text.message(failure.message) or nil, log = rawget(applied, "file"),
-    position = rawget(applied, "position"), filters = rawget(status, "filters") }
+    sql = status.applier == "running", lag = status.lag, errno = failure and failure.errno or nil,
+    error = failure and server_text.message(failure.message) or nil, log = status.applied.file,
+    position = status.applied.position, filters = status.filters }
 end
 
 ---@param db table  of hotdb.lib.config_db

@@ -4,7 +4,6 @@ local mysql = require "mysql"
 local ops = require "ops"
 local site = require "hotdb.site"
 local sql_effects = require "hotdb.lib.sql_effects"
-local sql_encoding = require "hotdb.lib.sql.encoding"
 local sql_progress = require "hotdb.lib.sql.progress"
 
 local M = {}
@@ -20,7 +19,6 @@ local SKIPPED = "skip of %s before attempt %d"
 ---@field whole string? the file's text, if `sql` is only a part of it
 ---@field ran string[]? the digests of the statements that an earlier run has applied
 ---@field revision string? set if the file was edited since the run began
----@field is_unchecked boolean? the run began without a check of the encoding, so only what is left gets one
 
 --- Options of `mysql.dump` and `mysql.restore`, with the site's folder of the clients.
 ---@param options table?
@@ -130,7 +128,7 @@ function Attempts:copy_on_host() return site.work_folder .. "/" .. self.file.nam
 ---@return true
 function Attempts:note_stop(failure, attempt)
   local is_known = true
-  -- Journals of earlier releases lack this fact, but the host has what was sent.
+  -- An attempt that has ended before it sent anything lacks this fact.
   self:outer_fact(M.SENT, attempt, function()
     local copy = self.target.db.program.machine:text(self:copy_on_host())
     is_known = copy ~= nil or not self.file.revision
@@ -221,8 +219,6 @@ function Attempts:run(attempt, is_skipped)
   local rest, problem = sql_progress.rest(file.name, whole, ran)
   if not rest then self.ctx:refuse(problem) end
   ---@cast rest string
-  problem = file.is_unchecked and sql_encoding.problem(file.name, rest) or nil
-  if problem then self.ctx:refuse(problem) end
   if #ran > 0 then
     local head = { name = file.name, sql = sql_progress.head(whole, #ran) }
     local is_there, seen = sql_effects.are_there(head, self.target.db, self.target.name)

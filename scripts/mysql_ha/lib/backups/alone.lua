@@ -26,7 +26,7 @@ return function(ctx, repository, work)
       local is_ok, failure = pcall(repository.read, repository, { "perl", "-e", HOLD, repository:path "copy.lock" },
         { on_line = on_line, timeout = times.copy })
       if not is_ok and not is_done then error(failure, 0) end
-      -- A run that an older version has begun has no lock file.
+      -- If the lock file is gone, the script ends without output.
       answer = answer or ""
     end)
     ops.wait_until(function() return answer ~= nil end, { timeout = times.copy, every = "20ms" })

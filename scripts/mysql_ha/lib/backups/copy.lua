@@ -238,7 +238,7 @@ function copy.take(ctx, job)
   end
   local pauses = copy_methods.needs_pause(backup.method, job)
   local counts = pauses
-    and ctx:fact(applier.FACT, function() return applier.counts(server) end, { if_unrecorded = false })
+    and ctx:fact(applier.FACT, function() return applier.counts(server) end)
   local step = {
     title = ("copy %s to %s/%s, by %s"):format(server.name, repository.name, backup.path, backup.method),
     repeatable = true, timeout = times.copy,

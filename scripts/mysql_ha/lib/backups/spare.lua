@@ -201,12 +201,8 @@ function spare.inspect(ctx, target, repository, backup, pieces, p)
     .. "recoveries leave their old data in %s.recover-*"):format(data.text(needed * MARGIN), directory, data.text(free),
     directory))
   if p.into then return found end
-  if not p.test then
-    inspect_swap(target, installed, found, refuse_if)
-  elseif host:read({ "sh", "-c", "echo the swap is checked", "sh" }).stdout ~= "" then
-    -- An older recording answers neither that read nor the following ones.
-    inspect_swap(target, installed, found, function(reason) found.refusal = found.refusal or reason or nil end)
-  end
+  local function note_refusal(reason) found.refusal = found.refusal or reason or nil end
+  inspect_swap(target, installed, found, p.test and note_refusal or refuse_if)
   return found
 end
 

@@ -151,9 +151,7 @@ function candidate.risks(view, found, chosen)
     risks[#risks + 1] = ("the replicas point to %s, so %s may not have been the primary"):format(last.name,
       found.old.name)
   end
-  -- A site's copy of an earlier verdict.lua lacks that function, and relies on this risk.
-  local is_unacknowledged = verdict.is_unacknowledged
-  if chosen.lacks ~= "" and not (is_unacknowledged and is_unacknowledged(view, found, chosen.reached)) then
+  if chosen.lacks ~= "" and not verdict.is_unacknowledged(view, found, chosen.reached) then
     risks[#risks + 1] = ("%s lacks %s of %s, and cannot get that"):format(chosen.member.name, chosen.lacks,
       found.old.name)
   end

@@ -102,7 +102,7 @@ end
 
 --- Needs ssh, and a server that runs.
 ---@param server mysql_ha.Server
----@param with_timeout boolean?  true: also slave_net_timeout. Recordings of earlier versions lack that command
+---@param with_timeout boolean?  true: also slave_net_timeout
 ---@return mysql_ha.Options?  nil: unknown
 ---@return string? why
 function option_files.read(server, with_timeout)

@@ -9,7 +9,7 @@ local M = { is_physical = true, new_work = files.new_work }
 ---@return string?
 function M.obstacle(job)
   local obstacle = copy_methods.unavailable("clone", job.donor, job.version)
-    or copy_methods.incomplete("clone", job.contents or {})
+    or copy_methods.incomplete("clone", job.contents)
   if obstacle then return obstacle end
   if not job.target_version then return job.target.name .. " has to run, even if it is empty" end
   local user = replication.account().user

@@ -49,10 +49,12 @@ function contents.unsafe_tables(server)
 end
 
 ---@param server mysql_ha.Server
----@param found mysql_ha.Contents
-function contents.add_details(server, found)
-  local directory = server:value "@@datadir"
-  if found.unsafe_table then
+---@return mysql_ha.Contents
+function contents.read(server)
+  local row = server.db:query("SELECT CONCAT(table_schema, '.', table_name, ', whose engine is ', engine) AS name FROM "
+    .. WITHOUT_TRANSACTIONS .. "ORDER BY 1 LIMIT 1", nil, { timeout = times.apply })[1]
+  local found, directory = {}, server:value "@@datadir"
+  if row then
     local unsafe, remote = contents.unsafe_tables(server)
     local first = unsafe[1]
     found.unsafe_table = first and ("%s.%s, whose engine is %s"):format(first.db, first.name, first.engine)
@@ -71,15 +73,6 @@ function contents.add_details(server, found)
       found.outer_size = (found.outer_size or 0) + (tonumber(file.size) or 0)
     end
   end
-end
-
----@param server mysql_ha.Server
----@return mysql_ha.Contents
-function contents.read(server)
-  local row = server.db:query("SELECT CONCAT(table_schema, '.', table_name, ', whose engine is ', engine) AS name FROM "
-    .. WITHOUT_TRANSACTIONS .. "ORDER BY 1 LIMIT 1", nil, { timeout = times.apply })[1]
-  local found = { unsafe_table = row and row.name }
-  contents.add_details(server, found)
   return found
 end
 

@@ -115,8 +115,7 @@ local function dump(ctx, server, path, is_seed, needs_pause)
         on_progress = progress(ctx, "dumped"), local_file = server.route and true,
         arguments = locks and { "--skip-single-transaction", "--lock-all-tables" } or nil })
       if before then require_unchanged(ctx, server, before) end
-      -- The stub of an older test has no `losses`.
-      local losses = not ctx.planning and result and result.losses or {}
+      local losses = not ctx.planning and result.losses or {}
       -- The journal would drop the whole value if a table were named like a password.
       return losses[1] and server_text.message(table.concat(losses, "; "))
     end,
@@ -136,19 +135,16 @@ function M.seed(ctx, job)
     if job.old_data then old_losses = dump(ctx, target, job.old_data) end
   end, { "mysql.dump" })
   if failure then data.ask_to_delete(ctx, job, "Its dump has failed: " .. server_text.message(failure.message)) end
-  local losses = dump(ctx, job.donor, path, true, copy_methods.needs_pause("dump", job.contents or {}))
-  -- A run of version 0.3.0 has no such check, and may have loaded and deleted its dump.
-  if job.has_checks then
-    -- Before the deletion: a dump that the target rejects would leave it without any data.
-    ctx:step("check the dump", {
-      title = ("check that %s would accept the dump"):format(target.name), repeatable = true,
-      run = function()
-        mysql.restore(target.db, path, { position = "seed", discard_history = true, check_only = true,
-          timeout = times.copy, local_file = target.route and true })
-      end,
-      undo = function() end,
-    })
-  end
+  local losses = dump(ctx, job.donor, path, true, copy_methods.needs_pause("dump", job.contents))
+  -- Before the deletion: a dump that the target rejects would leave it without any data.
+  ctx:step("check the dump", {
+    title = ("check that %s would accept the dump"):format(target.name), repeatable = true,
+    run = function()
+      mysql.restore(target.db, path, { position = "seed", discard_history = true, check_only = true,
+        timeout = times.copy, local_file = target.route and true })
+    end,
+    undo = function() end,
+  })
   member.while_dispensable(ctx, job.servers, target, job.allow_stall, function()
     data.delete(ctx, job)
     member.as_administrator(ctx, target, "new data", function()

@@ -1,5 +1,5 @@
 -- What a rebuild checks about the contents of its copy: before it chooses a method, and after it has caught up.
-local ops, contents = require "ops", require "mysql_ha.lib.seed.contents"
+local ops = require "ops"
 local copy_methods, data = require "mysql_ha.lib.seed.copy_methods", require "mysql_ha.lib.seed.data"
 local member, rebuilt_tables = require "mysql_ha.lib.member", require "mysql_ha.lib.seed.rebuilt_tables"
 local server_text = require "shared.lib.server.text"
@@ -7,10 +7,6 @@ local server_text = require "shared.lib.server.text"
 local checks = {}
 
 local MOST_NAMED = 10
-
----@param donor mysql_ha.Server
----@return mysql_ha.Contents?
-function checks.contents(donor) return contents.read(donor) end
 
 --- Without SELECT, the dump of the old data fails, and the run would offer to delete that data.
 ---@param job mysql_ha.Rebuild
@@ -28,7 +24,7 @@ end
 ---@param job mysql_ha.Rebuild
 ---@param method string
 function checks.warn(ctx, job, method)
-  local found = job.contents or {}
+  local found = job.contents
   if copy_methods.needs_pause(method, found) then
     ctx:log(("A dump has no snapshot of %s. So %s"):format(found.unsafe_table, job.from == job.primary
       and "the run stops before it deletes anything if such a table changes during the dump"
@@ -55,7 +51,7 @@ end
 ---@param job mysql_ha.Rebuild
 ---@return boolean  false: the copy is incomplete
 function checks.has_all_tables(ctx, job)
-  if ctx.planning or not job.contents then return true end
+  if ctx.planning then return true end
   local target = job.target
   local result = ctx:fact("lost tables", function()
     local primary = member.primary_of(ctx, job.servers, target, job.primary)

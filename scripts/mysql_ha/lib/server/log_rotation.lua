@@ -31,7 +31,7 @@ local function may_expire_needed_logs(server, replicas)
 end
 
 --- Whether a rotation would shorten the outage. It only reads, and raises no error of a server. Record the result in a
---- fact from before the outage, so that the resume of an older run does not rotate in the middle of its outage.
+--- fact from before the outage, so that a resume does not rotate in the middle of the outage.
 ---@param server mysql_ha.Server
 ---@param replicas mysql_ha.Server[]  those that will connect to it
 ---@return boolean

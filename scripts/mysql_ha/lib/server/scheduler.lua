@@ -88,7 +88,7 @@ function scheduler.inspect(ctx, server, restarts)
     local is_needed = path ~= nil and (is_present or starts_writing(output))
       and (not server:answers() or restarts == true and holds_events_back(server))
     return (is_needed or is_present) and { path = path, is_needed = is_needed }
-  end, { if_unrecorded = false })
+  end)
 end
 
 ---@param server mysql_ha.Server

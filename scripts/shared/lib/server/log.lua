@@ -75,7 +75,7 @@ local function read(control, format, script, stdin)
   return result and result.stdout or ""
 end
 
---- Where the logs end now; nil: the host cannot be read, or a test has no answer.
+--- Where the logs end now; nil: the host cannot be read.
 ---@param control shared.Service
 ---@param format shared.LogFormat
 ---@return string?

@@ -72,7 +72,7 @@ local function ask_for_cdn(ctx, world, path)
     local text = world.first:text(path)
     -- A plan has no new template yet.
     return text == nil or M.has_cdn(text)
-  end, { if_unrecorded = true })
+  end)
   if is_known then return end
   ctx:manual("darwincdn", {
     text = ("No darwincdn was found in the section web of %s on %s. Find it there, and set it to %s."):format(path,

@@ -1,7 +1,5 @@
 -- The health check with which every procedure that changes a running site ends: units, ports, the BM platform, nodes,
 -- workloads and the console. It reports what it has not checked. Changes nothing.
---
--- The names of its facts and steps end in "health check": `opshost test` passes their reads if a recording lacks them.
 local cluster_health = require "tianqing.lib.checks.cluster_health"
 local levels = require "tianqing.lib.levels"
 local ops = require "ops"
@@ -32,10 +30,8 @@ local M = {}
 ---@param fn fun(): boolean, string?
 local function probe(found, what, fn)
   local ok, result, failure = pcall(ops.try, function() return { fn() } end, { "ssh.*", "service.*" })
-  if not ok and type(result) ~= "string" then
-    if result.code ~= "test.no_answer" then error(result, 0) end
-    table.insert(found.unchecked, what)
-  elseif not ok or failure then
+  if not ok and type(result) ~= "string" then error(result, 0) end
+  if not ok or failure then
     table.insert(found.problems, ("%s: %s"):format(what, server_text.message(failure and failure.message or result)))
   elseif not result[1] then
     table.insert(found.problems, result[2])
@@ -170,7 +166,7 @@ function M.read_machines(ctx, world)
       end)
     end)
     return machines
-  end, { if_unrecorded = {} })
+  end)
 end
 
 --- Records whether the console answers before a stop. Its URL is a guess, so a start waits only for one that did.
@@ -181,7 +177,7 @@ function M.read_console(ctx, world)
     local found = { problems = {}, unchecked = {} }
     probe(found, "the console", function() return verification.look_at_page(world) end)
     return #found.problems == 0
-  end, { if_unrecorded = true })
+  end)
 end
 
 --- Waits until the site is healthy.

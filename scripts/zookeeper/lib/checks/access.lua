@@ -57,17 +57,15 @@ for path; do
   chmod u+rwX "$path"
 done]]
 
---- nil: there was no answer, as in the stubs and recordings of earlier versions.
 ---@param member zookeeper.Member
 ---@param user string?  "UID:GID" with which the server has run
----@return zookeeper.Access?
+---@return zookeeper.Access
 function access.read(member, user)
   local own, container = member.layout, member.container
   local shown = member.host:read({ "sh", "-c", PROBE, "sh", container and tostring(container:inspect().pid) or "",
     ("%04X"):format(member.own_port), member.control.kind == "service" and member.control.name or "",
     container and "" or settings.user, user or "", own.data_dir, own.log_dir },
     { timeout = 4 * settings.times.query }).stdout
-  if not shown:find("checked\n$") then return nil end
   local found = { denied = {} }
   for word, rest in shown:gmatch("(%l+) ([^\n]*)\n") do
     if word == "user" then found.user, found.source = rest:match("^(%S+) (%l+)") end
@@ -82,7 +80,7 @@ end
 ---@param user string?  "UID:GID" with which the server has run
 function access.give(member, user)
   local found = access.read(member, user)
-  if not (found and found.denied[1]) then return end
+  if not found.denied[1] then return end
   local paths = { unpack(found.denied) }
   -- A directory that the user cannot enter hides whether it can write to version-2.
   for _, path in ipairs(found.denied) do

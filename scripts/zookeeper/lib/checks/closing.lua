@@ -14,9 +14,9 @@ local closing = {}
 local FREE = [[
 df -Pk -- "$@" | awk 'NR > 1 { print "free", $4 }']]
 
---- The free bytes on its fullest data disk; nil: unknown. false: the answer is empty, as in older recordings.
+--- The free bytes on its fullest data disk; nil: unknown.
 ---@param member zookeeper.Member
----@return (integer|false)?
+---@return integer?
 local function free_space(member)
   local result = not member.layout.error and ops.try(function()
     return member.host:read({ "sh", "-c", FREE, "sh", unpack(files.directories(member)) })
@@ -24,17 +24,15 @@ local function free_space(member)
   if not result then return nil end
   local least
   for size in result.stdout:gmatch("free (%d+)") do least = math.min(least or math.huge, tonumber(size) * 1024) end
-  return least or false
+  return least
 end
 
 ---@param ensemble zookeeper.Group
 ---@param changed zookeeper.Member[]
----@return zookeeper.Closing|false  false: a test has no answers for it
+---@return zookeeper.Closing
 local function read(ensemble, changed)
   local free = {}
   ops.each(ensemble.members, {}, function(member) free[member.name] = free_space(member) end)
-  local answered = list.filter(ensemble.members, function(member) return free[member.name] ~= nil end)
-  if answered[1] and not list.filter(answered, function(member) return free[member.name] end)[1] then return false end
   -- An election may be under way.
   local _, survey = patience.look(settings.times.election, function()
     local now = health.survey(ensemble)
@@ -78,8 +76,7 @@ function closing.check(ctx, ensemble, changed)
     ctx:log("Not checked: the health of the members, which --connect does not name")
     return
   end
-  local result = ctx:fact("closing check", function() return read(ensemble, changed) end, { if_unrecorded = false })
-  if not result then return end
+  local result = ctx:fact("closing check", function() return read(ensemble, changed) end)
   for _, problem in ipairs(result.problems) do
     local text = ("%s %s. See `%s`"):format(problem.name, problem.text, ensemble:command("status"))
     if not problem.is_warning and list.contains(changed, ensemble:get(problem.name)) then

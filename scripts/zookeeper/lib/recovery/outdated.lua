@@ -1,8 +1,6 @@
 -- Whether the choice of zookeeper.recover still holds before a start. An operator may have corrected a member since.
--- The recordings of earlier versions lack these reads, and show that by not answering the probe of `access`.
-local access, ops = require "zookeeper.lib.checks.access", require "ops"
 local health, layout = require "zookeeper.lib.health", require "zookeeper.lib.layout"
-local survey = require "zookeeper.lib.survey"
+local ops, survey = require "ops", require "zookeeper.lib.survey"
 
 local outdated = {}
 
@@ -14,7 +12,7 @@ function outdated.new_layout(group)
   for _, member in ipairs(group.members) do
     -- A host that has failed since does not start either.
     local change = not member.layout.error and ops.try(function()
-      return access.read(member) and layout.change_of(member, true)
+      return layout.change_of(member, true)
     end, { "ssh.unreachable", "ssh.timeout", "ssh.lost" })
     if change then
       return ("%s, so this run's choice of data is outdated. Abandon it, and see `%s`"):format(change,
@@ -28,7 +26,6 @@ end
 ---@param job zookeeper.Revival
 ---@return string?
 function outdated.new_writes(job)
-  if not access.read(job.leader) then return nil end
   for _, own in ipairs(survey.read(job.group).members) do
     local before, relation = job.plan.members[own.name].disk, own.held_by and own.held_by[job.leader.name]
     local is_of_new_quorum = own.disk and job.has_quorum and own.disk.epoch >= job.plan.epoch

@@ -56,8 +56,7 @@ end
 ---@param epoch integer  the raised one
 ---@param before zookeeper.Disk  the files from which it starts
 function preference.withdraw(member, epoch, before)
-  local probe = disk.probe(member)
-  local epochs, raised = probe and probe.epochs or {}, ("%d"):format(epoch)
+  local epochs, raised = disk.probe(member).epochs, ("%d"):format(epoch)
   if epochs.currentEpoch ~= raised and epochs.acceptedEpoch ~= raised then return end
   member:stop()
   member.host:run({ "sh", "-c", LOWER_EPOCH, "sh", member.layout.data_dir, raised, ("%d"):format(before.epoch),

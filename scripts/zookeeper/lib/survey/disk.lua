@@ -43,13 +43,12 @@ for name in currentEpoch acceptedEpoch; do
 done
 echo end]]
 
---- The facts that cost little. nil: there was no answer.
+--- The facts that cost little.
 ---@param member zookeeper.Member
----@return zookeeper.Probe?
+---@return zookeeper.Probe
 function disk.probe(member)
   local shown = member.host:read({ "sh", "-c", PROBE, "sh", member.layout.data_dir, member.layout.log_dir },
     { env = { LC_ALL = "C" }, timeout = 4 * times.query }).stdout
-  if not shown:find("end\n$") then return nil end
   local values, snapshots = {}, files.list(member, "snapshot")
   for name, value in shown:gmatch("(%a+) ([^\n]*)") do values[name] = value end
   local data, log, largest = tonumber(values.data or ""), tonumber(values.log or ""), 0
@@ -157,7 +156,7 @@ function disk.read(member, probe, how)
   local found = read_once(member, probe, how)
   if not found.problem and not found.obstacle then return found end
   -- A running server writes and deletes files during the read, so only damage that is seen twice counts.
-  return read_once(member, disk.probe(member) or probe, how)
+  return read_once(member, disk.probe(member), how)
 end
 
 --- Marks members that lack the end of an epoch. The numbers of their transactions have no gap, but another member has

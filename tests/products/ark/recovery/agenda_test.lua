@@ -29,18 +29,10 @@ test("a stage for each phase, switches together, and what has failed before the 
   local list = { of("redundancy", "replica"), of("roles", "control"), of("roles", "one", 1), of("roles", "other", 2),
     of("start", "failed"), of("recreate", "lost"), of("start", "csb"), of("hosts", "host") }
   agenda:finish(list[5], false)
-  t.equal(names(agenda:stages(list)), { { { "host" } }, { { "csb" } }, { { "control" }, { "one", "other" } },
+  local phases = { "hosts", "start", "roles", "recreate", "redundancy" }
+  t.equal(names(agenda:stages(list, phases)), { { { "host" } }, { { "csb" } }, { { "control" }, { "one", "other" } },
     { { "lost" } }, { { "failed" } }, { { "replica" } } })
   t.equal(names(agenda:stages({ list[7], list[8] }, { "start", "hosts" })), { { { "csb" } }, { { "host" } } })
-end)
-
-test("findings in a journal of 0.3.0 keep the stages of that release", function()
-  local agenda, failed, switch = agendas.new(), finding("failed", 3), { port = 1, is_decided_once = true }
-  agenda:finish(failed, false)
-  t.equal(names(agenda:stages { finding("adha", -1.9), finding("one", -1, switch), finding("other", -1, switch),
-    finding("host", 0), failed, finding("csb", 5), finding("replica", 900.5), finding("lost", 1000) }),
-    { { { "adha" } }, { { "one", "other" } }, { { "host" } }, { { "csb" }, { "replica" } }, { { "failed" } },
-      { { "lost" } } })
 end)
 
 test("an attempt has a name of its own, and there is an end to them", function()

@@ -34,8 +34,8 @@ local function decide(parts, more)
   end
   if more then more(found) end
   decision.decide(found.findings, { pair }, containers)
-  local list = {}
-  for _, stage in ipairs(agendas.new():stages(found.findings)) do
+  local list, phases = {}, { "hosts", "start", "roles", "recreate", "redundancy" }
+  for _, stage in ipairs(agendas.new():stages(found.findings, phases)) do
     for _, batch in ipairs(stage) do list[#list + 1] = batch[1] end
   end
   return list

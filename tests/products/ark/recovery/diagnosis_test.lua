@@ -143,8 +143,8 @@ local function business(sides, platform, more)
   local ok, seen = pcall(diagnosis.read, world)
   instances.server = original
   if not ok then error(seen, 0) end
-  local found = {}
-  for _, stage in ipairs(require("ark.lib.recovery.agenda").new():stages(seen.findings)) do
+  local found, phases = {}, { "hosts", "start", "roles", "recreate", "redundancy" }
+  for _, stage in ipairs(require("ark.lib.recovery.agenda").new():stages(seen.findings, phases)) do
     for _, batch in ipairs(stage) do
       local one = batch[1]
       found[#found + 1] = ("%s %s in %s: %s"):format(one.host, one.port or one.container or one.procedure,

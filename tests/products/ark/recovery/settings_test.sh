@@ -22,10 +22,4 @@ check 'table.remove(list, 2)'
 same "a missing entry" "database (container instead of control_database)" "$(hidden)"
 check 'table.insert(list, 11, { procedure = "csb" })'
 same "an entry for all containers" "drds-manager (csb instead of container), drds_server (csb instead of drds_server)" "$(hidden)"
-
-same "warnings about priorities without a copy" "" "$(grep urgency "$TMPDIR/stderr" || true)"
-mkdir -p own/ark/lib/recovery
-echo 'return { set = function() end }' >own/ark/lib/recovery/urgency.lua
-run check --scripts own site.lua
-holds "a copy with priorities is named" grep -q 'your copy of ark/lib/recovery/urgency.lua has no effect' "$TMPDIR/stderr"
 finish
