@@ -15,6 +15,7 @@ local function ensemble(site)
     local host = site:host("zk" .. i)
     host.files[CONF], state.settings[i], host.services.zookeeper = BEFORE, BEFORE, "running"
     host.files["/data/myid"] = i .. "\n"
+    require "zookeeper.testing.host"(host)
     site:at("zk"):allow("ask", "zk" .. i .. ":2181", t.any, function(_, word)
       if state.before_read then state.before_read() end
       if word ~= "srvr" then return "" end

@@ -289,7 +289,6 @@ local function run_module(name, text, chunk_name)
   if not chunk then raw_error(native.new_error("script.syntax", problem), 0) end
   local module = chunk(name)
   if module == nil then return true end
-  if native.on_require then native.on_require(name, module) end  -- for `opshost test`
   return module
 end
 

@@ -11,6 +11,13 @@ local function upgrades(site)
   site:unchanged(t.any, "exists", t.like "^/usr/local/hotdb/")
   site:unchanged(t.any, "read_file", t.like "^/usr/local/hotdb/")
   site:unchanged(t.any, "read", { "cat", "--", "/etc/keepalived/keepalived.conf" })
+  site:unchanged(t.any, "read", t.like "\nfind %. %-mindepth 1 ")
+  site:unchanged(t.any, "read", t.like " sha256sum %-%- ")
+  -- It also lists an old folder under its new name, which the recorded run never did.
+  for _, name in ipairs { "host hotdb1", "host hotdb2" } do
+    site:at(name):allow("read", t.like "\nfind %. %-mindepth 1 .*_2%.5%.3/%.$", { stdout = "d 4096 bin\0\0end\n" })
+    site:at(name):allow("read", t.like " sha256sum %-%- .*_2%.5%.3/%.$", {})
+  end
   site:unchanged(t.any, "stat", t.like "^/usr/local/hotdb/")
   site:unchanged(t.any, "query", "show @@session")
   site:unchanged("host hotdb2", "read", t.like " test /etc/keepalived/keepalived.conf ")

@@ -13,7 +13,7 @@ end)
 
 t.test("the primary keeps running if the upgraded backup does not start", function(site)
   site:replay "pair.rec"
-  site:at("host hotdb2"):on("run", { "sh", "hotdb_server", "start" }, { exit_code = 1 })
+  site:at("host hotdb2"):on("run", t.like " hotdb_server start$", { exit_code = 1 })
   local changes = site:run(UPGRADE, { inventory = SITE.inventory, fails = "ssh.exit" }).changes
   for _, change in ipairs(changes) do t.equal(change.step:match("^primary/.*"), nil) end
 end)

@@ -107,6 +107,8 @@ local shop = require "everyday.testing.compose"(host, { directory = "/srv/shop",
     end
     local function read(pattern, answer) allow("read", pattern, answer) end
     read("docker compose version", { stdout = "2.29.7\n" })
+    -- The containers have no labels, so the project has its default name and files.
+    read("^sh %-c format=$2; listed=$%(docker ps ", {})
     read("^docker compose config", function() return { stdout = config() } end)
     read("^docker compose config %-%-no%-interpolate", function()
       local services = {}

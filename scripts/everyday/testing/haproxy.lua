@@ -43,6 +43,9 @@ pool.web2.healthy = false]],
     end
     local socat = t.like "^socat .* stdio [%l-]+:"
     balancer:allow("read", socat, function() return { stdout = report(backends) } end)
+    -- It has no stick table, and no process from before a reload.
+    balancer:allow("read", t.like '^sh %-c echo "show table" | socat ', {})
+    balancer:allow("read", t.like '^sh %-c pid=$%(echo "show info" | socat ', {})
     balancer:allow("run", socat, function(_, how)
       local backend, name, setting, value = how.stdin:match("^set server (%S+)/(%S+) (%a+) (%a+)[;\n]")
       local server = (backends[backend] or {})[name]

@@ -105,18 +105,21 @@ Answer the calls of `everyday.helm` for one release. The result has these fields
 local helm = require("everyday.testing.helm").new(site, { context = "prod", namespace = "shop" })
 helm.fails = function(values) return values.image == "shop:bad" and "context deadline exceeded" or nil end]],
   run = function(site, options)
-    local state, here = { revisions = {}, pod = options.pod }, site:at "local"
+    local state = { revisions = {}, pod = options.pod }
+    local here, cluster = site:at "local", site:at("cluster " .. options.context)
     if options.values then add(state, { values = options.values }) end
-    site:at("cluster " .. options.context):allow("tool_options",
-      { context = options.context, namespace = options.namespace })
+    cluster:allow("tool_options", { context = options.context, namespace = options.namespace })
+    -- The API server accepts each object of the chart, and has none of the Secrets and claims that a Job uses.
+    cluster:allow("diff", t.any, { manager = "opshost-check" }, {})
+    for _, kind in ipairs { "secrets", "persistentvolumeclaims" } do
+      cluster:allow("find_object", kind, t.any, { namespace = t.like "." }, function() end)
+    end
     for _, verb in ipairs { "read", "run" } do
       here:allow(verb, t.like "^helm ", function(argv, how) return answer(state, argv, how) end)
     end
     if options.pod then
       local deployment = site:at "deployment app"
-      site:at("cluster " .. options.context):allow("find_object", "deployments.apps", "app", function()
-        return state.values and deployment
-      end)
+      cluster:allow("find_object", "deployments.apps", "app", function() return state.values and deployment end)
       deployment:allow("inspect", function()
         return data.from_yaml_all(release_of(0, state.revisions[#state.revisions], state.pod).manifest)[2]
       end)

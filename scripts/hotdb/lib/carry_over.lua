@@ -191,7 +191,7 @@ local function write_file(about, texts, list, decisions)
   for _, item in ipairs(users_first(list, live)) do
     local decision = item.file == about.file and decisions[M.name(item)]
     if decision == "live" or decision == "set" then
-      local entry = live.entries[item.key] or new.entries[item.key]
+      local entry = live:find(item.key) or new:find(item.key)
         or error(("hotdb.carry_over: %s is no longer in the site's file; put it back"):format(M.name(item)), 0)
       -- The list has no passwords, so the values are those of the live file.
       local problem = new:write(entry, decision == "set" and item.result or live:get(entry.key))

@@ -80,10 +80,9 @@ end
 ---@param member zookeeper.Member
 ---@param log_dir string  as the server sees it
 ---@param anchor integer?  a process of the member's container
----@return zookeeper.Process[]?  nil: a test has no answer
+---@return zookeeper.Process[]
 function process.list(member, log_dir, anchor)
   local shown = member.host:read({ "sh", "-c", DESCRIBE, "sh", tostring(anchor or ""), member.config, "", log_dir })
-  if not shown.stdout:find("^listed\n") then return nil end
   local found = {}
   for word, rest in shown.stdout:gmatch("(%l+) ?([^\n]*)\n") do
     local last = found[#found]

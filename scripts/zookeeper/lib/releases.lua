@@ -46,7 +46,7 @@ local function obstacle_to_copy(member, is_inside)
   if dynamic and is_inside(dynamic) then
     return ("%s is inside the old release; move it and zoo.cfg out of %s first"):format(dynamic, settings.link)
   end
-  local server = list.filter(process.list(member, member.layout.log_dir) or {},
+  local server = list.filter(process.list(member, member.layout.log_dir),
     function(one) return one.has_config and not below_link(one.config) and is_inside(one.config) end)[1]
   return server and ("the server runs with %s, and would keep that file; start it with %s"):format(server.config,
     member.config)

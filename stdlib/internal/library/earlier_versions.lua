@@ -1,68 +1,16 @@
--- What the built-in libraries declare about their earlier versions, each in its file internal/earlier_versions.lua.
--- Only the built-in file counts. It is data for opshost, so it is no file of a run and `require` never loads it.
+-- Which built-in procedures keep api = 1 in a run.
 local native = ...
 
 local text = native.internal("front/text")
 
 local earlier_versions = {}
 
---- A read that older recordings and stubs lack. The list part has patterns for the statement, or for an argument of
---- the command.
----@class library.AddedRead
----@field file string  below scripts/; it has the text
----@field mark "sql"|"check"|"position_check"|"first_line"|"script_name"|"last_argument"|"none"
----@field sender ("file"|"callee")?  for a text that others send too: the file, or a function that it calls, sends it
----@field former string[]?  a pattern and its replacement, which give the statement that 0.3.0 sent instead
----@field [integer] string
-
---- The reply to a read for which a test has no answer: `empty` is its result, and `error_code` makes it fail.
----@class library.DefaultAnswer
----@field empty table?
----@field error_code string?
-
---- Tells whether the file or folder that matches a pattern below scripts/ has made the call.
----@alias library.IsFrom fun(place: string): boolean
-
----@class library.EarlierVersions
----@field always_api_2 string[]?  its other procedures had api = 1 up to version 0.6.0
----@field added_reads library.AddedRead[]?
----@field added_checks table<string, string>?  module -> a function whose reads also occur elsewhere, so that no mark
----  can separate them. Without a recording that is `unmarked`, it makes no call and returns false
----@field default_answer (fun(call: test.Call, is_from: library.IsFrom): library.DefaultAnswer?)?  for other added reads
----@field adapt_module (fun(name: string, module: table, revision: integer?))?  gets each loaded module in a test, and
----  the revision of the recording's calls; nil: it has none, or is older than 0.6.0
----@field is_growing_command (fun(argv: any): boolean)?  true for a command whose arguments 3 and 5 are programs that
----  grow with each version. An older recording answers it although they differ
-
-local FILE = "%s/internal/earlier_versions.lua"
-
----@param library string
----@return library.EarlierVersions?
-local function load(library)
-  local source = native.built_in_text(FILE:format(library))
-  return source and assert(native.load(source, "=[" .. FILE:format(library) .. "]"))()
-end
-
----@type library.EarlierVersions[]?
-local all
-
---- Those of all built-in libraries, in the order of their names.
----@return library.EarlierVersions[]
-function earlier_versions.all()
-  all = all or text.map(text.keys(native.built_in_paths()), function(module)
-    local library = module:match("^([^.]+)%.internal%.earlier_versions$")
-    return library and load(library)
-  end)
-  return all
-end
+local ALWAYS_API_2 = { "mysql_ha.backup", "mysql_ha.recover", "mysql_ha.restore_test" }
 
 --- True if a run that version 0.6.0 has begun had api = 1 in this built-in procedure.
 ---@param procedure string
 ---@return boolean
-function earlier_versions.had_api_1(procedure)
-  local declared = load(procedure:match("^[^.]*"))
-  return declared ~= nil and not text.find(declared.always_api_2 or {}, procedure)
-end
+function earlier_versions.had_api_1(procedure) return not text.find(ALWAYS_API_2, procedure) end
 
 --- The options that the built-in steps need with api = 2. Version 0.6.0 has none of them.
 local OF_API_2 = { "trust_done = true", "recheck = false", " api = 1," }

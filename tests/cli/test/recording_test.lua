@@ -116,15 +116,49 @@ end)
 
 t.test("a placeholder or a time does not hide an edit beside it", function(site)
   local BODY = [[ctx:step("x", { run = function()
-    require("local").run { "true", "--password=Tiger99x", "2020-01-01T00:00:00Z", tostring(os.time() - 3600) } end })]]
+    require("local").run { "true", "--password=Tiger99x", "2020-01-01T00:00:00Z", tostring(os.time() - 3600),
+      "20190101-000000" } end })]]
   local file, procedure = record("plan", BODY)
   site:replay(file)
   site:plan(procedure)
   t.equal(site:differences(), {})
-  for old, new in pairs { ['99x"'] = '99x", "--drop-all"', ["2020"] = "2035", ["%- 3600"] = "+ 3600" } do
+  for old, new in pairs { ['99x"'] = '99x", "--drop-all"', ["2020"] = "2035", ["%- 3600"] = "+ 3600",
+    ["2019"] = "2018" } do
     site:plan(write((BODY:gsub(old, new))))
     t.equal(#site:differences(), 2)
   end
+end)
+
+local stamped, stamping = record("run", [[ctx:step("dump", { repeatable = true, run = function()
+  require("local").run { "true", os.date("shop-%Y%m%d-%H%M%S.sql", os.time() + math.random(3600)) } end })]])
+t.crash_test("a stamp in a file's name matches a later one", function(site)
+  site:replay(stamped)
+  site:run(stamping)
+  site:resume()
+  t.equal(site:differences(), {})
+end)
+
+t.test("a read that version 0.4.0 has marked gets its answer", function(site)
+  local file, procedure = record("run", [[local machine = require "local"
+    return machine.read({ "sh", "-c", "echo first", "sh" }).stdout
+      .. machine.read({ "sh", "-c", "echo $0", "sh" }).stdout .. machine.read({ "echo", "last" }).stdout]])
+  local text, marks = machine.read_file(file), { ['"echo first"'] = '"# opshost: health check\\necho first"',
+    ['"echo $0","sh"'] = '"echo $0","opshost: health check"', ['"last"]'] = '"last","opshost: health check"]' }
+  for plain, marked in pairs(marks) do
+    local from, to = text:find(plain, 1, true)
+    text = text:sub(1, from - 1) .. marked .. text:sub(to + 1)
+  end
+  machine.write_file(file, text)
+  site:replay(file)
+  t.equal(site:run(procedure).value, "first\nsh\nlast\n")
+end)
+
+t.test("a missing call fails the test, and names the recording's version", function()
+  local file = record("run", "return 1")
+  machine.write_file(file, (machine.read_file(file):gsub('"opshost":"[^"]*"', '"opshost":"0.1.0"')))
+  local report = procedures.failure('require("local").read { "uptime" }', ("site:replay %q site:run(P)"):format(file))
+  t.truthy(report:find("The recording has no such call.\nIt is from opshost 0.1.0. If this opshost or its libraries "
+    .. "send other calls, record it again with --record.", 1, true), report)
 end)
 
 t.test("a damaged or newer recording is refused, and one from another editor is read", function(site)

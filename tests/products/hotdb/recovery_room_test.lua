@@ -63,7 +63,7 @@ local function new_site(mode, nodes)
   end
   local upgrade = { nodes = nodes, pending = nodes, before = before, from = OLD, to = NEW, settings = {},
     package = { name = "hotdb-server-2.5.4.tar.gz", version = NEW } }
-  for _, node in ipairs(nodes) do upgrade.settings[node.name] = { licence = {} } end
+  for _, node in ipairs(nodes) do upgrade.settings[node.name] = { licence = {}, review_files = function() end } end
   return upgrade, { center = { center }, recovery = nodes, before = before }
 end
 

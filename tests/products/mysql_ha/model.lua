@@ -124,6 +124,10 @@ return function(site)
     model[name] = { id = tostring(i), version = "8.4.2", writable = i == 1, source = i > 1 and "db1" or nil,
       source_enabled = i == 1 and "ON" or "OFF", executed = 10, received = 10, receives = true, applies = true }
     add_server(site, model, name)
+    site:host(name):allow("read", { "true" }, {})
+    -- No option file starts the event scheduler, and the server's log is empty.
+    site:host(name):allow("read", t.like "^sh %-s .*opshost%-start%.cnf$", {})
+    site:host(name):allow("read", t.like "^sh %-c kind=$1 name=$2 ", {})
     site:host(name):allow("read", t.like "echo keepalived", function()
       return { stdout = (model[name].is_down and "" or "runs\n") .. "disk 99999 4096 9 9 /var/lib/mysql\n" }
     end)

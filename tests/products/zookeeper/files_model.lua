@@ -1,4 +1,4 @@
--- Gives the members of model.lua real snapshots, logs and epoch files, and answers the reads of lib/survey.
+-- Gives the members of model.lua epoch files and logs of a test's choice, and the faults that lib/survey looks for.
 local model, samples = require "products.zookeeper.model", require "products.zookeeper.samples"
 local t = require "ops.test"
 
@@ -52,28 +52,19 @@ end
 
 --- All members have the transactions up to 0x100000005. `state.starts` lists the starts, and `state.copies` the
 --- members whose logs were copied. Tests may set `is_denied` (its directory belongs to root) and `log` of a member.
---- The option `is_older` leaves the newer probes unanswered, as the stubs of 0.4.0 do.
 function files_model.ensemble(site, options)
   local state = model.ensemble(site, options)
   state.starts, state.copies, state.killed = {}, {}, {}
   function state.on_start(i)
     table.insert(state.starts, "zk" .. i)
-    if state[i].host.files[CURRENT .. "log.100000001"] == "new log" then
+    if state[i].host.files[CURRENT .. "log.100000001"] == model.NEW_LOG then
       files_model.give(state[i], state.epoch or 1, { { 1, 1, 5 } })
     end
   end
   for i, member in ipairs(state) do
     local host, files = member.host, member.host.files
     files_model.give(member, 1, { { 1, 1, 5 } })
-    host:allow("read", t.like "^sh %-c .*acceptedEpoch", function()
-      local lines = { "data " .. member.free, "log " .. (member.log_free or member.free) }
-      for _, name in ipairs { "currentEpoch", "acceptedEpoch" } do
-        lines[#lines + 1] = files[CURRENT .. name] and name .. " " .. files[CURRENT .. name]
-      end
-      return { stdout = table.concat(lines, "\n") .. "\nend\n" }
-    end)
-    if not (options and options.is_older) then answer_probes(state, member) end
-    host:allow("read", t.like "^tail ", function(argv) return { stdout = files[argv[5]]:sub(-5) } end)
+    answer_probes(state, member)
     host:allow("read", t.like "^sh %-c .*/net/tcp.* self 0B48$", function()
       return { stdout = state.leader == i and "   1: 00000000:0B48 00000000:0000 0A\n" or "" }
     end)

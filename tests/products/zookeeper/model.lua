@@ -1,10 +1,13 @@
 -- An ensemble for ops.test. zk1 leads at first. A member serves 10 seconds after its start, if a majority runs.
 -- The answers are those of ZooKeeper 3.8; the lab's tests run the library's shell scripts, which this model only
 -- imitates.
-local t = require "ops.test"
+local samples, t = require "products.zookeeper.samples", require "ops.test"
 
 local model = { CONFIG = "/etc/zookeeper/conf/zoo.cfg", DATA = "/var/lib/zookeeper",
   SITE = { inventory = "hosts.ini" } }
+-- The log with which each member begins, and the one that an empty member gets from the leader.
+model.LOG, model.NEW_LOG = samples.log("write", { 1, 1, 5 }), samples.log("synced", { 1, 1, 5 })
+local SNAPSHOT = samples.snapshot "tree"
 local CONFIG, DATA = model.CONFIG, model.DATA
 local CURRENT = DATA .. "/version-2/"
 
@@ -82,8 +85,7 @@ function model.ensemble(site, options)
       nodes = 20, free = 50 * 2 ^ 20, loaded = state.config, was_running = true }
     state[i] = member
     host.files[CONFIG], host.files[DATA .. "/myid"], host.services.zookeeper = state.config, i .. "\n", "running"
-    host.files[CURRENT .. "log.100000001"], host.files[CURRENT .. "snapshot.0"] = "log of " .. name,
-      "snapshot of " .. name
+    host.files[CURRENT .. "log.100000001"], host.files[CURRENT .. "snapshot.0"] = model.LOG, SNAPSHOT
     local release = "/opt/zookeeper-" .. member.version
     host.links["/opt/zookeeper"], host.directories[release] = release, true
 
@@ -102,7 +104,7 @@ function model.ensemble(site, options)
       local has_log, has_snapshot = host.files[CURRENT .. "log.100000001"], host.files[CURRENT .. "snapshot.0"]
       if not has_log then
         t.truthy(state.allows_empty or has_quorum(i), "a quorum that gives the empty member " .. name .. " its data")
-        host.files[CURRENT .. "log.100000001"], host.files[CURRENT .. "snapshot.0"] = "new log", "new snapshot"
+        host.files[CURRENT .. "log.100000001"], host.files[CURRENT .. "snapshot.0"] = model.NEW_LOG, SNAPSHOT
       end
       member.was_running = not (member.fails_with and member.loaded:find(member.fails_with))
         and not (has_log and not has_snapshot and not member.version:find("^3%.4"))
@@ -115,6 +117,17 @@ function model.ensemble(site, options)
       if word == "srvr" then return member.answer or srvr(i) end
       return member[word] or t.error "zk.word_refused"
     end)
+    require "zookeeper.testing.host"(host)
+    host:allow("read", t.like "^sh %-c .*acceptedEpoch", function()
+      local found = { "data " .. member.free, "log " .. (member.log_free or member.free) }
+      for _, file in ipairs { "currentEpoch", "acceptedEpoch" } do
+        found[#found + 1] = host.files[CURRENT .. file] and file .. " " .. host.files[CURRENT .. file]
+      end
+      return { stdout = table.concat(found, "\n") .. "\nend\n" }
+    end)
+    host:allow("read", t.like "^sh %-c df ", function() return { stdout = ("free %d\n"):format(member.free) } end)
+    host:allow("read", t.like "^sh %-c .*/zookeeper%-%[0%-9%].*%.jar", {})
+    host:allow("read", t.like "^tail ", function(argv) return { stdout = host.files[argv[5]]:sub(-5) } end)
     host:allow("read", t.like "^grep ", function()
       local socket = "   0: 00000000:0885 00000000:0000 0A 00000000:00000000 00:00000000 00000000   104        0 %d 1\n"
       return { stdout = "0b2e-44\n" .. (is_up(i) and socket:format(7000 + member.starts) or "") }
@@ -140,7 +153,9 @@ function model.ensemble(site, options)
       return {}
     end)
   end
-  site:host("local"):allow("read", t.like "^dd ", dd(site:host "local"))
+  local here = site:host "local"
+  here:allow("read", t.like "^dd ", dd(here))
+  here:allow("read", t.like "^sh %-c tail %-c 18 ", function(argv) return { stdout = here.files[argv[5]]:sub(-18) } end)
 
   --- One field of all members.
   function state.all(field)

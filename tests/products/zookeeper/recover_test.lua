@@ -114,13 +114,6 @@ t.test("a source that wins anyway keeps its epoch, so not even a kill leaves it 
   t.equal(epochs(state), { "1", "1", "1" })
 end)
 
-t.test("stubs that lack the newer probes see the steps of 0.4.0", function(site)
-  local state = files_model.ensemble(site, { is_older = true })
-  for i = 1, 3 do state[i].stop() end
-  site:run(RECOVER, yes())
-  t.equal({ epochs(state), state.starts }, { { "2", "1", "1" }, { "zk1", "zk2", "zk3" } })
-end)
-
 t.test("members without logs need the flag, and one that does not start never gets a higher epoch", function(site)
   local state = all_down(site)
   for i = 1, 3 do give(state[i], 1) end

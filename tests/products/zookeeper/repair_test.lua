@@ -21,13 +21,13 @@ t.test("an emptied member does not start without a quorum, and a rollback gives 
   local function cut_when_empty(argv)
     state[2].host.files[OLD_LOG], state[2].host.files[LOG] = state[2].host.files[LOG], nil
     state[2].host.files[DATA .. "/" .. argv[8] .. "/complete"], state[3].is_cut = "", true
-    state[2].host.files[DATA .. "/opshost-old-1/version-2/snapshot.0"] = "snapshot"
+    state[2].host.files[DATA .. "/opshost-old-1/version-2/snapshot.0"] = samples.snapshot "tree"
     return {}
   end
   state[2].host:once("run", t.like "touch ", cut_when_empty)
   site:run(REBUILD, { inventory = SITE.inventory, fails = "procedure.guard" })
   site:rollback()
-  t.equal({ state[2].host.files[LOG], state[2].host.services.zookeeper }, { "log of zk2", "running" })
+  t.equal({ state[2].host.files[LOG], state[2].host.services.zookeeper }, { model.LOG, "running" })
 end)
 
 t.test("the leader is rebuilt if the majority has other data, and a lost id is found by the address", function(site)
@@ -43,7 +43,7 @@ t.crash_test("a rebuild keeps the old files", function(site)
   local state = model.ensemble(site)
   site:run(REBUILD, SITE)
   site:resume()
-  t.equal({ state[2].host.files[OLD_LOG], state[2].host.files[LOG], state[2].starts }, { "log of zk2", "new log", 1 })
+  t.equal({ state[2].host.files[OLD_LOG], state[2].host.files[LOG], state[2].starts }, { model.LOG, model.NEW_LOG, 1 })
 end)
 
 -- A backup up to 0x100000005, and an ensemble in which only zk1 still runs, with a log up to `last`.

@@ -41,7 +41,6 @@ end)
 
 t.test("the closing check finds a member that has failed after its turn", function(site)
   local state = model.ensemble(site, { size = 5 })
-  for i = 1, 5 do state[i].host:allow("read", t.like "df %-Pk %-%- \"%$@\" | awk", { stdout = "free 52428800\n" }) end
   state.on_start = function(i) state[2].is_cut = i == 1 end
   local result = site:run({ "zookeeper.restart", servers = "@five" }, failing "procedure.found")
   t.equal({ result.state, result.exit_code }, { "done", 2 })

@@ -54,9 +54,10 @@ end)
 t.crash_test("a member of 3.4 without a snapshot gets one from the leader", function(site)
   local state = model.ensemble(site, { version = "3.4.14" })
   state[2].host.files[DATA .. "/version-2/snapshot.0"] = nil
+  state[2].host.files[DATA .. "/version-2/currentEpoch"] = "1"
   site:run(upgrade(site, "3.8.4"), SITE)
   site:resume()
   t.equal(state.all "version", three "3.8.4")
-  t.equal(state[2].host.files[DATA .. "/opshost-old-1/version-2/log.100000001"], "log of zk2")
-  t.equal(state[3].host.files[DATA .. "/version-2/log.100000001"], "log of zk3")
+  t.equal(state[2].host.files[DATA .. "/opshost-old-1/version-2/log.100000001"], model.LOG)
+  t.equal(state[3].host.files[DATA .. "/version-2/log.100000001"], model.LOG)
 end)

@@ -10,7 +10,7 @@ local waiting = native.internal("waiting")
 
 local ownership = {}
 
---- The server's default. By this query, internal/test/site/replies.lua knows a read that older recordings lack.
+--- The server's default. By this query, internal/test/site/defaults.lua knows a read that needs no stub.
 local QUERY = "?pretty=false"
 
 local function data() return native.globals.require("data") end

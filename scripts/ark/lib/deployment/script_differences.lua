@@ -154,7 +154,6 @@ function M.read(machine)
     error(("the containers of %s cannot be compared with their run scripts: `docker inspect` prints too much; remove "
       .. "unused containers and images there"):format(machine.name), 0)
   end
-  if not result.stdout:find("^listed\n") then return nil end
   local containers, images = {}, {}
   for line in result.stdout:gmatch("\n({[^\n]*)") do
     local one = data.from_json(line)

@@ -74,10 +74,9 @@ end
 
 ---@param machine any
 ---@param folder string
----@return table<string, hotdb.Entry>? entries nil: the command printed nothing
+---@return table<string, hotdb.Entry>
 local function live_entries(machine, folder)
   local text = machine:read({ LIST[1], LIST[2], LIST[3], LIST[4], folder }, { timeout = "5m" }).stdout
-  if text == "" then return nil end
   if not text:find("^%a %d+ ") or not text:find("%zend\n$") then output.unknown(machine.name, "find", text) end
   local entries = {}
   for kind, size, path, target in text:gmatch("(%a) (%d+) (%Z+)%z(%Z*)%z") do
@@ -148,7 +147,6 @@ end
 function M.find(program, settings)
   local folder, files = program:path_before(".", settings.from), {}
   local live = live_entries(program.machine, folder)
-  if not live then return files end
   local old = settings.old_package and package_entries(settings.old_package) or {}
   local new, written = package_entries(settings.package), {}
   for _, about in ipairs(site.settings[program.kind]) do

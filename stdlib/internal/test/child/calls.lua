@@ -8,7 +8,6 @@ local describe = native.internal("test/seam/describe")
 local functions = native.internal("test/seam/functions")
 local group_downloads = native.internal("test/child/group_downloads")
 local link = native.internal("test/child/link")
-local older_calls = native.internal("test/recording/older_calls")
 local script_line = native.internal("test/position")
 
 -- Taken before a plan replaces it by one that tells the future type of an unknown value.
@@ -137,7 +136,7 @@ return function(info)
     call.for_diff, call.is_comparison = here.for_diff, here.is_comparison
     call.is_notification, call.group_args = here.is_notification, group_downloads(call)
     call.for_grace = info.qualified == "Container:inspect" and is_for_grace() or nil
-    older_calls.mark(call)
+    call.is_mysql_check = here.is_mysql_check
     local state, count = prepare(info, self, arguments, call), select("#", ...)
     local given = { ... }
     given[count + 1] = state

@@ -86,10 +86,10 @@ local function ask_test_in_doubt(doubt)
   end
 end
 
---- Tests that are older than these questions cannot answer them, and pass with the answer that keeps the past. After
+--- A test need not answer the questions that have `in_tests`: it passes with the answer that keeps the past. After
 --- a repair by hand, the operator takes the answer that restores the work.
 ---@param doubt table
-local function answer_added_questions(doubt)
+local function answer_by_default(doubt)
   local choose = doubt.choose
   native.internal("procedure/run").follows_test_repair = link.setup.is_repaired
   doubt.choose = function(step, question)
@@ -138,14 +138,13 @@ return function(socket)
   native.hold = function() return hold() end
   context.on_load("declare", mock_lua_functions)
   context.on_load("procedure/main", report_ending)
-  native.internal("test/recording/older_calls").install(link.setup.unmarked, link.setup.revision)
   if link.setup.texts then native.internal("test/recording/file_texts").replay(link.setup.texts) end
   -- A recording has the plain checksums of its scrubbed texts (recording/file_notes.lua).
   context.on_load("ensure/paths/privacy", function(privacy)
     function privacy.argument(name, plain) return name .. plain end
   end)
   context.on_load("ensure/steps/manifest_jobs", function(jobs) jobs.may_be_unanswered = true end)
-  context.on_load("procedure/questions/doubt", answer_added_questions)
+  context.on_load("procedure/questions/doubt", answer_by_default)
   context.on_load("procedure/records/reads", function(reads) reads.delete = function() end end)
   if link.setup.decides_doubts then context.on_load("procedure/questions/doubt", ask_test_in_doubt) end
   if link.setup.coverage then native.count_lines(true) end

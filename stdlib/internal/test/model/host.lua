@@ -41,7 +41,7 @@ local UNITS = { running = "active\nSubState=running", stopped = "inactive\nSubSt
   failed = "failed\nSubState=failed", changing = "activating\nSubState=start" }
 local VERBS = { start = "running", stop = "stopped", restart = "running", reload = "running" }
 local CRASHES, SOURCE = "--property=Result,NRestarts", "--property=SourcePath"
---- The probes that older recordings and stubs lack.
+--- The probes of ready steps and ops.service that a test need not answer.
 local OPTIONAL = { [CRASHES] = true, [SOURCE] = true, ["new services"] = true, transaction = true, oneshot = true,
   ["other units"] = true, ["coupled parameters"] = true, members = true, ["--property=NeedDaemonReload"] = true,
   validate = true }
@@ -171,7 +171,7 @@ function model.knows(call)
   return (file_calls[method] or script_for(method, call.args[1])) ~= nil
 end
 
---- True for the probes that older recordings and stubs lack. After an empty answer, a run sends what it sent then.
+--- True for a probe that may get an empty answer: it then finds no obstacle and no further work.
 ---@param call test.Call
 ---@return boolean
 function model.is_optional(call)

@@ -58,6 +58,16 @@ end
 local FILLED = { ["Container:recreate"] = '"keep_old":true', ["Object:set"] = '"lists":"merge"',
   ["Object:preview"] = '"lists":"merge"' }
 
+--- Recordings up to 0.4.0 mark some reads: with a comment, as the name of a script, or with a last argument.
+---@param key string
+---@return string
+local function without_marks(key)
+  if not key:find("opshost[%a: ]* check") then return key end
+  local shell = key:match('%[(%b""),"%-c",')
+  return (key:gsub(" /%* position %*/", ""):gsub(" /%* opshost[%a: ]* check %*/", "")
+    :gsub("# opshost: health check\\n", ""):gsub(',"opshost: health check"', shell and "," .. shell or ""))
+end
+
 local DAY = 86400
 --- In seconds: how far the clock of a replay may be from that of its recording.
 local DRIFT = 600
@@ -75,7 +85,7 @@ function keys.of(call, arguments, epoch)
     times[#times + 1] = seconds
     return "<time>"
   end
-  local key = (call.on .. "\n" .. call.call .. "\n" .. codec.write(arguments))
+  local key = without_marks(call.on .. "\n" .. call.call .. "\n" .. codec.write(arguments))
     :gsub("%f[%d]%d%d%d%d%d%d%d%d%-%d%d%d%d%d%d%-%d%d%d", "<run>")
     -- The name of a backup starts with the run's nonce (ensure/paths/backups.lua).
     :gsub("<run>/" .. ("%x"):rep(8) .. "(" .. ("%x"):rep(16) .. ")%f[%X]", "<run>/%1")
@@ -83,6 +93,10 @@ function keys.of(call, arguments, epoch)
       for midnight = epoch - epoch % DAY - DAY, epoch + DAY, DAY do
         if os.date("!%Y-%m-%d", midnight) == date then return take(midnight + hour * 3600 + minute * 60) end
       end
+    end)
+    -- A stamp in a file's name is in an unknown time zone, and a resume may make a later one.
+    :gsub("%f[%d](20%d%d%d%d%d%d)%-%d%d%d%d%d%d%f[%D]", function(date)
+      return date >= os.date("!%Y%m%d", epoch - DAY) and "<stamp>" or nil
     end)
     :gsub("%f[%d](%d%d%d%d%d%d%d%d%d%d)%f[%D]%.?%d*", function(number) return take(tonumber(number)) end)
     :gsub('"[^"]*/opshost%-download%-%w+/', '"<download>/')

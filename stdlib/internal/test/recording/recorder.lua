@@ -20,8 +20,7 @@ local HAS_ID = { Container = true, Image = true, Network = true }
 local NEVER_SENT = { gate = true, procedure = true, journal = true }
 
 local calls, size, began, failure = {}, 0, native.now(), nil
-local header = { epoch = os.time(), mode = "run", secrets = {}, contexts = {}, answers = {}, unmarked = true,
-  revision = 3 }
+local header = { epoch = os.time(), mode = "run", secrets = {}, contexts = {}, answers = {} }
 local built_in_sources = {}
 ---@type test.Scrubber
 local scrubber

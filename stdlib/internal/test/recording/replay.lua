@@ -35,14 +35,13 @@ local SLACK = 1
 
 local loaded = {}
 
---- True for a command whose two programs grow with each version of its library.
+--- True for the survey of triage (triage/lib/survey_script.lua). Its arguments 3 and 5 are programs that grow, and
+--- triage accepts the fewer kinds of lines that a stored answer may have.
 ---@param argv any
 ---@return boolean
 local function is_survey(argv)
-  for _, library in ipairs(native.internal("library/earlier_versions").all()) do
-    if library.is_growing_command and library.is_growing_command(argv) then return true end
-  end
-  return false
+  return type(argv) == "table" and argv[4] == "opshost-triage" and #argv == 6
+    and tostring(argv[3]):find("program=$1 percent=$2", 1, true) ~= nil
 end
 
 ---@param path string
@@ -117,10 +116,7 @@ end
 ---@param call test.Call
 ---@return table[]
 function Replay:entries(call)
-  if not call.replay_key then
-    local sent = setmetatable({ args = self.header.unmarked and call.plain_args or nil }, { __index = call })
-    call.replay_key, call.times = keys.of(call, keys.arguments(sent), self.header.epoch)
-  end
+  if not call.replay_key then call.replay_key, call.times = keys.of(call, keys.arguments(call), self.header.epoch) end
   if call.group_args and not self.by_key[call.replay_key] then self:match_shared_download(call) end
   if self.survey and is_survey(call.args[1]) and not self.by_key[call.replay_key] then self:match_older_survey(call) end
   local key = call.replay_key
@@ -335,7 +331,8 @@ function Replay:hint(call)
   end
   if not entry then
     return "\nThe recording has no such call." .. self:nearest_change(call)
-      .. "\nIf a newer opshost or library sends other calls, record it again with --record."
+      .. ("\nIt is from opshost %s. If this opshost or its libraries send other calls, record it again with --record.")
+      :format(self.header.opshost)
   end
   if entry.withheld then return "\nThe recording does not hold the answers of a sensitive step." end
   return ("\nThe recording has it only for another state. If no change since then alters the answer, add:\n"

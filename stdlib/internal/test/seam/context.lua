@@ -13,6 +13,7 @@ local type = type
 ---@field own boolean? opshost reads its own files or credentials
 ---@field sensitive boolean? in an `edit` with that option
 ---@field for_diff boolean? `edit` reads the mode of its file, which decides only what the diff shows
+---@field is_mysql_check boolean? a safety check of the binding `mysql`, which continues without an answer
 ---@field is_comparison boolean? a resume or a rollback compares a finished step with its target
 ---@field is_notification boolean? `on_start` or `on_finish` of site.lua is running
 ---@field branch string "/3:1/7:2": for each enclosing fan-out its number, and that of the fiber in it
@@ -114,6 +115,12 @@ end)
 context.on_load("ensure/resume/difference", function(difference)
   local probe = difference.probe
   difference.probe = function(...) return context.with({ is_comparison = true }, probe, ...) end
+end)
+context.on_load("mysql/replication", function(replication)
+  for _, name in ipairs { "check", "check_channels" } do
+    local check = replication[name]
+    replication[name] = function(...) return context.with({ is_mysql_check = true }, check, ...) end
+  end
 end)
 context.on_load("procedure/past/function_reads", function(reads)
   local probe = reads.probe

@@ -18,9 +18,6 @@ local type = type
 ---@field change boolean?
 ---@field branch string? of a change
 ---@field group_args any[]? in the `get` of a group: `args` with the local path that the script has named
----@field plain_args any[]? `args` without the mark of recording/older_calls.lua
----@field former_args any[]? what an older version sent instead
----@field may_be_empty boolean? without an answer, it gets an empty one
 ---@field [string] any
 
 local describe = {}

@@ -27,8 +27,7 @@ handlers.hello = function(site, _, outcome)
   local stubbed, header = {}, site.replay and site.replay.header or {}
   for _, stub in ipairs(site.stubs) do stubbed[stub.method] = true end
   return { now = site.now, epoch = (header.epoch or EPOCH) + site.date_shift, seed = 1 + site.date_shift,
-    stubbed = stubbed, secrets = header.secrets or {}, texts = header.texts, unmarked = header.unmarked,
-    revision = header.revision,
+    stubbed = stubbed, secrets = header.secrets or {}, texts = header.texts,
     contexts = header.contexts or {}, coverage = site.test.options.coverage ~= nil,
     decides_doubts = outcome.decides_doubts, is_repaired = site.is_repaired }
 end

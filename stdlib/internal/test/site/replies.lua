@@ -7,7 +7,6 @@ local codec = native.internal("test/seam/codec")
 local defaults = native.internal("test/site/defaults")
 local describe = native.internal("test/seam/describe")
 local disk = native.internal("test/disk")
-local earlier_versions = native.internal("library/earlier_versions")
 local functions = native.internal("test/seam/functions")
 local model = native.internal("test/model/host")
 local stubs = native.internal("test/site/stubs")
@@ -15,55 +14,13 @@ local values = native.internal("test/values")
 
 local replies = {}
 
---- Tests need not answer the comparisons of a resume or a rollback.
-local NOT_CHECKED = { error = { code = "test.no_answer", message = "the test has no answer for this probe" } }
+local NOT_CHECKED = defaults.NOT_CHECKED
 
 --- `deploy.lua:27, step "web1/stop"`
 ---@param call test.Call
 ---@return string
 function replies.place_of(call)
   return call.at .. (call.in_group and "" or (', step "%s"'):format(call.part))
-end
-
---- The answer that a built-in library declares for a read that its earlier versions have not made.
----@param call test.Call
----@return library.DefaultAnswer?
-local function declared_answer(call)
-  -- A site's copy of a file is in another directory.
-  local file = "/" .. call.at:gsub("/copy_[^/]*/", "/")
-  local function is_from(place) return file:find("/" .. place) ~= nil end
-  for _, library in ipairs(earlier_versions.all()) do
-    local answer = library.default_answer and library.default_answer(call, is_from)
-    if answer then return answer end
-  end
-  return nil
-end
-
---- True for a health check of a built-in library that older recordings and stubs lack. An empty answer passes it.
----@param call test.Call
----@return boolean
-local function is_added_check(call)
-  if call.may_be_empty then return true end
-  -- A library may send the mark itself, as a site's copy of version 0.4.0 does.
-  local first = not call.change and call.args[1]
-  for _, argument in ipairs(type(first) == "table" and first or { first }) do
-    if type(argument) == "string" and argument:find("opshost: health check", 1, true) then return true end
-  end
-  return false
-end
-
-local CHANGES_LISTS = { set = true, patch = true, edit = true }
-
---- True for a read of `k8s` that older recordings and stubs lack: the lists before a change, the events of one
---- object, the taints of a node before `uncordon`, and the Jobs of ensure.manifests. "Not found" passes it.
----@param call test.Call
----@return boolean
-local function is_added_k8s_read(call)
-  local path = call.call == "Object:show" and tostring(call.args[1]) or ""
-  return path:find("/events%?fieldSelector=involvedObject%.uid") ~= nil
-    or path ~= "" and CHANGES_LISTS[(call.outer or call).call:match("%w+$")] == true
-    or path:find("^/api/v1/nodes/") ~= nil and (call.outer or call).call == "Node:uncordon"
-    or call.outer ~= nil and call.outer.call == "Cluster:find_object" and call.outer.args[1] == "jobs.batch"
 end
 
 --- The call in one line, with its place.
@@ -176,26 +133,8 @@ local function evaluate(site, call, answer, origin, position)
 end
 
 find = function(site, call, before)
-  -- The checks that older recordings and stubs do not know: see recording/older_calls.lua.
-  if call.call == "Database:query" and tostring(call.args[1]):find(" /%* opshost check %*/$") then
-    local recorded = site.replay and site.replay:answer(call, site.now)
-    if not recorded and call.former_args then
-      local former = { args = call.former_args, plain_args = false, may_be_empty = false, replay_key = false }
-      return find(site, setmetatable(former, { __index = call }), before)
-    end
-    return recorded or call.may_be_empty and evaluate(site, call, {}, "the default answer")
-      or { error = { code = "mysql.unsupported", message = "the test has no answer for this check" } }
-  end
-  -- Nor do they know the version check of bindings/k8s/lua/changes/old_servers.lua.
-  if call.call == "Object:show" and call.args[1] == "/version" then
-    return site.replay and site.replay:answer(call, site.now)
-      or { error = { code = "k8s.forbidden", message = "the test has no answer for this check" } }
-  end
-  -- Or the read with which bindings/k8s/lua/changes/ownership.lua begins.
-  if call.call == "Object:get" and tostring(call.args[1]):find("%?pretty=false$") then
-    return site.replay and site.replay:answer(call, site.now)
-      or { error = { code = "k8s.not_found", message = "the test has no answer for this read" } }
-  end
+  local unchecked = defaults.of_check(call)
+  if unchecked then return site.replay and site.replay:answer(call, site.now) or unchecked end
   local stub, position = stubs.find(site.stubs, call, before)
   -- Such a stub is meant for a later call of the script.
   if stub and stub.once and call.is_comparison then return NOT_CHECKED end
@@ -228,18 +167,10 @@ find = function(site, call, before)
   end
   reply = site.replay and site.replay:answer(call, site.now)
   if reply then return reply end
-  if defaults[call.call] then return { result = defaults[call.call](call, site) } end
+  if defaults.results[call.call] then return { result = defaults.results[call.call](call, site) } end
   if model.is_optional(call) then return evaluate(site, call, { stdout = "" }, "the default answer") end
-  if call.for_diff then return { result = { mode = "0644" } } end
-  if is_added_check(call) then
-    return evaluate(site, call, call.call == "Database:query" and {} or { stdout = "" }, "the default answer")
-  end
-  local declared = declared_answer(call) or {}
-  if declared.empty then return evaluate(site, call, declared.empty, "the default answer") end
-  if call.is_comparison or call.is_notification then return NOT_CHECKED end
-  local error_code = declared.error_code or is_added_k8s_read(call) and "k8s.not_found"
-  if error_code then return { error = { code = error_code, message = "the test has no answer" } } end
-  if call.for_grace then return { result = {} } end
+  reply = defaults.of_read(call)
+  if reply then return reply end
   error(missing_stub(site, call)
     .. (before and "\nWith `applied = true`, an earlier stub must give the lost reply." or ""), 0)
 end

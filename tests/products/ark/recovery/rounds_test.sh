@@ -23,7 +23,8 @@ return { read = function()
         procedure = "container", seen = "broken" }
     end
   end
-  return { findings = list, notes = {}, unseen = {}, count = 1, awaited = {}, states = { h1 = "up" } }
+  return { findings = list, notes = {}, unseen = {}, unprobed = {},
+    count = 1, awaited = {}, states = { h1 = "up" } }
 end }
 END
 cat >own/ark/recovery/container.lua <<'END'

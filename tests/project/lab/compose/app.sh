@@ -102,6 +102,20 @@ killed_when() {
 }
 migrates() { [[ -n $(on dk1 'docker ps -q --filter name=opshost-srv-shop-migrate') ]]; }
 
+# replays RECORDING: of the release of the tag 2.
+replays() {
+  cat >replay_test.lua <<END
+local t = require "ops.test"
+t.test("the release", function(site)
+  site:replay "$1"
+  site:run({ "compose.lua", host = "dk1", backups = "/var/backups/shop", tag = "2" }, { inventory = "hosts.ini" })
+  t.equal(site:differences(), {})
+end)
+END
+  long test replay_test.lua
+  exits 0 "the replay of its recording"
+}
+
 # Plans, runs, runs again, rolls back, fails, and is killed.
 release_and_roll_back() {
   long plan --page --save plan.json "${RELEASE[@]}" --tag 2
@@ -109,8 +123,9 @@ release_and_roll_back() {
   shows "back up shop in /var/backups/shop"
   shows "shop_uploads"
   same "parts that are not planned" "" "$(grep 'not planned' "$TMPDIR/stdout")"
-  long run --as-planned plan.json
+  long run --as-planned plan.json --record release.rec
   exits 0 "the release"
+  replays release.rec
   serves 2 "$NEW"
   same "the dumps" "600 release.sql.gz" "$(on dk1 'stat -c "%a %n" /var/backups/shop/*' | sed 's|/.*-||')"
   long plan "${RELEASE[@]}" --tag 2
