@@ -5,6 +5,10 @@ local place = native.internal("place")
 
 local edit = {}
 
+--- The results whose `diff` has lines of a private file, which the journal must not get.
+---@type table<any, true?>
+edit.has_private_diff = setmetatable({}, { __mode = "k" })
+
 local function not_text(value)
   error(native.new_error("usage.argument",
     "edit: the function returned " .. type(value) .. ", not the file's new text (a missing return?)"), 0)
@@ -33,13 +37,13 @@ function edit.mode_for_diff(at, path, options)
   if not native.is_error(result) or native.is_stop(result) and result.code ~= "plan.unknown" then error(result, 0) end
 end
 
--- The diff for people; the one for a journal, if there is one; in a plan the one for its page; and whether the old
--- text has nothing to hide.
+-- The diff for people; the one for a journal, if there is one; in a plan the one for its page; whether the old
+-- text has nothing to hide; and whether the file is private.
 local function diffs(at, path, options, before, after)
   if options.sensitive then return end
   local is_private = native.internal("secrets/classifier").is_private(edit.mode_for_diff(at, path, options))
   local made = native.internal("secrets/file_diff").of(path, before, after, is_private, options.mask)
-  return made.text, native.keeps_diff() and made.kept or nil, made.page, made.is_plain
+  return made.text, native.keeps_diff() and made.kept or nil, made.page, made.is_plain, is_private
 end
 
 --- The result of the script's function. Recordings replace this function, and so get the path.
@@ -77,8 +81,8 @@ function edit.apply(at, path, change, options)
   local after = edit.new_text(path, before, change)
   local secret_text = native.reveal(after)
   if (secret_text or after) == before then return { changed = false } end
-  local diff, kept, for_page, is_plain = path .. ": the new text is a secret\n", nil, nil, nil
-  if not secret_text then diff, kept, for_page, is_plain = diffs(at, path, options, before, after) end
+  local diff, kept, for_page, is_plain, is_private = path .. ": the new text is a secret\n", nil, nil, nil, nil
+  if not secret_text then diff, kept, for_page, is_plain, is_private = diffs(at, path, options, before, after) end
   if options.backup then
     local info = place.call(at, "stat", path, access(options))
     native.push_scope { sensitive = options.sensitive }
@@ -108,7 +112,9 @@ function edit.apply(at, path, change, options)
   elseif diff and not native.in_sensitive_step() then
     native.internal("live_diff")(at, diff)
   end
-  return { changed = true, diff = diff }
+  local result = { changed = true, diff = diff }
+  edit.has_private_diff[result] = is_private or nil
+  return result
 end
 
 --- Declares the records of `edit` in a module. Returns the declaration of the function, with the fields of `more`.

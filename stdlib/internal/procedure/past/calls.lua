@@ -122,6 +122,7 @@ local function record_end_of_helper(fields, ok, value, second)
   if fields.error and is_sensitive then
     fields.error = { code = fields.error.code, message = "***", maybe_applied = fields.error.maybe_applied }
   end
+  if ok and native.internal("edit").has_private_diff[value or false] then value = { changed = true, diff = "***" } end
   if ok and second == nil and not is_sensitive and raw_pcall(native.plain_data, { value = value }) then
     native.record_value("return", fields, { value = value }, true)
   else
