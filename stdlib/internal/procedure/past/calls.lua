@@ -228,6 +228,15 @@ local function before_sending(watch)
   if watch.tracker then watch.tracker:before_change() end
 end
 
+--- Call it when a change has got its turn under a guard. A function that has only waited so far may still be stopped.
+function calls.note_turn()
+  local watch = watches[native.step_path()]
+  if not watch or not watch.has_sent or native.step_state(watch.path).changed then return end
+  -- This delivers the stop of another host's failure.
+  native.must_finish(watch.fiber, false)
+  native.must_finish(watch.fiber, true)
+end
+
 ---@param watch procedure.Watch
 ---@param record table  of the call
 ---@param called prelude.Called

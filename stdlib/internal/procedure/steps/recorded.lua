@@ -168,6 +168,7 @@ function recorded.guard(name, fn, body, options)
       or "resume"))
   end
   local function check(change)
+    native.internal("procedure/past/calls").note_turn()
     local holds, seen = frames.scoped({ step = false, read_only = true, unguarded = true }, ask)
     if not holds then refuse(change, seen) end
   end
