@@ -12,7 +12,7 @@ scenario() {
   touch {a,b,c}/restarts
   cat >p.lua <<LUA
 local machine, procedure = require "local", require "ops.procedure"
-return procedure.define { summary = "x", api = 1, uses = { ["local"] = "destroy" }, ${2:-}
+return procedure.define { summary = "x", api = 2, uses = { ["local"] = "destroy" }, ${2:-}
   params = { hosts = procedure.param.hosts { default = { "a", "b", "c" } } },
   run = function(ctx, p)
     local on = require("ops.ensure").on(ctx, machine)
@@ -42,4 +42,11 @@ offered() {
   local line
   line=$("$OPSHOST" show --json last | jq -er --arg purpose "$1" '.commands[] | select(.purpose == $purpose).command')
   eval "run ${line#opshost } ${*:2}"
+}
+# resume_anyway RUN [OPTION...]: the resume asks about targets that have changed, and the operator leaves them as they are.
+resume_anyway() {
+  run resume "$@"
+  exits 3 "the resume asks first"
+  said "These finished steps no longer hold"
+  run resume "$@" --json --answer "$(grep -m 1 -oE 'finished steps@[0-9a-f]+=continue' "$TMPDIR/stderr")"
 }

@@ -9,7 +9,7 @@ procedure() {
   local last=', replaceable = true'
   [[ ${2:-} != *param.host* ]] || last=''
   printf '%s\n' 'local machine, ops = require "local", require "ops"' \
-    "return require(\"ops.procedure\").define { summary = \"x\", api = 1, uses = { [\"local\"] = \"destroy\" }, ${2:-}" \
+    "return require(\"ops.procedure\").define { summary = \"x\", api = 2, uses = { [\"local\"] = \"destroy\" }, ${2:-}" \
     'run = function(ctx)' "$1" "return machine ~= nil and ops ~= nil end$last }" >p.lua
 }
 
@@ -18,7 +18,7 @@ first_line() {
   same "stderr's first line" "$1" "$(grep -v -m 1 " other runs are not finished: " "$TMPDIR/stderr")"
 }
 
-# procedure_2 BODY [FIELDS]: the same with api = 2, its lock, and a new state. Its function sh(NAME) runs a command that appends
+# procedure_2 BODY [FIELDS]: the same with its lock, and a new state. Its function sh(NAME) runs a command that appends
 # NAME to the file `log`, or fails while the file fail-NAME exists, or kills opshost once if kill-NAME does.
 procedure_2() {
   rm -rf "$OPSHOST_STATE" log fail-* kill-*
@@ -29,7 +29,7 @@ procedure_2() {
     { ! rm "kill-$0" 2>/dev/null || kill -s KILL $PPID; }]], name }, options)
 end
 '"$1" "${2:-}"
-  sed -i 's/api = 1/api = 2/; $s/, replaceable = true//' p.lua
+  sed -i '$s/, replaceable = true//' p.lua
 }
 
 # logged WORDS: the content of that log.

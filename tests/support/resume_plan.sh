@@ -47,5 +47,5 @@ killed_at() {
   # shellcheck disable=SC2154  # set by `run`
   ((status != 0)) || return 1
   "$OPSHOST" show --json last 2>/dev/null | jq -en 'input.records | any(.k == "start") and all(.k != "result")' >/dev/null 2>&1 || return 0
-  resumes_as_planned "killed at point $1" 0 --in-doubt retry --reopened retry
+  resumes_as_planned "killed at point $1" 0 --in-doubt retry
 }

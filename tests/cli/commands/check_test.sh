@@ -42,7 +42,7 @@ found 'a ContainerSummary is plain data and has no method "read"; a Container ha
 
 # Of a procedure: its context, its parameters, what it may do.
 procedure() {
-  printf 'return require("ops.procedure").define { summary = "x", api = 1, uses = { ["local"] = "observe" },
+  printf 'return require("ops.procedure").define { summary = "x", api = 2, uses = { ["local"] = "observe" },
   params = { target = require("ops.procedure").param.host {} }, run = function(ctx, p)\n%s\nend }' "$1"
 }
 found '' "$(procedure 'ctx:fact(p.target, function() return require("local").exists("x") ~= nil end)')"
@@ -96,7 +96,7 @@ found '' "$(procedure "$on"'on:file("made.j2", "") on:template("made.j2", "a") o
 found '' 'return function(ctx) '"$on"'on:template("of-the-caller.j2", "a") end'
 cat >unused.lua <<LUA
 $param
-return require("ops.procedure").define { summary = "x", api = 1, uses = {}, params = { n = param.integer { default = "3" } },
+return require("ops.procedure").define { summary = "x", api = 2, uses = {}, params = { n = param.integer { default = "3" } },
   run = function(ctx, p) if p.n == 0 then $on on:template("missing.j2", "a") ctx.log("x") end end }
 LUA
 OPSHOST_STATE=$PWD/other run run unused.lua --n 1
@@ -129,7 +129,7 @@ opshost: late.lua:3:43: unknown field "tiemout" of RunOptions; did you mean "tim
 What to do: correct them, or run it unchanged with --unchecked before its name.
 END
 done
-holds "nothing was changed" test ! -e changed.txt -a ! -e state
+holds "nothing was changed" test ! -e changed.txt -a ! -e state/runs
 run run --json late.lua
 exits 1 "the same as JSON"
 holds "it has the error" grep -q '^{"error":{"code":"script.mistake",' "$TMPDIR/stdout"

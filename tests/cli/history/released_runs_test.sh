@@ -77,7 +77,7 @@ cp "$fixtures/upgrade.lua" /mnt
 left killed
 id=$(basename /mnt/state/runs/*)
 cat >/mnt/later.lua <<'LUA'
-return require("ops.procedure").define { summary = "x", api = 1, uses = { ["local"] = "change" },
+return require("ops.procedure").define { summary = "x", api = 2, uses = { ["local"] = "change" },
   run = function(ctx) ctx:step("write", { run = function() require("local").chmod("login", "0644") end }) end }
 LUA
 run run /mnt/later.lua

@@ -24,7 +24,7 @@ for failing in out-a second-a restart-a in-a first-b; do
   exits 2 "$failing fails"
   rm fail-*
   case $failing in
-    second-a) options=(--in-doubt continue) ;;
+    second-a) options=(--answer a/drain/paused/migrate=continue) ;;
     *) options=(--in-doubt retry) ;;
   esac
   resumes_as_planned "after $failing" 0 "${options[@]}"
@@ -53,7 +53,10 @@ touch fail-restart-a
 run run p.lua
 rm fail-*
 sed -i 's/"stamp = "/"time = "/' p.lua
-resumes_as_planned "a block that was left" 0 --edited --reopened skip
+run resume last --edited
+exits 3 "the steps in a block that was left may be outdated"
+mapfile -t keep < <(grep -oE "[^']* \(outdated\)@[0-9]+=keep" "$TMPDIR/stderr" | sort -u | sed 's/^/--answer=/')
+resumes_as_planned "a block that was left" 0 --edited "${keep[@]}"
 logged "out-a first-a second-a in-a out-a restart-a in-a out-b first-b second-b restart-b in-b"
 holds "the file has the edit" grep -qx 'time = 0' a/app.conf
 
@@ -175,8 +178,9 @@ logged "migrate start"
 
 procedure_2 "ctx:during('drain', { enter = function() sh 'out' end, leave = function() sh 'in' end }, function() $step end)"
 fails_at start
-run cleanup last --in-doubt continue
-run plan --resume last --json --in-doubt retry --reopened skip
+run cleanup last
+answers continue
+run plan --resume last --json --in-doubt retry
 # The block is entered again before the replay.
 same "changes with the diff of that write" "local.run local.run local.run 0" \
   "$(jq -r '[.changes[].function, ([.changes[].diff // empty] | length)] | join(" ")' "$TMPDIR/stdout")"

@@ -372,7 +372,9 @@ same "procedure, folder and parameter are those of the plan" "" "$(grep -a 'warn
 touch go
 printf %s "$other" >key
 run resume last --in-doubt retry
-exits 5 "a key that differs in a byte of GBK"
+exits 3 "a key that differs in a byte of GBK is not the recorded call"
+run resume last --answer key=restart
+exits 5 "nor the planned one"
 printf %s "$gbk" >key
 run resume last --in-doubt retry
 exits 0 "the resume finds its script unedited, and the key as planned"

@@ -3,6 +3,7 @@
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/support/incident.sh"
+source "$OPSHOST_SOURCE/tests/support/procedure.sh"
 
 IMPORT="ctx:step('import', { done = function() return machine.exists('shared/imported') ~= nil end,
   run = function() machine.run { 'sh', '-c', 'mkdir -p shared/data; touch shared/data/rows shared/imported' } end })"
@@ -45,13 +46,12 @@ for cleanup in "$TYPED" "machine.run({ 'sh', '-c', ':' }, { repeatable = true })
   holds "an own step that deletes is not repeated unasked" test -e shared/data/rows
 done
 
-for way in "--reopened skip:new" "--rollback:old"; do
+for way in skip:new rollback:old; do
   fail_below "$TYPED" "on:absent('shared/data', { recursive = true }) $IMPORT deploy('a')"
   run resume last
   exits 3 "a later step may have changed the path, so the resume asks"
   said "Running it again may delete or overwrite the work of later steps."
-  # shellcheck disable=SC2086  # several words
-  run resume last ${way%:*}
+  if [[ $way == skip:* ]]; then answers skip; else run resume last --rollback; fi
   exits 0 "after the question: ${way%:*}"
   holds "the import stays" test -e shared/data/rows
   serves "${way#*:} old old"
@@ -73,10 +73,10 @@ restarts "2 0 0"
 fail_below "machine.run({ 'sh', '-c', 'rm -f shared/flag' }, { repeatable = true })" \
   "on:file('shared/flag', '') on:absent('shared/data', { recursive = true }) $IMPORT"
 run resume last
-run resume last --reopened retry
+answers retry
 exits 3 "the answer about one step does not cover another one that deletes"
 holds "the import stays" test -e shared/data/rows
-run resume last --reopened retry
+answers retry
 exits 0 "the answer about that step does"
 holds "as the operator has asked" test ! -e shared/data
 

@@ -5,12 +5,12 @@ set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 export OPSHOST_STATE=$PWD/state
 
-# step API OPTIONS BODY
+# step OPTIONS BODY
 step() {
   cat >p.lua <<LUA
 local machine, ops = require "local", require "ops"
-return require("ops.procedure").define { summary = "x", api = $1, uses = { ["local"] = "change" }, run = function(ctx)
-  ctx:step("upgrade", { $2 run = function() $3 end })
+return require("ops.procedure").define { summary = "x", api = 2, uses = { ["local"] = "change" }, run = function(ctx)
+  ctx:step("upgrade", { $1 run = function() $2 end })
 end }
 LUA
 }
@@ -18,7 +18,7 @@ has() { grep -qF -- "$2" "$TMPDIR/$1"; }
 lacks() { ! grep -rqF -- "$@"; }
 
 echo 'echo "unpacking shop"; echo "no space" >&2; eval "$1"' >job.sh
-step 1 '' 'machine.run { "sh", "job.sh", "exit 1" }'
+step '' 'machine.run { "sh", "job.sh", "exit 1" }'
 run run p.lua
 exits 2 "a failed command"
 same "the report has both" "  stdout: unpacking shop
@@ -27,7 +27,7 @@ run show last
 holds "show has both" has stdout 'stderr: no space; stdout: unpacking shop'
 run abandon last --reason test
 
-step 1 '' 'ops.deadline("2s", function() machine.run { "sh", "job.sh", "exec sleep 100" } end)'
+step '' 'ops.deadline("2s", function() machine.run { "sh", "job.sh", "exec sleep 100" } end)'
 run run p.lua
 holds "after a deadline: stdout" has stderr '  stdout: unpacking shop'
 holds "after a deadline: stderr" has stderr '  stderr: no space'
@@ -36,7 +36,7 @@ holds "show after a deadline: stdout" has stdout 'stdout: unpacking shop'
 holds "show after a deadline: stderr" has stdout 'stderr: no space'
 
 export OPSHOST_STATE=$PWD/sensitive
-step 1 'sensitive = true,' 'machine.run { "sh", "job.sh", "exit 1" }'
+step 'sensitive = true,' 'machine.run { "sh", "job.sh", "exit 1" }'
 run run p.lua
 exits 2 "a sensitive step"
 holds "its stdout is not printed or recorded" lacks 'unpacking shop' "$TMPDIR/stderr" sensitive
@@ -47,7 +47,7 @@ cat >job.sh <<'SH'
 printf 'half\rkey %s\nunfinished' "$KEY"
 until [ -e seen ]; do sleep 0.05; done
 SH
-step 2 '' 'machine.run({ "sh", "job.sh" }, { env = { KEY = ops.secret.env "API_KEY" } })'
+step '' 'machine.run({ "sh", "job.sh" }, { env = { KEY = ops.secret.env "API_KEY" } })'
 watch_progress() {
   for _ in {1..600}; do
     if has stdout '> key'; then break; fi

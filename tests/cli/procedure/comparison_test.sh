@@ -16,7 +16,7 @@ differ() { json '[.differences[].path] | join(",")' "$1"; }
 
 fails_after "on:file('a/conf', 'new\n') on:link('a/current', 'two')"
 ln -sfn one a/current
-run resume last --json
+resume_anyway last
 exits 2 "a link was changed while the run was stopped"
 says <<'END'
 HH:MM:SS warning: these targets are not as the run has left them:
@@ -46,7 +46,7 @@ fails_after "on:file('a/conf', 'new', { mode = '0600', name = 'private' }) on:li
 echo other | tee a/conf b/conf c/conf c/served >a/site/index
 rm -r b/site
 chmod 0755 shared
-run resume last --json
+resume_anyway last
 exits 2 "each kind of step"
 differ private,line,tree,archive,absent,directory,thing
 
@@ -55,7 +55,7 @@ RELEASE=2 fails_after "local release = os.getenv 'RELEASE' on:file('a/conf', rel
   on:file('c/new', release, { name = 'updated' })"
 rm a/new b/new
 printf 3 >c/new
-RELEASE=3 run resume last --edited --json
+RELEASE=3 resume_anyway last --edited
 exits 2 "a step that wants another state now does not keep its old content if its target was put back"
 differ removed,line
 
@@ -70,7 +70,7 @@ fails_after "local release = machine.read_file('release'):sub(1, 1)
 echo 3 >release
 rm -r a/site
 echo old >a/conf
-run resume last --json
+resume_anyway last
 exits 2 "that is also noticed if the new value comes from a read outside of a fact"
 differ "a tree,a line"
 json '[.not_checked[].path] | join(",")' "b tree,b line"
@@ -100,7 +100,7 @@ said '; "start" ran later, and may have changed it'
 fails_after "ctx:each({ 'a' }, {}, deploy) ctx:step('check', { run = function() machine.run { 'true' } end })" \
   "deploy('b')"
 echo old | tee a/conf >a/served
-run resume last --json
+resume_anyway last
 exits 2 "neither a handler nor another command explains that a finished host is back in its old state"
 differ a/conf
 run run p.lua
@@ -120,7 +120,7 @@ id=$(last_id)
 echo 'require("local").write_file("a/conf", "by a script")' >script.lua
 run run script.lua
 echo other >b/conf
-run resume "$id" --json
+resume_anyway "$id"
 exits 2 "a later run explains only what it has changed"
 differ "file b/conf"
 

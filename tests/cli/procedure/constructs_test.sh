@@ -155,7 +155,7 @@ SAYS
 mkdir lib
 cat >lib/inner.lua <<'LUA'
 local machine = require "local"
-return require("ops.procedure").define { summary = "x", api = 1, uses = { ["local"] = "change" }, on_failure = "stop",
+return require("ops.procedure").define { summary = "x", api = 2, uses = { ["local"] = "change" }, on_failure = "stop",
   run = function(ctx)
     ctx:step("make", { run = function() machine.mkdir("inner") end, undo = function() machine.run({ "rmdir", "inner" }) end })
     ctx:step("fail", { run = function() ctx:fail("no") end })
@@ -166,7 +166,7 @@ run run p.lua
 exits 2 "what follows a failure is the root's word"
 holds "it was taken back" test ! -e inner
 cat >observes.lua <<'LUA'
-return require("ops.procedure").define { summary = "x", api = 1, uses = { ["local"] = "observe" },
+return require("ops.procedure").define { summary = "x", api = 2, uses = { ["local"] = "observe" },
   run = function(ctx) ctx:call("lib.inner", {}) end }
 LUA
 run run observes.lua
@@ -182,7 +182,7 @@ refused() {
   first_line "opshost: $2"
 }
 procedure '' 'api = 3,'
-sed -i 's/api = 1, //' p.lua
+sed -i 's/api = 2, //' p.lua
 refused "another api" 'p.lua: the procedure is written for api 3, and this opshost has api 1 to 2; use another version of opshost, or update the procedure [procedure.definition]'
 for name in help json yes answers edited inventory limit in_doubt; do
   procedure '' "params = { [\"$name\"] = require(\"ops.procedure\").param.string { doc = \"x\" } },"

@@ -104,7 +104,7 @@ mentions "cleanup $(basename state/runs/*) --answer 'a/drained (unverified)@"
 run resume last --rollback --yes
 exits 3 "and so does a rollback, before its first undo"
 logged "out-a up-a"
-run resume last --rollback --in-doubt continue
+answers continue
 exits 0 "the operator has checked the host"
 logged "out-a up-a down-a in-a"
 
@@ -269,7 +269,7 @@ run resume last --in-doubt retry
 exits 3 "a function does not continue by itself after a leave"
 mentions '`leave` of "silence" has run since'
 : >log
-run resume last --in-doubt continue
+answers continue
 exits 0 "the operator lets it continue"
 logged "silence two expire-8"
 
@@ -287,7 +287,7 @@ run run p.lua 2>/dev/null
 run resume last --rollback
 exits 3 "leave never gets an invented value"
 mentions 'needs the value of `enter`'
-run resume last --rollback --in-doubt skip-rest
+answers skip-rest
 exits 0 "the operator ends that state"
 logged silence
 

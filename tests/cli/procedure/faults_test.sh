@@ -24,7 +24,7 @@ local machine = require "local"
 local param = procedure.param
 
 return procedure.define {
-  summary = "Two files", api = 1,
+  summary = "Two files", api = 2,
   params = { target = param.host { doc = "the host" }, fill = param.boolean { default = false, doc = "the disk" } },
   uses = { ["local"] = "change" },
   run = function(ctx, p)
@@ -144,7 +144,7 @@ local machine = require "local"
 local param = procedure.param
 
 return procedure.define {
-  summary = "Hold", api = 1,
+  summary = "Hold", api = 2,
   params = { target = param.host { doc = "the host" } },
   uses = { ["local"] = "destroy" },
   run = function(ctx)
@@ -196,7 +196,7 @@ cat >many.lua <<'LUA'
 local procedure = require "ops.procedure"
 local machine = require "local"
 return procedure.define {
-  summary = "Many hosts", api = 1,
+  summary = "Many hosts", api = 2,
   params = { hosts = procedure.param.hosts { doc = "the hosts" } },
   uses = { ["local"] = "change" },
   run = function(ctx)
@@ -224,7 +224,7 @@ holds "the clean-up ran" test -e work/back
 holds "no new step began" test ! -e work/after
 holds "it is journaled as interrupted" grep -q '"k":"result","state":"interrupted"' "state/runs/$(id)/journal.jsonl"
 rm work/back
-run resume --in-doubt skip "$(id)"
+run resume --answer hold=continue "$(id)"
 exits 0 "resumed"
 holds "the rest is done" test -e work/after
 holds "the clean-up ran once more" test -e work/back
@@ -269,7 +269,7 @@ holds "the change in flight ended" test -e work/held
 holds "the clean-up ran" test -e work/back
 holds "no new step began" test ! -e work/after
 holds "it ended as one that lost its terminal" grep -q '"exit_code":129' "state/runs/$(id)/journal.jsonl"
-run resume --in-doubt skip "$(id)"
+run resume --answer hold=continue "$(id)"
 exits 0 "resumed from another one"
 holds "the rest is done" test -e work/after
 

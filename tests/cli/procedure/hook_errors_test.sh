@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# A site's hooks have the rules of api = 2 in a procedure of api = 1, and no ctx:try swallows their errors.
+# No ctx:try swallows the errors of a site's hooks.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/support/procedure.sh"
@@ -11,7 +11,6 @@ library() {
   if failure then ctx:step('reopen', function() sh('reopen-' .. name) end) end
 end
 $1" "${3:-}"
-  sed -i 's/api = 2/api = 1/' p.lua
   cat >site.lua <<END
 local function sh(name) require("local").run { "sh", "-c", [[! test -e "fail-\$0" && echo "\$0" >>log]], name } end
 return { steps = { ["p.lua"] = { move = { $2 } } } }

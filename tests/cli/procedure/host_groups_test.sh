@@ -23,6 +23,9 @@ exits 2 "the second host fails"
 echo other >hosts.ini
 mkdir web1
 run resume last
+exits 3 "the hosts have left the inventory"
+answers continue
+answers continue
 exits 0 "resumed"
 prints $'82\t2\tlonely'
 holds "with the recorded group" test -e web1/mark

@@ -137,7 +137,7 @@ run run p.lua --hosts a,b
 mv fail-up-b fail-up-a
 run run p.lua --if-locked replace
 rm fail-up-a
-run resume last --in-doubt retry --reopened retry
+run resume last --in-doubt retry
 exits 6 "a block that is not reached"
 mentions 'this run has not reached it'
 : >log
@@ -147,7 +147,7 @@ follow replace
 logged "up-b in-b tidy"
 
 echo "== a replacement is killed at every third point before its first step"
-for next in "run p.lua --if-locked replace" "resume last --in-doubt retry --reopened retry"; do
+for next in "run p.lua --if-locked replace" "resume last --in-doubt retry"; do
   for ((point = 1; point < 100; point += 3)); do
     pool 'active = function() return machine.exists(file) ~= nil end,'
     fails_at up-a

@@ -7,7 +7,7 @@ export OPSHOST_STATE=$PWD/state
 cat >load.lua <<'END'
 local machine = require "local"
 return require("ops.procedure").define {
-  summary = "Load in two parts", api = 1, uses = { ["local"] = "change" },
+  summary = "Load in two parts", api = 2, uses = { ["local"] = "change" },
   run = function(ctx)
     local command = "echo first >>log; echo second >&2; false"
     ctx:step("load", {
@@ -40,7 +40,7 @@ same "the work" first "$(cat log)"
 sed -i 's/run = function() machine/handles_skip = true, run = function(s)\
   if s.skipped then command = "echo rest >>log" end\
   machine/' load.lua
-for answer in --in-doubt=skip --in-doubt=skip-rest --answer=load@1=skip --answer=load=skip; do
+for answer in --in-doubt=skip --answer=load@1=skip-rest --answer=load@1=skip --answer=load=skip; do
   rm log
   long run load.lua
   long resume last "$answer"

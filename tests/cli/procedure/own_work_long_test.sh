@@ -3,6 +3,7 @@
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/support/incident.sh"
+source "$OPSHOST_SOURCE/tests/support/procedure.sh"
 
 # fails_on_b BODY [SETUP]: a rolling run whose handler fails on b. The failure is repaired afterwards.
 fails_on_b() {
@@ -52,7 +53,7 @@ for answer in retry:two skip:one; do
   exits 3 "a link that is back after a command of the body"
   said "its target is back in the state before it"
   restarts "1 0 0"
-  run resume last --reopened "${answer%:*}"
+  answers "${answer%:*}"
   exits 0 "the answer $answer"
   same "the link" "${answer#*:}" "$(readlink b/current)"
 done

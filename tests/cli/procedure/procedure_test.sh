@@ -31,7 +31,7 @@ run describe three_files.lua
 exits 0 "described"
 prints 'three_files.lua: Three files
 source: Manual 1.2
-api: 1
+api: 2
 on failure: stop
 uses local (destroy)
 flag       kind                     what
@@ -76,17 +76,19 @@ run resume last
 exits 3 "a step in doubt, off a terminal"
 hide_ids
 says <<'SAYS'
-opshost: /PWD/three_files.lua:20: The step "file 2" did not finish, and what it sent may have been applied:
-  `sh -c 'echo oh no >&2; exit 3'`: it ran and failed: local.exit, pid 1
-  stderr: oh no
+opshost: /PWD/three_files.lua:18: The step "file 2" has a change that is not repeatable, and that has failed or may have been applied:
+  unfinished: `sh -c 'echo oh no >&2; exit 3'`: it ran and failed: local.exit
+Step: mark
+  done: local.write_file("mark", <4 bytes>)
 The run RUN on a is waiting for an answer [answer.needed].
 There is no terminal to ask what to do. Check the state, then run one of these commands:
-  retry      send it again
+  retry      send the unfinished change again, and continue
              opshost resume RUN --answer 'file 2@1=retry'
-  skip       treat it as done
+  skip       the unfinished change is done: continue after it
              opshost resume RUN --answer 'file 2@1=skip'
 --answer may be repeated; --in-doubt WORD answers this kind of question
 Or roll back with: opshost resume RUN --rollback
+`opshost show RUN` has more commands: restart, skip-rest.
 SAYS
 run resume last --in-doubt maybe
 exits 1 "a wrong answer to it"
@@ -96,8 +98,8 @@ run resume last --json --in-doubt=stop
 exits 5 "the report as JSON"
 hide_ids
 holds "with all of it" grep -q '^{"run":"RUN","state":"refused","error":{"code":"procedure.refused",.*"exit_code":5},"targets":\["a"\],"step":{"path":"file 2","at":".*","changes":\[{"call":"local.run(.*","subject":"this machine","state":"it ran and failed: local.exit"}\],"output":"oh no\\n"},"undone":\[\],"not_undone":\[\],"not_restored":\[\],"changes_remain":false,"old_content":\[\],"differences":\[\],"not_checked":\[\],"by_hand":\[\],"owed":\[\],"command":"opshost resume RUN","pending":\[\],"commands":\[{.*}\]}$' "$TMPDIR/stdout"
-run resume last --in-doubt skip
-exits 0 "skip"
+run resume last --answer 'file 2=skip-rest'
+exits 0 "skip-rest"
 says_nothing
 holds "the rest is done" test -e f3
 holds "what was skipped is not" test ! -e f2
@@ -142,7 +144,7 @@ unknown from here, because stdout of change 1 is not known before the run  (p.lu
 1 change; the plan is not exact: 1 unknown, 0 reads a change may alter'
 
 cat >p.lua <<'END'
-return require("ops.procedure").define { summary = "x", api = 1, uses = {}, run = function(ctx)
+return require("ops.procedure").define { summary = "x", api = 2, uses = {}, run = function(ctx)
   ctx:step("others are there", { done = function() return false, "1 of 3" end, run = function() end })
   ctx:step("nothing to see", { done = function() return false end, run = function() end })
   ctx:step("a value", { run = function() return 1 end })
@@ -286,6 +288,7 @@ run plan p.lua
 exits 0 "a plan of a clean-up that changes nothing"
 prints 'no changes; the plan is exact'
 procedure 'ctx:step("a", { run = function() machine.run({ "true" }) machine.mkdir("made") end })'
+sed -i 's/api = 2/api = 1/' p.lua
 run run p.lua
 exits 1 "a change after one that is not repeatable"
 first_line 'opshost: p.lua:4: local.mkdir: local.mkdir("made") follows local.run in the step "a". That change is not repeatable, so with api = 1 it must be the last one of its function. Set api = 2 in procedure.define, which allows several changes in one function [gate.after_unrepeatable]'

@@ -96,7 +96,7 @@ serves "old old old"
 
 fails_on_b "$CONF"
 echo repaired >b/conf
-run resume last --json
+resume_anyway last
 exits 0 "a repair by hand stays"
 said 'the handler "b/restart" has yet to run, and b/conf is not as the step "b/conf" has left it: its content differs'
 json '[.differences[] | [.path, .is_warning]]' '[["b/conf",true]]'
@@ -112,7 +112,7 @@ done
 fails_on_b "on:absent(host .. '/data', { recursive = true }) $CONF" "mkdir b/data"
 mkdir b/data
 touch b/data/rows
-run resume last
+resume_anyway last
 exits 0 "a directory that has come back"
 holds "is not deleted again" test -e b/data/rows
 finish

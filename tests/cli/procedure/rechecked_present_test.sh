@@ -201,15 +201,13 @@ for rest in "" 'ctx:step("release", function() sh "release" end)'; do
   answers skip-rest
   exits 0 "the operator has finished it"
 done
-for by_option in true false; do
-  procedure_2 "$prepare"
-  rm -r made
-  fails_at migrate
-  asks "no longer reaches it"
-  key=$(grep -oE '"path":"no answer.*' "$OPSHOST_STATE"/runs/*/journal* | grep -oE 'prepare \(not reached\)@[0-9]+')
-  if $by_option; then run resume last --in-doubt skip-rest; else run resume last --answer "$key=skip-rest"; fi
-  exits 0 "skip-rest by the question's own key, or by --in-doubt: $by_option"
-done
+procedure_2 "$prepare"
+rm -r made
+fails_at migrate
+asks "no longer reaches it"
+key=$(grep -oE '"path":"no answer.*' "$OPSHOST_STATE"/runs/*/journal* | grep -oE 'prepare \(not reached\)@[0-9]+')
+run resume last --answer "$key=skip-rest"
+exits 0 "skip-rest by the question's own key"
 procedure_2 'if not machine.exists("work") then
   ctx:step("prepare", function() machine.mkdir("work"); sh "migrate"; machine.run { "rmdir", "work" } end)
 end'

@@ -31,7 +31,7 @@ exits 3 "the answer for the third says nothing about the first"
 mentions 'The step "first" was done, but a clean-up ran since and may have undone it'
 mentions " --answer third@1=retry --answer 'first (reopened)@1=skip' --answer 'second (reopened)@1=skip'"
 log_is "first second third"
-run resume last --in-doubt=retry --reopened=skip
+run resume last --in-doubt=retry --answer 'first (reopened)@1=skip' --answer 'second (reopened)@1=skip'
 exits 0 "each kind has its answer"
 log_is "first second third third"
 run show last
@@ -40,11 +40,11 @@ holds "what is still done is shown as done" grep -q '^  first: done' "$TMPDIR/st
 begin "$off
 $(sends first)
 $(sends second "$fails")"
-run resume last --reopened=retry
+run resume last --answer 'first (reopened)@1=retry'
 exits 3 "the answer for the first says nothing about the second"
-holds "names both" grep -qF -- " --answer 'first (reopened)@1=retry' --answer second@1=skip" "$TMPDIR/stderr"
+mentions " --answer second@1=skip"
 log_is "first second"
-run resume last --reopened=retry --in-doubt=skip
+run resume last --answer 'first (reopened)@1=retry' --answer second=skip-rest
 exits 0 "both are done"
 log_is "first second first"
 holds "the clean-up ran" grep -qx off mode
@@ -52,7 +52,7 @@ holds "the clean-up ran" grep -qx off mode
 begin "$off
 $(sends first)
 $(sends second "$fails")"
-run resume last --reopened=stop
+run resume last --answer 'first (reopened)@1=stop'
 exits 5 "stop"
 run resume last --reopened=perhaps
 exits 1 "a wrong answer"
@@ -64,7 +64,7 @@ local made = ctx:step('make', { run = function() machine.run({ 'sh', '-c', 'echo
   undo = function(value) machine.run({ 'sh', '-c', 'echo unmade ' .. value .. ' >>log' }) end })
 $(sends second "$fails")
 ctx:step('use', { run = function() machine.write_file('used', made.value) end })"
-run resume last --reopened=skip --in-doubt=skip
+run resume last --answer 'make (reopened)@1=skip' --answer second=skip-rest
 exits 0 "taken as done"
 holds "its value is there" grep -qx db7 used
 run resume last --rollback
@@ -75,7 +75,7 @@ log_is "made second unmade db7"
 begin "$off
 ctx:step('look', { run = function() machine.read({ 'sh', '-c', 'echo looked >>looks' }) end })
 $(sends second "$fails")"
-run resume last --in-doubt=skip
+run resume last --answer second=skip-rest
 exits 0 "resumed"
 same looks looked "$(cat looks)"
 finish

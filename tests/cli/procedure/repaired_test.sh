@@ -64,16 +64,12 @@ adding() {
 }
 adding ''
 run resume last
-exits 3 "the edit would be made twice"
-first_line 'opshost: /PWD/p.lua:4: The step "add the host" did not finish, and what it sent may have been applied:'
-holds "it was not" test "$(cat hosts)" = $'db1\ndb2'
-run resume last --in-doubt skip
-exits 0 "somebody said that it is done"
-holds "and it stays as it is" test "$(cat hosts)" = $'db1\ndb2'
+exits 0 "the function continues after the edit"
+holds "which is not made twice" test "$(cat hosts)" = $'db1\ndb2'
 adding 'repeatable = true'
 run resume last
-exits 0 "one that says it is repeatable is made again"
-holds "twice" test "$(cat hosts)" = $'db1\ndb2\ndb2'
+exits 0 "one that says it is repeatable"
+holds "is not made twice either" test "$(cat hosts)" = $'db1\ndb2'
 
 # Others may follow an edit in its step, and a clean-up may have one: most leave alone what they changed before.
 procedure 'ctx:cleanup("back", function() machine.edit("hosts", function() return "db1\n" end) end)
@@ -155,7 +151,7 @@ echo right >conf
 run resume last
 exits 3 "the operator decides"
 hide_ids
-holds "seeing what was sent" grep -qF '  `./service start`: sent' "$TMPDIR/stderr"
+holds "seeing what was sent" grep -qF '  finished:   `./service start`: succeeded' "$TMPDIR/stderr"
 holds "nothing was sent" test "$(grep -c start calls)" = 1
 run resume last --in-doubt retry
 exits 0 "sent again, as said"

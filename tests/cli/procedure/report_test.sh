@@ -63,7 +63,7 @@ return parts
 LUA
 cat >main.lua <<'LUA'
 local parts = require "lib.parts"
-return require("ops.procedure").define { summary = "x", api = 1, uses = {}, run = function(ctx)
+return require("ops.procedure").define { summary = "x", api = 2, uses = {}, run = function(ctx)
   ctx:confirm("sure", { text = "Sure?" })
   parts.drain(ctx)
 end }
@@ -72,7 +72,7 @@ run describe main.lua
 exits 0 "a procedure in two files"
 hide_ids
 prints 'main.lua: x
-api: 1
+api: 2
 on failure: stop
 uses nothing
 no parameters
@@ -83,7 +83,7 @@ in /PWD/lib/parts.lua
 run describe --json main.lua
 holds "as JSON" grep -q '{"method":"step","name":"drain","line":2,"file":"[^"]*/lib/parts.lua"}' "$TMPDIR/stdout"
 cat >computed.lua <<'LUA'
-return require("ops.procedure").define { summary = "x", api = 1, uses = {}, run = function(ctx, db, list)
+return require("ops.procedure").define { summary = "x", api = 2, uses = {}, run = function(ctx, db, list)
   ctx:step("stop " .. db.name .. " now", {})
   ctx:step(db.name .. " serves", {})
   ctx:group(("%s has %d%% of %s"):format(db.name, #list, db.disk), print)
@@ -95,7 +95,7 @@ LUA
 run describe computed.lua
 exits 0 "names that are computed"
 prints 'computed.lua: x
-api: 1
+api: 2
 on failure: stop
 uses nothing
 no parameters

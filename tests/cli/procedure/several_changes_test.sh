@@ -43,8 +43,8 @@ same "the menu of a step with one change" "retry skip" "$(menu)"
 for answer in "retry a b c" "skip a c" "restart a a b c" "skip-rest a"; do
   procedure_2 "$three"
   fails_at b
-  run resume last --in-doubt "${answer%% *}"
-  exits 0 "--in-doubt ${answer%% *}"
+  run resume last --answer "three=${answer%% *}"
+  exits 0 "the answer ${answer%% *}"
   logged "${answer#* }"
 done
 
@@ -109,7 +109,7 @@ fails_at b
 rm state/runs/*/reads-*
 asks "it calls local.read_file before a finished change" --in-doubt retry
 logged a
-run resume last --in-doubt continue
+answers continue
 exits 0 "the operator accepts the read"
 logged "a b size-2"
 
@@ -126,7 +126,7 @@ printf other >first
 asks "its call 1 was local.run" --in-doubt retry
 asks "its call 1 was local.run" --in-doubt retry --edited
 logged a
-run resume last --in-doubt restart
+answers restart
 exits 0 "restart ends it"
 logged "a other b"
 
@@ -201,7 +201,7 @@ procedure_2 'ctx:cleanup("start", function() sh("start", { repeatable = true }) 
 ctx:step("migrate", function() sh "stop"; sh "migrate" end)'
 fails_at migrate
 asks "a clean-up has run since" --in-doubt retry
-run resume last --in-doubt restart
+answers restart
 exits 0 "after a clean-up the operator restarts"
 logged "stop start start stop migrate start"
 

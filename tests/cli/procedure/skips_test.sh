@@ -176,7 +176,7 @@ exits 0 "steps that have used an incomplete result"
 same "are named" "file shared/degraded file shared/pool" "$(tail -n 2 "$TMPDIR/stderr" | xargs)"
 run resume last --rollback --json
 exits 0 "a branch that only the skip took does not block the rollback"
-same "which names it" '["file shared/degraded"]' "$(jq -c .not_undone "$TMPDIR/stdout")"
+holds "which undoes it from the journal" test ! -e shared/degraded
 
 scenario "ctx:handler('reload', { run = function() machine.run { 'sh', '-c', 'cat */conf >shared/all' } end },
   function() ctx:rolling(p.hosts, {}, deploy) end)"

@@ -278,7 +278,8 @@ for recheck in nil true; do
   script 'held({}, function() ctx:fact("clock", ops.now, { recheck = '$recheck' }) use("promote", "3") position() end)'
   lags
   rm held && printf 3 >replica
-  run resume last --reopened skip
+  asks 'The step "held/promote" had finished before'
+  answers keep
   [[ $recheck == true ]] || exits 0 "keeps its value by default"
 done
 exits 3 "is read again with recheck"

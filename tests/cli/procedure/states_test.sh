@@ -25,7 +25,6 @@ sed -i "s/deploy('b')/on:file('b\/served', 'new\\\\n')/" p.lua
 run resume last --edited
 exits 0 "and its way forward"
 serves "new new old"
-shown '[.records[].format | values]' '[2,2,5]'
 run report last -
 exits 0 "its report"
 rm shared/closed

@@ -34,11 +34,12 @@ on="ctx:step('on', { run = function() $works machine.write_file('mode', 'on') en
 half="ctx:step('half', { run = function() machine.write_file('mode', 'half') machine.stat('missing') end })"
 nothing="ctx:step('nothing', { run = function() machine.stat('missing') end })"
 ignored="pcall(function() $nothing end)"
+readonly HALF='try/half (given up)' ON='try/on (not repeated)'
 
 # A step that failed after a change ----------------------------------------------------------------------------------
 
 in_try "$on $half"
-run resume last --reopened=retry --in-doubt=retry
+run resume last --in-doubt=retry
 exits 3 "a step that failed after a change is neither repeated unasked, nor left undone in silence"
 hide_ids
 says <<'SAYS'
@@ -52,27 +53,27 @@ There is no terminal to ask what to do. Check the state, then run one of these c
              opshost resume RUN --answer 'try/half (given up)@1=skip'
 --answer may be repeated; --in-try WORD answers this kind of question
 SAYS
-run resume last --in-try=stop
+run resume last --answer "$HALF@1=stop"
 exits 5 "stop"
-run resume last --in-try=retry
+run resume last --answer "$HALF@1=retry"
 exits 0 "it fails as before"
 used_is half
 
 in_try "$on $half"
-run resume last --in-try=skip
+run resume last --answer "$HALF@1=skip"
 exits 0 "it is left as it is"
 used_is on
 
 in_try "$on $half $(sends behind)"
 touch missing
-run resume last --in-try=retry
+run resume last --answer "$HALF@1=retry"
 exits 0 "it succeeds now"
 used_is half
 holds "the recorded outcome holds, so the step behind it does not begin" test ! -e log
 
 in_try "ctx:step('half', { run = function() $works machine.write_file('mode', 'half') machine.stat('missing') end })"
 touch broken
-run resume last --in-try=retry
+run resume last --answer "$HALF@1=retry"
 exits 2 "it fails with an error that the try does not list"
 holds "the run ends there" test ! -e used
 
@@ -89,13 +90,13 @@ exits 0 "nor is one whose goal is reached by now"
 in_try "$half"
 touch missing
 rm repaired
-run resume last --in-try=retry
+run resume last --answer "$HALF@1=retry"
 exits 2 "it succeeds once, and the run fails again"
 rm missing
 touch repaired
 run resume last
 exits 3 "it is asked about again"
-run resume last --in-try=retry
+run resume last --answer "$HALF@2=retry"
 exits 0 "and may fail as at first"
 
 # Reopened steps -----------------------------------------------------------------------------------------------------
@@ -135,7 +136,7 @@ used_is on
 # Reopened steps that the resume does not reach ----------------------------------------------------------------------
 
 in_try "$ignored $on"
-run resume last --in-try=retry
+run resume last
 exits 3 "a reopened step behind a failure that the script ignored cannot be repeated"
 hide_ids
 says <<'SAYS'
@@ -147,35 +148,36 @@ There is no terminal to ask what to do. Check the state, then run one of these c
              opshost resume RUN --answer 'try/on (not repeated)@1=skip'
 --answer may be repeated; --in-try WORD answers this kind of question
 SAYS
-run resume last --in-try=stop
+run resume last --answer "$ON@1=stop"
 exits 5 "stop"
 echo -n "on by hand" >mode
-run resume last --in-try=skip
+run resume last --answer "$ON@1=skip"
 exits 0 "the operator has made its change"
 used_is "on by hand"
 
 in_try "$ignored $on"
 rm repaired
-run resume last --in-try=skip
+run resume last --answer "$ON@1=skip"
 exits 2 "the run fails again behind the try"
 touch repaired
 run resume last
 exits 3 "the clean-up has run again, so the answer does not hold any more"
-run resume last --in-try=skip
+run resume last --answer "$ON@1=skip"
 exits 0 "answered again"
 
 in_try "$ignored $on $(sends behind)"
 run resume last
 exits 3 "two steps are not reached"
-mentions "--in-try WORD answers this kind of question"
-run resume last --in-try=skip
-exits 0 "one answer is enough"
+answers skip
+exits 3 "each has its question"
+answers skip
+exits 0 "the printed commands lead to the end"
 log_is behind
 
 in_try "$ignored $half"
 run resume last
 exits 3 "a step that failed after a change is asked about there, too"
-run resume last --in-try=skip
+answers skip
 exits 0 "answered"
 
 in_try "$works $on"
@@ -190,10 +192,10 @@ used_is on
 
 in_try "if not pcall(function() $half end) then $on end"
 touch missing
-run resume last --in-try=retry
+run resume last --answer "$HALF@1=retry"
 exits 3 "the function returns without the step"
 holds "which is named" grep -qF 'The step "try/on" may have been undone' "$TMPDIR/stderr"
-run resume last --in-try=skip
+run resume last --answer "$ON@1=skip" --answer "$HALF@2=skip"
 exits 0 "answered"
 
 # Without a clean-up around the try ----------------------------------------------------------------------------------
@@ -309,7 +311,7 @@ exits 0 "a try is replayed whose error had a very long message"
 used_is 10000
 
 in_try "$rolling $on $nothing"
-run resume last --reopened=skip
+run resume last --answer 'try/b/host (reopened)@1=skip' --answer 'try/drain (reopened)@1=skip'
 exits 0 "a replay goes on behind the host, too; hosts of a try that failed do not count"
 used_is on
 finish

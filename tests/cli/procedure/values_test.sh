@@ -30,7 +30,7 @@ run resume last
 exits 0 "taken on"
 holds "with all of it" grep -qx '100003 end 70000 20000 30000' lengths
 cat >after.lua <<'LUA'
-return require("ops.procedure").define { summary = "x", api = 1, uses = {}, run = function(ctx)
+return require("ops.procedure").define { summary = "x", api = 2, uses = {}, run = function(ctx)
   local last = ctx:last(os.getenv("BEFORE"), {})
   ctx:log(("%d %d %d"):format(last.result.length, #last.result.again, #last.facts.long))
 end }
@@ -118,7 +118,7 @@ procedure 'local captured = setmetatable({}, { __mode = "k" })
 for i = 1, 100 do
   local own = {}
   captured[own] = true
-  ctx:step("step " .. i, { run = function() own.has_run = true end })
+  ctx:step("step " .. i, { run = function() assert(own) end })
 end
 collectgarbage()
 local count = 0

@@ -1,15 +1,13 @@
 -- The default timeout of a command in a step, on the virtual clock.
-local machine = require "local"
 local procedures = require "procedures"
 local t = require "ops.test"
 
 local MINUTE, HOUR = 60, 3600
 
 --- Asserts the whole minutes after which `call` gives up in a step with these options.
-local function gives_up(name, api, options, call, seconds)
+local function gives_up(name, options, call, seconds)
   t.test(name, function(site)
     local path = procedures.write(('ctx:step("work", { %s run = function() %s end })'):format(options, call))
-    machine.edit(path, function(text) return (text:gsub("api = 1", "api = " .. api)) end)
     local began
     local function slow()
       began = site:now()
@@ -33,17 +31,15 @@ local function restart(host, options)
   return ('require("ops.service").restart(%s, "shop", %s)'):format(host, options)
 end
 
-gives_up("api 1 keeps a minute", 1, "", RUN, MINUTE)
-gives_up("a step raises the default", 1, LONG, RUN, 30 * MINUTE)
-gives_up("also of reads", 1, LONG, READ, 30 * MINUTE)
-gives_up("also on this machine", 1, LONG, 'require("local").run { "work" }', 30 * MINUTE)
-gives_up("a step never lowers it", 1, 'timeout = "5s",', RUN, MINUTE)
-gives_up("the call's own timeout wins", 2, LONG, 'host:run({ "work" }, { timeout = "60s" })', MINUTE)
-gives_up("api 2 gives a change an hour", 2, "", RUN, HOUR)
-gives_up("which a step does not lower", 2, LONG, RUN, HOUR)
-gives_up("api 2 keeps a minute for reads", 2, "", READ, MINUTE)
-gives_up("api 2 keeps the connection's timeout", 2, "", connected 'timeout = "5m"' .. ':run { "work" }', 5 * MINUTE)
-gives_up("a step raises the connection's", 2, LONG, connected 'timeout = "5m"' .. ':run { "work" }', 30 * MINUTE)
-gives_up("a step raises the default of a helper", 1, LONG, restart(connected 'as_user = "root"', "{}"), 30 * MINUTE)
-gives_up("so does api 2", 2, "", restart("host", "nil"), HOUR)
-gives_up("the helper's own timeout wins", 2, LONG, restart("host", '{ timeout = "60s" }'), MINUTE)
+gives_up("a change gets an hour", "", RUN, HOUR)
+gives_up("a step raises the default", 'timeout = "2h",', RUN, 2 * HOUR)
+gives_up("also on this machine", 'timeout = "2h",', 'require("local").run { "work" }', 2 * HOUR)
+gives_up("a step never lowers it", LONG, RUN, HOUR)
+gives_up("the call's own timeout wins", LONG, 'host:run({ "work" }, { timeout = "60s" })', MINUTE)
+gives_up("a read gets a minute", "", READ, MINUTE)
+gives_up("a step raises that of a read", LONG, READ, 30 * MINUTE)
+gives_up("the connection's timeout holds", "", connected 'timeout = "5m"' .. ':run { "work" }', 5 * MINUTE)
+gives_up("a step raises the connection's", LONG, connected 'timeout = "5m"' .. ':run { "work" }', 30 * MINUTE)
+gives_up("a helper gets an hour", "", restart("host", "nil"), HOUR)
+gives_up("a step raises that of a helper", 'timeout = "2h",', restart(connected 'as_user = "root"', "{}"), 2 * HOUR)
+gives_up("the helper's own timeout wins", LONG, restart("host", '{ timeout = "60s" }'), MINUTE)

@@ -19,7 +19,7 @@ t.test("a service that the login has started is stopped by the login", function(
   site:run(procedures.write([[local others = {}
     for i = 1, 30 do others[i] = require("ssh").connect { host = "web1", as_user = "root" } end
     ctx:handler("restart", { run = function() require("ops.service").restart(host, "shop") return #others end },
-      function() require("ops.ensure").on(ctx, host):file("/etc/shop.conf", "new") end)]], 2))
+      function() require("ops.ensure").on(ctx, host):file("/etc/shop.conf", "new") end)]]))
   local stops = {}
   for _, change in ipairs(site:rollback().changes) do
     if change.text:find('"stop"', 1, true) then stops[#stops + 1] = user_of(change) or "the login" end

@@ -64,7 +64,7 @@ end)
 
 local three_commands = write([[ctx:step("migrate", function()
     for _, name in ipairs { "dump", "migrate", "index" } do host:run({ name }, { tracked = false }) end
-  end)]], 2)
+  end)]])
 t.crash_test('"correct" answers for the unfinished change of a function, not for its earlier ones', function(site)
   local host, sent = site:host "web1", {}
   for _, name in ipairs { "dump", "migrate", "index" } do

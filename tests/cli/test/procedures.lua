@@ -6,12 +6,12 @@ local procedures = {}
 local count = 0
 local cwd = machine.read({ "pwd", "-P" }).stdout:match("[^\n]+")
 
---- Returns the path of a procedure whose `run` has this body, from line 2 on. `host` is web1. The default `api` is 1.
-function procedures.write(body, api)
+--- Returns the path of a procedure whose `run` has this body, from line 2 on. `host` is web1.
+function procedures.write(body)
   count = count + 1
   local path = ("%s/p%d.lua"):format(cwd, count)
   machine.write_file(path, 'local ops = require "ops" return require("ops.procedure").define { summary = "x", '
-    .. "api = " .. (api or 1) .. ", "
+    .. "api = 2, "
     .. 'uses = { ssh = "destroy", http = "change", mysql = "change", docker = "destroy", ["local"] = "destroy", '
     .. 'k8s = "destroy" }, '
     .. 'run = function(ctx) local host = require("ssh").connect { host = "web1" }\n' .. body .. "\nend }")

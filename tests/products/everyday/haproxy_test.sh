@@ -2,6 +2,7 @@
 # everyday.haproxy with a real HAProxy, whose frontend "servers" plays the servers.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
+source "$OPSHOST_SOURCE/tests/support/procedure.sh"
 export PATH=$PATH:/usr/sbin OPSHOST_STATE=$PWD/state
 for tool in haproxy socat; do
   command -v $tool >/dev/null || { echo "skipped: $tool is not installed" && exit 77; }
@@ -67,7 +68,6 @@ return procedure.define {
 }
 END
 drain() { rm -rf state && run run p.lua "$@"; }
-mentions() { holds "it says: $1" grep -qF -- "$1" "$TMPDIR/stderr"; }
 refuses() {
   run plan p.lua "${@:2}"
   exits 1 "the plan with ${*:2}"
@@ -111,7 +111,7 @@ exits 5 "the drain ends during the work"
 mentions "is no longer drained"
 run resume last
 exits 3 "its resume asks about the work that the drain has not covered"
-run resume last --reopened skip
+answers keep
 exits 0 "its answer"
 
 drain --backend web --work 'echo "set server web/a state maint" | socat stdio unix-connect:admin.sock'

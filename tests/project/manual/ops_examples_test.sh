@@ -30,7 +30,7 @@ for file in examples/*; do
     ops.test.* | Site:* | Target:*) printf 'require("ops.test").test("%s", function(site)\n%s\nend)\n' "$name" "$code" >>site_test.lua ;;
     Context:* | ops.ensure.on | ops.ensure.container | ops.ensure.manifests) printf '%s run = function(ctx)\n%s\nend }\n' "$define" "$code" >"mocked/$name.lua" ;;
     Params:*)
-      printf '%s\n%s\n' "$code" 'return require("ops.procedure").define { summary = "Example", api = 1,
+      printf '%s\n%s\n' "$code" 'return require("ops.procedure").define { summary = "Example", api = 2,
         uses = {}, params = params, run = print }' >p.lua
       read -ra flags <<<"${code##* -- }"
       run run --inventory hosts.ini p.lua "${flags[@]}"

@@ -2,6 +2,7 @@
 -- shell script that show it.
 local data = require "data"
 local model = require "stdlib.property.model"
+local questions = require "stdlib.property.questions"
 local source = require "stdlib.property.source"
 local world = require "stdlib.property.world"
 
@@ -230,22 +231,30 @@ end
 
 -- Disturbed and taken on ---------------------------------------------------------------------------------------------
 
--- What an operator does who is asked about a step in doubt: looks whether the step's line is there. Returns the option
--- that the question names, and the answer.
-local function operator_says(w, text)
+-- What an operator does who is asked about a step: looks whether the step's line is there.
+local function operator_says(w, question)
   -- A step that a `try` gave up writes only words.
-  if text:find('The step "[^"]+" did not succeed, and the run continued') then return "--in-try", "retry" end
-  local path = text:match('The step "([^"]+)" did not finish')
-  local option = "--in-doubt"
-  if not path then path, option = text:match('The step "([^"]+)" was done, but a clean%-up'), "--reopened" end
-  if not path then return nil end
-  local step = find_node(w.case.body, path:match("[^/ ]+$"))
+  if question.kind == "given up" then return "retry" end
+  local step = (question.kind == "doubt" or question.kind == "reopened")
+    and find_node(w.case.body, question.path:match("[^/ ]+$"))
+  if not step then return nil end
   local files, is_there = w:files(), false
   for _, action in ipairs(step.actions) do
     local file = action[1] == "edit" and "list" or action[1] == "run" and "log"
     if file and files[file]:find(step.name .. "\n", 1, true) then is_there = true end
   end
-  return option, is_there == (path:find("^undo: ") == nil) and "skip" or "retry"
+  local is_made = is_there == (question.path:find("^undo: ") == nil)
+  return questions.first_of(question, is_made and { "skip", "continue" } or { "retry", "continue" })
+end
+
+-- Adds the answers to the questions of the last command. Returns whether there is one.
+local function add_answers(w, answers)
+  local has_answer = false
+  for _, question in ipairs(questions.printed_in(w.last.stderr)) do
+    answers[question.key] = answers[question.key] or operator_says(w, question)
+    has_answer = has_answer or answers[question.key] ~= nil
+  end
+  return has_answer
 end
 
 local function began(w)
@@ -295,20 +304,19 @@ local function take_on(w, words, state, script, again)
     else
       if is_over(w, state) then return nil end
       local all = { "resume", "last", ANSWERS[1], ANSWERS[2], unpack(words) }
-      for option, answer in pairs(answers) do table.insert(all, 2, option .. "=" .. answer) end
+      for key, answer in pairs(answers) do table.insert(all, 2, "--answer=" .. key .. "=" .. answer) end
       local env = again and { OPSHOST_KILL_AT = tostring(again) } or nil
       script[#script + 1] = (again and "OPSHOST_KILL_AT=" .. again .. " " or "") .. '"$opshost" '
-        .. table.concat(all, " ") .. '; echo "exit code $?"'
+        .. "'" .. table.concat(all, "' '") .. "'" .. '; echo "exit code $?"'
       w:opshost(all, env)
       again = nil
     end
     local result = w.last
     if result.exit_code == 0 then return nil end
     if result.signal == "SIGKILL" then w:wait_for_the_rest() end
-    local option, answer
-    if result.exit_code == 3 then option, answer = operator_says(w, result.stderr) end
-    if option then answers[option] = answer else answers = {} end
-    if not option and not result.signal then
+    local is_asked = result.exit_code == 3 and add_answers(w, answers)
+    if not is_asked then answers = {} end
+    if not is_asked and not result.signal then
       local gate = table.remove(gates, 1)
       if not gate or state ~= "done" then return output(result) end
       w:open(gate)

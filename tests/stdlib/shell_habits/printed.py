@@ -20,7 +20,7 @@ def commands_in(output):
     for line in re.findall(r"(?<!`)opshost ((?:resume|cleanup) (?:\d|last).*)", output):
         arguments = shlex.split(line)
         words = {value.rpartition("=")[2] for flag, value in zip(arguments, arguments[1:])
-                 if flag in ("--in-doubt", "--answer", "--obstacles", "--reopened")}
+                 if flag in ("--in-doubt", "--answer", "--obstacles")}
         words |= {flag[2:] for flag in arguments if flag in ("--skip-host", "--skip-step", "--edited")}
         action = "rollback" if "--rollback" in arguments else arguments[0]
         offers.append(Offer(action, frozenset(words), tuple(arguments)))

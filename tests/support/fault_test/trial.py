@@ -14,6 +14,7 @@ from typing import Optional
 
 MOST_COMMANDS = 6
 ANSWER_NEEDED = 3
+ABOUT_A_STEP = r"--in-doubt|\((reopened|reverted|given up|not repeated)\)@"
 
 
 class Violation(Exception):
@@ -157,7 +158,7 @@ class Trial:
             words += ["--answers", "answers.json"]
         self.count(offer["action"] + "s")
         followed = self.run(words, fault)
-        self.check(followed.code != ANSWER_NEEDED or not re.search("--(in-doubt|in-try|reopened)", followed.text),
+        self.check(followed.code != ANSWER_NEEDED or not re.search(ABOUT_A_STEP, followed.text),
                    "the operator has to answer a question that the servers could answer")
         return followed if followed.run else self._with_state(followed, outcome.run)
 

@@ -8,7 +8,7 @@ local param = procedure.param
 local function exists(path) return machine.exists(path) ~= nil end
 
 return procedure.define {
-  summary = "Everything at once", api = 1,
+  summary = "Everything at once", api = 2,
   params = {
     dir = param.string { doc = "the folder" },
     fails = param.boolean { default = false, doc = "fail at the end" },
@@ -26,6 +26,7 @@ return procedure.define {
       local value = step.value
       step.value = nil
       step.done = function() return exists(path(name)), name, value end
+      step.trust_done = true
       step.run = step.run or function() make_once(name) end
       step.undo = function()
         -- "Send it again" answers every question here, also where the command that was cut off came to its end.

@@ -25,7 +25,7 @@ class ProcedureRun {
     cli::ProcedureSlot slot;
     const auto loaded = runtime_.run_text(
         "local quick = require 'quick'\n"
-        "return require('ops.procedure').define { summary = 'x', api = 1, uses = { quick = 'change' }, run = "
+        "return require('ops.procedure').define { summary = 'x', api = 2, uses = { quick = 'change' }, run = "
         "function(ctx)\n" +
             body + "\nend }",
         "=procedure.lua", {}, slot.keeper());
@@ -66,11 +66,13 @@ TEST_CASE("the outcome of a repeatable change is synced with the next record") {
   CHECK(procedure.journal().syncs() == 5);
 }
 
-TEST_CASE("checks and the ends of repeatable steps are synced with the next intent") {
+TEST_CASE("checks and the ends of built-in repeatable steps are synced with the next intent") {
   ProcedureRun procedure;
-  CHECK(procedure.run("for i = 1, 20 do\n"
+  // The name of the chunk makes the function a built-in one. A site's function may set variables, and is synced.
+  CHECK(procedure.run("local touch = load([[require('quick').touch('x')]], '=[library]')\n"
+                      "for i = 1, 20 do\n"
                       "  ctx:require('check ' .. i, function() return true end)\n"
-                      "  ctx:step('touch ' .. i, { repeatable = true, run = function() quick.touch('x') end })\n"
+                      "  ctx:step('touch ' .. i, { repeatable = true, run = touch })\n"
                       "end") == 0);
   // The start, 20 intents and the result; each pause of a busy machine may add one. Synced singly they would be 82.
   CHECK(procedure.journal().syncs() >= 22);

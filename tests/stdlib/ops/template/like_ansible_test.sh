@@ -90,7 +90,7 @@ prints $'ab\tba'
 
 # A resume has the host from the journal.
 cat >p.lua <<'END'
-return require("ops.procedure").define { summary = "x", api = 1, uses = {}, run = function(ctx)
+return require("ops.procedure").define { summary = "x", api = 2, uses = {}, run = function(ctx)
   ctx:step("stop", { repeatable = true, run = function() assert(os.getenv("GO")) end })
   print(require("ops.template").render("{{ newest }} {{ flag }} {{ nothing is none }} {{ sudoers[0].nopasswd }}", {},
     { host = "a" }))

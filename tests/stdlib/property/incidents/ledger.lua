@@ -49,9 +49,9 @@ local function is_overwritten(self, step)
   end)
 end
 
--- --reopened=retry permits no ready step whose path is still as the run has left it.
+-- The answer `retry` about a clean-up permits no ready step whose path is still as the run has left it.
 local function is_retried(self, step, command)
-  if command.reopened ~= "retry" or not step.is_reopened or not step.file then return false end
+  if command.reopened[step.name] ~= "retry" or not step.is_reopened or not step.file then return false end
   return step.kind == "own" or self:find(function(other)
     return other.file and model.overlap(other.file, step.file)
       and (self.edited[other.file] or other.is_retried or other.apply.sent and not other.apply.finished)
@@ -195,7 +195,7 @@ end
 function ledger:follow(command, result, files)
   local latest, is_signalled = {}, false
   if command.edited then self.accepted_version = self.version end
-  self.skipped_reopened = self.skipped_reopened or command.reopened == "skip"
+  for _, answer in pairs(command.reopened) do self.skipped_reopened = self.skipped_reopened or answer == "skip" end
   follow_skips(self, command)
   -- A retry that fails before it sends its change has not used the operator's permission.
   for _, step in ipairs(command.in_doubt == "retry" and self.steps or {}) do

@@ -3,6 +3,7 @@
 local ledger = require "stdlib.property.incidents.ledger"
 local model = require "stdlib.property.incidents.model"
 local oracle = require "stdlib.property.incidents.oracle"
+local questions = require "stdlib.property.questions"
 local sites = require "stdlib.property.incidents.site"
 local source = require "stdlib.property.incidents.source"
 
@@ -20,6 +21,17 @@ local function choose(list, pick) return list[pick % math.max(#list, 1) + 1] end
 
 function operator:reach(what) self.reached[what] = (self.reached[what] or 0) + 1 end
 
+local IS_ABOUT_CLEANUP = { reopened = true, reverted = true }
+
+-- The path of a step -> the answer to whether a clean-up has undone it.
+local function answers_about_cleanups(line)
+  local answers = {}
+  for _, question in ipairs(questions.printed_in(line)) do
+    if IS_ABOUT_CLEANUP[question.kind] then answers[question.path] = next(question.words) end
+  end
+  return answers
+end
+
 -- What a command line asks for and permits.
 function operator:parse(line)
   local function has(option) return line:find(option, 1, true) ~= nil end
@@ -27,7 +39,7 @@ function operator:parse(line)
   return { verb = line:match("opshost (%l+)"), yes = has "--yes", edited = has "--edited",
     rolls_back = rolls_back, may_roll_back = rolls_back or self.case.auto_rollback,
     skip_host = line:match("%-%-skip%-host (%w+)"), skip_step = line:match("%-%-skip%-step '(.-)'"),
-    in_doubt = line:match("%-%-in%-doubt=(%l+)"), reopened = line:match("%-%-reopened=(%l+)"),
+    in_doubt = line:match("%-%-in%-doubt=(%l+)"), reopened = answers_about_cleanups(line),
     obstacles = line:match("%-%-obstacles[= ](%l+)"), ignores_later_runs = has "--ignore-later-runs",
     lacks_backups = self.lacks_backups }
 end
@@ -39,15 +51,26 @@ function operator:answer(result, pick, fault)
     local record = self.run.rolls_back and step.undone or step.apply
     return (record.sent or step.is_parallel) and not record.applied
   end)
-  for _, option in ipairs { "--in-doubt=", "--reopened=", "--edited", "--ignore-later-runs", "--yes" } do
+  for _, option in ipairs { "--in-doubt=", "--edited", "--ignore-later-runs", "--yes" } do
     -- A refusal also prints the answers that the next command will need.
     local is_named = result.text:find((option:gsub("=", "")), 1, true) and (oracle.asks(result) or not option:find "=")
     if is_named and not result.line:find(option, 1, true) then
       self:reach("answer " .. option)
       if option == "--in-doubt=" then return option .. (is_missing and "retry" or choose({ "skip", "retry" }, pick)) end
-      return option == "--reopened=" and option .. choose({ "skip", "skip", "retry" }, pick) or option
+      return option
     end
   end
+  local options = {}
+  for _, question in ipairs(oracle.asks(result) and questions.printed_in(result.text) or {}) do
+    -- Any other question is about something that has changed meanwhile, and the operator accepts that.
+    local word = questions.first_of(question,
+      IS_ABOUT_CLEANUP[question.kind] and { choose({ "skip", "skip", "retry" }, pick) } or { "continue" })
+    if word and not result.line:find(question.key .. "=", 1, true) then
+      self:reach("answer " .. (IS_ABOUT_CLEANUP[question.kind] and "about a clean-up" or word))
+      options[#options + 1] = questions.option(question, word)
+    end
+  end
+  return options[1] and table.concat(options, " ")
 end
 
 function operator:count(result, obstacle)
@@ -74,13 +97,7 @@ function operator:command(line, action)
   if self.run.state == "rolled_back" then return result, obstacle end
   local answer = command.verb ~= "run" and self:answer(result, action.pick, action.fault)
   if answer then return self:command(line .. " " .. answer, action) end
-  -- A step that would delete later work asks once more, although the option is given.
-  local step = command.reopened == "retry" and oracle.asks(result) and self.run:find(function(step)
-    return step.kind == "absent" and not step.has_asked and result.text:find(step.name, 1, true)
-  end)
-  if not step then return result, obstacle end
-  step.has_asked = true
-  return self:command(line, action)
+  return result, obstacle
 end
 
 function operator:run_line(number)

@@ -12,8 +12,8 @@ local REQUIRED = {
   undo = { "file", "line", "secret", "template", "copy", "link", "directory", "absent", "own", "handler", "hook" },
   cleanup = { "maintenance" },
   state = { "done", "rolled_back", "partial" },
-  answer = { "--in-doubt=", "--reopened=", "--edited", "--ignore-later-runs", "--yes", "--obstacles keep",
-    "--obstacles restore" },
+  answer = { "--in-doubt=", "about a clean-up", "continue", "--edited", "--ignore-later-runs", "--yes",
+    "--obstacles keep", "--obstacles restore" },
   error = { "ensure.changed", "ensure.no_backup", "procedure.paused" },
   ["refusal for"] = { "a lock", "a later run", "a half-done host", "forbid_skips", "the point of no return" },
 }

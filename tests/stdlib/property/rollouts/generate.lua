@@ -9,6 +9,7 @@
 --   fault      { host =, at = "restart", "check", "kill" or a kind of subject, point = where the run is killed }
 --   actions    { { kind =, host = }, ... }
 --   ending     "resume" or "rollback"
+--   repeats    the operator has finished steps applied again if their targets have changed
 local seeded = require("stdlib.property.generate").random
 local shrink = require "stdlib.property.shrink"
 local subjects = require "stdlib.property.rollouts.subjects"
@@ -45,6 +46,7 @@ function generate.case(seed, site)
   if not has_service and random(2) == 1 then
     case.fault.host, case.actions[1] = case.hosts[#case.hosts], { kind = "revert by hand", host = case.hosts[1] }
   end
+  case.repeats = random(2) == 1
   return case
 end
 

@@ -1,5 +1,6 @@
 -- Plays one rollout as an operator, and judges each end of a run by what the hosts have. It never reads a journal, and
 -- the output of opshost counts only as the naming of a difference.
+local questions = require "stdlib.property.questions"
 local sites = require "stdlib.property.rollouts.site"
 local subjects = require "stdlib.property.rollouts.subjects"
 
@@ -15,8 +16,7 @@ local RULES = {
 
 local DIFFERENCE, QUESTION, REFUSED = 2, 3, 5
 local FIRST_RELEASE, LATER_RELEASE = 1, 9
-local ANSWERS = { { "--edited" }, { "--in-doubt=", "retry" }, { "--reopened=", "retry" }, { "--in-try=", "retry" },
-  { "--yes" } }
+local ANSWERS = { { "--edited" }, { "--in-doubt=", "retry" }, { "--yes" } }
 
 local function violation(rule, format, ...) error({ rule = rule, kind = format, text = format:format(...) }, 0) end
 
@@ -108,6 +108,13 @@ function operator:command(line)
     if names(result, (answer[1]:gsub("=", ""))) and not line:find(answer[1], 1, true) then
       self:reach("answer " .. answer[1])
       return self:command(line .. " " .. table.concat(answer))
+    end
+  end
+  for _, question in ipairs(result.exit_code == QUESTION and questions.printed_in(result.text) or {}) do
+    local word = questions.first_of(question, { "retry", self.case.repeats and "repeat" or "continue", "continue" })
+    if word and not line:find(question.key, 1, true) then
+      self:reach("answer " .. word)
+      return self:command(line .. " " .. questions.option(question, word))
     end
   end
   if self.has_later_run and names(result, "--ignore-later-runs") and not line:find "%-%-ignore%-later%-runs" then

@@ -23,7 +23,6 @@ ctx:step("migrate", { run = function()
   host:run({ "true" })
 end })
 require("ops.ensure").on(ctx, host):file("'"$there"'/app.conf", "new\n")' 'uses = { ssh = "change" },'
-sed -i "s/api = 1/api = 2/" p.lua
 "$OPSHOST" run --inventory hosts.ini p.lua &
 wait_until on_host "test -e $there/log"
 kill -s KILL $!

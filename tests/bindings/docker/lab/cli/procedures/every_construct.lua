@@ -6,7 +6,7 @@ local procedure = require "ops.procedure"
 local param = procedure.param
 
 return procedure.define {
-  summary = "Everything at once, on containers", api = 1,
+  summary = "Everything at once, on containers", api = 2,
   params = {
     dir = param.string { doc = "the folder" },
     fails = param.boolean { default = false, doc = "fail at the end" },
@@ -34,6 +34,7 @@ return procedure.define {
       })
       ctx:guard("both sides run", function() return runs("left") and runs("right"), "they do" end, function()
         ctx:step("make new", {
+          trust_done = true,
           done = function() return is_there("new") end,
           run = function()
             engine:create({ name = prefix .. "new", image = os.getenv("LAB_DOCKER_IMAGE"), labels = { world = prefix },
@@ -49,6 +50,7 @@ return procedure.define {
         })
         -- Not repeatable: mkdir fails the second time, and the effect is counted.
         ctx:step("seed new", {
+          trust_done = true,
           done = function() return the("new"):exists("/world/seed") ~= nil end,
           run = function()
             the("new"):run(ops.shell "mkdir /world/seed && echo 'seeded' >>/world/effects")
@@ -67,6 +69,7 @@ return procedure.define {
 
     ctx:rolling({ { name = "left" }, { name = "right" } }, { serial = 1 }, function(side)
       ctx:step("restart", {
+        trust_done = true,
         done = function() return the(side.name):status().started_at > before[side.name] end,
         run = function() the(side.name):restart({ grace = 0 }) end,
       })

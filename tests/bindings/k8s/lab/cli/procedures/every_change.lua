@@ -5,7 +5,7 @@ local procedure = require "ops.procedure"
 
 return procedure.define {
   summary = "change objects of a cluster in every way",
-  api = 1,
+  api = 2,
   uses = { k8s = "destroy", ["local"] = "observe" },
   params = { dir = procedure.param.string { doc = "a folder" } },
   run = function(ctx, p)
@@ -33,6 +33,7 @@ return procedure.define {
       db:wait_rolled_out()
     end })
     ctx:step("write down", {
+      trust_done = true,
       done = function() return cluster:object("cm", "log"):inspect().data.text == "x", "its text" end,
       run = function()
         cluster:object("cm", "log"):edit(function(document)

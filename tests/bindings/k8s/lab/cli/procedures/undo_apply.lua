@@ -5,7 +5,7 @@ local procedure = require "ops.procedure"
 
 return procedure.define {
   summary = "apply a manifest, and take it back",
-  api = 1,
+  api = 2,
   uses = { k8s = "destroy", ["local"] = "change" },
   on_failure = "rollback",
   params = {
