@@ -2,7 +2,7 @@
 local closing, list, procedure = require "zookeeper.lib.checks.closing", require "ops.list", require "ops.procedure"
 local diagnose, group = require "zookeeper.lib.diagnose", require "zookeeper.lib.group"
 local health, layout = require "zookeeper.lib.health", require "zookeeper.lib.layout"
-local revival = require "zookeeper.lib.revival"
+local fence, revival = require "zookeeper.lib.recovery.fence", require "zookeeper.lib.revival"
 local param, times = procedure.param, require("zookeeper.library").settings.times
 
 ---@class zookeeper.Diagnosis: zookeeper.Recovery
@@ -15,20 +15,6 @@ local function question(plan, action)
   return ("The data of %s ends at %s%s. %s the ensemble from that data?"):format(
     plan.source, health.zxid_text(plan.zxid), plan.risks[1] and ", and other writes may be lost: "
     .. table.concat(plan.risks, "; ") or ", and has every acknowledged write", action)
-end
-
----@param ctx ops.procedure.Context
----@param member zookeeper.Member
-local function fence(ctx, member)
-  ctx:manual("fence " .. member.name, { answer = "fenced", hook = "zookeeper.fence",
-    text = ("Make sure that ZooKeeper on %s is down, and does not start at a boot"):format(member.name),
-    args = { server = member.name, address = member.address } })
-  -- A separate check: as `done` of the question, it would let --yes confirm the fence. A member that does not answer
-  -- may still run.
-  ctx:require(member.name .. " does not answer", function()
-    local mode = health.state_of(member).mode
-    return mode == "unreachable", mode
-  end)
 end
 
 --- Stops the members, so that their files are final and no election happens. A rollback starts none of them: in another

@@ -3,7 +3,7 @@ local list, ops, procedure = require "ops.list", require "ops", require "ops.pro
 local backups, closing = require "zookeeper.lib.backups", require "zookeeper.lib.checks.closing"
 local files, format = require "zookeeper.lib.files", require "zookeeper.lib.format"
 local group, health = require "zookeeper.lib.group", require "zookeeper.lib.health"
-local layout = require "zookeeper.lib.layout"
+local fence, layout = require "zookeeper.lib.recovery.fence", require "zookeeper.lib.layout"
 local param, settings = procedure.param, require("zookeeper.library").settings
 
 -- The restored ensemble continues this many epochs after the last known one. So a fenced member cannot win an election
@@ -228,18 +228,8 @@ return procedure.define {
       ctx:refuse(facts .. " If a quorum still has its data, start those members instead. Otherwise add --accept-loss")
     end
     ctx:confirm("restore", { text = facts .. " All later writes are lost. Replace the data of all members?" })
-    for _, member in ipairs(missing) do
-      -- This member keeps its old data. If it joined the restored ensemble, it could serve the discarded writes.
-      ctx:manual("fence " .. member.name, { answer = "fenced", hook = "zookeeper.fence",
-        text = ("Make sure that ZooKeeper on %s is down, and does not start at a boot"):format(member.name),
-        args = { server = member.name, address = member.address } })
-      -- A separate check: as `done` of the question, it would let --yes confirm the fence. A member that does not
-      -- answer may still run.
-      ctx:require(member.name .. " does not answer", function()
-        local mode = health.state_of(member).mode
-        return mode == "unreachable", mode
-      end)
-    end
+    -- These members keep their old data. If one joined the restored ensemble, it could serve the discarded writes.
+    for _, member in ipairs(missing) do fence(ctx, member) end
 
     local job = { from = p.from, backup = backup, old = files.name_for_old(ctx, members), epoch = found.epoch,
       accept_loss = p.accept_loss, found = found }

@@ -4,16 +4,6 @@ local server_text, states = require "shared.lib.server.text", require "shared.re
 
 local M = {}
 
---- The roles printed by `dbs`, by port: {["3306"] = "RW"}.
-function M.roles(text)
-  local roles = {}
-  for line in text:gmatch("[^\n]+") do
-    local port, role = line:match("(%d+).-%[(R[WO])%]")
-    if port then roles[port] = role end
-  end
-  return roles
-end
-
 --- For a message: what a command did instead of printing what was expected.
 function M.unexpected(command, result)
   local line = result.stderr:match("%S[^\r\n]*") or (result.stdout_tail or result.stdout):match("%S[^\r\n]*")

@@ -10,18 +10,6 @@ local findings = { sentence = decision.sentence }
 ---@return boolean
 function findings.is_down(member) return not member.reachable and evidence.member(member).state ~= "unknown" end
 
---- The replicas that are connected to a server.
----@param survey table
----@param name string
----@return string[]
-function findings.listeners(survey, name)
-  local names = {}
-  for _, member in ipairs(survey.members) do
-    if member.source == name and member.status.io == "running" then names[#names + 1] = member.name end
-  end
-  return names
-end
-
 --- The most urgent one comes first. Warnings are left out.
 ---@param group mysql_ha.Group
 ---@param survey table

@@ -23,16 +23,6 @@ function promotion.filter_of(member)
   return nil
 end
 
---- Why a member of a survey must not become the primary; nil: it may.
----@param member table
----@return string?
-function promotion.obstacle(member)
-  local filter = promotion.filter_of(member)
-  if filter then return ("%s has the filter %s"):format(member.name, filter) end
-  if member.status and member.status.delay > 0 then return member.name .. " is a delayed replica" end
-  return nil
-end
-
 ---@class mysql_ha.Promotion: mysql_ha.How
 ---@field old string
 ---@field new string

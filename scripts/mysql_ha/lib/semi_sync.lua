@@ -79,8 +79,4 @@ function semi_sync.weakness(state)
   return nil
 end
 
---- The values for a primary that has no predecessor to take them from.
----@return table<string, string>?
-function semi_sync.declared() return settings.lossless and { source_enabled = "ON" } or nil end
-
 return semi_sync

@@ -1,7 +1,7 @@
 -- Stops and allows writes. Both last until the server restarts: a server always boots read-only.
 local list, ops = require "ops.list", require "ops"
-local replication, semi_sync = require "mysql_ha.lib.replication", require "mysql_ha.lib.semi_sync"
-local probe, transactions = require "mysql_ha.lib.evidence.probe", require "mysql_ha.lib.transactions"
+local semi_sync = require "mysql_ha.lib.semi_sync"
+local probe = require "mysql_ha.lib.evidence.probe"
 local settings = require("mysql_ha.library").settings
 local kill = require "mysql_ha.lib.server.kill"
 local server_text = require "shared.lib.server.text"
@@ -119,22 +119,6 @@ function writes.resume(server, values, scheduler, is_pair)
   end
   server.db:set_read_only(false)
   if scheduler == "ON" then server.db:set_global("event_scheduler", "ON") end
-end
-
---- Makes a read-only server the writable primary, unless another one is writable or has more transactions.
----@param group mysql_ha.Group
----@param server mysql_ha.Server
-function writes.open(group, server)
-  local is_alone, seen = writes.are_stopped_elsewhere(group, server)
-  if not is_alone then error(("%s stays read-only, because %s"):format(server.name, seen), 0) end
-  for _, other in ipairs(group:others(server.name)) do
-    local extra = other:answers() and transactions.extra(other, server) or ""
-    if extra ~= "" then error(("%s stays read-only: it lacks %s of %s"):format(server.name, extra, other.name), 0) end
-  end
-  if server.db:replica_status() then server.db:reset_replica() end
-  local values = semi_sync.of_primary(server) or semi_sync.declared()
-  if values then replication.acknowledge(group, server, values) end
-  server.db:set_read_only(false)
 end
 
 return writes

@@ -195,36 +195,26 @@ end
 --- The voters that are in sync. An observer never counts, whether its file or its answer says so.
 ---@param group zookeeper.Group
 ---@param survey zookeeper.Survey
----@param without zookeeper.Member?
 ---@return integer count
 ---@return string seen
-function health.votes(group, survey, without)
+function health.votes(group, survey)
   local count, problems = 0, {}
   for _, member in ipairs(group.members) do
     local state = survey.by_name[member.name]
     local problem = state.problem or member.layout.error and "cannot be identified (" .. member.layout.error .. ")"
-    if member ~= without and problem then
+    if problem then
       problems[#problems + 1] = "; " .. member.name .. " " .. problem
-    elseif member ~= without and member.layout.is_voter and state.mode ~= "observer" then
+    elseif member.layout.is_voter and state.mode ~= "observer" then
       count = count + 1
     end
   end
-  return count, ("%d of %d voters are in sync%s, and a quorum needs %d%s"):format(count, group.voters,
-    without and " without " .. without.name or "", health.majority(group), table.concat(problems))
+  return count, ("%d of %d voters are in sync, and a quorum needs %d%s"):format(count, group.voters,
+    health.majority(group), table.concat(problems))
 end
 
 ---@param group zookeeper.Group
 ---@return integer
 function health.majority(group) return math.floor(group.voters / 2) + 1 end
-
----@param group zookeeper.Group
----@param without zookeeper.Member?
----@return boolean
----@return string seen
-function health.has_quorum(group, without)
-  local count, seen = health.votes(group, health.survey(group), without)
-  return count >= health.majority(group), seen
-end
 
 --- True if these members are in sync, and still are after `times.settle`. A follower serves before it has written the
 --- transactions of its synchronisation to disk, and a restart of the next member at that moment can lose them.

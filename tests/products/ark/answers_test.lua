@@ -3,13 +3,6 @@ local answers = require "ark.lib.answers"
 local t = require "testing"
 local test = t.test
 
-test("roles by port", function()
-  t.equal(answers.roles("mysql 3306 [RW]\n"), { ["3306"] = "RW" })
-  t.equal(answers.roles("host1\nmysql 3701 [RO]\nmysql 3702 [RW]\n"), { ["3701"] = "RO", ["3702"] = "RW" })
-  t.equal(answers.roles(""), {})
-  t.equal(answers.roles("mysql 3306 [??]"), {})
-end)
-
 local RUNNING = [[
 *************************** 1. row ***************************
                 Slave_IO_State: Waiting for master to send event

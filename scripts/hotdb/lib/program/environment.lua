@@ -1,5 +1,6 @@
 -- The variables and limits that a program has from the login that started it. sudo gives a start none of them.
 local commands = require "hotdb.lib.program.commands"
+local keys = require("ops.table").keys
 local output = require "hotdb.lib.output"
 local secret = require "ops.secret"
 local secrets = require "hotdb.lib.secrets"
@@ -91,15 +92,6 @@ end
 ---@return number
 local function amount(limit) return tonumber(limit) or math.huge end
 
----@param list table<string, any>
----@return string[]
-local function names_of(list)
-  local names = {}
-  for name in pairs(list) do names[#names + 1] = name end
-  table.sort(names)
-  return names
-end
-
 --- Reads the environment of a running program.
 ---@param program any
 ---@param process {pid: integer, user: string}
@@ -112,7 +104,7 @@ function M.read(program, process)
   local new = parse(text)
   if not new then return output.unknown(program.name, "cat /proc/self/environ", "") end
   local found = { variables = {}, limits = {}, lost = {} }
-  for _, name in ipairs(names_of(old.variables)) do
+  for _, name in ipairs(keys(old.variables)) do
     local value = old.variables[name]
     local line = name .. "=" .. value
     if value ~= new.variables[name] and is_of_login(name, old.script) then
@@ -142,8 +134,8 @@ end
 ---@return string
 function M.summary(environment)
   if not environment then return "" end
-  local parts = names_of(environment.variables)
-  for _, name in ipairs(names_of(environment.limits)) do parts[#parts + 1] = name .. " " .. environment.limits[name] end
+  local parts = keys(environment.variables)
+  for _, name in ipairs(keys(environment.limits)) do parts[#parts + 1] = name .. " " .. environment.limits[name] end
   return table.concat(parts, ", ")
 end
 
@@ -194,10 +186,10 @@ function M.missing(program, pid)
   local now = wanted and read_process(program, pid)
   if not now then return {} end
   local missing = {}
-  for _, name in ipairs(names_of(wanted.variables)) do
+  for _, name in ipairs(keys(wanted.variables)) do
     if not now.variables[name] then missing[#missing + 1] = name end
   end
-  for _, name in ipairs(names_of(wanted.limits)) do
+  for _, name in ipairs(keys(wanted.limits)) do
     if amount(now.soft[name]) < amount(wanted.limits[name]) then
       missing[#missing + 1] = ("the limit of %s for %s (now %s)"):format(wanted.limits[name], name, now.soft[name])
     end
