@@ -23,6 +23,9 @@ local left = {}
 --- path of a frame -> its steps that need a confirmation if they are dropped
 ---@type table<string, procedure.RecordedStep[]>?
 local by_parent
+--- The result of has_lost_name for those steps.
+---@type table<procedure.RecordedStep, boolean?>
+local is_nameless = {}
 --- The operator has confirmed at the terminal, which also covers the other hosts.
 local is_confirmed = false
 ---@type userdata?
@@ -142,29 +145,11 @@ local function has_name(source, name)
   return false
 end
 
---- The texts of a built-in library's files with this base name. An upgrade may have moved the file.
----@param library string
----@param base_name string
----@return string
-local function built_in_text(library, base_name)
-  local texts = {}
-  for _, path in pairs(native.built_in_paths()) do
-    local matches = text.starts(path, library .. "/") and path:match("[^/]*$") == base_name
-    if matches then table.insert(texts, native.built_in_text(path)) end
-  end
-  return table.concat(texts, "\n")
-end
-
 --- True if the file that had the step is edited, and no longer has its name.
 ---@param step procedure.RecordedStep
 ---@return boolean
 function check.has_lost_name(step)
   local own = (step.at or ""):match("([^/]+):%d+$")
-  local library = (step.at or ""):match("^scripts/([^/]+)/")
-  if own and library and text.find(dropped.files, "the built-in library " .. library) then
-    contents[step.at] = contents[step.at] or built_in_text(library, own)
-    if not has_name(contents[step.at], step.name) then return true end
-  end
   for _, file in ipairs(dropped.files) do
     if file:match("[^/]*$") == own then
       contents[file] = contents[file] or native.file_bytes(file, 0, LARGEST_SCRIPT) or ""
@@ -174,15 +159,25 @@ function check.has_lost_name(step)
   return false
 end
 
+---@param step procedure.RecordedStep
+---@return boolean
+local function is_of_changed_library(step)
+  local library = (step.at or ""):match("^scripts/([^/]+)/")
+  return library ~= nil and text.find(dropped.files, "the built-in library " .. library) ~= nil
+end
+
 --- Finds dropped steps before their frame ends, so that no further host is changed and no renamed step runs again. The
 --- script may yet reach a step that it has moved, so there have to be two signs: the name is gone from the file, and
---- the script has reached a later step, or is about to run a new one beside it.
+--- the script has reached a later step, or is about to run a new one beside it. For a changed built-in library the new
+--- step is enough, because its files may have moved, and the operator has not seen the change.
 ---@param is_new_command boolean  a step of the script's own begins, which the journal does not have
 function check.before_work(is_new_command)
   if not by_parent then
     by_parent = {}
     for _, step in ipairs(dropped.changed) do
-      if step.finished and not recorded_step.read(step) and check.has_lost_name(step) then
+      local is_own_step = step.finished and not recorded_step.read(step)
+      is_nameless[step] = is_own_step and check.has_lost_name(step)
+      if is_nameless[step] or is_own_step and is_of_changed_library(step) then
         by_parent[step.parent] = text.append(by_parent[step.parent] or {}, { step })
       end
     end
@@ -193,8 +188,9 @@ function check.before_work(is_new_command)
     -- The fibers of a ctx:group reach their steps in any order.
     local is_ordered = frame.collects == nil and not frame.settled
     confirm(text.map(by_parent[frame.path] or {}, function(step)
-      local is_passed = is_ordered and dropped.is_passed(step)
+      local is_passed = is_ordered and is_nameless[step] and dropped.is_passed(step)
       local is_replaced = is_new_command and frame == current and not step.subjects[1] and not step.is_of_block
+        and (is_ordered or is_nameless[step])
       return (is_passed or is_replaced) and dropped.is_missing(step) and not is_explained(step)
         and needs_confirmation(step) and step
     end), frame)
