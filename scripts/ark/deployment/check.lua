@@ -1,6 +1,7 @@
 -- opshost run --inventory FILE ark.deployment.check --mode physical: checks the environment of a deployment, on all
 -- hosts at once. With --fix it also corrects what it can. Exit code 0: nothing fails; 2: something does. The check is
 -- done then, too: repair the rest, and run it again.
+local csv = require "shared.csv"
 local data = require "data"
 local findings = require "ark.lib.deployment.findings"
 local fixes = require "ark.lib.deployment.fixes"
@@ -97,7 +98,7 @@ local function print_rows(rows, hosts, format)
   end
   local records = findings.records(rows, hosts)
   if format == "json" then return print(data.to_json(records, { indent = 2 })) end
-  return print((data.to_csv(records, { columns = { "no", "requirement", "host", "state", "seen" } }):gsub("\n$", "")))
+  return print((csv.text(records, { "no", "requirement", "host", "state", "seen" }):gsub("\n$", "")))
 end
 
 -- What to do about the rest, for a table.

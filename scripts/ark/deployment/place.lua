@@ -4,6 +4,7 @@
 --   - { name: drds-server, count: 2, labels: { nodetype: drds } }
 -- Changes nothing.
 local addresses = require "ark.lib.addresses"
+local csv = require "shared.csv"
 local data = require "data"
 local host_labels = require "ark.lib.deployment.host_labels"
 local inventory = require "ops.inventory"
@@ -76,7 +77,7 @@ local function run(ctx, p)
   if p.format == "json" then
     print(data.to_json(data.list(placed), { indent = 2 }))
   elseif p.format == "csv" then
-    print((data.to_csv(placed, { columns = COLUMNS }):gsub("\n$", "")))
+    print((csv.text(placed, COLUMNS):gsub("\n$", "")))
   else
     ops.print(data.list(placed), { columns = COLUMNS })
   end

@@ -1,5 +1,6 @@
 -- opshost run ark.deployment.size --products EDAS,MQ,DRDS --mode physical --edition production: the machines that a
 -- deployment needs, by class. Changes nothing.
+local csv = require "shared.csv"
 local data = require "data"
 local ops = require "ops"
 local procedure = require "ops.procedure"
@@ -40,7 +41,7 @@ local function print_csv(plan)
   for _, text in ipairs(plan.to_clarify) do rows[#rows + 1] = { purpose = text, basis = "ask the vendor" } end
   local columns = { unpack(COLUMNS) }
   columns[#columns + 1] = "basis"
-  print((data.to_csv(rows, { columns = columns }):gsub("\n$", "")))
+  print((csv.text(rows, columns):gsub("\n$", "")))
 end
 
 local function run(ctx, p)

@@ -7,7 +7,7 @@ run scripts export out
 exits 0 "export"
 prints "$(find out -name '*.lua' | wc -l) files written to out"
 holds "it is what was built in, without library.lua" \
-  diff -r -x '.*.base' -x library.lua -x internal -x files out "$OPSHOST_SOURCE/scripts"
+  diff -r -x '.*.base' -x library.lua -x files out "$OPSHOST_SOURCE/scripts"
 echo 'print(#require("local").read_file(require("mysql_ha.library"):path "files/copy_back.pl"))' >size.lua
 run run --scripts out size.lua
 exits 0 "the copies still find the library's other files"
