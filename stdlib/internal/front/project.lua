@@ -121,7 +121,7 @@ local function retention_of(file, given)
         fail(file, 'retention.%s must be an age such as "90d" or "12h", got %s; without the key, runs are kept', key,
           native.describe(value))
       end
-      local ambiguity = native.internal("history/filter").ambiguity(value)
+      local ambiguity = native.internal("front/ambiguous_age")(value)
       if ambiguity then fail(file, "retention.%s = %s", key, ambiguity) end
     end
   end

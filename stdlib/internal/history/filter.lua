@@ -23,16 +23,6 @@ function filter.time(option, given)
   return time
 end
 
---- Why an age must not decide which runs are deleted; nil: it may.
----@param age string
----@return string?
-function filter.ambiguity(age)
-  local number = tonumber(age:match("^%s*([%d.]+)%s*m%s*$") or "")
-  if not number then return nil end
-  return ('%q could mean months or minutes, and a deleted run has no rollback. Write "%gd" for months, or "%gs" for'
-    .. " minutes"):format(age, number * 30, number * 60)
-end
-
 --- The hosts that the run locked or changed, and as "@web" their groups in the inventory that it recorded.
 ---@param run history.Summary
 ---@return string[]

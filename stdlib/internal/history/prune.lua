@@ -163,7 +163,7 @@ end
 ---@param matches fun(run: history.Summary): boolean
 ---@return integer  the exit code
 function prune.command(options, matches)
-  local ambiguity = filter.ambiguity(options.prune)
+  local ambiguity = native.internal("front/ambiguous_age")(options.prune)
   if ambiguity then text.fail("usage.option", "--prune %s", ambiguity) end
   local before = filter.time("--prune", options.prune)
   local runs, staying = prune.choose(index.each { is_for_later_changes = true },
