@@ -6,15 +6,25 @@ local values = native.internal("test/values")
 
 local archives = {}
 
---- Without compression.
+---@param text string
+---@param size integer
+---@return string
+local function padded(text, size) return text .. ("\0"):rep(-#text % size) end
+
+--- POSIX.1-1988 (ustar), without compression.
+--- Tests have the SHA-256 of the result as a constant, so its bytes must never change.
 ---@param files table<string, string>
 ---@return string
 function archives.pack(files)
   local parts = {}
   for i, name in ipairs(values.sorted_keys(files)) do
-    if name == "" then error(native.new_error("usage.argument", "a path in the archive is empty"), 0) end
-    local size = #files[name]
-    parts[i] = native.tar_header(name, "0", size, tonumber("644", 8), 0) .. files[name] .. ("\0"):rep(-size % 512)
+    if #name == 0 or #name > 100 then
+      error(native.new_error("usage.argument", "a path in the archive must have 1 to 100 bytes: " .. name), 0)
+    end
+    local head = padded(name, 100) .. ("%07o %07o %07o %011o %011o "):format(420, 0, 0, #files[name], 0)
+    local tail, sum = padded("0", 101) .. "ustar\00000", 0
+    for _, byte in ipairs { (head .. (" "):rep(8) .. tail):byte(1, -1) } do sum = sum + byte end
+    parts[i] = padded(head .. ("%07o "):format(sum) .. tail, 512) .. padded(files[name], 512)
   end
   return table.concat(parts) .. ("\0"):rep(1024)
 end
