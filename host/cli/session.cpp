@@ -22,7 +22,6 @@
 #include "host/runtime/base/text/json_text.hpp"
 #include "host/runtime/base/text/names.hpp"
 #include "host/runtime/base/text/text.hpp"
-#include "host/runtime/base/text/text_encoding.hpp"
 #include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/base/virtual_clock.hpp"
 #include "host/runtime/declare/sudo_choice.hpp"
@@ -347,11 +346,6 @@ lua::ScriptSource find_script_source(const std::string& name, lua::Vm& vm) {
   std::error_code ignored;
   if (std::filesystem::exists(name, ignored) || name.ends_with(".lua") || name.find('/') != std::string::npos) {
     auto source = lua::read_script_file(name);
-    constexpr std::size_t kStart = 4;  // further on, a string may have NUL bytes
-    if (const auto problem = raw_text_problem(source.text.substr(0, kStart))) {
-      throw Error("script.not_readable",
-                  "cannot run " + place_text(printable(name), problem->place) + ": " + problem->text);
-    }
     const auto folder = std::filesystem::path(name).parent_path().string();
     vm.set_script_folder(lua::script_root(folder.empty() ? "." : folder));
     return source;

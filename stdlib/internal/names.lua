@@ -33,7 +33,7 @@ end
 ---@param text string
 ---@return "procedure"|"library"|"script"
 function names.kind_of(text)
-  local line = ("\n" .. native.internal("plain_text").split_mark(text)):match("^.*\n(return[^\n]*)")
+  local line = ("\n" .. (native.decode_text(text, true).text or text)):match("^.*\n(return[^\n]*)")
   if not line then return "script" end
   local defines_other = line:find("ensure%.define") or line:find("library%.define") or line:find("ops%.ensure")
     or line:find("ops%.library")

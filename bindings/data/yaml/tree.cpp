@@ -332,8 +332,15 @@ class Parser {
     if (error == nullptr) fail_at(last_end_, "data.syntax", "this is not valid YAML");
     // libfyaml counts lines and columns from 1.
     const auto at_least_one = [](int number) { return static_cast<std::size_t>(std::max(number, 1)); };
-    throw document_error("data.syntax", tree_.file_,
-                         {.line = at_least_one(error->line), .column = at_least_one(error->column)}, error->msg);
+    const TextPlace place{.line = at_least_one(error->line), .column = at_least_one(error->column)};
+    // After "port:", a no-break space makes the parser stumble over a later key.
+    const std::string_view text = tree_.text_;
+    const std::size_t blank = find_false_blank(text, last_end_);
+    if (blank != std::string_view::npos && blank > 0 && text[blank - 1] == ':' &&
+        text_place(text, blank).line <= place.line) {
+      fail_at(blank, "data.syntax", false_blank_problem(text.substr(blank)));
+    }
+    throw document_error("data.syntax", tree_.file_, place, error->msg);
   }
 
   Tree& tree_;

@@ -17,7 +17,7 @@ void declare_secret(Module& module) {
   module.observe("file", secret_from_file, {{"path", "a file of mode 0600 or less, owned by you or root"}},
                  "Take a secret from a file, without a line break at its end",
                  Raises{"secret.not_found", "secret.not_private", "secret.not_readable", "secret.empty",
-                        "secret.too_large", "usage.argument"});
+                        "secret.too_large", "secret.blank_lines", "usage.argument"});
   module.observe("input", secret_from_person, {{"question", "the question: \"Password of admin\""}},
                  "Ask at the terminal, with hidden input", Raises{"answer.needed", "secret.empty"},
                  Timeout{std::chrono::hours(24)});
@@ -26,6 +26,7 @@ void declare_secret(Module& module) {
                "set the file's mode to 0600 and its owner to your user");
   module.error("secret.not_readable", "the file of a secret cannot be read",
                "check the path, and that your user may read the file");
+  module.error("secret.blank_lines", "blank lines follow the secret in its file", "delete the blank lines");
   module.error("secret.empty", "the source of a secret is empty", "store the secret there");
   module.error("secret.too_large", "a file or command returns too much text for a secret",
                "use a source that contains only the secret");

@@ -131,6 +131,12 @@ Awaitable<Secret> secret_from_file(Call& call, std::string path) {
   auto text = co_await call.blocking().run_file_work(call, std::move(work));
   // Notepad and PowerShell write byte order marks. Bytes that cannot be decoded are kept: the secret is then binary.
   if (auto decoded = text; has_byte_order_mark(text) && !decode_text(decoded, OtherBytes::keep)) text = decoded;
+  // A password would silently get them as its last characters. A key of several lines may have them.
+  const auto line_end = text.find('\n');
+  if (line_end != std::string::npos && line_end + 1 < text.size() &&
+      text.find_first_not_of(" \t\r\n", line_end) == std::string::npos) {
+    throw Error("secret.blank_lines", origin + " has blank lines after its only line").on(origin);
+  }
   co_return note_source(make_secret(std::move(text), origin), origin);
 }
 

@@ -3,7 +3,12 @@ local native = ...
 
 local files = native.internal("inventory/files")
 local text = native.internal("front/text")
-local trim = native.internal("plain_text").trim
+local unicode = native.internal("template/unicode")
+
+--- As Python strips, no-break spaces included.
+---@param value string
+---@return string
+local function trim(value) return unicode.lstrip(unicode.rstrip(value)) end
 
 ---@class inventory.Setting
 ---@field name string  as the user has written it: "remote_user", "ANSIBLE_REMOTE_USER"

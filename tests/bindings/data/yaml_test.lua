@@ -225,6 +225,10 @@ test("a no-break space where a blank separates is named, in a text it stays", fu
   names_it("port: \u{a0}22\n", "line 1, column 7", '"\u{a0}22"')
   names_it("port: 22\u{a0}\n", "line 1, column 7", '"22\u{a0}"')
   names_it("port: 22\u{a0}# behind\n", "line 1, column 7", '"22\u{a0}# behind"')
+  for _, text in ipairs { "a: 1\nb:\u{a0}2\nc: 3\n", "#\nb:\u{a0}2\nc: 3\n" } do
+    t.raises("data.syntax", "line 2, column 3: a no-break space (U+00A0) stands here; type an ordinary space instead",
+      function() data.from_yaml(text) end)
+  end
   t.equal(data.from_yaml("a: 10\u{a0}000 km\nb: '\u{a0}'\nc: Attention\u{a0}!\n"),
     { a = "10\u{a0}000 km", b = "\u{a0}", c = "Attention\u{a0}!" })
 end)

@@ -470,6 +470,9 @@ echo '{"sure": true, "way": "up"}' | iconv -t UTF-16 >answers.json
 run run --answers answers.json p.lua
 exits 5 "an answer that is none"
 first_line 'opshost: p.lua:5: the answer "up" given for "way" is not valid; nothing that depends on it was started. Valid answers: "left", "right" [procedure.refused]'
+printf '{"way": "\327\363"}' >answers.json
+run run --answers answers.json p.lua
+holds "an answer in GBK is named" grep -qF 'line 1, column 10: this byte is not UTF-8' "$TMPDIR/stderr"
 echo '{"sure": "no"}' >answers.json
 run run --answers answers.json p.lua
 exits 5 "a no"

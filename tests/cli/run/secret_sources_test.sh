@@ -70,6 +70,11 @@ secret 'file("")'
 status_of_refusal=1 refused "no path" 'ops.secret.file: argument 1 "path": "" is not a path [usage.argument]' \
   "check the arguments against the help page of the function"
 
+(umask 077 && printf 'not-for-eyes\n\n' >padded)
+secret 'file("padded")'
+refused "a blank line at the end" 'ops.secret.file: file padded has blank lines after its only line [secret.blank_lines]' \
+  "delete the blank lines"
+
 # As Notepad and PowerShell save it: the mark and the NULs between the letters are no part of the secret, which is what
 # stays out of the output.
 (umask 077 && printf '\357\273\277not-for-eyes\r\n' >marked && echo not-for-eyes | iconv -t UTF-16 >wide)

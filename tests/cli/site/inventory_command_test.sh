@@ -89,8 +89,8 @@ same "a mysql_host that leads to another member" '[null,"db1, so changes are ref
 
 mkdir -p ../project/{inventory,group_vars/all}
 cd ../project
-printf '%s\n' '[defaults]' 'inventory = inventory' 'remote_user = deploy' '[privilege_escalation]' 'become = true' \
-  >ansible.cfg
+printf '%s\n' '[defaults]' 'inventory = inventory' $'remote_user =\302\240deploy' '[privilege_escalation]' \
+  'become = true' >ansible.cfg
 cat >inventory/hosts.yml <<'END'
 app:
   hosts:

@@ -30,6 +30,10 @@ touch opshost.toml
 run run scripts/p.lua
 says_nothing
 prints ours
+iconv -t UTF-16 ark/site.lua >scripts/site.lua
+run run scripts/p.lua
+exits 1 "a site.lua as PowerShell saves it is refused, not ignored"
+mentions "scripts/site.lua:1:1: the text is UTF-16; save it as UTF-8"
 echo 'return {}' >scripts/site.lua
 run run scripts/p.lua
 holds "another one is found first" grep -qF "scripts/site.lua is found first" "$TMPDIR/stderr"

@@ -17,6 +17,7 @@
 #include "host/runtime/base/error.hpp"
 #include "host/runtime/base/os/stdin_use.hpp"
 #include "host/runtime/base/text/names.hpp"
+#include "host/runtime/base/text/text_encoding.hpp"
 #include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/lua/source/embedded.hpp"
 
@@ -90,8 +91,12 @@ std::string read_text(std::istream& file, const std::string& path) {
 }
 
 void check_is_text(const std::string& text, const std::string& path) {
-  if (!text.starts_with('\x1b')) return;
-  cannot_read(path, "it is bytecode; opshost runs Lua source only, which can be reviewed");
+  if (text.starts_with('\x1b'))
+    cannot_read(path, "it is bytecode; opshost runs Lua source only, which can be reviewed");
+  constexpr std::size_t kStart = 4;  // further on, a string may have NUL bytes
+  if (const auto problem = raw_text_problem(text.substr(0, kStart))) {
+    cannot_read(place_text(path, problem->place), problem->text);
+  }
 }
 
 std::vector<std::string> candidates(const std::string& module) {

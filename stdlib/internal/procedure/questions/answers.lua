@@ -23,7 +23,9 @@ local is_used = {}
 ---@return table<string, any>
 function answers.parse(json)
   local usage = '--answers takes a JSON file such as {"path": answer}'
-  local parsed = native.parse_json(native.decode_text(json, true).text or json)
+  local decoded = native.decode_text(json)
+  if decoded.problem then fail("usage.option", usage .. "; " .. decoded.problem) end
+  local parsed = native.parse_json(decoded.text)
   if parsed == nil then
     -- This reader names the place of a mistake.
     local ok, failure = native.pcall(native.globals.require("data").from_json, json, { file = "the file" })
