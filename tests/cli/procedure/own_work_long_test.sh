@@ -60,7 +60,7 @@ done
 
 fails_on_b "on:line(host .. '/conf', 'a=1') on:line(host .. '/conf', 'b=2')"
 sed -i /a=1/d b/conf
-run resume last --json
+resume_anyway last
 said 'has yet to run, and b/conf is not as the step "b/line b/conf a=1" has left it'
 json '[.differences[].path]' '["b/line b/conf a=1"]'
 
@@ -72,6 +72,7 @@ resumes() {
   touch repaired
   eval "$2"
   run resume last --json
+  if ((status == 3)); then resume_anyway last; fi
   json '[.state, .differences[].path] | join(",")' "done${3:+,$3}"
 }
 resumes "on:line('a/conf', 'a=1')" "sed -i /a=1/d a/conf" "line a/conf a=1" "on:line('a/conf', 'b=2')"

@@ -1,6 +1,7 @@
 """Procedures on real servers without random faults. The arguments name the scenarios, which share one ensemble if they can."""
 import hashlib
 import json
+import re
 import stat
 import subprocess
 import sys
@@ -316,7 +317,11 @@ def failed_starts(trial):
     finally:
         on_all("cp /tmp/jvm /etc/lab/zookeeper.jvm")
     trial.check(epochs()["zoo1"] == before["zoo1"], "zoo1 is still preferred")
-    trial.opshost(["resume", "last", "--yes", "--in-try=retry"])
+    resume = ["resume", "last", "--yes"]
+    # Each member that the run has given up gets its own question.
+    while key := re.search(r"'([^']* \(given up\)@\d+)=retry'", trial.opshost(resume).text):
+        trial.check(f"--answer={key[1]}=retry" not in resume, f"the resume asks {key[1]} twice")
+        resume.append(f"--answer={key[1]}=retry")
     ensemble.await_serving(trial, ["zoo1"])
 
 
