@@ -34,6 +34,7 @@ Fields change_fields(const journal::Change& change, bool is_current, const Conte
           {"done", change.answered && !change.error},
           {"untracked", change.note(journal::kUntracked) != nullptr},
           {"lacks_output", change.note("output") != nullptr},
+          {"host_said", stored(change.note("asked"), context)},
           {"note", stored(change.note(journal::kTracked), context)},
           {"result", change.result ? journal::from_journal_form(*change.result) : Value()},
           {"error", change.error ? journal::from_journal_form(*change.error) : Value()}};

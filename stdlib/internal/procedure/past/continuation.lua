@@ -62,7 +62,7 @@ local function changes_text(step, log)
     local call = log.calls[position]
     local is_finished = position <= log.finished or call_log.has_succeeded(call)
     for _, line in ipairs(call_log.lines(call)) do
-      lines[#lines + 1] = (is_finished and "  finished:   " or "  unfinished: ") .. line .. "\n"
+      lines[#lines + 1] = (is_finished and "  finished:   " or "  unfinished: ") .. native.printable(line) .. "\n"
     end
     -- Without a terminal, the report has the error.
     local failure = not is_finished and native.has_terminal() and call.changes[1] and call.changes[#call.changes].error

@@ -258,7 +258,8 @@ function call_log.lines(call)
   local lines = {}
   for i, change in ipairs(call.changes) do
     local state = change.done and "succeeded" or call.ending.is_skipped and "skipped by the operator" or change.state
-    lines[i] = change.text .. ": " .. state
+    local host_said = not change.answered and change.host_said
+    lines[i] = change.text .. ": " .. state .. (host_said and "; " .. host_said or "")
   end
   return lines
 end

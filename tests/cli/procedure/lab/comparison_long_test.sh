@@ -33,7 +33,7 @@ run run script.lua
 exits 0 "a later script changes two of its files"
 echo other | tee "$dir/1" >"$dir/2"
 touch repaired
-run resume "$id" --json
+resume_anyway "$id"
 exits 2 "the resume"
 same "the differences" '[["conf1",false],["conf2",true]]' "$(jq -c '[.differences[] | [.path, .is_warning]]' "$TMPDIR/stdout")"
 same "a closed handle" '["conf5"]' "$(jq -c '[.not_checked[].path]' "$TMPDIR/stdout")"

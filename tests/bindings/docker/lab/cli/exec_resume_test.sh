@@ -108,7 +108,7 @@ begin_container
 run resume last
 exits 3 "one that the engine has forgotten: a person has to"
 hide_ids
-holds "what the engine said is shown" grep -q 'asked "the engine has no record of it: it ended minutes ago, or its container stopped"' "$TMPDIR/stderr"
+holds "what the engine said is shown" grep -q '; the engine has no record of it: it ended minutes ago, or its container stopped$' "$TMPDIR/stderr"
 holds "it is not run again" effects 0
 run resume --in-doubt skip last
 exits 0 "taken as done"

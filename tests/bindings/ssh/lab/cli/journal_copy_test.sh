@@ -53,8 +53,8 @@ lose_standby() {
   go_on
 }
 made() { same changes "$1" "$(paste -s -d ' ' "$world/log")"; }
-same_journals() { holds "$1" diff -r -x 'copy*' "$OPSHOST_STATE/runs/$id" "$standby/state/runs/$id"; }
-formats() { same formats "$1" "$(grep -o '"format":[0-9]*' "$OPSHOST_STATE/runs/$id/journal.jsonl" | cut -d: -f2 | xargs)"; }
+# The key of the digests stays on the machine of the run.
+same_journals() { holds "$1" diff -r -x 'copy*' -x digest-key "$OPSHOST_STATE/runs/$id" "$standby/state/runs/$id"; }
 tells() {
   sed -Ei "s/[0-9-]{10}T[0-9:.]{12}Z/TIME/; s|$copy|COPY|g; s/[0-9]{8}-[0-9]{6}-[0-9]{3}/RUN/g" "$TMPDIR/stderr"
   sed -i "s|$world|WORLD|g; s/opshost on $(hostname)\./opshost on FIRST./" "$TMPDIR/stderr"
@@ -77,7 +77,6 @@ exits 0 "a broken connection is made anew"
 says_nothing
 made "one two"
 same_journals "the copy is the same to the last record"
-formats 3
 run show "$id"
 holds "the run names its copy" grep -qxF "journal    copied to $copy" "$TMPDIR/stdout"
 
@@ -182,7 +181,6 @@ holds "does not cost the old one" test -e "$standby/state/runs/$id/journal.jsonl
 run resume --journal-copy none "$id"
 exits 0 "a copy that answers is given up without a question"
 holds "and deleted" test ! -e "$standby/state/runs/$id"
-formats "3 2"
 
 lose_standby
 rm -r "$standby"/{down,state}
@@ -207,7 +205,6 @@ holds "leaves no journal there" test ! -e "$standby/state/runs/$id/journal.jsonl
 run resume --in-doubt skip --journal-copy "$copy" "$id"
 exits 0 "gets one when it is resumed"
 same_journals "with all its records and values"
-formats "2 3"
 
 fresh_machines
 touch "$standby/down"

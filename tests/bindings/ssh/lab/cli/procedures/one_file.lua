@@ -22,6 +22,7 @@ return procedure.define {
     local function is_enough() return machine.exists(p.enough) ~= nil end
     ctx:step("write", {
       done = p.enough ~= "" and is_enough or nil,
+      trust_done = p.enough ~= "" or nil,
       run = function()
         if p.put then return host:put("new", p.path) end
         host:write_file(p.path, "new\n", { as_user = p.as_user ~= "" and p.as_user or nil })
