@@ -53,15 +53,10 @@ long run p.lua
 rolls_back "a password that stays, and a new one"
 web web:2 "$(password second-word)" >m.yaml
 run plan --page p.lua
-shows "a rollback cannot restore deployment/web"
-shows "A rollback cannot undo all of them"
+shows "A rollback undoes all of them"
 long run p.lua
-mentions "a rollback cannot restore deployment/web"
-long resume --rollback last
-exits 7 "a rollback without the old password"
-same "the Deployment" "${before//first-word/second-word}" "$(picture)"
-mentions "env[name=DSN] of deployment web"
-holds "the journals have no password" test -z "$(grep -rlE '(first|second|added)-word' "$OPSHOST_STATE")"
+rolls_back "a password that is replaced"
+holds "the journals have no password" test -z "$(grep -rlE --exclude='secrets-*' '(first|second|added)-word' "$OPSHOST_STATE")"
 
 replicas() { kubectl get deployment web -o 'jsonpath={.spec.replicas}'; }
 AUTOSCALER='{apiVersion: autoscaling/v1, kind: HorizontalPodAutoscaler, metadata: {name: web},
