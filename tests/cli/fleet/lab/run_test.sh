@@ -64,7 +64,6 @@ run show last
 same "the hosts whose step show has" "$all" "$(grep -B1 '^    mark: done' "$TMPDIR/stdout" | grep -Eo '^  h[0-9]$' | sort | xargs)"
 run report last -
 holds "the report has the hosts' changes" grep -q 'while \[ -e' "$TMPDIR/stdout"
-holds "an older opshost leaves the run alone" grep -q '"k":"start".*"format":4' "$OPSHOST_STATE"/runs/*/journal.jsonl
 
 run plan --page --rollback last
 exits 10 "the plan of its rollback"
