@@ -60,7 +60,8 @@ Reader::Reader(const ConfOptions& options, MustStop must_stop)
 Tree Reader::read(std::string_view text) {
   tree_.files.push_back(options_.file.value_or(""));
   tree_.statements.emplace_back();
-  if (const auto problem = raw_text_problem(text)) throw syntax(problem->place.line, problem->text);
+  constexpr std::size_t kStart = 4;  // a NUL byte further on is reported with its line, and reading continues
+  if (const auto problem = raw_text_problem(text.substr(0, kStart))) throw syntax(1, problem->text);
   read_file(0, text);
   if (open_.size() > 1) refuse_open_block();
   tree_.statements.front().next = tree_.statements.size();
