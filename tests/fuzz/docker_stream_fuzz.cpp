@@ -10,7 +10,6 @@ namespace {
 
 using opshost::docker::Demultiplexer;
 using opshost::docker::Output;
-using opshost::docker::TarEntry;
 
 /// The outputs, one after the other; whether it was refused.
 std::pair<std::string, bool> outputs_of(const std::string& bytes, std::size_t step) {
