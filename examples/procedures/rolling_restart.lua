@@ -12,7 +12,6 @@ local param = procedure.param
 return procedure.define {
   summary = "Set the number of workers of web servers, a few hosts at a time",
   api = 2,
-  command_timeout = "60s",
   params = {
     hosts = param.hosts { doc = "the web servers" },
     workers = param.integer { doc = "the new number of workers" },

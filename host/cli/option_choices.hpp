@@ -12,8 +12,7 @@ namespace opshost::cli {
 /// Empty: the option takes other values.
 inline std::vector<std::string> choices_of(std::string_view option) {
   if (option == "--on-failure") return {"stop", "ask", "rollback", "repl"};
-  if (option == "--in-doubt") return {"retry", "skip", "continue", "restart", "skip-rest", "stop"};
-  if (option == "--reopened" || option == "--in-try") return {"retry", "skip", "stop"};
+  if (option == "--in-doubt") return {"retry", "skip", "stop"};
   if (option == "--obstacles") return {"stop", "keep", "restore", "revert"};
   if (option == "--if-locked") return {"stop", "beside", "replace"};
   return {};

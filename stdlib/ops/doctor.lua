@@ -146,8 +146,7 @@ handle.method { "check",
 
 handle.method { "require",
   params = { { "ctx", "any", "of the procedure" }, { "site", "any", SITE[3] },
-    { "ids", "string[]", "only those that also hold in the middle of the procedure, because an older run checks them"
-      .. " when it is resumed" } },
+    { "ids", "string[]", "which ones" } },
   raises = { "procedure.require" },
   doc = "Check assumptions as one precondition of a procedure",
   example = DECLARED .. [[

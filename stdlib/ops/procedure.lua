@@ -186,10 +186,9 @@ module.exports.param = param_methods
 module.record("Procedure", "A procedure", {
   { "summary", "string", "one line, for lists", required = true },
   { "source", "string", "the manual and chapter that describe it" },
-  { "api", "integer", "version of this interface: 2. With 1, an unrepeatable change must be the last one of its"
-    .. " function, and commands have a default timeout of 60s", required = true },
-  { "command_timeout", "duration", "with api = 2: the default timeout of a command that a step runs, in place of one"
-    .. " hour; at least 60s. It does not apply to the site's hooks" },
+  { "api", "integer", "not needed; only 2 is accepted" },
+  { "command_timeout", "duration", "the default timeout of a command that a step runs, in place of one hour; at least"
+    .. " 60s. It does not apply to the site's hooks" },
   { "params", "any", "name -> parameter: the flags on the command line" },
   { "uses", "any", 'module -> "observe", "change" or "destroy": the strongest effect that is allowed; enforced',
     required = true },
@@ -207,15 +206,12 @@ module.record("Procedure", "A procedure", {
   { "run", "function(Context, any)", "the procedure itself, called as run(ctx, p)", required = true },
 })
 
-local API = native.procedure_api
 --- The bindings' own default, which a procedure can only raise.
 local SHORTEST_DEFAULT_TIMEOUT = 60
 
 local function check_definition(definition)
-  if definition.api < 1 or definition.api > API then
-    frames.fail("procedure.definition", "the procedure is written for api " .. definition.api .. ", and this opshost"
-      .. " has api 1 to " .. API .. "; use another version of opshost, or update the procedure")
-  end
+  local refusal = native.internal("procedure/start/api_refusal")(definition.api)
+  if refusal then frames.fail("procedure.definition", refusal) end
   if definition.command_timeout and definition.command_timeout < SHORTEST_DEFAULT_TIMEOUT then
     frames.fail("procedure.definition", "`command_timeout` is " .. native.duration_text(definition.command_timeout)
       .. ", and must be at least 60s. For a shorter limit, give the command itself a `timeout`")
@@ -362,7 +358,7 @@ module.record("StepOptions", "A step", {
     .. " a value" },
   { "run", "function", "called as run(s): makes the change; its result is the step's value", required = true },
   { "trust_done", "boolean", "true: `done` holds only when no change of `run` is missing, so it also finishes a step"
-    .. " that was interrupted or has failed. With api = 1 that is always so" },
+    .. " that was interrupted or has failed" },
   { "verify", "function", "called as verify(s): further checks after `done`. Returns a boolean and the observed"
     .. " state" },
   { "undo", "function", "called as undo(value, s) in a rollback, under the ZooKeeper locks and deadlines around the"
@@ -375,8 +371,8 @@ module.record("StepOptions", "A step", {
   { "retry", "RetryPolicy", "retry `run` after a failure, unless an unrepeatable change was or may have been sent" },
   { "repeatable", "boolean", "true: each of its changes can be sent twice and ends in the same"
     .. " state", default = false },
-  { "api", "integer", "1: this step follows the rules of api = 1. A resume then takes the result of its only"
-    .. " unrepeatable change for the end of `run`, and `retry` runs the whole function" },
+  { "whole", "boolean", "true: a resume does not continue `run`, and `retry` calls it from its start. An unrepeatable"
+    .. " change must be its last one; its commands have a default timeout of 60s" },
   { "may_continue", "function", "for a `run` that can leave out what it has done. Called as may_continue(failure, s)"
     .. " if an unrepeatable change has failed or is in doubt; `failure` is that change's error, or nil. If it returns"
     .. " true, `run` is called again without a question" },
@@ -520,7 +516,7 @@ method { "require",
   params = { { "name", "string", "the condition" }, { "fn", "function", "returns a boolean and the observed state" },
     { "options", "RequireOptions?", "whether a resume checks it again" } },
   waits = true, raises = { "procedure.require", "procedure.not_boolean" },
-  doc = "Check a precondition. With api = 2, a resume checks it again until a later change has taken effect",
+  doc = "Check a precondition. A resume checks it again until a later change has taken effect",
   run = recorded.require }
 method { "guard",
   params = { { "name", "string", "the condition" }, { "fn", "function", "returns a boolean and the observed state" },
@@ -539,10 +535,6 @@ method { "step",
   doc = "Make changes as one recorded step; skipped if its goal is already reached",
   run = function(name, options)
     if type(options) == "function" then options = { run = options, every = 1 } end
-    if options.api and options.api ~= 1 then
-      frames.fail("usage.argument", ('the step "%s" has api = %d, but a step can only have api = 1. Set any other'
-        .. " version in procedure.define"):format(name, options.api))
-    end
     return steps.step(name, with_timeout(options))
   end }
 method { "wait",
@@ -551,8 +543,8 @@ method { "wait",
     { "options", "ContextWaitOptions?", "how long and how often to check" } },
   returns = "StepResult", waits = true,
   raises = { "procedure.goal", "procedure.not_boolean", "procedure.step_in_step", "procedure.path_used" },
-  doc = "Wait until a condition holds, as a step without changes. After a timeout, a resume waits again; with api = 2,"
-    .. " also until a later change has taken effect. Inside a step it simply waits",
+  doc = "Wait until a condition holds, as a step without changes. After a timeout, a resume waits again, also"
+    .. " until a later change has taken effect. Inside a step it simply waits",
   run = function(name, fn, options)
     options.run, options.is_wait, options.roots = function() end, true, { done = fn }
     function options.done(s)

@@ -8,8 +8,7 @@ local wire = require "products.driver.wire"
 
 local driver = {}
 
--- Users' procedures of both versions call these modules; api_1_test.sh sets the variable.
-local PROCEDURE = { "products.driver.api_" .. (os.getenv "DRIVER_API" or "2") }
+local PROCEDURE = { "products.driver.definition" }
 local SCRIPTS = machine.read({ "realpath", testing.path "" }).stdout:gsub("\n$", "")
 
 -- Seconds. Each call also moves the virtual clock, but by less.

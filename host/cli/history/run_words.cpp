@@ -94,9 +94,11 @@ std::vector<NextCommand> next_commands(const journal::RunFolder& folder, const j
     commands.push_back({"resume", history.rolling_back() ? "to continue the rollback" : "to continue", resume + skips});
     if (can_roll_back && !history.rolling_back())
       commands.push_back({"rollback", "or roll back with", resume + " --rollback"});
+  } else if (can_roll_back && journal::has_old_rules(history) && history.unfinished()) {
+    commands.push_back({"rollback", "to roll back what its journal can undo", resume + " --rollback"});
   }
   if (allows(Action::resume) || !commands.empty()) add_skips(commands, resume, process, can_roll_back);
-  if (allows(Action::resume) && has_open_block(history)) {
+  if (allows(Action::resume) && allows(Action::cleanup) && has_open_block(history)) {
     commands.push_back(
         {"cleanup", "or only end what is still in effect", program_for_runs() + " cleanup " + folder.id});
   }

@@ -231,10 +231,9 @@ int plan_resume(const SessionOptions& session, const RunOptions& options, PlanOp
 
 /// The options that only the plan of a resume has.
 std::vector<Option> resume_plan_options(const std::shared_ptr<RunOptions>& options) {
-  auto all = reopened_options(options);
   // The plan of a resume takes the resume's command line. It is never held to the run's saved plan.
-  all.push_back(without_plan_option(*options));
-  for (auto& option : all) option.doc.clear();
+  std::vector<Option> all{without_plan_option(*options)};
+  all.front().doc.clear();
   all.push_back({.name = "--edited",
                  .value_name = "",
                  .doc = "with --resume: accept edited inputs, as `resume --edited` does",
@@ -288,8 +287,7 @@ Command plan_command(const Modules& modules) {
       throw Error("usage.option", "--skip-host, --skip-step and --ignore-later-runs need --resume or --rollback here");
     if (options->checkout) throw Error("usage.option", "--checkout needs --resume or --rollback here");
     if (options->without_plan) throw Error("usage.option", "--without-plan needs --resume here");
-    if (options->edited || options->reopened || options->in_try)
-      throw Error("usage.option", "--edited, --reopened and --in-try need --resume here");
+    if (options->edited) throw Error("usage.option", "--edited needs --resume here");
     return plan_script(*session, *options, *shown, modules, ours, arguments);
   };
   return command;

@@ -197,7 +197,7 @@ std::vector<Option> run_options(const std::shared_ptr<RunOptions>& options) {
                       const std::string& file) { options->answers_file = std::filesystem::absolute(file).string(); }},
           {.name = "--in-doubt",
            .value_name = "WHAT",
-           .doc = "a change in doubt: retry, skip, stop; api 2 also: continue, restart, skip-rest",
+           .doc = "retry, skip or stop a change in doubt",
            .set = [options](const std::string& answer) { options->in_doubt = checked_choice("--in-doubt", answer); }},
       });
   // A procedure may have the parameters `until` and `answer`.
@@ -217,17 +217,6 @@ std::vector<Option> run_options_showing(const std::vector<std::string>& shown,
     if (std::find(shown.begin(), shown.end(), option.name) == shown.end()) option.doc.clear();
   }
   return all;
-}
-
-std::vector<Option> reopened_options(const std::shared_ptr<RunOptions>& options) {
-  return {{.name = "--reopened",
-           .value_name = "WHAT",
-           .doc = "retry, skip or stop a step that was done before a clean-up ran",
-           .set = [options](const std::string& answer) { options->reopened = checked_choice("--reopened", answer); }},
-          {.name = "--in-try",
-           .value_name = "WHAT",
-           .doc = "retry, skip or stop a step that failed in a ctx:try, and later ones",
-           .set = [options](const std::string& answer) { options->in_try = checked_choice("--in-try", answer); }}};
 }
 
 std::vector<Option> skip_options(RunOptions& options) {
@@ -402,8 +391,6 @@ Value options_value(const RunOptions& options) {
   if (options.answers_file) fields.emplace_back("answers_file", *options.answers_file);
   if (!options.answers.empty()) fields.emplace_back("answer_words", text_list(options.answers));
   if (options.in_doubt) fields.emplace_back("in_doubt", *options.in_doubt);
-  if (options.reopened) fields.emplace_back("reopened", *options.reopened);
-  if (options.in_try) fields.emplace_back("in_try", *options.in_try);
   if (options.on_failure) fields.emplace_back("on_failure", *options.on_failure);
   if (!options.journal_copy.value_or("").empty()) fields.emplace_back("journal_copy", *options.journal_copy);
   if (options.journal_copy == "") fields.emplace_back("without_copy", true);

@@ -13,8 +13,6 @@ struct RunOptions {
   std::optional<std::string> answers_file;  ///< --answers FILE
   std::vector<std::string> answers;         ///< --answer PATH=ANSWER
   std::optional<std::string> in_doubt;      ///< --in-doubt retry|skip|stop
-  std::optional<std::string> reopened;      ///< --reopened retry|skip|stop, of resume
-  std::optional<std::string> in_try;        ///< --in-try retry|skip|stop, of resume
   bool yes = false;                         ///< --yes
   bool edited = false;                      ///< --edited, of resume
   bool live = true;                         ///< false: --no-live
@@ -43,9 +41,6 @@ std::vector<Option> run_options(const std::shared_ptr<RunOptions>& options);
 /// The same for a command that takes the command lines of `run`: its help has only those of `shown`.
 std::vector<Option> run_options_showing(const std::vector<std::string>& shown,
                                         const std::shared_ptr<RunOptions>& options);
-
-/// --reopened and --in-try. Only `resume` has them: `run` would take their names away from parameters of procedures.
-std::vector<Option> reopened_options(const std::shared_ptr<RunOptions>& options);
 
 /// --skip-host, --skip-step, --obstacles and --ignore-later-runs. `options` must outlive them.
 std::vector<Option> skip_options(RunOptions& options);

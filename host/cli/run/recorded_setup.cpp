@@ -216,7 +216,7 @@ FileDifferences compare_with(const ValueList& files, const journal::History& his
     if (found && !found->built_in && !contents.contains(sha256_hex(found->text)))
       add_once(differences.edited, absolute_path(found->chunk_name.substr(1)));
   }
-  if (history.start()->flag("knows_inputs") && !modules.contains("site")) {
+  if (!modules.contains("site")) {
     const auto site = lua::find_script("site", folders);
     if (site) differences.edited.push_back(absolute_path(site->chunk_name.substr(1)) + " (added)");
   }

@@ -207,6 +207,14 @@ lua::ScriptSource script_of_run(const std::string& name, const Checkout& checkou
   return script;
 }
 
+/// Stands in for the script of a run with old rules. stdlib/internal/procedure/rollback/old_run.lua completes it.
+lua::ScriptSource empty_procedure() {
+  lua::ScriptSource script;
+  script.text = "return require('ops.procedure').define { summary = '', uses = {}, run = function() end }";
+  script.chunk_name = "=[opshost] rollback";
+  return script;
+}
+
 Outcome refused(const Error& error) {
   Outcome outcome;
   outcome.error = error;
@@ -227,7 +235,10 @@ int take_on(const journal::RunFolder& folder, const std::string& asked, const Se
   auto run = reopen_run(runtime.scheduler().io(), folder);
   auto mode = mode_for(asked, run->history());
   check_state_allows(*run, asked == "plan resume" ? "resume" : mode, options);
+  const bool has_old_rules = journal::has_old_rules(run->history());
   if (!plans && journal::awaits_takeover(folder, run->history())) {
+    // A fetched journal is only data, so it can undo nothing without the script.
+    if (has_old_rules) throw journal::refusal_of_old_rules(run->history(), folder.id);
     confirm_takeover(folder, options, runtime);
     take_over_fetched(*run);
   }
@@ -248,11 +259,12 @@ int take_on(const journal::RunFolder& folder, const std::string& asked, const Se
   const auto hosts = take_on_hosts(*run, session.inventory, options.edited, checkout);
   // The reviewer of the resume's plan has accepted the edits that it was made with.
   const bool is_reviewed = plan && !resumed_run_of(*plan).empty() && other_files(plan->document()).empty();
-  const auto edited = check_files(*run, runtime, plans || is_reviewed, options, checkout);
+  const auto edited =
+      has_old_rules ? std::vector<std::string>() : check_files(*run, runtime, plans || is_reviewed, options, checkout);
   go_to_folder_of(*run, checkout);
   plans ? runtime.begin_plan() : hold_to_plan(plan, runtime, *run, mode == "rollback" || options.without_plan);
   const auto script_name = checkout.here(run->history().start()->text("script"));
-  const auto script = script_of_run(script_name, checkout, runtime);
+  const auto script = has_old_rules ? empty_procedure() : script_of_run(script_name, checkout, runtime);
   ProcedureSlot procedure;
   const bool only_observes = runtime.gate().observe_only;
   runtime.gate().observe_only = only_observes || checkout.bound;
@@ -278,6 +290,7 @@ int take_on(const journal::RunFolder& folder, const std::string& asked, const Se
     request.emplace_back("unsafe_texts", journal::from_journal_form(*unsafe));
   for (const auto& fields : {hosts, checkout.request()}) request.insert(request.end(), fields.begin(), fields.end());
   if (checkout.bound) request.emplace_back("own_checkout", *checkout.bound);
+  if (has_old_rules) request.emplace_back("has_old_rules", true);
   if (!edited.empty()) request.emplace_back("edited", ValueList(edited.begin(), edited.end()));
   if (!ignored_runs.is_null()) request.emplace_back("ignored_runs", ignored_runs);
   if (!refusal.is_null()) request.emplace_back("refusal", refusal);
@@ -302,7 +315,7 @@ void group_by_situation(std::vector<Option>& options) {
   const std::vector<std::pair<const char*, std::vector<const char*>>> situations{
       {"Usual options", {"--rollback", "--answer", "--edited", "--skip-host"}},
       {"A rollback is refused or fails", {"--obstacles", "--ignore-later-runs", "--skip-step"}},
-      {"Other ways to answer", {"--answers", "--yes", "--on-failure", "--in-doubt", "--reopened", "--in-try"}},
+      {"Other ways to answer", {"--answers", "--yes", "--on-failure", "--in-doubt"}},
       {"Files have changed or moved",
        {"--checkout", "--scripts", "--project", "--inventory", "--limit", "--vault-password-file", "--as-planned",
         "--without-plan"}},
@@ -316,11 +329,6 @@ void group_by_situation(std::vector<Option>& options) {
     for (const char* name : names)
       next = std::stable_partition(next, options.end(), [name](const Option& option) { return option.name == name; });
     first->heading = heading;
-  }
-  // Options with the same description share a line of the help.
-  for (auto& option : options) {
-    if (option.name == "--in-doubt" || option.name == "--reopened" || option.name == "--in-try")
-      option.doc = "one answer for a kind of question; see `opshost help stopped-runs`";
   }
 }
 
@@ -361,7 +369,6 @@ Command resume_command(const Modules& modules) {
                   .arguments = "[RUN]",
                   .options = session_options(session)};
   for (auto& option : run_options(options)) command.options.push_back(std::move(option));
-  for (auto& option : reopened_options(options)) command.options.push_back(std::move(option));
   command.options.push_back(as_planned_option(*options));
   command.options.push_back(without_plan_option(*options));
   command.options.push_back({.name = "--edited",
@@ -381,9 +388,12 @@ Command resume_command(const Modules& modules) {
   for (auto& option : skip_options(*options)) command.options.push_back(std::move(option));
   group_by_situation(command.options);
   command.run = [=](const std::vector<std::string>& arguments) {
-    // Other words after RUN have always been ignored, but this one would send the run in the wrong direction.
-    if (!*rollback && arguments.size() > 1 && arguments[1] == "rollback")
-      throw Error("usage.argument", "resume takes only RUN; to roll the run back, give --rollback");
+    if (arguments.size() > 1) {
+      throw Error("usage.argument", arguments[1] == "rollback"
+                                        ? "resume takes only RUN; to roll the run back, give --rollback"
+                                        : "resume takes only RUN, and the run keeps its parameters; remove \"" +
+                                              printable(redact(arguments[1])) + "\"");
+    }
     const auto name = arguments.empty() ? choose_unfinished_run(*rollback) : arguments.front();
     if (!name) {
       say("opshost: no run was chosen; nothing was changed\n");

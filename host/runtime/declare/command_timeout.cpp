@@ -13,8 +13,6 @@ namespace {
 /// Killing a package manager or a migration after a minute does more harm than waiting.
 constexpr Duration kTimeoutOfChange = std::chrono::hours(1);
 
-bool is_in_step_of_api_2(const gate::Scope* scope) { return scope != nullptr && scope->step && scope->step->api >= 2; }
-
 /// A helper passes its own default as an option, and marks the table (stdlib/internal/default_timeout.lua).
 bool has_explicit_timeout(lua_State* state, int options) {
   if (lua_type(state, options) != LUA_TTABLE) return false;
@@ -31,7 +29,7 @@ bool has_explicit_timeout(lua_State* state, int options) {
 Duration default_command_timeout(const gate::Scope* scope, Duration usual, bool is_plain_change) {
   if (scope == nullptr || !scope->step) return is_plain_change ? std::max(usual, kTimeoutOfChange) : usual;
   const Duration of_step = std::max(usual, scope->step->command_timeout);
-  if (!is_plain_change || !is_in_step_of_api_2(scope)) return of_step;
+  if (!is_plain_change || scope->step->is_whole) return of_step;
   const Duration of_procedure = scope->step->default_timeout;
   return std::max(of_step, of_procedure > Duration::zero() ? of_procedure : kTimeoutOfChange);
 }
@@ -44,7 +42,8 @@ Duration timeout_of_command(lua_State* state, int options, Effect effect, Durati
 
 bool shows_last_line(lua_State* state, Effect effect) {
   const auto* scope = context_of(state).scheduler->current_scope();
-  if (effect == Effect::observe || !LastLine::is_watched() || !is_in_step_of_api_2(scope)) return false;
+  if (scope == nullptr || !scope->step || scope->step->is_whole) return false;
+  if (effect == Effect::observe || !LastLine::is_watched()) return false;
   // The script of a ready step has a description, and its output is internal.
   const bool is_ready_step = scope->filled == std::vector<std::string>{"script"};
   return !scope->sensitive && !is_ready_step;

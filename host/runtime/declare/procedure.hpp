@@ -10,9 +10,6 @@ namespace opshost::lua {
 
 class Vm;
 
-/// The highest `api` of procedures that this opshost runs.
-inline constexpr int kProcedureApi = 2;
-
 /// True for what procedure.define returned.
 bool is_procedure(lua_State* state, int index);
 

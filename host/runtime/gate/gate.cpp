@@ -42,11 +42,11 @@ void Gate::check_step(const Scope& scope, const std::string& shown) {
                                          "into the `run` of a ctx:step");
   }
   const auto& step = *scope.step;
-  if (step.api == 1 && !step.unrepeatable_change.empty()) {
+  if (step.is_whole && !step.unrepeatable_change.empty()) {
     throw Error("gate.after_unrepeatable",
                 shown + " follows " + step.unrepeatable_change + " in the step \"" + step.path +
-                    "\". That change is not repeatable, so with api = 1 it must be the last one of its function. Set "
-                    "api = 2 in procedure.define, which allows several changes in one function");
+                    "\". That change is not repeatable, so it must be the last one of a step with whole = true. Move "
+                    "the next change into a step of its own, or remove that option");
   }
 }
 

@@ -20,10 +20,10 @@ struct Step {
   bool repeatable = false;          ///< all its changes are declared repeatable
   bool only_repeatable = false;     ///< a clean-up: it may run again, so unrepeatable changes are refused
   bool unless_so = false;           ///< in a plan: the step is done already, unless an earlier change alters that
-  std::string unrepeatable_change;  ///< the sent change after which no other may follow; empty: none yet
-  int api = 1;                      ///< of its procedure. From 2 on, a change may follow an unrepeatable one
+  std::string unrepeatable_change;  ///< the last such change that it has sent; empty: none yet
+  bool is_whole = false;            ///< a resume cannot continue its function, so an unrepeatable change ends it
   Duration command_timeout{};       ///< the step's own `timeout`, which raises the default of its commands; 0: none
-  Duration default_timeout{};       ///< its procedure's default for commands that make a change; 0: that of the api
+  Duration default_timeout{};       ///< its procedure's default for commands that make a change; 0: one hour
 };
 
 /// A function written in Lua that a plan has called. Its words stand for its change, if it makes exactly one.
@@ -54,7 +54,7 @@ struct Scope {
   [[nodiscard]] bool may_repeat(bool change_says_so) const {
     return (step && step->repeatable) || (change_says_so && !edits);
   }
-  /// An unrepeatable change must be the last of its step. Returns that step, or nullptr if more changes may follow.
+  /// The step that can no longer be repeated after this change; nullptr: it still can.
   /// Edits do not end a step and are allowed in clean-ups, because an edit usually finds its change made already. A
   /// resume still asks before it repeats one.
   [[nodiscard]] std::shared_ptr<Step> step_closed_by(bool repeatable) const {

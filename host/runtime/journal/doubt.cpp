@@ -37,17 +37,6 @@ bool is_in_doubt(const History& history, const Step& step) {
   return !step.settled() && !may_repeat(history, step);
 }
 
-std::vector<std::string> also_in_doubt(const History& history, const Step& step) {
-  std::vector<std::string> paths;
-  for (const auto& [path, other] : history.steps()) {
-    if (path == step.path || is_cleanup(path)) continue;
-    if (is_undo(path) != is_undo(step.path)) continue;
-    const bool has_same_option = other.given_up == step.given_up && (step.given_up || other.was_done == step.was_done);
-    if (has_same_option && is_in_doubt(history, other)) paths.push_back(path);
-  }
-  return paths;
-}
-
 std::string changes_text(const History& history, const Step& step) {
   std::string text;
   for (const auto* change : history.attempt_changes(step)) text += "  " + change_text(*change) + "\n";

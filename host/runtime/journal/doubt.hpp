@@ -26,9 +26,6 @@ const char* verdict_name(Verdict verdict);
 /// failure.
 bool is_in_doubt(const History& history, const Step& step);
 
-/// The other steps in doubt for which the same option of the command line answers.
-std::vector<std::string> also_in_doubt(const History& history, const Step& step);
-
 /// The attempt's changes with their states, one a line, for the operator.
 std::string changes_text(const History& history, const Step& step);
 

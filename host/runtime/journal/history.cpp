@@ -183,7 +183,6 @@ void History::apply_step(const Record& record) {
   step.at = record.text("at");
   step.has_undo = record.flag("undo");
   step.is_of_block = record.flag("block");
-  has_continuing_steps_ = has_continuing_steps_ || step.is_of_block;
   step.handlers = record.texts("handlers");
   step.subjects = record.texts("subjects");
   if (record.field("no_return") != nullptr) step.no_return = record.text("no_return");
@@ -199,8 +198,7 @@ void History::apply_attempt(const Record& record) {
     step->first_of_attempt = step->changes.size();
     step->calls.clear();
   }
-  step->api = std::max<std::uint64_t>(record.count("api"), 1);
-  has_continuing_steps_ = has_continuing_steps_ || step->api > 1;
+  step->is_whole = record.field("api") == nullptr;
   step->acted = false;
   step->was_done = false;
   step->state = "begun";

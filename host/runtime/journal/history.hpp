@@ -83,7 +83,7 @@ struct Step {
   std::vector<std::string> handlers;  ///< the paths of the handlers around it
   std::vector<std::string> subjects;  ///< of a ready step: the target, and the path or name that it manages
   std::string no_return;              ///< the point of no return before it, with its reason; empty: none
-  std::uint64_t api = 1;              ///< of its last attempt
+  bool is_whole = true;               ///< its last attempt has recorded no calls, so no resume can continue it
   std::vector<Record> calls;          ///< the `call` and `return` records of the current attempt
   std::uint64_t reopened_at = 0;      ///< record at which a clean-up last reopened it
   bool is_of_block = false;           ///< it enters, verifies or leaves a ctx:during: nothing undoes or reopens it
@@ -203,12 +203,6 @@ class History {
   [[nodiscard]] bool rolled_back() const { return rolled_back_; }
   /// True if the run cannot go forward any more, because an undo has sent a change or is pending.
   [[nodiscard]] bool is_bound_to_rollback() const;
-  /// True if a step has used `api = 2` or ctx:during.
-  [[nodiscard]] bool has_continuing_steps() const { return has_continuing_steps_; }
-  /// True if the run has begun with the rules of format 7.
-  [[nodiscard]] bool records_inputs() const { return start_ && start_->flag("records_inputs"); }
-  /// True if a rollback has ever ended before its first change.
-  [[nodiscard]] bool had_empty_rollback() const { return had_empty_rollback_; }
   /// See run_state.hpp.
   [[nodiscard]] std::string state() const;
   /// True if the run needs a resume or a clean-up: it has acted and is neither done nor abandoned, or a clean-up is
@@ -277,9 +271,7 @@ class History {
   bool rolling_back_ = false;
   bool rolled_back_ = false;
   bool has_skipped_undos_ = false;
-  bool had_empty_rollback_ = false;
   bool has_withdrawn_undos_ = false;
-  bool has_continuing_steps_ = false;
 };
 
 /// True for the group's path and all paths in it; "" is the whole run.

@@ -84,7 +84,7 @@ void History::apply_result(const Record& record) {
 
 void History::withdraw_rollback() {
   rolling_back_ = false;
-  had_empty_rollback_ = has_withdrawn_undos_ = true;
+  has_withdrawn_undos_ = true;
   pending_.clear();
 }
 

@@ -18,8 +18,9 @@
 //             copy: the machine of a second journal; copy_is_optional: the run continues if that is lost;
 //             prompt: true for the changes of `repl` and `eval`;
 //             fleet: its options, if shards do the work (fleet/shard_journal.hpp); libraries: those loaded so far;
-//             setup: script_folders, memory, jit, project, vault_password_file; records_inputs: see format 7;
-//             guards_way_back: the run has the rules of docs/internals/engine.md; an older one keeps its own;
+//             setup: script_folders, memory, jit, project, vault_password_file;
+//             api (2), guards_way_back: the run has the rules of docs/internals/engine.md (see has_old_rules);
+//             knows_inputs, records_inputs, has_api_2_libraries: always true; opshost 0.7.0 reads them;
 //             nonce: random, and part of the names of its jobs, temporary files and backups (RunJournal::nonce)
 //   session   format, version, who, files, edited,  when another process continues the run; `plan`: a new one
 //             mode (resume, cleanup, rollback),
@@ -41,9 +42,9 @@
 //   step      path, at, parts, title, undo,         when a step is reached; with the next durable record
 //             handlers, subjects, no_return, block, (see Step in history.hpp); no_return "": it passes no point;
 //             own                                   `own`: it is no ready step, handler or wait
-//   attempt   path, number, api, continues          before `run` is called; `continues`: it keeps the changes of the
-//                                                   attempt before it
-//   call      path, number, called, digest, ...     api 2: before the intents of one call that changes something
+//   attempt   path, number, api, continues          before `run` is called; `api` (2): its calls are recorded;
+//                                                   `continues`: it keeps the changes of the attempt before it
+//   call      path, number, called, digest, ...     before the intents of one call that changes something
 //   return    path, number, value | error, ...      after that call, if its outcomes do not tell all; both records are
 //                                                   described in stdlib/internal/procedure/records/call_log.lua
 //   intent    id, step, function, subject,          durable before the change is sent; a plain script's: written
@@ -82,7 +83,7 @@
 //   only repeatable changes were sent                    run it again
 //   else                                                 the operator says
 //
-// With api 2 the function continues at its first unfinished change instead
+// That holds for ready steps and for those with `whole`. Any other function continues at its first unfinished change
 // (stdlib/internal/procedure/past/continuation.lua).
 //
 // A change counts as sent if its intent has no outcome (its fate is unknown), or if the outcome is a result, an error
@@ -105,24 +106,10 @@
 namespace opshost::journal {
 
 /// Version of the format. Increase it with every change that an older opshost would misread in a resume. Each opshost
-/// can resume runs of all earlier formats. In every format the start record has `procedure`, `targets`, `version` and,
-/// from 2 on, `format`: a journal without it is of format 1.
+/// reads all earlier formats. In every format the start record has `procedure`, `targets`, `version` and, from 2 on,
+/// `format`: a journal without it is of format 1. Format 3 adds the copy of a journal, 4 fleets, 5 skips and runs that
+/// continue after a rollback that sent nothing, 6 calls and ctx:during, and 7 recorded reads and variables.
 inline constexpr std::uint64_t kFormat = 7;
-/// Format 7 adds the inputs of `api = 2`: recorded reads and variables, and checks that a resume repeats. An older
-/// opshost would forget the variables. A run has it only from its start, so older runs keep their rules.
-inline constexpr std::uint64_t kFormatWithInputs = 7;
-/// Format 6 adds `api = 2` and ctx:during. An older opshost would take the result of a function's first command for the
-/// end of the function. Only the runs that use them have it.
-inline constexpr std::uint64_t kFormatWithCalls = 6;
-/// Format 5 adds skips, and runs that continue after a rollback that sent nothing. An older opshost would lose the
-/// pending work, or roll such a run back. Only the `session` records of these runs have it.
-inline constexpr std::uint64_t kFormatWithSkips = 5;
-/// Format 4 adds only fleets. An older opshost would not see the shards, and would change all hosts again.
-inline constexpr std::uint64_t kFormatOfFleet = 4;
-/// Format 3 adds only the copy of a journal, which an older opshost would let fall behind. So runs without a copy are
-/// still written in format 2.
-inline constexpr std::uint64_t kFormatWithCopy = 3;
-inline constexpr std::uint64_t kFormatWithoutCopy = 2;
 
 /// Maximum size of a record in bytes, with its line break.
 inline constexpr std::size_t kLargestRecord = 64UL * 1024;

@@ -32,8 +32,8 @@ class RunJournal final : public Journal {
   void note(ChangeId change, const std::string& key, Value value) override;
   Awaitable<void> note_durably(ChangeId change, const std::string& key, Value value) override;
   [[nodiscard]] std::string key_of(ChangeId change) const override;
-  /// Eight hex digits that tell this run from one with the same id in another state directory. It is empty for a run
-  /// of an older version, whose resume must find its files under their old names.
+  /// Eight hex digits that tell this run from one with the same id in another state directory. It is empty if the
+  /// journal has none; the names of that run's backups then lack it.
   [[nodiscard]] std::string nonce() const;
   Awaitable<void> outcome(ChangeId change, Outcome outcome) override;
 

@@ -2,7 +2,6 @@
 
 #include <syslog.h>
 
-#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <random>
@@ -13,9 +12,9 @@
 #include "host/runtime/base/digest.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
 #include "host/runtime/base/text/utf8.hpp"
-#include "host/runtime/journal/fleet/shard_journal.hpp"
 #include "host/runtime/journal/identity.hpp"
 #include "host/runtime/journal/incident.hpp"
+#include "host/runtime/journal/run_state.hpp"
 #include "host/runtime/journal/store/reserve.hpp"
 #include "host/runtime/journal/store/run_index.hpp"
 #include "host/runtime/lua/source/embedded.hpp"
@@ -49,25 +48,14 @@ void write(RunJournal& run, std::string kind, ValueMap fields) {
   if (auto failure = run.copy_failure()) throw Error(std::move(*failure));
 }
 
-/// The oldest format that has all that the run needs.
-std::uint64_t format_for(RunJournal& run, const ValueMap& fields) {
-  const auto has = [&fields](std::string_view name) {
-    return std::ranges::find(fields, name, &ValueMap::value_type::first) != fields.end();
-  };
-  if (has("api") || run.history().has_continuing_steps())
-    return has("records_inputs") || run.history().records_inputs() ? kFormatWithInputs : kFormatWithCalls;
-  if (has("skip_hosts") || has("skip_steps") || run.history().had_empty_rollback()) return kFormatWithSkips;
-  if (has("fleet") || is_fleet(run.history())) return kFormatOfFleet;
-  return run.copy_target().empty() ? kFormatWithoutCopy : kFormatWithCopy;
-}
-
 ValueMap with_session(RunJournal& run, ValueMap fields, const std::vector<FileHash>& files) {
   const bool has_copy = !run.copy_target().empty();
   if (has_copy) fields.emplace_back("copy", run.copy_target());
-  fields.emplace_back("format", format_for(run, fields));
+  fields.emplace_back("format", kFormat);
   fields.emplace_back("version", std::string(build_info().version));
   fields.emplace_back("who", identity());
-  fields.emplace_back("files", list_of(files));
+  // The rollback of such a run loads no script, and the opshost that finishes it has to notice an edit.
+  fields.emplace_back("files", has_old_rules(run.history()) ? run.history().files() : list_of(files));
   return fields;
 }
 
@@ -78,8 +66,7 @@ void give_back_space(RunJournal& run) {
   const auto& history = run.history();
   if (history.start() == nullptr || (history.unfinished() && !history.start()->flag("script"))) return;
   release_reserve(run.folder());
-  // An empty folder takes as much space as a small journal. Only an older opshost, which does not create it again,
-  // needs it: to continue the run, or to send its copy.
+  // An empty folder takes as much space as a small journal. The sender of a copy lists it.
   if (history.state() == "done" && is_status_run(*history.start(), history) && run.copy_target().empty())
     (void)::rmdir((run.folder().path + "/values").c_str());
 }

@@ -4,6 +4,8 @@
 #include <array>
 
 #include "host/runtime/base/exit_codes.hpp"
+#include "host/runtime/base/text/utf8.hpp"
+#include "host/runtime/journal/fleet/shard_journal.hpp"
 
 namespace opshost::journal {
 
@@ -98,6 +100,21 @@ std::uint64_t last_round(const History& history, const std::string& handler) {
 
 }  // namespace
 
+bool has_old_rules(const History& history) {
+  const auto* start = history.start();
+  return start != nullptr && !start->flag("script") && !(start->count("api") == 2 && start->flag("guards_way_back"));
+}
+
+Error refusal_of_old_rules(const History& history, const std::string& id) {
+  const auto* start = history.start();
+  const auto began =
+      start->flag("guards_way_back") ? std::string("api = 1") : "opshost " + printable(start->text("version"));
+  return {"procedure.refused", "the run " + id + " began with " + began +
+                                   ", whose rules this opshost does not have; nothing was changed. Finish the run "
+                                   "with opshost 0.7.0, or abandon it: `opshost abandon " +
+                                   id + " --reason TEXT`"};
+}
+
 std::optional<Error> refusal_of(Action action, const History& history, const std::string& id) {
   const auto run = "the run " + id;
   const auto state = history.state();
@@ -122,6 +139,9 @@ std::optional<Error> refusal_of(Action action, const History& history, const std
     if (!state_allows(Action::cleanup, history)) return nothing_to_do(" is " + state + ", there is nothing to resume");
     return nothing_to_do(" is " + state + ", but has a pending clean-up; run it with `opshost cleanup " + id + "`");
   }
+  const bool rolls_back = action == Action::rollback || (action == Action::resume && history.rolling_back());
+  // The shards of a fleet need the script.
+  if (has_old_rules(history) && (!rolls_back || is_fleet(history))) return refusal_of_old_rules(history, id);
   const auto point = action == Action::rollback ? passed_point(history) : std::string();
   if (point.empty()) return std::nullopt;
   return Error("procedure.no_return", run + " cannot be rolled back, because it has passed the point of no return " +

@@ -12,6 +12,12 @@ namespace opshost::journal {
 
 enum class Action : std::uint8_t { resume, rollback, cleanup, abandon };
 
+/// True for the run of a procedure that has begun with `api = 1`, or before opshost 0.7.0. Its journal lacks records
+/// that a resume relies on, so a resume would repeat changes. Only a rollback works on it, and loads no script.
+bool has_old_rules(const History& history);
+
+Error refusal_of_old_rules(const History& history, const std::string& id);
+
 /// Why the state of the run `id` does not allow the action; nullopt: it does. A fleet needs its history with the
 /// shards. Later runs can also be in the way: stdlib/internal/procedure/others/later_runs.lua.
 std::optional<Error> refusal_of(Action action, const History& history, const std::string& id);

@@ -1,7 +1,6 @@
 #include "host/runtime/natives/natives.hpp"
 
 #include "host/runtime/declare/callable.hpp"
-#include "host/runtime/declare/procedure.hpp"
 #include "host/runtime/fiber/scheduler.hpp"
 #include "host/runtime/lua/error_object.hpp"
 #include "host/runtime/lua/sandbox/sandbox.hpp"
@@ -91,8 +90,6 @@ void add_declared_natives(lua_State* state) {
 }  // namespace
 
 void add_natives(lua_State* state) {
-  lua_pushinteger(state, kProcedureApi);
-  lua_setfield(state, -2, "procedure_api");
   add_declared_natives(state);
   add_fiber_natives(state);
   add_error_natives(state);

@@ -69,9 +69,8 @@ void declare_ops(Module& module) {
                "add it to `uses`, if the procedure may do this; for a hook, to the `uses` of site.lua");
   module.error("gate.outside_step", "a procedure changed something outside of a step",
                "put the change into a step's run");
-  module.error("gate.after_unrepeatable", "a change follows an unrepeatable one in the same step",
-               "set api = 2 in procedure.define, then plan or run again; for a run that has begun, resume with "
-               "--edited");
+  module.error("gate.after_unrepeatable", "a change follows an unrepeatable one in a step with whole = true",
+               "split the step, or remove that option; for a run that has begun, resume with --edited");
   module.error("gate.not_repeatable", "a clean-up made a change that is not repeatable",
                "set repeatable = true if sending it twice ends in the same state, or use another change");
   module.error("gate.not_planned", "under --as-planned, a change that is not in the saved plan was not sent",

@@ -280,8 +280,8 @@ function M.apply(ctx, target, files, dump, options)
       irreversible = options.keep and ("the changes of %s stay in the config database"):format(file.name) or nil,
       needs_no_undo = options.keep or nil,
       run = function(s) attempts:run(s.attempt, s.skipped) end,
-      -- It finds the statement at which to continue by itself. With api 2 a retry would replay the old decision.
-      api = 1,
+      -- It finds the statement at which to continue by itself. A replay would repeat the old decision.
+      whole = true,
       handles_skip = true,
       may_continue = function(failure, s) return attempts:note_stop(failure, s.attempt) end,
       verify = function(s) return attempts:verify(s.attempt) end,

@@ -172,8 +172,8 @@ function M.run(ctx, world, about)
       about.backup and "with a backup in " .. about.backup or "without a backup"),
     impact = "console and clients have no service for about an hour",
     irreversible = "the installer's changes; only snapshots or the vendor can restore the old version",
-    -- With api 2 a resume would call this function again. It would need the password, and could not follow the fibers.
-    api = 1,
+    -- To continue this function, a resume would need the password, and could not follow the fibers.
+    whole = true,
     run = function()
       local showing, failure = ops.try(function() return install_and_watch(world, about) end,
         { "ssh.exit", "ssh.signal" })

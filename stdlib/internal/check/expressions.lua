@@ -306,6 +306,7 @@ function Parser:entries(expected, type, procedure)
     local value_at = self.at
     local _, shape, value = self:expression(inner)
     if procedure and name and declares then procedure[name] = shape == "{" and value or nil end
+    if procedure and name == "api" then procedure.api_at = value_at end
     if entries then
       entries[#entries + 1] = { name = name or "", literal = shape == "<string>" and value or nil, at = value_at,
         last = self.at - 1 }
@@ -332,7 +333,7 @@ function Parser:table(expected)
   end
   if procedure then
     self.scope.defines_procedure = true
-    native.internal("check/procedure")(self.scope, procedure)
+    native.internal("check/procedure")(self.scope, procedure, self.source)
   end
   self.procedure, self.depth = outer, self.depth - 1
   return entries

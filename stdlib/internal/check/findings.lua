@@ -59,44 +59,39 @@ end
 --- A parser takes one extension, so this reads the source a second time.
 ---@param source string
 ---@param scope check.Scope of the first reading
----@param has_api_1 boolean
-local function add_change_order(source, scope, has_api_1)
+local function add_change_order(source, scope)
   local second = Scope.new(scope.known)
-  parse(source, second, function(parser) native.internal("check/change_order")(parser, has_api_1) end)
+  parse(source, second, native.internal("check/change_order"))
   for _, finding in ipairs(second.suspicions) do
     if finding.is_about_order then table.insert(scope.suspicions, finding) end
   end
 end
 
 --- Reads the source again with an extension that adds its findings to the scope of the first reading.
----@param extension fun(parser: check.Parser, findings: check.Scope, has_api_1: boolean)
+---@param extension fun(parser: check.Parser, findings: check.Scope)
 ---@param source string
 ---@param scope check.Scope
----@param has_api_1 boolean?
-local function read_with(extension, source, scope, has_api_1)
-  parse(source, Scope.new(scope.known), function(parser) extension(parser, scope, has_api_1 == true) end)
+local function read_with(extension, source, scope)
+  parse(source, Scope.new(scope.known), function(parser) extension(parser, scope) end)
 end
 
 ---@param source string
 ---@param file string its name in messages; modules are also searched beside it
 ---@param declarations source.Declarations
 ---@param script string? the file that requires it; modules are searched beside that too
----@param has_api_1 boolean? also find the changes that the gate refuses with api = 1, and lost variables
 ---@param has_private_variables boolean? also find the variables that a colleague's rollback would lack
 ---@return check.Finding[] findings in source order
-return function(source, file, declarations, script, has_api_1, has_private_variables)
+return function(source, file, declarations, script, has_private_variables)
   local scope = Scope.new { declarations = declarations, folders = { folder_of(file), script and folder_of(script) },
     globals = globals, global_names = global_names, removed = facts.removed }
   if not parse(source, scope, unstable_values(source)) then return {} end
-  if has_api_1 or source:find(":during", 1, true) or source:find(":cleanup", 1, true) then
-    add_change_order(source, scope, has_api_1 == true)
-  end
+  if source:find(":during", 1, true) or source:find(":cleanup", 1, true) then add_change_order(source, scope) end
   local has_context = scope.defines_procedure or source:find("ctx:", 1, true)
   if has_context or source:find("require", 1, true) then
     read_with(native.internal("check/computed_values"), source, scope)
   end
   scope.has_private_variables = has_private_variables
-  if has_context then read_with(native.internal("check/step_functions"), source, scope, has_api_1) end
+  if has_context then read_with(native.internal("check/step_functions"), source, scope) end
   if scope.defines_procedure and scope.sources[1] then native.internal("check/sources")(scope, source, file) end
   local findings, locate = scope:verdict(), tokens.locator(source)
   for _, finding in ipairs(findings) do

@@ -27,22 +27,15 @@ end
 ---@return check.Finding
 function problems.plain(message) return { text = message } end
 
+---@param refusal string
+---@return check.Finding
+function problems.other_api(refusal) return { is_missing = true, text = refusal } end
+
 ---@param name string "os.date"
 ---@return check.Finding
 function problems.unstable_value(name)
   return { is_mistake = false, text = ("%s is called outside a fact, so the steps may get a different value in a "
     .. "resume or rollback; use ctx:fact(NAME, function() return %s(...) end)"):format(name, name) }
-end
-
----@param role string "run", "undo"
----@param first string the unrepeatable change
----@param second string? nil: a loop repeats the first one
----@return check.Finding
-function problems.after_unrepeatable(role, first, second)
-  local seen = second and ("%s follows %s, which is not repeatable"):format(second, first)
-    or ("a loop repeats %s, which is not repeatable"):format(first)
-  return { is_mistake = false, is_about_order = true, text = ("%s. With api = 1 such a change must be the last one of "
-    .. "`%s`, and the next one is refused; set api = 2 in procedure.define"):format(seen, role) }
 end
 
 ---@param change string
@@ -145,6 +138,7 @@ function problems.option(record, name)
   if ALLOWS_FAILURE[name] and text.find(record.fields, "accept", "name") then
     hint = '; to allow a failure, list the expected codes in "accept"'
   end
+  if name == "api" and record.name == "StepOptions" then hint = "; replace api = 1 by whole = true" end
   if hint == "" and #names > 0 and #names <= MOST_LISTED_FIELDS then hint = "; it has " .. table.concat(names, ", ") end
   return { is_missing = true, text = ('unknown field "%s" of %s%s'):format(name, record.name, hint) }
 end
@@ -288,16 +282,6 @@ function problems.change_in_check(fn, callback)
   local advice = fn.name == "run" and 'use "read" for a command that changes nothing' or "move it into a step's `run`"
   return { is_mistake = false,
     text = ("%s is a change, but %s may only read; %s"):format(fn.qualified, function_name(callback), advice) }
-end
-
----@param name string
----@param callback check.Expected
----@return check.Finding
-function problems.lost_variable(name, callback)
-  local advice = callback.call == "Context:fact" and "return the value from the fact"
-    or "read the value with ctx:fact, or set api = 2 in procedure.define"
-  return { is_mistake = false, is_lost_variable = true, text = ('"%s" is set in %s and read outside of that function. '
-    .. "With api = 1 a resume or rollback loses the value; %s"):format(name, function_name(callback), advice) }
 end
 
 ---@param name string

@@ -10,6 +10,7 @@ local named = native.internal("source/declarations").named
 ---@field params check.Entry[]? nil: not known from the source
 ---@field uses check.Entry[]?
 ---@field accesses check.Access[]
+---@field api_at integer? the position of the value of that field
 
 local EFFECTS = { observe = true, change = true, destroy = true }
 
@@ -31,7 +32,11 @@ end
 --- Call it after the whole definition is read.
 ---@param scope check.Scope
 ---@param procedure check.Procedure
-return function(scope, procedure)
+---@param source string
+return function(scope, procedure, source)
+  local api = procedure.api_at and tonumber(source:match("^%d+", procedure.api_at) or "")
+  local refusal = native.internal("procedure/start/api_refusal")(api)
+  if refusal then scope:suspect("other_api", procedure.api_at, {}, refusal) end
   local uses, params = procedure.uses, procedure.params
   for _, entry in ipairs(uses or {}) do
     if not EFFECTS[entry.literal] then uses = nil end  -- computed, or procedure.define reports it

@@ -1,5 +1,5 @@
--- Warns of what the functions of a step must not do: define a step, make a change in a check, and with api = 1 set a
--- variable for other code. With api = 2 it warns of a variable that a colleague's rollback would lack.
+-- Warns of what the functions of a step must not do: define a step, make a change in a check, or set a variable that a
+-- colleague's rollback would lack.
 -- It extends the parser, and sees only functions that are written in the step's call.
 local native = ...
 
@@ -22,7 +22,6 @@ local rules = native.internal("check/rules")
 
 ---@class check.StepParser: check.Parser
 ---@field findings check.Scope
----@field has_api_1 boolean
 ---@field has_private_variables boolean? the state directory is shared, but not its variables
 ---@field inside check.StepFunction?
 ---@field mention check.Mention
@@ -104,7 +103,7 @@ function Steps:suffixed(target)
   self.mention = mention
   local meaning, shape = Parser.suffixed(self, target)
   self.mention = outer
-  if not variable or not (self.has_api_1 or self.has_private_variables) then return meaning, shape end
+  if not variable or not self.has_private_variables then return meaning, shape end
   if is_extended or target and not shape then
     table.insert(self.targets, mention)
   else
@@ -143,7 +142,7 @@ function Steps:is_read_outside(write)
   for _, read in ipairs(self.reads[write.variable] or {}) do
     local overlaps = not read.field or not write.field or read.field == write.field
     local is_in_undo = read.inside and read.inside.expected.path:find("%.undo$")
-    if overlaps and read.inside ~= write.inside and (self.has_api_1 or is_in_undo) then return true end
+    if overlaps and read.inside ~= write.inside and is_in_undo then return true end
   end
   return false
 end
@@ -157,8 +156,7 @@ function Steps:block()
     if not reported[variable] and self:is_read_outside(write) then
       reported[variable] = true
       local name = variable.name .. (write.field and "." .. write.field or "")
-      local problem = self.has_api_1 and "lost_variable" or "private_variable"
-      self.findings:suspect(problem, write.at, {}, name, write.inside.expected)
+      self.findings:suspect("private_variable", write.at, {}, name, write.inside.expected)
     end
   end
 end
@@ -166,9 +164,8 @@ end
 --- Extends a parser that has not begun.
 ---@param parser check.StepParser
 ---@param findings check.Scope of the first reading
----@param has_api_1 boolean
-return function(parser, findings, has_api_1)
-  parser.findings, parser.has_api_1 = findings, has_api_1
+return function(parser, findings)
+  parser.findings = findings
   parser.reads, parser.writes, parser.has_private_variables = {}, {}, findings.has_private_variables
   setmetatable(parser, Steps)
 end

@@ -32,10 +32,6 @@ return function(version, name, text)
   for _, part in ipairs(with_modules({ file = name, text = text }, declarations)) do
     local chunk, problem = native.load(part.text, part.file == "-" and "=stdin" or "@" .. part.file)
     if not chunk then error(native.new_error("script.syntax", problem), 0) end
-    local api = part.text:find(".define", 1, true) and part.text:match("%f[%w_]api%s*=%s*(%-?%d+)")
-    if api and tonumber(api) > native.procedure_api then
-      lines[#lines + 1] = ("%s: api = %s; this opshost has api %d"):format(part.file, api, native.procedure_api)
-    end
     for _, finding in ipairs(findings(part.text, part.file, declarations, name)) do
       if finding.is_missing then lines[#lines + 1] = finding.line end
     end

@@ -94,19 +94,6 @@ local function with_modules(name, text, folders)
   return files
 end
 
---- The `api` of the procedures that a file defines. nil: it defines none; false: they differ.
----@param file check.File
----@return string|false|nil
-local function api_of(file)
-  local list, api = file.tokens, nil
-  for i = 1, file.text:find("%.define%s*[({]") and #list - 2 or 0 do
-    if list[i].text == "api" and list[i + 1].text == "=" and list[i + 2].kind == "number" then
-      api = (api == nil or api == list[i + 2].text) and list[i + 2].text
-    end
-  end
-  return api
-end
-
 --- True for a file of a built-in library, or an unchanged copy of one.
 ---@param file check.File
 ---@return boolean
@@ -130,11 +117,7 @@ local function check_file(file, all)
     return false
   end
   local lines, has_mistake = "", false
-  -- A module has the version of the procedure that calls it.
-  local api = api_of(file)
-  if api == nil then api = api_of(all[1]) end
-  local has_private_variables = api == "2" and native.keeps_variables_from_group()
-  for _, finding in ipairs(findings(file.text, file.name, declarations, nil, api == "1", has_private_variables)) do
+  for _, finding in ipairs(findings(file.text, file.name, declarations, nil, native.keeps_variables_from_group())) do
     -- The libraries use such variables on purpose, to detect that a resume has skipped a step.
     local is_intended = finding.is_lost_variable and is_shipped(file)
     if not file.modules[finding.module] and not is_intended then

@@ -159,6 +159,9 @@ local function lines_of(run)
     end))
   end
   section(run.abandoned and "skipped, and given up" or "pending", run:pending_lines())
+  if run.has_old_rules and run.unfinished then
+    lines[#lines + 1] = "The run began under older rules. Finish it with opshost 0.7.0, or abandon it."
+  end
   run.commands = next_commands.for_people(run)
   section("later runs in the way", run:check_later_runs())
   for _, next_step in ipairs(not run.is_running and run.commands or {}) do

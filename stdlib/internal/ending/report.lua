@@ -400,7 +400,8 @@ LINES["end"] = function(run, facts)
     local runnable = text.map(run.owed, function(one) return not ((one.error or {}).detail or {}).is_unreached end)
     lines[#lines + 1] = ("%s is %s, but has the pending clean-up %s.%s"):format(named, facts.ended_as,
       quoted(text.map(run.owed, function(cleanup) return cleanup.path end)),
-      runnable[1] and " Run it with: " .. command(run, "cleanup") or "")
+      run.has_old_rules and " Do that by hand, then free its hosts: " .. command(run, "abandon") .. " --reason TEXT"
+        or runnable[1] and " Run it with: " .. command(run, "cleanup") or "")
     text.append(lines, owed_errors(run))
     add_list(lines, "Possibly still in effect: ", text.map(run.owed, function(one)
       return not ((one.error or {}).detail or {}).has_ended and step_kind.left_block(one.path)
@@ -457,7 +458,7 @@ function LINES.locked(run, facts)
   local what = detail.summary or facts.error.message:match("^(.*)%. Resume it: ")
     or facts.error.message:match("^(.*)%. Run its pending")
   local commands = text.map(next_commands.for_people(run), function(one) return one.action ~= "skip" and one end)
-  if run.owed[1] and not text.find(commands, "cleanup", "action") then
+  if run.owed[1] and not run.has_old_rules and not text.find(commands, "cleanup", "action") then
     commands[#commands + 1] = { action = "cleanup", purpose = "or only run its pending clean-ups",
       command = command(run, "cleanup") }
   end

@@ -73,8 +73,7 @@ local function assignment_maker(definition, p, request)
         resume_command = native.program_for_runs() .. " resume " .. native.run_folder().id,
         skip_hosts = given.skip_hosts, skip_steps = given.skip_steps,
         obstacles = given.obstacles or not run.rolls_back and run.on_failure == "rollback" and "postpone" or nil,
-        in_doubt = is_first and given.in_doubt or nil, reopened = is_first and given.reopened or nil,
-        in_try = is_first and given.in_try or nil } } }
+        in_doubt = is_first and given.in_doubt or nil } } }
     local its = fleet.supplies[number]
     return { name = "shard " .. number, journal = state.path, program = fleet.pods.container.command[1],
       files = its.files, variables = its.variables, secrets = supplies.secrets(its.secrets), work = work }
@@ -122,7 +121,8 @@ local function step(name, fn)
   native.append("attempt", { path = path, number = 1 })
   native.step_state(path)
   native.log_step(path .. ": begins")
-  local ok, seen = raw_pcall(frames.scoped, { step = { path = path, repeatable = true } }, fn, path)
+  local scope = { step = { path = path, repeatable = true, is_whole = true } }
+  local ok, seen = raw_pcall(frames.scoped, scope, fn, path)
   if not ok and native.is_stop(seen) then raw_error(seen, 0) end
   native.record("end", { path = path, state = ok and "done" or "failed", seen = ok and seen or nil,
     error = not ok and native.to_error(seen) or nil }, true)

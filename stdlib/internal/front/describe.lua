@@ -71,7 +71,6 @@ return function(about, files, as_json)
   end
   local uses = text.map(text.keys(about.uses), function(name) return ("%s (%s)"):format(name, about.uses[name]) end)
   return fitted(about.name .. ": " .. about.summary) .. (about.source and fitted("source: " .. about.source) or "")
-    .. "api: " .. about.api .. "\n"
     .. "on failure: " .. about.on_failure .. "\n"
     .. fitted("uses " .. (uses[1] and table.concat(uses, ", ") or "nothing"))
     .. parameters(about.params) .. table.concat(lines)

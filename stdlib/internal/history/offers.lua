@@ -100,9 +100,11 @@ function offers.lines(questions, command, most)
       lines[#lines + 1] = (" "):rep(13) .. command .. one.options
     end
   end
-  local option = questions[1].option
+  local first = questions[1]
+  local has_option = first.option == "in_doubt"
+    and (text.find(first.choices, "retry") or text.find(first.choices, "skip"))
   lines[#lines + 1] = text.join("; ", "--answer may be repeated",
-    option and ("--%s WORD answers this kind of question"):format((option:gsub("_", "-"))))
+    has_option and "--in-doubt retry or skip answers for all changes in doubt")
   return lines, left_out
 end
 

@@ -43,6 +43,8 @@ end
 ---@param run history.Run
 ---@return table<"resume"|"rollback"|"cleanup", procedure.OpenQuestion[]>
 function open_questions.of(run)
+  -- The rollback of such a run asks only about its obstacles.
+  if run.has_old_rules then return { resume = {}, rollback = {}, cleanup = {} } end
   local journal, by_action = view_of(run), {}
   local facts = {}
   facts.steps = text.map(run.steps, function(step)
@@ -52,8 +54,7 @@ function open_questions.of(run)
   end)
   facts.unverified = text.map(run.owed, function(cleanup)
     local block = step_kind.left_block(cleanup.path)
-    return block
-      and decision_facts.of_unverified_block(journal, block, run.steps, run.start.guards_way_back and 2 or 1)
+    return block and decision_facts.of_unverified_block(journal, block, run.steps)
   end)
   for _, action in ipairs { "resume", "rollback", "cleanup" } do
     by_action[action] = text.map(decision.open_questions(facts, action), function(question)

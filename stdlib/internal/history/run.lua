@@ -35,6 +35,7 @@ local text = native.internal("front/text")
 ---@field pending { path: string, host: string?, by: string }[]  work that the operator has skipped
 ---@field due_handlers string[]
 ---@field is_bound_to_rollback boolean
+---@field has_old_rules boolean  see host/runtime/journal/run_state.hpp
 ---@field private name_of_server (fun(subject: string?): string?)?
 local Run = {}
 Run.__index = Run

@@ -20,7 +20,7 @@ end
 ---@param ... any
 return function(change, ...)
   local sends = sources.SENDING_CHANGES[change]
-  -- Only the site's own functions have a tracker, and only with api = 2.
+  -- Only the site's own functions have a tracker.
   local tracker = sends and lanes.current().tracker
   if not sends or not tracker or tracker.path ~= native.step_path() then return end
   local path = select(sends.position, ...)

@@ -8,12 +8,10 @@ local text = native.internal("front/text")
 ---@class inputs.Outdated: inputs.Use
 ---@field path string
 ---@field present string  the version that the file has now
----@field is_handled boolean?  a journal of 0.3.0 says that its handler had nothing to do
 
 ---@class inputs.History: history.Run
 ---@field first table<string, table>  path -> the first `step` record
 ---@field finished_at table<string, integer?>  path -> the record with which the step last finished
----@field ended_handlers table<string, true?>  see is_handled
 
 local source_history = {}
 
@@ -42,16 +40,12 @@ end
 local function read()
   local history = native.internal("history/run").read(native.run_folder(), 0)
   local uses, rendered = {}, {}
-  history.first, history.finished_at, history.ended_handlers = {}, {}, {}
+  history.first, history.finished_at = {}, {}
   for _, record in ipairs(history.records) do
     if record.k == "source" then record.file = sources.here(record.file) end
     if record.k == "end" and record.state ~= "failed" then history.finished_at[record.path] = record.n end
     if record.k == "step" then
-      local first = history.first[record.path] or record
-      -- An older opshost may have begun the step.
-      history.first[record.path], first.subjects = first, first.subjects or record.subjects
-    elseif record.k == "handled" then
-      history.ended_handlers[record.path] = true
+      history.first[record.path] = history.first[record.path] or record
     elseif record.k == "source" and record.path then
       uses[record.path .. "\n" .. record.file] = record
     elseif record.k == "source" and record.group then
@@ -135,7 +129,6 @@ function source_history.outdated()
       rewritten[use.path] = true
       return nil
     end
-    use.is_handled = history.ended_handlers[use.handler]
     return use
   end), rewritten
 end

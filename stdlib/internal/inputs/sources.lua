@@ -12,7 +12,6 @@ local step_kind = native.internal("step_kind")
 ---@field path string?  the step that has read the file
 ---@field group string?  instead: the group whose code has rendered it, so that any later step in it may use the text
 ---@field host string?
----@field handler string?  only in journals of 0.3.0: the innermost handler around the step
 
 local sources = {
   --- file -> the latest content that this process has read

@@ -6,8 +6,8 @@ local decision = {}
 ---@class procedure.StepFacts
 ---@field path string
 ---@field sent integer  the number of its changes that were or may have been sent, in all attempts
----@field api integer  of its last attempt
----@field script_api integer  of the procedure now
+---@field is_whole boolean?  its last attempt has recorded no calls, as with a ready step or with `whole`
+---@field is_whole_now boolean?  the same for the step that the script has now
 ---@field acted boolean?  its function has returned
 ---@field has_goal boolean?  it has `done` or `verify`
 ---@field trusts_goal boolean?  it has `trust_done`
@@ -16,8 +16,8 @@ local decision = {}
 ---@field was_done boolean?  it was finished then
 ---@field has_lost_reply boolean?  just now, in this process
 ---@field last_result "succeeded"|"failed"|"rejected"|"unknown"|"on its host"|nil  of its last unrepeatable change
----@field ends_with_command boolean?  it was interrupted after a tracked command, which finishes it with api 1
----@field log procedure.CallLog?  with api 2
+---@field ends_with_command boolean?  it was interrupted after a tracked command, which finishes a whole step
+---@field log procedure.CallLog?
 ---@field reverter string?  what has run since the attempt, and may have reverted its finished changes
 ---@field has_reads boolean?  the reads before its finished changes are stored
 ---@field lost_temp { path: string, is_certain: boolean }?  a deleted `local.temp` file that the rest needs, or may need
@@ -26,7 +26,7 @@ local decision = {}
 ---@field path string
 ---@field key string  for --answer. It has the attempt, so a line from the shell's history answers no later question
 ---@field step_key string?  the key of `restart` and `skip-rest`, if that is another one
----@field option string?  the field of the older option that answers all questions of this kind
+---@field option "in_doubt"|"reopened"|"in_try"|nil  its kind; --in-doubt answers those of the first
 ---@field is_whole boolean?  `retry` and `skip` mean the whole function
 ---@field state string?  follows 'The step "NAME"'
 ---@field choices string[]  without those that leave the step alone, such as `stop`
@@ -44,8 +44,8 @@ local MEANINGS = {
 }
 decision.MEANINGS = MEANINGS
 
---- The questions about a whole function. Each kind has its own option, so that "send it again" for one kind never
---- repeats a step of another.
+--- The questions about a whole function. --in-doubt answers only the first two, so that "send it again" for a change
+--- in doubt never repeats a finished step.
 local WHOLE = {
   ["cut off"] = { option = "in_doubt", skip = "treat it as done",
     state = "did not finish, and what it sent may have been applied" },
@@ -136,17 +136,17 @@ function decision.cannot_continue(reason)
 end
 
 ---@param step procedure.StepFacts
----@param other_api string?
+---@param other_rules string?
 ---@return string? state  nil: it continues without a question
 ---@return string[] choices  besides `restart` and `skip-rest`
-local function state_of_function(step, other_api)
+local function state_of_function(step, other_rules)
   local log = assert(step.log)
   local skip = log.unfinished and not log.is_parallel and "skip" or nil
   if step.acted then
     local has_one_change = #log.calls == 1 and not log.is_parallel
     return "has made all its changes, but its goal is not reached", has_one_change and { "retry", "skip" } or { "skip" }
   end
-  local barrier, risks = other_api or barrier_of(log), risks_of(step, log)
+  local barrier, risks = other_rules or barrier_of(log), risks_of(step, log)
   if barrier then return decision.cannot_continue(barrier), {} end
   if risks then return decision.cannot_continue(risks), { "continue", skip } end
   if log.unfinished then
@@ -175,18 +175,19 @@ end
 ---@param step procedure.StepFacts
 ---@return procedure.OpenQuestion?  nil: its function continues after its finished changes
 function decision.about(step)
-  local other_api = step.api ~= step.script_api and not step.acted
-    and ("it began with api = %d, and the procedure now has api = %d"):format(step.api, step.script_api) or nil
+  -- Without recorded calls, a function that continues would send its finished changes again.
+  local other_rules = not step.acted and (step.is_whole and not step.is_whole_now and "its calls were not recorded"
+    or step.is_whole_now and not step.is_whole and "it began without whole = true") or nil
   local has_ended = step.was_done or step.acted and step.reopened and not step.has_goal
   local question
   if (step.given_up or has_ended) and not step.has_lost_reply then
     question = decision.about_whole(step.given_up and "given up" or "reopened", step)
-  elseif step.api == 1 or step.acted and (step.reopened or step.has_lost_reply) then
+  elseif step.is_whole or step.acted and (step.reopened or step.has_lost_reply) then
     question = decision.about_whole("cut off", step)
-    question.state = other_api and ("cannot continue, because %s. It sent"):format(other_api) or question.state
+    question.state = other_rules and ("cannot continue, because %s. It sent"):format(other_rules) or question.state
   else
-    local state, choices = state_of_function(step, other_api)
-    if step.lost_temp and not step.acted and not other_api then
+    local state, choices = state_of_function(step, other_rules)
+    if step.lost_temp and not step.acted and not other_rules then
       state, choices = with_lost_temp(step, state, choices)
     else
       table.move({ "restart", "skip-rest" }, 1, 2, #choices + 1, choices)
@@ -198,7 +199,7 @@ function decision.about(step)
   question.has_failed = question.option == "in_doubt" and question.choices[1] == "retry" and not step.acted
     and (step.last_result == "failed" or step.last_result == "rejected")
   question.may_vanish = step.last_result == "on its host" or step.acted and not step.reopened
-    or step.api == 1 and step.ends_with_command and step.last_result == "succeeded" and not step.reopened
+    or step.is_whole and step.ends_with_command and step.last_result == "succeeded" and not step.reopened
     or question.is_whole and step.has_goal and (step.was_done or step.last_result == "succeeded")
     or step.trusts_goal and step.last_result == "succeeded"
   return question

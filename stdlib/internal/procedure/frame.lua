@@ -48,31 +48,24 @@ function frames.replaying_for_cleanup()
   return run.mode == "settle" or frames.current().settled ~= nil or frames.current().is_left_out == true
 end
 
---- True if the rules of journal format 7 hold in the frame: past/ and present/ have them.
+--- True if this process also checks again what an earlier one has passed in the frame.
 ---@param frame table
 ---@return boolean
-function frames.records_inputs(frame) return run.records_inputs == true and frame.api == 2 end
-
---- True if this process also checks again what an earlier one has passed there.
----@param frame table
----@return boolean
-function frames.rechecks(frame)
-  return run.resuming and run.mode == "run" and frames.records_inputs(frame) and not frame.is_left_out
-end
+function frames.rechecks(frame) return run.resuming and run.mode == "run" and not frame.is_left_out end
 
 --- True if a handler or a block there may run again later, so that it needs to know the checks before it.
 ---@param frame table
 ---@return boolean
 function frames.collects_checks(frame)
   local may_run_again = run.rolls_back or run.mode == "run" and (run.resuming or run.on_failure ~= "stop")
-  return may_run_again and run.rules >= 2 and frames.records_inputs(frame) and not frame.is_left_out
+  return may_run_again and not frame.is_left_out
 end
 
---- The `command_timeout` of the procedure, for a step in this frame. An action of the site has its own `api`.
+--- The `command_timeout` of the procedure, for a step in this frame. It does not apply to a function of the site.
 ---@param frame table
 ---@param options table  of the step
----@return number?  nil: the default of the api applies
-function frames.default_timeout(frame, options) return not options.api and frame.default_timeout or nil end
+---@return number?  nil: one hour
+function frames.default_timeout(frame, options) return not options.is_of_site and frame.default_timeout or nil end
 
 --- The functions of a step that the site has written; nil: it has none.
 ---@param options table  with `roots`, if the engine has wrapped them
@@ -89,14 +82,12 @@ local function roots_of(options)
 end
 
 --- Calls fn(tracker), and stores what the functions in `options` write to variables meanwhile.
----@param frame table
 ---@param path string
 ---@param options table
 ---@param fn fun(tracker: procedure.Tracker?): any ...
 ---@return any ...
-function frames.tracked(frame, path, options, fn)
-  local roots = frames.records_inputs(frame) and not native.step_path() and not native.is_read_only()
-    and roots_of(options)
+function frames.tracked(path, options, fn)
+  local roots = run.records_inputs and not native.step_path() and not native.is_read_only() and roots_of(options)
   if not roots then return fn(nil) end
   return native.internal("procedure/past/tracker")(path, roots, options.sensitive, fn)
 end
@@ -110,7 +101,7 @@ function frames.restore_variables(path, options)
   end
 end
 
---- Calls the body of a frame with the rules of format 7.
+--- Calls the body of a frame in the lane of its fiber.
 ---@param frame table
 ---@param body function
 ---@param ... any
@@ -366,16 +357,16 @@ function frames.within(segment, body, scope, ...)
     uses = scope.uses or parent.uses, in_batch = scope.in_batch or parent.in_batch, hook = scope.hook,
     is_past = scope.hook and scope.hook.is_past or parent.is_past, forbid_skips = scope.forbid_skips
     or parent.forbid_skips, item = parent.item or scope.item, item_host = scope.item_host or parent.item_host,
-    is_left_out = parent.is_left_out, api = scope.api or parent.api, block = scope.block or parent.block }
-  -- A called procedure and a hook have their own `api`, and with it their own default.
-  frame.default_timeout = (scope.api and scope or parent).default_timeout
+    is_left_out = parent.is_left_out, block = scope.block or parent.block }
+  -- A called procedure and a hook have their own default.
+  frame.default_timeout = ((scope.procedure or scope.hook) and scope or parent).default_timeout
   by_id[frame.id] = frame
   if run.dropped then run.dropped.note_frame(frame) end
   scope.frame = frame.id
   native.begin_group(path)
   native.begin_part(path)
   native.push_scope(scope)
-  if frames.records_inputs(frame) then return finish(frame, raw_pcall(run_in_lane, frame, body, ...)) end
+  if run.records_inputs then return finish(frame, raw_pcall(run_in_lane, frame, body, ...)) end
   return finish(frame, raw_pcall(body, ...))
 end
 
@@ -383,7 +374,7 @@ end
 function frames.root(uses, body, ...)
   last_id = last_id + 1
   local frame = { id = last_id, path = "", procedure = run.procedure, is_procedure = true, uses = uses,
-    forbid_skips = run.forbid_skips, api = run.api, default_timeout = run.default_timeout }
+    forbid_skips = run.forbid_skips, default_timeout = run.default_timeout }
   by_id[frame.id] = frame
   if not has_begun and not run.fleet and (run.mode == "settle" or run.mode == "run" and run.resuming) then
     native.internal("procedure/present/dropped_steps").begin()
@@ -391,9 +382,7 @@ function frames.root(uses, body, ...)
   has_begun = true
   if run.dropped then run.dropped.note_frame(frame) end
   native.push_scope { frame = frame.id, uses = uses }
-  if frames.records_inputs(frame) and not run.fleet then
-    return finish(frame, raw_pcall(run_in_lane, frame, body, ...))
-  end
+  if run.records_inputs and not run.fleet then return finish(frame, raw_pcall(run_in_lane, frame, body, ...)) end
   return finish(frame, raw_pcall(body, ...))
 end
 

@@ -44,19 +44,6 @@ function main.definition_of(procedure, name)
   return definition
 end
 
---- The version whose rules apply to a procedure. A built-in one keeps api = 1 in a run that has begun with it, and
---- beside a site's copy of a module that was written for it.
----@param definition table
----@return integer
-function main.api_of(definition)
-  if definition.api == 1 or not native.find_script(definition.name or "", true) then return definition.api end
-  local earlier_versions = native.internal("library/earlier_versions")
-  local is_edited = native.internal("procedure/records/source_text").is_of_site(definition.run)
-  if is_edited or not earlier_versions.had_api_1(definition.name) then return definition.api end
-  local keeps_api_1 = run.predates_api_2_libraries or earlier_versions.has_older_copy(definition.name)
-  return keeps_api_1 and 1 or definition.api
-end
-
 -- Hosts ---------------------------------------------------------------------------------------------------------------
 
 local function only_observes(definition)
@@ -68,6 +55,7 @@ end
 
 --- The hosts that a run locks. With `as_locks`, the names of their locks.
 function main.targets(definition, p, as_locks)
+  if definition.recorded_targets then return definition.recorded_targets end
   local targets = {}
   if only_observes(definition) then return targets end
   for _, name in ipairs(params.names(definition)) do
@@ -351,6 +339,7 @@ local function read_site(definition, request)
     notifications = native.internal("procedure/start/notifications")
     notifications.prepare(definition, request.mode)
   end
+  if run.has_old_rules then return end
   -- A procedure's file need not require any module of its library.
   if not definition.name:find("/", 1, true) then registry.use(definition.name) end
   native.internal("site/validation").before_run(run.site, request.mode, definition.name)
@@ -379,12 +368,9 @@ local function begin(definition, p, request, fleet_options)
       (native.saved_plan_inputs() or {}).questions)
   end
   run.on_failure, run.forbid_skips = run.options.on_failure or definition.on_failure, definition.forbid_skips
-  run.predates_api_2_libraries = request.mode ~= "run" and request.mode ~= "plan"
-    and not native.start_has("has_api_2_libraries")
-  run.api, run.default_timeout = main.api_of(definition), definition.command_timeout
+  run.default_timeout = definition.command_timeout
   run.is_edited = request.edited ~= nil or run.options.edited
-  run.records_inputs = request.mode == "run" or request.mode ~= "plan" and native.records_inputs()
-  if request.mode ~= "run" and request.mode ~= "plan" and not native.start_has("guards_way_back") then run.rules = 1 end
+  run.records_inputs = request.mode ~= "plan"
   if request.mode == "cleanup" and not run.shard then
     run.options.resume_command = native.program_for_runs() .. " cleanup " .. native.run_folder().id
   end
@@ -410,15 +396,15 @@ local function begin(definition, p, request, fleet_options)
     accepts_edits = run.options.edited, without_plan = run.options.without_plan }, nil
   if request.mode == "run" then
     fields = { procedure = definition.name, summary = definition.summary, uses = definition.uses,
-      source = definition.source, fleet = fleet_options, knows_inputs = true, records_inputs = true,
-      guards_way_back = true, has_api_2_libraries = true,
-      script = request.script, on_failure = definition.on_failure, unsafe_lua = native.unsafe_lua or nil }
+      source = definition.source, fleet = fleet_options, script = request.script, on_failure = definition.on_failure,
+      unsafe_lua = native.unsafe_lua or nil,
+      -- These tell the rules of the run: host/runtime/journal/records.hpp.
+      api = 2, guards_way_back = true, knows_inputs = true, records_inputs = true, has_api_2_libraries = true }
     run.start, fields.replaceable = fields, definition.replaceable or nil
   end
   if request.mode == "run" and native.chosen_inventory() or request.corrects_hosts then
     fields.inventory, hosts = native.internal("inventory/chosen").record()
   end
-  fields.api = run.api > 1 and run.api or nil
   fields.note, fields.plan_checksum = run.options.note, run.options.plan_checksum
   -- For a resume: host/cli/run/recorded_setup.hpp.
   local setup, project = native.surroundings(true), native.project or {}
@@ -498,6 +484,7 @@ function main.run(procedure, request)
   if request.mode == "help" then return params.asks_for_help(definition, request.arguments) end
   native.internal("inputs/stdin").note_procedure()
   if native.chosen_sudo() then native.internal("inventory/sudo_option").check_in_time() end
+  if request.has_old_rules then native.internal("procedure/rollback/old_run").complete(definition) end
   if request.mode ~= "preflight" then read_site(definition, request) end
   local p = request.params or params.parse(definition, request.arguments or {})
   -- A saved plan knows the run by the paths with which it began.
@@ -572,7 +559,7 @@ function main.describe(procedure, name)
       required = declared.default == nil and not declared.optional }
   end
   return { name = definition.name, summary = definition.summary, source = definition.source, uses = definition.uses,
-    api = main.api_of(definition), on_failure = definition.on_failure, params = list }
+    on_failure = definition.on_failure, params = list }
 end
 
 return main

@@ -25,9 +25,7 @@ local native = ...
 ---@field id string?  once it has a journal
 ---@field start table<string, any>?  its first record, if this process has begun the run
 ---@field procedure string?  its absolute path, or its name for `require`
----@field api integer
 ---@field default_timeout number?  the procedure's `command_timeout`
----@field predates_api_2_libraries boolean?  it has begun when the built-in procedures had api = 1
 ---@field on_failure string?  the option, or else that field of the procedure
 ---@field forbid_skips string?
 ---@field targets table<string, true>  the hosts in its parameters
@@ -36,8 +34,8 @@ local native = ...
 ---@field is_unlocked boolean?  a run or plan that may make changes, and locks no host
 ---@field locks_hosts boolean?  those of its parameters, or of a loop
 ---@field is_replaceable boolean?
----@field records_inputs boolean?  the run has begun with journal format 7
----@field rules integer  2: the run has begun with the rules of 0.7.0 for questions, checks and rollbacks
+---@field records_inputs boolean?  false in the plan of a new run, which has no journal
+---@field has_old_rules boolean?  it can only roll back, and has no script (rollback/old_run.lua)
 ---@field is_edited boolean?  the operator has accepted edited Lua files
 ---@field until_at number?  the time of --until
 ---@field site table<string, any>  the table of site.lua
@@ -55,7 +53,7 @@ local native = ...
 ---@field skipped_verify string[]  the paths of the steps with `verify` that had nothing to do
 ---@field ready_steps table[]  for the last comparison
 ---@field loop { path: string, names: string[], done: table<string, true>, are_hosts: boolean }?  the last outermost one
----@field has_lanes boolean?  a frame with the rules of format 7
+---@field has_lanes boolean?  the script runs in lanes (lanes.lua)
 ---@field has_begun boolean?  this process has begun or continued a step
 ---@field follows_skip boolean?  a fan-out has ended without a host, so the script may act on its incomplete result
 ---
@@ -98,8 +96,8 @@ local native = ...
 ---@field forget_model fun()?  ends the plan with which a rollback looks ahead
 local run = { mode = "run", resuming = false, options = {}, undos = {}, handlers = {}, claimed = {}, hooks = {},
   skipped_verify = {},
-  skipped_handlers = {}, site = {}, outdated = {}, rewritten = {}, ready_steps = {}, targets = {}, api = 1,
-  rules = 2, blocks = {}, has_step_after = {}, without_undo = {}, accounts = {} }
+  skipped_handlers = {}, site = {}, outdated = {}, rewritten = {}, ready_steps = {}, targets = {},
+  blocks = {}, has_step_after = {}, without_undo = {}, accounts = {} }
 
 --- Ends the whole run with this error, and starts no rollback. It raises a stop: an error would count as the failure of
 --- one host, or be caught by the script.

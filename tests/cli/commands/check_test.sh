@@ -177,18 +177,16 @@ run eval 'select(2, pcall(require("local").read, { "sh", "-c", "sleep 2 & exit 1
 exits 1 "a former field of an error's detail"
 holds "has its present name too" grep -qF 'has no field "left_behind"; did you mean "output_open"?' "$TMPDIR/stderr"
 
-# The order of changes. A module has the version of its procedure.
-printf '%s\n' "$machine"'return function(ctx) ctx:step("s", function() machine.run { "true" } machine.run { "true" } end) end' >two.lua
+# The order of calls.
 define='return require("ops.procedure").define { summary = "x", uses = { ["local"] = "change" },'
-found '' "$define"' api = 2, run = require "two" }'
-echo "$define"' api = 1, run = require "two" }' >script.lua
+echo "$define"' api = 1, run = print }' >script.lua
 run check script.lua
-exits 0 "two changes with api = 1 are a warning"
+exits 1 "api = 1"
 says <<'END'
-two.lua:1:102: perhaps a mistake: machine.run follows machine.run, which is not repeatable. With api = 1 such a change must be the last one of `run`, and the next one is refused; set api = 2 in procedure.define
+script.lua:1:96: api = 1 is not supported any more. Finish the procedure's runs with opshost 0.7.0, then remove `api = 1`. Give a step `trust_done = true` if its `done` may finish it after an interruption, and a check `recheck = false` if the next change makes it false
 END
-run run script.lua
-holds "only check gives it" test -z "$(grep 'perhaps a mistake' "$TMPDIR/stderr")"
+found 'unknown field "api" of StepOptions; replace api = 1 by whole = true' \
+  "$define"' run = function(ctx) ctx:step("s", { api = 1, run = print }) end }'
 found 'perhaps a mistake: this handler has a ctx:during block in its body, so its `run` comes after the block'"'"'s `leave`, for example a restart after the host is back in its pool; put the handler inside the block' \
   "$define"' api = 2, run = function(ctx)
   ctx:handler("h", { run = print }, function() ctx:during("out", { enter = print, leave = print }, print) end) end }'
@@ -197,7 +195,7 @@ holds "describe lists a block" grep -qF 'during "out"' "$TMPDIR/stdout"
 
 cat >undo.lua <<'END'
 local machine = require "local"
-return require("ops.procedure").define { summary = "x", api = 1, uses = { ["local"] = "change" }, run = function(ctx)
+return require("ops.procedure").define { summary = "x", uses = { ["local"] = "change" }, run = function(ctx)
   local old
   ctx:step("s", { run = function() old = "a" machine.write_file("ran", "") end,
     undo = function() machine.run("rm " .. old) end })
@@ -206,7 +204,6 @@ END
 run check undo.lua
 exits 1 "an undo that cannot work"
 says <<'END'
-undo.lua:4:36: perhaps a mistake: "old" is set in "run" of Context:step and read outside of that function. With api = 1 a resume or rollback loses the value; read the value with ctx:fact, or set api = 2 in procedure.define
 undo.lua:5:35: "command" of local.run: expected a program and its arguments ({"ls", "-l"}) or ops.shell "a | b", got a string
 END
 for command in plan run; do

@@ -84,12 +84,11 @@ offers "run stop.lua --mode=s" --mode=safe
 offers "run --inventory site.yml stop.lua --target w" web1 web2
 offers "run stop.lua --inventory site.yml --target d" db1
 offers "plan --inventory site.yml --limit web1,@" web1,@all web1,@web web1,@db
-offers "run stop.lua --in-doubt " retry skip continue restart skip-rest stop
+offers "run stop.lua --in-doubt " retry skip stop
 offers "run stop.lua --on" --on-failure --on
 offers "run stop.lua --on-failure r" rollback repl
 offers "run stop.lua --on-failure=a" --on-failure=ask
-offers "resume last --reopened s" skip stop
-offers "resume last --in-try r" retry
+offers "resume last --in-doubt s" skip stop
 offers "run stop.lua --as" --as-planned
 offers "run stop.lua --as-planned " :files
 offers "plan stop.lua --s" --sudo --sudo-user --save

@@ -202,7 +202,7 @@ holds "says so" grep -qF "syntax.lua:1: unexpected symbol near '='" "$TMPDIR/std
 echo 'return require("ops.procedure").define { summary = "x", api = 3, uses = {}, run = function() end }' >later.lua
 run version --check later.lua
 exits 5 "version --check of a procedure for a later api"
-holds "names it" grep -qx "  later.lua: api = 3; this opshost has api 2" "$TMPDIR/stdout"
+holds "names it" grep -q "^  later.lua:.*: api = 3 is unknown" "$TMPDIR/stdout"
 run version --check missing.lua
 exits 1 "version --check of none"
 

@@ -118,7 +118,11 @@ done
 run resume --help
 same "the first options of resume" "--rollback --answer --edited --skip-host" \
   "$(sed -n '/^Usual options:/,/^$/p' "$TMPDIR/stdout" | awk '/^  --/ { print $1 }' | xargs)"
-holds "the older ways to answer share a line" grep -q '^  --in-doubt WHAT, --reopened WHAT, --in-try WHAT  ' "$TMPDIR/stdout"
+run resume last --workers 8
+exits 1 "an option after RUN that resume does not have"
+run resume last web1
+exits 1 "a word after RUN"
+holds "is named" grep -qF 'resume takes only RUN, and the run keeps its parameters; remove "web1"' "$TMPDIR/stderr"
 run --help
 exits 0 "--help"
 prints "$(cat overview)"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs that opshost cf2f6ff left behind, in journals of format 1, are shown, taken on, rolled back and cleaned up; a
+# Runs that opshost cf2f6ff left behind, in journals of format 1, are shown and abandoned, but not continued; a
 # journal of a format yet to come is refused, and left as it is.
 #
 # journals_of_format_1/ has the folders of four runs of move_database.lua by that version, as they were: `finished`; `killed`
@@ -23,6 +23,7 @@ left() {
   # The same in all four of them, and so kept once.
   install -D -m 600 "$journals/clients.json" "$run_folder/values/1.json"
   touch "$run_folder/lock"
+  sed 's/ api = 1,//' /mnt/move_database.lua >/mnt/new.lua
   cd /mnt/work
 }
 # world "address mode told mail": what is in the files, and how many mails were sent.
@@ -40,62 +41,60 @@ left finished
 state_is "done"
 run resume last
 exits 5 "nothing is left of one that is done"
-run run ../move_database.lua --host db1 --to db-newer --answers <(echo '{"window": "yes"}')
+run run ../new.lua --host db1 --to db-newer --answers <(echo '{"window": "yes"}')
 exits 0 "its database is free"
 
+# is_refused WORDS...: the command leaves the files and the journal as they are.
+is_refused() {
+  local before
+  before=$(cat ./* "$run_folder/journal.jsonl")
+  run "$@"
+  exits 5 "$*"
+  holds "the way out" grep -qiE 'finish (it|the run) with opshost 0.7.0, or abandon it' "$TMPDIR/stderr"
+  same "the files and the journal" "$before" "$(cat ./* "$run_folder/journal.jsonl")"
+}
+
+for name in killed in_doubt failed; do
+  left "$name"
+  id=$(basename "$run_folder")
+  state_is "$([[ $name == failed ]] && echo failed || echo "killed while running")"
+  holds "show names the way out" grep -qF "Finish it with opshost 0.7.0, or abandon it." "$TMPDIR/stdout"
+  cp ../new.lua ../move_database.lua
+  is_refused resume last --edited --in-doubt retry
+  is_refused plan --resume last
+  is_refused run ../move_database.lua --host db1 --to db-newer --if-locked "replace:$id"
+  is_refused cleanup last --edited
+done
+says <<SAYS
+opshost: the run $id began with opshost 0.1.0, whose rules this opshost does not have; nothing was changed. Finish the run with opshost 0.7.0, or abandon it: \`opshost abandon $id --reason TEXT\` [procedure.refused]
+The run $id is not finished.
+SAYS
+
 left killed
-state_is "killed while running"
-run run ../move_database.lua --host db1 --to db-newer
+run run ../new.lua --host db1 --to db-newer
 exits 5 "its database is not free"
-run resume last
-exits 0 "resumed"
-world "db-new normal 35000 1"
+run abandon last --reason "moved by hand"
+exits 0 "abandoned"
+run run ../new.lua --host db1 --to db-newer --answers <(echo '{"window": "yes"}')
+exits 0 "now it is"
+
+left in_doubt
+rm ../move_database.lua
+run resume --rollback last
+exits 5 "only the script knows the undos of its own steps"
+holds "they are obstacles" grep -qF 'the changes of the step "maintenance/move": the run began under older rules' "$TMPDIR/stderr"
+run resume --rollback last --obstacles keep
+exits 6 "they are kept, and the clean-up stays pending"
+holds "the way out" grep -qF "Do that by hand, then free its hosts: opshost abandon" "$TMPDIR/stderr"
+world "db-new maintenance - 1"
 
 left killed
 # Record 15 announces the run's second change, a write of the file "address".
 sed -i '16,$d' "$run_folder/journal.jsonl"
 temporary=.address.opshost-$(basename "$run_folder").2
 echo "half of" >"$temporary"
-run resume last
-exits 0 "resumed after a kill in a write"
+run resume --rollback last --obstacles keep
 holds "the temporary file that the old version has left is deleted" test ! -e "$temporary"
-
-left killed
-run resume --rollback last
-exits 0 "rolled back"
-world "db-old normal - 0"
-left killed
-run cleanup last
-exits 0 "cleaned up"
-world "db-new normal - 0"
-run abandon last --reason "moved by hand"
-exits 0 "abandoned"
-
-left in_doubt
-state_is "killed while running"
-run resume last
-exits 3 "nobody can tell whether the mail was sent"
-world "db-new normal - 1"
-run resume --in-doubt skip last
-exits 0 "it was"
-world "db-new normal 35000 1"
-
-left in_doubt
-run resume --rollback last
-exits 0 "rolled back"
-world "db-old normal - 2"
-
-left failed
-state_is failed
-run cleanup last
-exits 6 "its clean-up fails as it did"
-touch ready
-run cleanup last
-exits 0 "and is put back when that is repaired"
-world "db-new normal - 1"
-run resume last
-exits 0 "then it is resumed"
-world "db-new normal 35000 1"
 
 # A later opshost's journal.
 left killed
@@ -129,7 +128,7 @@ refused() {
 refused 1 "opshost: $refusal" show last
 refused 1 "opshost: $refusal" abandon last --reason x
 refused 1 "opshost: $refusal" report last page.html
-for words in "resume last" "resume --rollback last" "cleanup last" "run ../move_database.lua --host db1 --to db-newer"; do
+for words in "resume last" "resume --rollback last" "cleanup last" "run ../new.lua --host db1 --to db-newer"; do
   # shellcheck disable=SC2086  # several words
   refused 5 "opshost: $refusal [journal.newer]
 What to do: resume the run with that version of opshost, or a newer one." $words

@@ -181,9 +181,6 @@ refused() {
   exits 1 "$1"
   first_line "opshost: $2"
 }
-procedure '' 'api = 3,'
-sed -i 's/api = 2, //' p.lua
-refused "another api" 'p.lua: the procedure is written for api 3, and this opshost has api 1 to 2; use another version of opshost, or update the procedure [procedure.definition]'
 for name in help json yes answers edited inventory limit in_doubt; do
   procedure '' "params = { [\"$name\"] = require(\"ops.procedure\").param.string { doc = \"x\" } },"
   refused "a parameter called $name" "p.lua: a parameter must not be called \"$name\": that is an option of opshost itself [procedure.definition]"

@@ -22,7 +22,6 @@ sorted_log "x1 x3 y1 y2 y3"
 
 both_fail
 asks '"x/s"'
-asks "does not answer" --in-doubt skip-rest
 asks '"x/s"' --answer y/s=skip-rest
 touch made
 asks "and is now" --answer x/s@2=retry

@@ -31,7 +31,6 @@ run describe three_files.lua
 exits 0 "described"
 prints 'three_files.lua: Three files
 source: Manual 1.2
-api: 2
 on failure: stop
 uses local (destroy)
 flag       kind                     what
@@ -86,7 +85,7 @@ There is no terminal to ask what to do. Check the state, then run one of these c
              opshost resume RUN --answer 'file 2@1=retry'
   skip       the unfinished change is done: continue after it
              opshost resume RUN --answer 'file 2@1=skip'
---answer may be repeated; --in-doubt WORD answers this kind of question
+--answer may be repeated; --in-doubt retry or skip answers for all changes in doubt
 Or roll back with: opshost resume RUN --rollback
 `opshost show RUN` has more commands: restart, skip-rest.
 SAYS
@@ -287,11 +286,10 @@ procedure 'ctx:cleanup("c", function() end)'
 run plan p.lua
 exits 0 "a plan of a clean-up that changes nothing"
 prints 'no changes; the plan is exact'
-procedure 'ctx:step("a", { run = function() machine.run({ "true" }) machine.mkdir("made") end })'
-sed -i 's/api = 2/api = 1/' p.lua
+procedure 'ctx:step("a", { whole = true, run = function() machine.run({ "true" }) machine.mkdir("made") end })'
 run run p.lua
 exits 1 "a change after one that is not repeatable"
-first_line 'opshost: p.lua:4: local.mkdir: local.mkdir("made") follows local.run in the step "a". That change is not repeatable, so with api = 1 it must be the last one of its function. Set api = 2 in procedure.define, which allows several changes in one function [gate.after_unrepeatable]'
+first_line 'opshost: p.lua:4: local.mkdir: local.mkdir("made") follows local.run in the step "a". That change is not repeatable, so it must be the last one of a step with whole = true. Move the next change into a step of its own, or remove that option [gate.after_unrepeatable]'
 holds "it was not sent" test ! -e made
 procedure 'ctx:step("a", { run = function()
   local text = machine.run({ "pwd" }, { repeatable = true }).stdout

@@ -54,9 +54,9 @@ $(sends first)
 $(sends second "$fails")"
 run resume last --answer 'first (reopened)@1=stop'
 exits 5 "stop"
-run resume last --reopened=perhaps
+run resume last --in-doubt=restart
 exits 1 "a wrong answer"
-first_line 'opshost: --reopened takes retry, skip or stop, got "perhaps"'
+first_line 'opshost: --in-doubt takes retry, skip or stop, got "restart"'
 
 # A value that a step returned is kept, and so is its undo.
 begin "$off

@@ -72,7 +72,6 @@ run describe main.lua
 exits 0 "a procedure in two files"
 hide_ids
 prints 'main.lua: x
-api: 2
 on failure: stop
 uses nothing
 no parameters
@@ -95,7 +94,6 @@ LUA
 run describe computed.lua
 exits 0 "names that are computed"
 prints 'computed.lua: x
-api: 2
 on failure: stop
 uses nothing
 no parameters

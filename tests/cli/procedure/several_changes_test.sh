@@ -29,7 +29,7 @@ There is no terminal to ask what to do. Check the state, then run one of these c
              opshost resume RUN --answer three@2=retry
   skip       the unfinished change is done: continue after it
              opshost resume RUN --answer three@2=skip
---answer may be repeated; --in-doubt WORD answers this kind of question
+--answer may be repeated; --in-doubt retry or skip answers for all changes in doubt
 `opshost show RUN` has more commands: restart, skip-rest.' \
   "$(sed -E 's#^opshost: [^ ]*p\.lua#opshost: p.lua#; s#OPSHOST_STATE=[^ ]* ##; /has more commands/q' "$TMPDIR/stderr")"
 on_terminal resume last <<<stop
@@ -249,22 +249,18 @@ procedure_2 'ctx:step("rejects", function() if sh("a").stdout:find("done") then 
 run run p.lua
 asks "with the recorded results of its changes it fails again"
 
-procedure_2 "$three"
+procedure_2 'ctx:step("both", { whole = false, run = function() sh "a"; sh "b" end })'
 fails_at b
-sed -i 's/api = 2/api = 1/' p.lua
-asks "it began with api = 2, and the procedure now has api = 1" --edited --in-doubt retry
+sed -i 's/whole = false/whole = true/' p.lua
+asks "it began without whole = true" --edited --in-doubt retry
 logged a
 
-procedure_2 'ctx:rolling({ "x", "y" }, { serial = 2 }, function(name)
-  ctx:step("both", function() sh(name .. 1); sh(name .. 2) end)
-end)'
-touch fail-x2 fail-y2
-run run p.lua
-rm fail-*
-run resume last --in-doubt restart
-same "restart names no step yet" "x1 y1" "$(sort log | xargs)"
-run resume last --in-doubt restart
-same "restart is for one step" 4 "$(wc -l <log)"
+procedure_2 'ctx:step("both", { whole = true, run = function() sh("a", { repeatable = true }); sh "b" end })'
+touch kill-b
+run run p.lua 2>/dev/null
+sed -i 's/whole = true/whole = false/' p.lua
+asks "its calls were not recorded" --edited
+logged "a b"
 
 echo "== undos"
 undo='ctx:step("migrate", { run = function() sh "migrate" end, undo = function() sh "drop"; sh "restore" end })'
@@ -276,34 +272,6 @@ rm fail-restore
 run resume last --in-doubt retry
 exits 0 "an undo continues"
 logged "migrate drop restore"
-
-procedure_2 "$undo"'
-ctx:step("fails", function() sh "fails" end)'
-sed -i 's/api = 2/api = 1/' p.lua
-touch fail-fails
-run run p.lua --on-failure rollback
-mentions 'the step "undo: migrate" was not begun, because it would stop halfway: local.run follows local.run'
-logged migrate
-sed -i 's/api = 1/api = 2/' p.lua
-run resume last --rollback --edited
-exits 0 "api = 1 refuses that undo before its first change, and api = 2 runs it"
-logged "migrate drop restore"
-
-procedure_2 'local names = { "wrong", "right" }
-ctx:step("once", { run = function() sh "run" end, undo = function() print("undoing"); sh(table.remove(names)) end })'
-sed -i 's/api = 2/api = 1/' p.lua
-run run p.lua
-run resume last --rollback
-exits 0 "that check leaves no trace in an undo that it accepts"
-prints undoing
-logged "run right"
-
-procedure_2 'ctx:step("notifies", { run = function() sh "run" end,
-  undo = function() pcall(machine.run, { "no-such-program" }); sh "undo" end })'
-sed -i 's/api = 2/api = 1/' p.lua
-run run p.lua
-run resume last --rollback
-exits 0 "it accepts an undo whose first change may never be sent"
 
 echo "== killed at every point"
 point=0 code=137 asked=0

@@ -1,6 +1,5 @@
 #!/usr/bin/env bash
-# The options with which a procedure of api = 2 keeps a rule of api = 1: trust_done, recheck, command_timeout and the
-# api of a step.
+# The options that change a rule of a resume: trust_done, recheck, command_timeout and whole.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 export OPSHOST_STATE=$PWD/state
@@ -55,15 +54,19 @@ for check in require wait; do
   done
 done
 
-procedure '' 'ctx:step("work", { api = 1, run = function() machine.run { "true" } machine.run { "true" } end })'
+procedure '' 'ctx:step("work", { whole = true, run = function() machine.run { "true" } machine.run { "true" } end })'
 long run p.lua
-holds "a step with api = 1 has its gate" grep -q gate.after_unrepeatable "$TMPDIR/stderr"
+holds "a whole step has its gate" grep -q gate.after_unrepeatable "$TMPDIR/stderr"
 holds "a command for the corrected script says that it sends a change again" grep -q \
   '^After you have corrected the script, if the command has not taken effect, send it again: .*=retry --edited$' "$TMPDIR/stderr"
 holds "the other answer accepts the correction, too" grep -q '^If it has, continue after it: .*=skip --edited$' "$TMPDIR/stderr"
-procedure '' 'ctx:step("work", { api = 2, run = function() end })'
-long run p.lua
-holds "a step cannot have another api" grep -q 'a step can only have api = 1' "$TMPDIR/stderr"
+
+for case in 1:1 2:0 3:1; do
+  procedure "api = ${case%:*}," 'ctx:step("work", function() machine.write_file("log", "") end)'
+  long run --unchecked p.lua
+  exits "${case#*:}" "api = ${case%:*}"
+  same "its changes" "$((1 - ${case#*:}))" "$(find . -name log | wc -l)"
+done
 
 procedure 'command_timeout = "10s",' ''
 long run p.lua

@@ -51,7 +51,7 @@ There is no terminal to ask what to do. Check the state, then run one of these c
              opshost resume RUN --answer 'try/half (given up)@1=retry'
   skip       leave it, and the steps after it in the `try`, as they are
              opshost resume RUN --answer 'try/half (given up)@1=skip'
---answer may be repeated; --in-try WORD answers this kind of question
+--answer may be repeated
 SAYS
 run resume last --answer "$HALF@1=stop"
 exits 5 "stop"
@@ -146,7 +146,7 @@ The run RUN is waiting for an answer [answer.needed].
 There is no terminal to ask what to do. Check the state, then run one of these commands:
   skip       its changes are still there, or you have made them again
              opshost resume RUN --answer 'try/on (not repeated)@1=skip'
---answer may be repeated; --in-try WORD answers this kind of question
+--answer may be repeated
 SAYS
 run resume last --answer "$ON@1=stop"
 exits 5 "stop"

@@ -86,7 +86,8 @@ t.test("it finds data that a resume deletes after a clean-up", function()
   local BODY = [[local host = site:host "web1"
     host.files = { ["/srv/data"] = "old", ["/srv/queue"] = "rows" }
     host:on("run", { "import" }, function() host.files["/srv/data"], host.files["/srv/queue"] = "rows", "" end)
-    site:run(P) site:resume { reopened = "retry" } t.equal(host.files["/srv/data"], "rows")]]
+    site:run(P) site:resume { answers = { ["empty (reopened)@1"] = "retry" } }
+    t.equal(host.files["/srv/data"], "rows")]]
   for _, point in ipairs { "8", "9" } do  -- a pause during the import; an error from the step after it
     t.equal(failure(IMPORT, BODY, "failure_test", "--point", point):match('expected (%b"")%s+got ""'), '"rows"')
   end

@@ -15,7 +15,8 @@ t.failure_test("a resume keeps imported data, and runs a clean-up that has faile
   host.files = { ["/srv/data/old"] = "", ["/srv/door"] = "closed" }
   host:on("run", { "import" }, function() host.files["/srv/data/rows"] = "1" end)
   site:run(imports)
-  site:resume { reopened = "skip", in_doubt = "correct" }
+  local answers = { ["absent /srv/data (reopened)@1"] = "skip", ["import (reopened)@1"] = "skip" }
+  site:resume { answers = answers, in_doubt = "correct" }
   t.equal(host.files, { ["/srv/data/rows"] = "1", ["/srv/door"] = "open", ["/srv/ready"] = "" })
 end, { faults = { "error", "pause" } })
 

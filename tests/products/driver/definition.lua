@@ -35,10 +35,8 @@ local function run(ctx)
   return (require(module)[name](ctx, unpack(setup.call, 2, table.maxn(setup.call))))
 end
 
-return function(api)
-  return procedure.define {
-    summary = "Call a function of a library for a test", api = api, command_timeout = "60s",
-    uses = { ["local"] = "change", http = "observe", ssh = "change" },
-    run = run,
-  }
-end
+return procedure.define {
+  summary = "Call a function of a library for a test", command_timeout = "60s",
+  uses = { ["local"] = "change", http = "observe", ssh = "change" },
+  run = run,
+}

@@ -179,7 +179,7 @@ class Oracle:
             self.check_files(result)
         if "password" in self.values:
             check(self.values["password"] not in result.text + str(result.report), "value", "the password is printed")
-        if result.code == 3 and re.search(r"--in-doubt|\((reopened|reverted)\)@", result.text):
+        if result.code == 3 and re.search(r"--in-doubt|cannot continue|\((reopened|reverted)\)@", result.text):
             check(self.failed or self.left or result.unreachable, "question", "no command has failed")
         if result.code != 0:
             return

@@ -63,7 +63,7 @@ std::optional<Fields> step_state(const std::string& path, const Context* context
                 {"first_begun", step->first_begun},
                 {"attempted", step->attempted},
                 {"ever_finished", step->ever_finished},
-                {"api", step->api},
+                {"is_whole", step->is_whole},
                 {"reopened_at", step->reopened_at},
                 {"last_change", step->changes.empty() ? step->begun : history.change(step->changes.back())->record},
                 {"failed_exit_code", failed_exit_code(history, *step)},
@@ -85,7 +85,7 @@ std::vector<Fields> recorded_steps(const std::string& prefix, const Context* con
                     {"has_effect", has_effect(history, step)},
                     {"given_up", step.given_up},
                     {"attempted", step.attempted},
-                    {"api", step.api},
+                    {"is_whole", step.is_whole},
                     {"is_of_block", step.is_of_block},
                     {"handlers", ValueList(step.handlers.begin(), step.handlers.end())},
                     {"subjects", ValueList(step.subjects.begin(), step.subjects.end())}});
@@ -126,12 +126,6 @@ std::string attempt_text(const std::string& path, const Context* context) {
   auto& history = history_of(context);
   const auto* step = history.step(path);
   return step == nullptr ? std::string() : journal::changes_text(history, *step);
-}
-
-std::vector<std::string> also_in_doubt(const std::string& path, const Context* context) {
-  auto& history = history_of(context);
-  const auto* step = history.step(path);
-  return step == nullptr ? std::vector<std::string>() : journal::also_in_doubt(history, *step);
 }
 
 std::vector<Fields> completed_changes(const std::string& path, const Context* context) {
@@ -234,13 +228,6 @@ bool is_logged(const std::string& path, const std::string& text, const Context* 
   });
 }
 
-bool records_inputs(const Context* context) { return history_of(context).records_inputs(); }
-
-bool start_has(const std::string& flag, const Context* context) {
-  const auto* start = history_of(context).start();
-  return start != nullptr && start->flag(flag);
-}
-
 std::vector<std::string> manual_tasks(const Context* context) { return history_of(context).done_by_hand(); }
 
 std::uint64_t journal_length(const Context* context) {
@@ -260,7 +247,6 @@ void declare_history_natives(Module& natives) {
   natives.observe("pending_work", pending_work, {}, "{path, host, by} of all that the operator has skipped");
   natives.observe("check_rollback_allowed", check_rollback_allowed, {}, "Raise if the run's state allows no rollback");
   natives.observe("attempt_text", attempt_text, {{"path"}}, "The changes of a step's current attempt, one a line");
-  natives.observe("also_in_doubt", also_in_doubt, {{"path"}}, "Other steps for which the answer about this one holds");
   natives.observe("completed_changes", completed_changes, {{"path"}},
                   "The successful changes of all attempts of a step since it last ended or failed");
   natives.observe("unanswered_changes", unanswered_changes, {},
@@ -277,8 +263,6 @@ void declare_history_natives(Module& natives) {
   natives.observe("steps_to_undo", steps_to_undo, {}, "The paths of the steps that sent a change and are not undone");
   natives.observe("has_acted", has_acted, {}, "True if the run may have changed something");
   natives.observe("is_logged", is_logged, {{"path"}, {"text"}}, "True if an earlier process has logged this text");
-  natives.observe("records_inputs", records_inputs, {}, "True if the run has begun with the rules of format 7");
-  natives.observe("start_has", start_has, {{"flag"}}, "True if the first record of the run has this flag");
   natives.observe("manual_tasks", manual_tasks, {}, "The paths of the manual tasks that a person has confirmed");
   natives.observe("journal_length", journal_length, {}, "The number of the run's last record");
   natives.observe("rolling_back", rolling_back, {}, "True if the run began to roll back and has not finished");

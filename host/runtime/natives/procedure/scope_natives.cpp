@@ -47,13 +47,12 @@ std::shared_ptr<gate::Step> read_step(lua_State* state, int index) {
   step->repeatable = field_flag(state, index, "repeatable");
   step->only_repeatable = field_flag(state, index, "only_repeatable");
   step->unless_so = field_flag(state, index, "unless_so");
-  lua_getfield(state, index, "api");
+  step->is_whole = field_flag(state, index, "is_whole");
   lua_getfield(state, index, "command_timeout");
   lua_getfield(state, index, "default_timeout");
-  step->api = std::max(static_cast<int>(lua_tointeger(state, -3)), 1);
   step->command_timeout = seconds_to_duration(lua_tonumber(state, -2)).value_or(Duration{});
   step->default_timeout = seconds_to_duration(lua_tonumber(state, -1)).value_or(Duration{});
-  lua_pop(state, 3);
+  lua_pop(state, 2);
   return step;
 }
 

@@ -91,8 +91,7 @@ local function verdict_of(target, goal, own, step)
   if match and not causes.reverted then return "keep" end
   local would_delete_files = found and own.state.type == "absent" and found.type == "directory"
     and found.holds ~= "empty"
-  step.may_delete = would_delete_files and (causes.later_step or expected[1] ~= own)
-  if step.may_delete then return "ask" end
+  if would_delete_files and (causes.later_step or expected[1] ~= own) then return "ask" end
   local has_other_text = found and found.type == "file" and found.content ~= ""
     and not (current.content and current.content == expected[1].state.content)
   if causes.reverted == "surely" and not (causes.keeps_content and has_other_text) then return nil end
@@ -112,12 +111,12 @@ return function(target, goals, step, record)
   local id = native.redact_as_stored(target.id)
   local own = (subjects.step(step.path) or {}).outcomes or {}
   if #own ~= #goals or own[1].target ~= id then
-    -- Packages, reboots and the steps of version 0.2 have no recorded state.
+    -- Packages and reboots have no recorded state.
     local subject = goals[#goals].subject
     local service = subject:match("^service (.*)")
     local causes = reopened.causes(step.path, record.first_begun, id,
       { service and effects.service(service) or effects.normalized(id, subject) })
-    step.later_step, step.may_delete = causes.later_step, causes.later_step and step.options.kind == "absent"
+    step.later_step = causes.later_step
     return causes.reverted ~= "surely" and causes.later_step and "ask" or nil
   end
   local verdicts = text.map(goals, function(goal, i) return verdict_of(target, goal, own[i], step) or "repeat" end)

@@ -84,7 +84,7 @@ end
 ---@param commands procedure.Effect[]
 ---@return boolean
 local function is_reverted(one, commands)
-  -- The operator has decided that with --reopened skip (recheck.lua).
+  -- The operator has decided that with the answer `skip` (recheck.lua).
   if native.recorded("fact", "stays reverted: " .. one.path) then return false end
   return run.mode ~= "rollback" and one.state.changed and not one.goal.is_transient
     and not text.map(commands, function(command) return may_revert(one, command) end)[1]

@@ -124,7 +124,7 @@ end
 --- For a step that wants another state than the one that it has left.
 ---@param source inputs.Outdated?  the edit of its source, which the operator has accepted
 function Finished:update(source)
-  local may_replace = self.may_repeat and not (source and source.is_handled) and self:may_replace()
+  local may_replace = self.may_repeat and self:may_replace()
   if source and not may_replace then return end
   local found = self:check()
   -- Only an option has changed, or the operator has already corrected the target.

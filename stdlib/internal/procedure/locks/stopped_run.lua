@@ -71,6 +71,7 @@ end
 ---@return string?  see others.Run
 local function no_replacement(old)
   if run.rolls_back or run.options.resume_command then return "a rollback or a clean-up replaces no run" end
+  if old.has_old_rules then return "it began under older rules; finish it with opshost 0.7.0, or abandon it" end
   local has_same_hosts = quoted(old.start.targets) == quoted(text.keys(run.targets))
   for _, block in ipairs(is_same_procedure(old) and inherited.blocks(old) or {}) do
     local variable = inherited.lost_variable(old, block)

@@ -53,12 +53,6 @@ local function keep_pending(run, pending)
   run.changes = run.calls
 end
 
---- True if the run was begun by a release before 0.MINOR.
----@param run history.Footprint
----@param minor integer
----@return boolean
-local function is_older_than(run, minor) return (tonumber(run.start.version:match("^0%.(%d+)")) or minor) < minor end
-
 --- True if the subjects of a run show all that it has changed.
 ---@param run history.Footprint
 ---@param folder { id: string, path: string }
@@ -76,8 +70,7 @@ local function has_known_subjects(run, folder)
   end)[1]
 end
 
---- Compares a run with a later one. A run keeps the promises of its release: before 0.4.0 only the resume of pending
---- work was checked, and before 0.3.0 only the rollback of a run that was done.
+--- Compares a run with a later one.
 ---@param own history.Continuation
 ---@param overlap history.Overlap
 ---@param folder { id: string, path: string }  of the later run
@@ -86,8 +79,7 @@ end
 ---@return table[] changes  of the later run, that may be in the way
 local function facts_of(own, overlap, folder)
   local later, facts = overlap.later, { is_done = own.is_done }
-  local is_checked = own.rolls_back or own.is_partial or not is_older_than(own.run, 4)
-  local other = { id = later.id, order = is_checked and "later" or "earlier",
+  local other = { id = later.id, order = "later",
     state = later.summary.state == "rolled_back" and "rolled back" or "ended",
     procedure = later.start.prompt and "prompt" or later.is_script and "script"
       or footprint.relation(own.run.start, later.start) }
@@ -95,9 +87,7 @@ local function facts_of(own, overlap, folder)
     return (subject.call or not own.rolls_back) and subject
   end), own.rolls_back)
   other.shares_subject = changes[1] ~= nil
-  if changes[1] or own.rolls_back and not own.is_done and is_older_than(own.run, 3) then
-    return facts, other, changes
-  end
+  if changes[1] then return facts, other, changes end
   changes = (other.procedure == "same" or other.procedure == "namesake") and overlap:on_hosts(not own.rolls_back) or {}
   other.shares_host = changes[1] ~= nil
   -- A resume does not know the subjects of the steps that it has not reached.
@@ -179,13 +169,12 @@ return function(folder, options)
     local later, problem = footprint.try_read(other, ignored_at[other.id] or is_later and "" or start.order_time)
     local obstacle = later and obstacle_of(own, other, later)
     if obstacle then return (obstacle.text or options.with_all) and obstacle end
-    return problem and is_later and not ignored_at[other.id] and { id = other.id,
-      blocks = own.rolls_back and (own.is_done or not is_older_than(run, 3)),
+    return problem and is_later and not ignored_at[other.id] and { id = other.id, blocks = own.rolls_back,
       text = ("the run %s: %s"):format(other.id, problem) }
   end)
   if pruned > folder.id and not ignored_at[pruned] then
     -- Pruning keeps the later runs for an unfinished run, but not for one that has stopped before its first change.
-    local is_unprotected = not run.changes[1] and not run.summary.unfinished and not is_older_than(run, 4)
+    local is_unprotected = not run.changes[1] and not run.summary.unfinished
     found[#found + 1] = { id = pruned, blocks = options.is_done or is_unprotected,
       text = ("runs up to %s were deleted (by --prune or a retention), so their changes are unknown"):format(pruned) }
   end

@@ -1,4 +1,4 @@
--- Runs the function of an `api = 2` step. It records each call that changes something (call_log.lua). If the function
+-- Runs the function of a step. It records each call that changes something (call_log.lua). If the function
 -- continues an earlier attempt, it answers the finished calls from the journal, and ends the function as soon as
 -- continuing could be wrong.
 local native = ...
@@ -9,7 +9,6 @@ local call_results = native.internal("procedure/past/call_results")
 local departures = native.internal("procedure/past/departures")
 local function_reads = native.internal("procedure/past/function_reads")
 local reads = native.internal("procedure/records/reads")
-local run = native.internal("procedure/run")
 local script_state = native.internal("procedure/records/script_state")
 
 local raw_pcall, raw_error = native.pcall, error
@@ -379,8 +378,8 @@ function calls.watch(step, position, fn, ...)
   local watch = setmetatable({ path = step.path, fiber = native.fiber(), log = log, expected = log.expected,
     position = position, count = 0, read_count = 0, temps = {}, fresh = position.fresh, tracker = step.tracker,
     is_unrecorded = is_unrecorded, is_of_block = step.is_of_block,
-    recorder = run.records_inputs and not is_unrecorded and reads.recorder(step.path) or nil }, Watch)
-  if run.rules >= 2 and (position.replays or position.fresh) then
+    recorder = not is_unrecorded and reads.recorder(step.path) or nil }, Watch)
+  if position.replays or position.fresh then
     watch.memory = native.internal("procedure/past/stale_reads").new(step)
   end
   watches[step.path], native.intercept, native.on_varying = watch, intercept, on_varying

@@ -1,5 +1,5 @@
 -- Decides where the unfinished function of a step or an undo goes on. decision.lua says what has to be asked; this file
--- gives it the facts, and acts on the answer. With api = 2, a function continues at its first unfinished change.
+-- gives it the facts, and acts on the answer. Unless it is whole, a function continues at its first unfinished change.
 local native = ...
 
 local run = native.internal("procedure/run")
@@ -25,12 +25,6 @@ local PROVABLE = { write_file = true, mkdir = true, delete = true }
 ---@return procedure.CallLog
 local function log_of(path) return call_log.of(native.attempt_calls(path), native.attempt_changes(path)) end
 
---- True if the rules of this file apply to the step's last attempt.
----@param step table
----@param record table  native.step_state
----@return boolean
-function continuation.applies(step, record) return step.api == 2 or record.api == 2 end
-
 ---@param step table
 ---@return string?  what has run since the attempt, and may have reverted its finished changes
 local function reverter_of(step) return decision_facts.reverter(journal, step.path) end
@@ -48,7 +42,7 @@ local function has_reads(step, log, last) return decision_facts.has_reads(journa
 local function facts_of(step, has_lost_reply)
   local options = step.options or {}
   return decision_facts.of_step(journal, step.path,
-    { script_api = step.api, has_lost_reply = has_lost_reply, has_goal = options.done or options.verify })
+    { is_whole_now = step.is_whole, has_lost_reply = has_lost_reply, has_goal = options.done or options.verify })
 end
 
 ---@param step table
@@ -133,19 +127,6 @@ local function position_in(step, log, reads_live, keeps_all)
   return position
 end
 
---- Treats the step's first change as made, if its result is unknown and the goal has become true since.
----@param step table
----@param has_goal fun(step: table): boolean
-function continuation.settle_first_change(step, has_goal)
-  local facts = facts_of(step)
-  local log = assert(facts.log)
-  local is_only_change = log.unfinished == 1 and #log.calls == 1 and not log.is_parallel
-  if facts.api ~= 2 or not is_only_change or facts.last_result ~= "unknown" then return end
-  if tracked.unended[step.path] or not has_goal(step) then return end
-  native.record("return", { path = step.path, number = 1, is_skipped = true })
-  step.has_failed = nil
-end
-
 --- True if the step's only change was sent before the operator has accepted a new value of a fact. A retry of that
 --- change has the new value, so it is not compared with the recorded call.
 ---@param step table
@@ -167,7 +148,7 @@ function continuation.decide(step, failure)
   facts.given_up = facts.given_up and not step.is_taken_on
   local question, log = decision.about(facts), assert(facts.log)
   local is_whole = facts.acted or question and question.is_whole
-  if not is_whole or facts.api ~= step.api then check_ended(step) end
+  if not is_whole or facts.is_whole ~= step.is_whole then check_ended(step) end
   if question and is_whole then
     return text.starts(ask(step, log, question, failure), "skip") and "skipped" or nil
   end
@@ -326,8 +307,8 @@ end
 ---@param step table
 ---@return procedure.Position?
 local function fresh_position(step)
-  local options, record = step.options, step.api == 2 and run.records_inputs and native.step_state(step.path)
-  if not record or record.api ~= 2 or not record.changed or not record.may_repeat or record.acted then return nil end
+  local options, record = step.options, not step.is_whole and native.step_state(step.path)
+  if not record or record.is_whole or not record.changed or not record.may_repeat or record.acted then return nil end
   if step.restarts or options.repeatable or options.done or run.is_edited then return nil end
   if doubt.takes(step, "restart") then return nil end
   local log = log_of(step.path)
@@ -370,14 +351,15 @@ function continuation.attempt(step, position, scope, fn, ...)
   doubt.forget_about_cleanups()
   tracked.note_step(step)
   native.append("attempt", { path = step.path, number = not step.is_undo and step.s.attempt or nil,
-    api = step.api == 2 and 2 or nil, continues = position and true })
-  scope.step = { path = step.path, repeatable = options.repeatable, sensitive = options.sensitive, api = step.api,
-    command_timeout = options.command_timeout, default_timeout = frames.default_timeout(step.frame, options) }
-  if step.api ~= 2 then return frames.scoped(scope, fn, ...) end
+    api = not step.is_whole and 2 or nil, continues = position and true })
+  scope.step = { path = step.path, repeatable = options.repeatable, sensitive = options.sensitive,
+    is_whole = step.is_whole, command_timeout = options.command_timeout,
+    default_timeout = frames.default_timeout(step.frame, options) }
+  if step.is_whole then return frames.scoped(scope, fn, ...) end
   return frames.scoped(scope, continuation.watch, step, position, fn, ...)
 end
 
---- Calls the function of an api 2 step, with its calls and its variables watched.
+--- Calls the function of a step, with its calls and its variables watched.
 ---@param step table
 ---@param position procedure.Position?
 ---@param fn function
@@ -401,7 +383,7 @@ end
 --- Call it when a step or an undo has finished.
 ---@param step table
 function continuation.delete_reads(step)
-  if step.api == 2 and (step.has_stored_reads or step.is_taken_on) then
+  if not step.is_whole and (step.has_stored_reads or step.is_taken_on) then
     native.internal("procedure/records/reads").delete(step.path)
   end
 end
@@ -414,8 +396,7 @@ end
 ---@return any value
 function continuation.run(step, position, attempt)
   -- The question that the operator has answered may not arise a second time.
-  local was_asked = step.is_taken_on and native.internal("procedure/questions/older_options").was_asked(step.path)
-  if was_asked and doubt.takes(step, "skip-rest") then return false, nil end
+  if step.is_taken_on and doubt.was_asked(step.path) and doubt.takes(step, "skip-rest") then return false, nil end
   local last = position and position.log.calls[#position.log.calls]
   if not (last and last.ending.is_skipped and doubt.word_for(step) == "skip") then doubt.check_unused_skip(step) end
   position = position or fresh_position(step)

@@ -39,7 +39,7 @@ local NO_ANSWER = { unreachable = true, lost = true, timeout = true, channel = t
   host_key_changed = true, protocol = true }
 --- Seconds after which a wait is announced, and for which a clean-up waits.
 local QUIET_WAIT, SHORT_WAIT = 3, 5
---- The default timeout of a command with api = 2.
+--- The default timeout of a command in a step.
 local LONG_COMMAND = 3600
 --- A host deletes the state of a command a week after its end.
 local KEPT_SECONDS = 7 * 24 * 3600
@@ -87,10 +87,8 @@ end
 
 -- True if the host would know nothing of the command even if it had run.
 local function may_be_forgotten(change)
-  local code = change.error and change.error.code or ""
   local age = change.note.is_always_killed and 0 or os.time() - (native.parse_timestamp(change.time) or 0)
-  -- Up to version 0.4.0, opshost deleted the state after every timeout.
-  return code:find("%.timeout$") ~= nil or age > KEPT_SECONDS
+  return age > KEPT_SECONDS or run.has_old_rules and change.error ~= nil
 end
 
 --- Records what the host knows of a command. Returns the state, and the error that goes with it.
@@ -205,9 +203,9 @@ end
 --- a failed command, as the step's own run would have. True: the step's work is done, and only its goal must be
 --- verified. `cut_off`: nothing is known after the step's last change.
 function tracked.settle(step, cut_off, timeout)
-  local acted, failed, api = false, nil, (native.step_state(step.path) or {}).api
+  local acted, failed, record = false, nil, native.step_state(step.path)
   if native.is_plan() or run.options.hand_over then timeout = SHORT_WAIT end
-  if not timeout and api == 2 and not step.options.command_timeout then
+  if not timeout and record and not record.is_whole and not step.options.command_timeout then
     timeout = frames.default_timeout(step.frame or run, step.options) or LONG_COMMAND
   end
   timeout = timeout or step.options.timeout
@@ -224,8 +222,8 @@ function tracked.settle(step, cut_off, timeout)
     end
     if change.is_current and not change.repeatable then acted, failed = acted or done, failed or failure end
   end
-  -- Only with api = 1 does the gate make sure that nothing follows an unrepeatable change.
-  acted = acted and api == 1 and step.api ~= 2
+  -- Only in a whole step does the gate make sure that nothing follows an unrepeatable change.
+  acted = acted and record.is_whole and step.is_whole ~= false
   if acted then native.record("acted", { path = step.path }) end
   if failed then raw_error(failed, 0) end
   return acted

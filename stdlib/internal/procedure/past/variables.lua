@@ -98,7 +98,7 @@ end
 ---@param roots table<string, function>
 ---@return procedure.Restoration?
 function variables.begin_restoration(path, roots)
-  local mark = run.records_inputs and native.recorded("mark", variables.mark_path(path))
+  local mark = native.recorded("mark", variables.mark_path(path))
   if not mark then return nil end
   local self = { path = path, mark = mark, roots = roots, position = 1, made = {}, conflicts = {},
     stored = not mark.is_unstored and read_chain(mark.entry) or nil }

@@ -134,8 +134,9 @@ end
 ---@param record table  native.step_state
 function planned.note_earlier_attempt(path, record)
   if record.may_repeat then return end
-  local doubt = record.api == 2 and "an earlier attempt has sent changes; the rollback continues after them, or asks"
-    or "an earlier attempt may have been applied; the rollback asks whether to send it again"
+  local doubt = record.is_whole
+    and "an earlier attempt may have been applied; the rollback asks whether to send it again"
+    or "an earlier attempt has sent changes; the rollback continues after them, or asks"
   native.internal("plan/notes").steps[path].doubt = doubt
   native.plan_unknown(path, native.new_stop("plan.unknown", doubt))
 end

@@ -54,7 +54,7 @@ local function plan(step, options, continues)
   local before, has_changed = native.planned_changes(), native.step_state(step.path).changed
   local result = plan_step(step.path, options, name_of(step), step.s)
   if planned.changing[step.path] then
-    native.append("attempt", { path = step.path, api = step.api == 2 and 2 or nil, continues = continues })
+    native.append("attempt", { path = step.path, api = not step.is_whole and 2 or nil, continues = continues })
   end
   if planned.changing[step.path] == "surely" then native.pretend_sent(before) end
   native.append("end", { path = step.path, state = "done" })
@@ -158,7 +158,7 @@ local function option_words(request)
   add("--edited", run.is_edited or has_accepted_edits)
   add("--inventory", request.corrects_hosts and native.chosen_inventory())
   for _, host in ipairs(options.skip_hosts or {}) do add("--skip-host", host) end
-  for _, name in ipairs { "in_doubt", "reopened", "in_try", "ignore_later_runs", "yes" } do
+  for _, name in ipairs { "in_doubt", "ignore_later_runs", "yes" } do
     add("--" .. name:gsub("_", "-"), options[name])
   end
   add("--answers", options.answers_file)

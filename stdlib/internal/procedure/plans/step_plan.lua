@@ -40,7 +40,7 @@ local function run(step, unless_so)
   local behind, look, ended, value = planned.watch({ step = { path = step.path, repeatable = options.repeatable,
     sensitive = options.sensitive, unless_so = unless_so, command_timeout = options.command_timeout,
     default_timeout = frames.default_timeout(frames.current(), options),
-    api = not options.is_ready_step and (options.api or frames.current().api) or 1 } }, try, step)
+    is_whole = steps.is_whole(options) } }, try, step)
   if ended then
     local stale = type(value) ~= "nil" and native.stale_read(look) or nil
     if stale then native.rely_on(stale) end

@@ -56,7 +56,7 @@ local awaiting_handler = {}
 
 ---@param steps table[]  of native.recorded_steps
 local function find_unfinished_handlers(steps)
-  for _, step in ipairs(run.rules >= 2 and steps or {}) do
+  for _, step in ipairs(steps) do
     for _, handler in ipairs(step.changed and step.handlers or {}) do
       local round = native.internal("procedure/steps/handler").unfinished_round(handler)
       for _, path in ipairs(round and { step.path, handler, round.path } or {}) do awaiting_handler[path] = round end
@@ -387,7 +387,7 @@ function checks.before_function(step, position)
   if step.part and step.part.enters_again then
     native.internal("procedure/present/protecting_checks").before_entering_again(step.part.block)
   end
-  lanes.current().is_decided = step.options.is_wait or step.api ~= 2
+  lanes.current().is_decided = step.options.is_wait or step.is_whole
 end
 
 --- Call it before a manual task is ordered. With its answer on the command line, the person has already done it.

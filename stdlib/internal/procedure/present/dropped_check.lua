@@ -67,10 +67,7 @@ end
 --- The command of this resume, with the answers that it has not used yet.
 ---@return string
 local function resume_command()
-  local options = run.options
-  return text.join(" ", (answers.resume_command()),
-    options.in_doubt and "--in-doubt " .. options.in_doubt, options.reopened and "--reopened " .. options.reopened,
-    options.in_try and "--in-try " .. options.in_try)
+  return text.join(" ", (answers.resume_command()), run.options.in_doubt and "--in-doubt " .. run.options.in_doubt)
 end
 
 --- Returns the error that ends the resume; nil: the operator has confirmed.

@@ -1,6 +1,6 @@
 -- Steps of the journal that an edited script no longer reaches: their path was corrected, or they were renamed or
 -- deleted. This module follows the script, and finds where such a step belongs. It is `run.dropped`, but only after an
--- edit, or in a rollback with api = 2. dropped_check.lua decides for a resume, and dropped_undos.lua for a rollback.
+-- edit, or in a rollback. dropped_check.lua decides for a resume, and dropped_undos.lua for a rollback.
 local native = ...
 
 local run = native.internal("procedure/run")
@@ -87,7 +87,7 @@ end
 function dropped.begin()
   dropped.is_edited = run.is_edited or native.recorded("fact", EDITED) ~= nil
   -- The half-made change of a failed step can lead the replay past that step, and the rollback has to work then, too.
-  if not dropped.is_edited and not (run.rolls_back and run.records_inputs and run.api == 2) then return end
+  if not dropped.is_edited and not run.rolls_back then return end
   local records = native.read_run(native.run_folder()).records
   for _, record in ipairs(records) do
     if record.k == "session" then text.append(dropped.files, record.edited or {}) end
@@ -150,6 +150,13 @@ function dropped.recorded(path) return by_path[path] end
 ---@return boolean
 function dropped.is_missing(step) return not run.claimed["step:" .. step.path] end
 
+--- True for any round of a handler whose body has sent a change.
+---@param step procedure.RecordedStep
+---@return boolean
+function dropped.is_handler(step)
+  return (by_handler[step.path] or by_handler[step.path:gsub(" %(%d+%)$", "")]) ~= nil
+end
+
 --- The missing steps with changes in a frame and in the frames inside it.
 ---@param frame table
 ---@return procedure.RecordedStep[]
@@ -187,34 +194,14 @@ function dropped.views_around(step)
   return views
 end
 
----@param handler procedure.Handler
----@param step procedure.RecordedStep
-local function add(handler, step)
-  if not text.find(handler.steps, step.path) then table.insert(handler.steps, step.path) end
-end
-
---- Journals of 0.2.0 do not show the handlers of a step, so those of its neighbours count.
----@param step procedure.RecordedStep
-local function guess_handlers(step)
-  if step.subjects[1] or step.handlers[1] or not run.load_path_steps().read(step) then return end
-  for _, view in ipairs(dropped.views_around(step)) do
-    local handler = view.handler
-    while handler do
-      add(handler, step)
-      handler = handler.outer
-    end
-  end
-end
-
 --- A handler also follows the changes of its dropped steps: after a rename, the new step finds nothing to change. Call
 --- it when its body has ended.
 ---@param handler procedure.Handler
 function dropped.add_to(handler)
   for _, step in ipairs(by_handler[handler.path] or {}) do
-    if dropped.is_missing(step) then add(handler, step) end
-  end
-  for _, step in ipairs(next(by_handler) == nil and dropped.within(handler.frame) or {}) do
-    if step.first_begun < ((by_path[handler.path] or {}).first_begun or math.huge) then guess_handlers(step) end
+    if dropped.is_missing(step) and not text.find(handler.steps, step.path) then
+      table.insert(handler.steps, step.path)
+    end
   end
 end
 

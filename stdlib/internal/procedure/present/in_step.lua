@@ -1,5 +1,5 @@
--- ctx:wait and ctx:require inside the function of an `api = 2` step. They are reads of that function, so a resume makes
--- those again that no finished change follows.
+-- ctx:wait and ctx:require inside the function of a step. They are reads of that function, so a resume makes those
+-- again that no finished change follows.
 local native = ...
 
 local frames = native.internal("procedure/frame")
@@ -26,7 +26,6 @@ end
 ---@param record table  of the precondition
 ---@return boolean
 local function is_followed_by_change(record)
-  if not run.records_inputs then return true end
   for _, change in ipairs(not record.is_in_loop and native.attempt_changes(native.step_path()) or {}) do
     if change.record > record.record and change.done then return true end
   end
@@ -86,10 +85,6 @@ end
 ---@return table  StepResult
 function in_step.wait(name, options)
   local path, frame = frames.path(options.key or name), frames.current()
-  if frame.api ~= 2 then
-    frames.fail("procedure.step_in_step", ('the wait "%s" is inside the step "%s", which needs api = 2. Set that in'
-      .. " procedure.define, or use ops.wait_until"):format(name, native.step_path()))
-  end
   if is_passed() then return steps.new_result(path, false) end
   local value
   local function look()

@@ -52,7 +52,7 @@ local function question_about(path, record, block, has_goal)
     text = ('The step "%s" had finished before "%s" was left, so its result may be outdated. %s. It sent:\n%s')
       :format(path, block.path, risk, native.attempt_text(path)),
     choices = (has_effect or not record.may_repeat and not has_goal) and { "keep", "repeat" } or { "repeat", "keep" },
-    of_reopened = { retry = "repeat", skip = "keep", stop = "stop" }, in_tests = "keep",
+    in_tests = "keep",
     meanings = { ["repeat"] = record.may_repeat
       and "run it again: its source has changed, and nothing has used its result"
       or "send its changes a second time: their effect is lost",
@@ -66,7 +66,7 @@ end
 function outdated_step.questions_within(block, stand_in)
   local applies = block.options.recheck and frames.rechecks(block.frame)
   return text.map(applies and native.recorded_steps(block.path .. "/") or {}, function(recorded)
-    local is_candidate = recorded.ever_finished and recorded.changed and recorded.api == 2
+    local is_candidate = recorded.ever_finished and recorded.changed and not recorded.is_whole
     local step = is_candidate and not run.claimed["step:" .. recorded.path] and stand_in(recorded.path)
     local record = step and native.step_state(recorded.path)
     if not record or record.reopened or record.state == "skipped" then return nil end

@@ -74,14 +74,14 @@ local function of_own_step(step, record)
       may_be_reverted = may_be_reverted or causes.reverted ~= nil
       if causes.later_step and (causes.reverted ~= "surely" or causes.keeps_content)
         and not effect.keeps_content and has_other_content(effect, subject) then
-        is_at_risk, step.later_step, step.may_delete = true, causes.later_step, step.may_delete or effect.deletes
+        is_at_risk, step.later_step = true, causes.later_step
       end
     end
   end
   if is_at_risk then return (may_be_reverted or step.options.done) and "ask" or "keep" end
 end
 
---- For the question it sets `step.later_step`, whose work is at risk, and `step.may_delete`.
+--- For the question it sets `step.later_step`, whose work is at risk.
 ---@param step table
 ---@param record table  native.step_state
 ---@return procedure.Reopened

@@ -49,7 +49,7 @@ local function stand_in(path)
   local recorded = not is_reached and run.dropped and run.dropped.recorded(forward_path)
   if recorded and native.internal("procedure/present/dropped_check").has_lost_name(recorded) then return nil end
   local record = native.step_state(path)
-  return { path = path, api = record.api, frame = frame, is_taken_on = true, sent_before = record.sent }
+  return { path = path, is_whole = record.is_whole, frame = frame, is_taken_on = true, sent_before = record.sent }
 end
 
 --- False if the step may finish without a question: by its `done`, its `may_continue`, or the result of a command.
@@ -63,12 +63,7 @@ local function is_sure_to_ask(recorded)
     local is_local = (change.note or {}).module == "local"
     if not is_local and (change.open or change.may_be_running) then return false end
   end
-  if tracked.may_run_in(recorded.path) then return false end
-  if record.api == 2 then return not options.trusts_goal end
-  local is_ready_step = (recorded.subjects or {})[1] ~= nil
-  local ends_with_command = record.state == "begun" and record.has_effect
-  local may_be_finished = options.has_goal or is_ready_step or ends_with_command
-  return not may_be_finished and not run.is_edited and run.api == 1
+  return not tracked.may_run_in(recorded.path) and not record.is_whole and not options.trusts_goal
 end
 
 --- The questions about unfinished steps.
@@ -124,7 +119,7 @@ local function ask_alone(find)
 end
 
 ---@return boolean
-local function applies() return run.resuming and run.mode == "run" and run.rules >= 2 and not run.resume_plan end
+local function applies() return run.resuming and run.mode == "run" and not run.resume_plan end
 
 --- Call it in a forward run before the function of a step runs or continues.
 ---@param step table

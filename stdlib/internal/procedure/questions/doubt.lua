@@ -13,13 +13,11 @@ local doubt = {}
 ---@class procedure.Asked : procedure.OpenQuestion
 ---@field text string?  default: its state, and what the step has sent
 ---@field failure any  of the attempt that has just lost a reply
----@field of_reopened table<string, string>?  its answers for the words of --reopened
 ---@field frame table?  of a question that belongs to no step: that of its host
 ---@field in_tests string?  the answer in an offline test, which may be older than the question
 
 -- Most runs ask nothing.
 local function answers() return native.internal("procedure/questions/answers") end
-local function older_options() return native.internal("procedure/questions/older_options") end
 local function answer_mark(key) return native.internal("history/open_questions").answer_mark(key) end
 
 local WORDS = { retry = true, skip = true, continue = true, restart = true, ["skip-rest"] = true, resend = true,
@@ -28,7 +26,7 @@ local WORDS = { retry = true, skip = true, continue = true, restart = true, ["sk
 --- The keys whose answer this process has acted on. It does not hold if the same step then has that question again.
 ---@type table<string, true?>
 local is_used = {}
---- The answers of the older options, which hold for one process. A printed command repeats them for their steps.
+--- The answers of --in-doubt, which hold for one process. A printed command repeats them for their steps.
 ---@type { key: string, answer: string, path: string, sent: integer? }[]
 local of_options = {}
 
@@ -115,9 +113,19 @@ local function next_command()
   return table.concat(words)
 end
 
+local ASKED = "asked about: "
+
+--- True if an earlier process has asked about the step's last attempt.
+---@param path string
+---@return boolean
+function doubt.was_asked(path)
+  local asked = native.recorded("fact", ASKED .. path)
+  return asked ~= nil and asked.record > ((native.step_state(path) or {}).attempted or 0)
+end
+
 local function refuse_without_terminal(step, question, shown)
   if question.option == "reopened" then run.awaits_reopened = true end
-  older_options().note_asked(step, question)
+  if question.option ~= "reopened" then native.append("fact", { path = ASKED .. step.path, value = true }, true) end
   local stored = { command = next_command() }
   for _, name in ipairs { "path", "key", "step_key", "option", "choices", "meanings", "has_failed" } do
     stored[name] = question[name]
@@ -144,12 +152,40 @@ local function text_of(step, question, unused)
     .. (unused and unused .. ".\n" or "")
 end
 
+--- A whole function has one unrepeatable change, so these answers mean the same as those about that change.
+local FOR_WHOLE_FUNCTION = { restart = "retry", ["skip-rest"] = "skip" }
+
 ---@param question procedure.Asked
 ---@param word string?
 ---@return string?  nil: the word does not answer the question
 local function valid_for(question, word)
-  word = question.is_whole and older_options().FOR_WHOLE_FUNCTION[word or ""] or word
+  word = question.is_whole and FOR_WHOLE_FUNCTION[word or ""] or word
   return (word == "stop" or word ~= "again" and text.find(question.choices, word or "")) and word or nil
+end
+
+--- The word of --in-doubt, if it is meant for this question. It may not be one of its choices.
+---@param step table
+---@param question procedure.Asked
+---@return string?
+local function answer_of_option(step, question)
+  local word = run.options.in_doubt
+  if question.is_whole then
+    -- A reopened step whose end was not recorded is in doubt, too.
+    local applies = question.option == "in_doubt"
+      or question.option == "reopened" and not native.step_state(step.path).ever_finished
+    return applies and word or nil
+  end
+  if word == "stop" then return word end
+  if not question.option then
+    -- The option was meant for a change in doubt, unless the operator has added it after seeing this question.
+    local asked = native.recorded("mark", "no " .. answer_mark(question.key))
+    return asked and asked.in_doubt ~= word and word or nil
+  end
+  -- The operator has not seen a doubt that arises in a resume, and an answer must not repeat a change without end.
+  local is_open = not step.has_used_option and (step.is_taken_on or not run.resuming)
+  if not is_open or not text.find(question.choices, word or "") then return nil end
+  step.has_used_option = true
+  return word
 end
 
 ---@param step table
@@ -168,8 +204,7 @@ local function choose(step, question)
   local given = not is_used[key] and given_answer(step, key)
   local answer, by = valid(given), "--answer"
   if not given then
-    answer, by = older_options().answer(step, question, native.recorded("mark", "no " .. answer_mark(key)))
-    answer = valid(answer)
+    answer, by = valid(answer_of_option(step, question)), "--in-doubt"
     of_options[#of_options + 1] = answer
       and { key = key, answer = answer, path = step.path, sent = (native.step_state(step.path) or {}).sent }
   end
@@ -229,8 +264,7 @@ local OF_ANY_QUESTION = { restart = true, ["skip-rest"] = true, continue = true 
 function doubt.ask_early(step, question)
   local key = question.key
   while in_progress[key] do native.wait_latch(in_progress[key], "the answer to another question", true) end
-  local of_option = question.option and run.options[question.option]
-    or question.of_reopened and question.of_reopened[run.options.reopened or ""]
+  local of_option = question.option == "in_doubt" and run.options.in_doubt or nil
   local word = early_answers[key] or given_answer(step, key) or of_option or recorded_answer(key)
   local is_answered = valid_for(question, word) or question.option and OF_ANY_QUESTION[word or ""]
   if is_used[key] or is_answered then return nil end
@@ -259,9 +293,7 @@ end
 --- That word, if it is this one. It needs no question.
 function doubt.takes(step, answer)
   local word, is_for_step = doubt.word_for(step)
-  if word ~= answer or step.has_used_option or not (is_for_step or older_options().in_doubt_for(step)) then
-    return nil
-  end
+  if word ~= answer or step.has_used_option then return nil end
   step.has_used_option, is_used[decision.key(step.path, step.sent_before or 0)] = true, true
   return record_answer(step, answer, is_for_step and "--answer" or "--in-doubt")
 end

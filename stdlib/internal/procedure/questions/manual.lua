@@ -13,8 +13,8 @@ local fail = frames.fail
 -- The fact that such a task was ordered. host/cli/history/run_words.cpp reads it, to offer a rollback.
 local ORDERED = "manual task with an undo: "
 
---- True if a resume asks whether the result still holds. Sites keep copies of libraries that are older than `recheck`,
---- so the default has to recognise their fences: each has an answer that names a state, such as "fenced" or "out".
+--- True if a resume asks whether the result still holds. The default recognises a fence by its words, or by an
+--- answer that names a state, such as "fenced" or "out".
 ---@param name string
 ---@param options table  ManualOptions
 ---@return boolean
@@ -62,7 +62,7 @@ end
 ---@param hook function
 local function by_hook(path, name, options, hook)
   steps.without_hooks(name, { done = options.done, timeout = options.timeout, every = options.every,
-    undo = options.undo and undo_by_hand(path, options.undo), api = run.rules >= 2 and 2 or nil,
+    undo = options.undo and undo_by_hand(path, options.undo), is_of_site = true,
     run = function()
       local result = hook(options.args)
       if result ~= false then return result end

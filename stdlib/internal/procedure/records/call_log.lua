@@ -1,4 +1,4 @@
--- The calls that the function of an `api = 2` step has made, as the journal has them. A call is a function of a binding
+-- The calls that the function of a step has made, as the journal has them. A call is a function of a binding
 -- that changes something, or a built-in helper such as `edit` with all its own changes. It has these records:
 --
 --   call    number: its position in the function; a continued attempt records a position again. replaces_rest: the
@@ -19,7 +19,7 @@ local call_log = {}
 ---@field is_helper boolean?
 ---@field has_callback boolean?
 ---@field after_read string?  the first function with which the step's function had read a server before it
----@field read_count integer?  of the reads before it in its function; nil: the run is older than format 7
+---@field read_count integer?  of the reads before it in its function
 ---@field inputs string|false|nil  see records/reads.lua
 ---@field temp string?  a `local.temp` file that it names
 ---@field later_temp string?  one that later lines of the script seem to use
@@ -100,7 +100,7 @@ function call_log.is_sent(call)
 end
 
 --- A helper that was cut off has made all its changes if its last one is a finished command, commit or edit that is not
---- repeatable: helpers also work with api = 1, where nothing may follow such a change.
+--- repeatable: helpers also work in a whole step, where nothing may follow such a change.
 ---@param call procedure.Call
 ---@return boolean
 function call_log.has_succeeded(call)

@@ -93,7 +93,7 @@ end
 ---@param last integer
 ---@return boolean
 function decision_facts.has_reads(journal, path, log, last)
-  if log.is_parallel or journal == decision_facts.live_journal and not run.records_inputs then return false end
+  if log.is_parallel then return false end
   for position = 1, last do
     if not journal.has_inputs(path, log.calls[position]) then return false end
   end
@@ -117,11 +117,11 @@ end
 
 ---@param journal procedure.JournalView
 ---@param path string  of a step or an undo that has begun
----@param of_script { script_api: integer, has_goal: any, has_lost_reply: boolean? }?  nil: the script is not loaded
+---@param of_script { is_whole_now: boolean, has_goal: any, has_lost_reply: boolean? }?  nil: the script is not loaded
 ---@return procedure.StepFacts
 function decision_facts.of_step(journal, path, of_script)
   local step, changes = assert(journal.step(path)), journal.changes(path)
-  local facts = { script_api = step.api, sent = 0 }
+  local facts = { is_whole_now = step.is_whole, sent = 0 }
   for _, change in ipairs(changes) do facts.sent = facts.sent + (change.sent and 1 or 0) end
   for _, fields in ipairs { step, of_script } do
     for name, value in pairs(fields) do facts[name] = value end
@@ -141,15 +141,14 @@ end
 ---@param journal procedure.JournalView
 ---@param block string  whose `leave` is pending
 ---@param steps { path: string, attempted: integer }[]  at least those of its body
----@param rules integer  see procedure.Run
 ---@return procedure.UnverifiedBlock?  nil: it can be left without a question
-function decision_facts.of_unverified_block(journal, block, steps, rules)
+function decision_facts.of_unverified_block(journal, block, steps)
   local mark, leave = journal.note(decision_facts.block_mark(block)) or {}, last_leave(journal, block)
   local has_failed = (journal.note(step_kind.phase_of(block)) or {}).value == "working"
   -- A `leave` that has begun had this answer, and has a question of its own.
   if not mark.asks or not has_failed or leave and not leave.finished then return nil end
-  return { path = block, attempted = decision_facts.last_attempt_in(block, steps, false, rules),
-    attempted_with_undos = decision_facts.last_attempt_in(block, steps, true, rules),
+  return { path = block, attempted = decision_facts.last_attempt_in(block, steps, false),
+    attempted_with_undos = decision_facts.last_attempt_in(block, steps, true),
     is_verified_in_rollback = mark.is_verified_in_rollback }
 end
 
@@ -158,13 +157,12 @@ end
 ---@param block string
 ---@param steps { path: string, attempted: integer, is_of_block: boolean? }[]
 ---@param with_undos boolean  an answer that was given for a rollback does not hold once one of its undos has failed
----@param rules integer  a run of an older version keeps the keys that it has printed
 ---@return integer
-function decision_facts.last_attempt_in(block, steps, with_undos, rules)
+function decision_facts.last_attempt_in(block, steps, with_undos)
   local attempted = 0
   for _, step in ipairs(steps) do
-    local path = with_undos and rules >= 2 and step_kind.forward(step.path) or step.path
-    local is_work = rules < 2 or not step.is_of_block or step_kind.block_of(path, "enter")
+    local path = with_undos and step_kind.forward(step.path) or step.path
+    local is_work = not step.is_of_block or step_kind.block_of(path, "enter")
     if is_work and path:sub(1, #block + 1) == block .. "/" then attempted = math.max(attempted, step.attempted) end
   end
   return attempted

@@ -50,14 +50,19 @@ end
 ---@param reason string
 ---@return table  StepOptions
 local function obstacle(step, reason)
-  local refusal = native.new_error("procedure.refused", ('the step "%s" made changes, but the procedure did not reach'
-    .. " it this time, so it cannot be undone: %s. Restore the step in the script, or undo its changes by hand")
-    :format(step.path, reason))
+  local message = run.has_old_rules
+    and 'the step "%s" made changes, and the journal alone cannot undo them: %s. Roll back with opshost 0.7.0, or undo'
+      .. " them by hand"
+    or 'the step "%s" made changes, but the procedure did not reach it this time, so it cannot be undone: %s. Restore'
+      .. " the step in the script, or undo its changes by hand"
+  local refusal = native.new_error("procedure.refused", message:format(step.path, reason))
+  local cause = run.has_old_rules and "the run began under older rules"
+    or "the script no longer reaches the step"
   -- A rollback looks ahead only at the undos of ready steps.
   return { repeatable = true, timeout = 60, every = 1, is_ready_step = true, is_only_obstacle = true,
     subjects = step.subjects, undo = function()
       obstacles.meet { what = ('the changes of the step "%s"'):format(step.path), error = refusal, is_in_effect = true,
-        reason = "the script no longer reaches the step, and " .. reason, is_certain = true }
+        reason = cause .. ", and " .. reason, is_certain = true }
     end }
 end
 
@@ -68,10 +73,15 @@ end
 ---@return table|false|nil
 local function options_of(step, handlers, after_failure)
   local frame, recorded, reason = dropped.frame_of(step), recorded_step.read(step), "its `undo` is unknown"
+  -- The service would keep what the undos take back.
+  if run.has_old_rules and dropped.is_handler(step) then
+    return obstacle(step, "this handler cannot run again after the undos")
+  end
   if not step.has_undo or run.checkout and run.checkout.left_steps[step.path] then return false end
   if recorded then
     local lacking = missing_context(step, handlers)
-    local options, problem = nil, lacking and "the script does not reach " .. lacking .. " either"
+    local lack = run.has_old_rules and "its undo needs %s" or "the script does not reach %s either"
+    local options, problem = nil, lacking and lack:format(lacking)
     if not lacking then options, problem = recorded_step.undo_options(recorded, frame) end
     if options then return options end
     reason = problem --[[@as string]]

@@ -85,7 +85,7 @@ function first_questions.ask(entries, is_automatic)
   local list = text.map(about_passing(entries), function(question)
     return { step = { path = question.path, frame = question.frame }, question = question }
   end)
-  if run.rules >= 2 and not is_automatic then
+  if not is_automatic then
     text.append(list, about_unfinished_steps(entries, blocks))
     text.append(list, text.map(blocks, about_leaving))
     text.append(list, text.map(blocks, function(block)

@@ -14,7 +14,7 @@ local found_state = {}
 ---@param block procedure.Block
 ---@return boolean
 local function was_left(block)
-  if run.rules < 2 or not block.options.active or block:is_harmless() or block:open_rounds()[1] then return false end
+  if not block.options.active or block:is_harmless() or block:open_rounds()[1] then return false end
   local rounds = block:rounds()
   return rounds[1] ~= nil and (rounds[#rounds].leave or {}).changed == true
 end
@@ -29,7 +29,7 @@ end
 --- Compares the state with the journal. A host that cannot be checked now is checked when its block is entered.
 ---@param block procedure.Block
 function found_state.look(block)
-  local may_have_ended = run.rules >= 2 and block.options.active and block.protecting_checks[1] and block:is_pending()
+  local may_have_ended = block.options.active and block.protecting_checks[1] and block:is_pending()
   -- A test or a recording would see the read twice.
   if native.seam or not was_left(block) and not may_have_ended then return end
   local ok, is_active = native.pcall(frames.inside, block.frame, block.is_active, block)

@@ -4,7 +4,6 @@ local native = ...
 
 local look_ahead = native.internal("procedure/rollback/look_ahead")
 local obstacles = native.internal("procedure/rollback/obstacles")
-local run = native.internal("procedure/run")
 local skips = native.internal("procedure/questions/skips")
 local step_kind = native.internal("step_kind")
 
@@ -51,7 +50,6 @@ end
 ---@param entry procedure.Undo
 ---@return boolean
 function idle.is_idle(entry)
-  if run.rules < 2 then return false end
   if entry.handler then return has_no_reason(entry.handler) end
   if not entry.undos_inside then return stays(step_kind.forward(entry.path)) end
   for _, undo in ipairs(entry.undos_inside) do

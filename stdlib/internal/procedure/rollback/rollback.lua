@@ -38,7 +38,7 @@ local function has_worked(undo)
 end
 
 local function scope_of(undo)
-  return { unguarded = true, step = { path = undo.path, repeatable = undo.options.repeatable, api = undo.api,
+  return { unguarded = true, step = { path = undo.path, repeatable = undo.options.repeatable, is_whole = undo.is_whole,
     sensitive = undo.options.sensitive, command_timeout = undo.options.command_timeout,
     default_timeout = frames.default_timeout(undo.frame, undo.options) } }
 end
@@ -63,7 +63,6 @@ end
 
 -- False: the operator has skipped the rest of its function.
 local function act(undo, position)
-  if undo.api == 1 and not undo.options.repeatable then native.internal("procedure/rollback/rehearsal")(undo) end
   return (continuation.run(undo, position, function(from)
     local findings, ok, failure = obstacles.watch(undo, continuation.attempt, undo, from, { unguarded = true },
       enclosures.guarded, undo.enclosure, undo.options.undo, undo.value, undo.s)
@@ -115,7 +114,7 @@ local function try_undo(undo)
   native.append("step", { path = undo.path })
   local ok, failure = raw_pcall(enclosures.within_deadlines, undo.enclosure, function()
     local own = { run = undo.options.undo, sensitive = undo.options.sensitive }
-    frames.tracked(undo.frame, undo.path, own, function(tracker)
+    frames.tracked(undo.path, own, function(tracker)
       undo.tracker = tracker
       undo_one(undo, record)
     end)
@@ -209,7 +208,7 @@ end
 -- The undos, with the entries that enter and leave the blocks around them.
 local function with_blocks(undos)
   for _, undo in ipairs(undos) do
-    undo.is_undo, undo.api = true, not undo.options.is_ready_step and (undo.options.api or undo.frame.api) or 1
+    undo.is_undo, undo.is_whole = true, steps.is_whole(undo.options)
   end
   idle.begin(undos)
   undos = run.blocks[1] and native.internal("procedure/rollback/block_undos").arrange(undos) or undos
@@ -272,7 +271,7 @@ function rollback.run(after_failure)
   native.record("rollback", { state = skips.has_pending and "partial" or "done" }, true)
   if run.host_records and not skips.has_pending then run.host_records.finish "rolled back" end
   for _, step in ipairs(run.has_lanes and not skips.has_pending and native.recorded_steps("") or {}) do
-    continuation.delete_reads { path = step.path, api = step.api, has_stored_reads = not step.finished }
+    continuation.delete_reads { path = step.path, is_whole = step.is_whole, has_stored_reads = not step.finished }
   end
 end
 

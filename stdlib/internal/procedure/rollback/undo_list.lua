@@ -54,12 +54,8 @@ local function check_reached(after_failure)
     native.internal("procedure/rollback/dropped_undos")(after_failure)
   end
   local function is_missing(path) return not run.claimed["step:" .. path] and not is_left_out(path) and path end
-  -- Older journals do not show the handlers around a step, so a failure must not hide an undone step either.
-  local undone = text.map(replay.failures[1] and native.recorded_steps("") or {}, function(step)
-    return step.changed and native.step_state(step_kind.undo_of(step.path)) and is_missing(step.path)
-  end)
   local missing, first = text.map(replay.steps_with_work(""), is_missing), nil
-  for _, path in ipairs(text.append(undone, missing)) do
+  for _, path in ipairs(missing) do
     local failure = replay.failure_before(path)
     if failure and failure.frame then skips.offer(failure.frame, failure.error) end
     first = first or failure

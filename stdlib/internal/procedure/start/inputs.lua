@@ -36,7 +36,7 @@ end
 --- Only an edited inventory is read for this, because it may be a slow script, or need a password.
 ---@param request table
 function inputs.find_departed_hosts(request)
-  local is_checked = request.may_have_other_hosts and goes_forward(request) and run.changes and run.api == 2
+  local is_checked = request.may_have_other_hosts and goes_forward(request) and run.changes
   if not is_checked or request.shard or run.fleet or native.seam then return end
   local departed_hosts = native.internal("inputs/departed_hosts")
   run.departed_hosts = departed_hosts.find() and departed_hosts or nil
@@ -55,7 +55,7 @@ function inputs.begin(request)
   end
   -- A test or a recording would see these reads.
   local has_inventory = native.chosen_inventory() and run.changes and not request.shard and not native.seam
-  if has_inventory and run.api == 2 and goes_forward(request) and not request.corrects_hosts then
+  if has_inventory and goes_forward(request) and not request.corrects_hosts then
     native.internal("inputs/edited_inventory")[run.resuming and "warn" or "record"]()
   end
 end

@@ -19,7 +19,8 @@ local function call(name)
   if not site[name] then return true end
   local detached = native.detach_run(true)
   native.deadline_begin(TIMEOUT_SECONDS)
-  local ok, failure = native.pcall(frames.scoped, { uses = uses, step = { path = name, repeatable = true } },
+  local ok, failure = native.pcall(frames.scoped,
+    { uses = uses, step = { path = name, repeatable = true, is_whole = true } },
     site[name],
     about)
   native.deadline_end()

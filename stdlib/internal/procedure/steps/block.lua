@@ -306,8 +306,8 @@ end
 ---@param round procedure.Round
 ---@return boolean
 function Block:can_finish_enter(round)
-  local step = { path = round.enter_prefix .. self:step_path("enter", round.number), api = self.frame.api }
-  if round.enter.finished or round.enter.api ~= 2 or round.leave then return false end
+  local step = { path = round.enter_prefix .. self:step_path("enter", round.number), is_whole = false }
+  if round.enter.finished or round.enter.is_whole or round.leave then return false end
   local is_finished, is_clear = native.internal("procedure/past/continuation").assess(step)
   return is_finished and is_clear
 end
@@ -362,7 +362,7 @@ function Block:finish_leaving()
   -- A `leave` that fails because of the body's work must not prevent the undos of that work.
   local has_failed = not native.is_stop(failure) and native.to_error(failure).code:find("%.exit$")
     or native.is_error(failure) and failure.code:find("^service%.")
-  if not (has_failed and run.rules >= 2 and self.options.active and self:is_active()) then raw_error(failure, 0) end
+  if not (has_failed and self.options.active and self:is_active()) then raw_error(failure, 0) end
   native.warn(('the `leave` of "%s" has failed again, so the block stays in effect: %s'):format(self.path,
     native.to_error(failure).message))
 end
@@ -408,7 +408,7 @@ function Block:enter()
   if self.is_foreign and run.mode == "rollback" then self:check_foreign_owner(true) end
   if not self.is_foreign then
     self:record_pending("registered")
-  elseif run.mode ~= "rollback" or run.rules < 2 or not self:rounds()[1] or self:is_harmless() then
+  elseif run.mode ~= "rollback" or not self:rounds()[1] or self:is_harmless() then
     native.warn(('"%s" is already in effect, and not by this run, so it stays in effect afterwards'):format(self.path))
   end
   if not round then return end
@@ -540,7 +540,7 @@ function Block:question_before_leaving(has_failed)
   if not has_failed or not self:needs_person(is_undone) or self:half_left_round() then return nil end
   local recorded = text.append(native.recorded_steps(self.path .. "/"),
     native.recorded_steps(step_kind.undo_of(self.path .. "/")))
-  local attempted = decision_facts.last_attempt_in(self.path, recorded, not is_rollback, run.rules)
+  local attempted = decision_facts.last_attempt_in(self.path, recorded, not is_rollback)
   -- A rollback may finish an inner `enter` of the run, which must not outdate the answer that it got at its start.
   if run.mode == "rollback" then
     attempted = self.attempted_before_rollback or attempted

@@ -139,7 +139,7 @@ local function run_one(frame, entry, has_ended)
   native.append("step", { path = step, parts = frames.parts(frame, entry.path),
     no_return = entry.no_return or not run.rolls_back and point or nil })
   native.append("attempt", { path = step })
-  native.push_scope { unguarded = true, step = { path = step, only_repeatable = true,
+  native.push_scope { unguarded = true, step = { path = step, only_repeatable = true, is_whole = true,
     command_timeout = entry.timeout > DEFAULT_TIMEOUT and entry.timeout or nil } }
   local ok, failure = after_deadline(native.deadline_begin(entry.timeout), raw_pcall(entry.fn))
   native.pop_scope()
@@ -154,7 +154,8 @@ local function plan_one(frame, entry)
   local step = step_kind.cleanup_of(entry.path)
   native.internal("plan/notes").steps[step] = { title = entry.title and step_kind.cleanup_of(entry.title) }
   planned.describe_step(step, step_kind.cleanup_of(entry.name), frame, false)
-  local _, _, _, ok, failure = planned.watch({ step = { path = step, only_repeatable = true }, unguarded = true },
+  local _, _, _, ok, failure = planned.watch(
+    { step = { path = step, only_repeatable = true, is_whole = true }, unguarded = true },
     function() return after_deadline(native.deadline_begin(entry.timeout), raw_pcall(entry.fn)) end)
   if ok then return end
   if native.is_stop(failure) and not planned.is_unknown(failure) then error(failure, 0) end

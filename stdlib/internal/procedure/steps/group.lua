@@ -291,7 +291,7 @@ function group.call(name, params)
   if run.changes and not run.resuming then native.internal("procedure/start/host_names")(definition, p) end
   lock(main.targets(definition, p, true))
   local scope = { uses = definition.uses, procedure = name, forbid_skips = definition.forbid_skips,
-    api = main.api_of(definition), default_timeout = definition.command_timeout }
+    default_timeout = definition.command_timeout }
   local function after_call(...)
     if run.hook_errors then run.hook_errors.raise(frames.path(name)) end
     return ...

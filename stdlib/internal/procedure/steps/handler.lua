@@ -163,7 +163,8 @@ local function follow_changes(handler, name)
     local ran = record and (record.changed and record.last_change or record.attempted > 0
       and record.attempted or record.ended)
     -- A continued function has not repeated its first changes.
-    for _, change in ipairs(record and record.api == 2 and native.attempt_changes(handler.rounds[round - 1]) or {}) do
+    local has_calls = record and not record.is_whole
+    for _, change in ipairs(has_calls and native.attempt_changes(handler.rounds[round - 1]) or {}) do
       if change.is_current and change.sent then ran = math.min(ran, change.record) end
     end
     if not ran or ran > last and not native.step_state(frames.path(next_name)) then return result end

@@ -41,7 +41,8 @@ end
 ---@return table
 local function for_site(options)
   local own = copy_of(options)
-  own.api = 2
+  own.is_of_site = true
+  own.whole = nil
   own.repeatable = false
   own.may_continue = nil
   own.trust_done = nil

@@ -17,7 +17,7 @@ local step_kind = native.internal("step_kind")
 
 local no_return = {
   --- A point that a change has passed, as the replay finds it. The journal lacks a point that was added to the script
-  --- later, and an older journal lacks that of a block or a clean-up.
+  --- later.
   ---@type string?
   passed = nil,
   --- True after any point outside of the skipped hosts.

@@ -67,7 +67,7 @@ function recorded.fact(name, fn, options)
   local frame = frames.current()
   local function read(record_path)
     if run.resume_plan then return planned_fact(path, fn, options.assume) end
-    local value = frames.tracked(frame, path .. " (fact)", { done = fn }, function() return (frames.reading(fn)) end)
+    local value = frames.tracked(path .. " (fact)", { done = fn }, function() return (frames.reading(fn)) end)
     return native.record_value("fact", { path = record_path }, value)
   end
   local may_be_stale = can_be_stale(frame, fn, options)
@@ -110,7 +110,7 @@ recorded.fail_precondition, recorded.boolean_answer = fail_precondition, boolean
 
 function recorded.require(name, fn, options)
   local path, frame = frames.path(name), frames.current()
-  local is_in_step = native.step_path() and frame.api == 2
+  local is_in_step = native.step_path()
   if is_in_step and run.mode ~= "plan" then return native.internal("procedure/present/in_step").require(name, fn) end
   if not is_in_step then frames.claim("require", path) end
   local function ask() return boolean_answer("the precondition", name, frames.reading(fn)) end
@@ -128,7 +128,7 @@ function recorded.require(name, fn, options)
     if holds == false and not behind then fail_precondition(path, seen) end
     return
   end
-  local holds, seen = frames.tracked(frame, path .. " (precondition)", { done = fn }, ask)
+  local holds, seen = frames.tracked(path .. " (precondition)", { done = fn }, ask)
   if not holds then fail_precondition(path, seen) end
   -- The next intent syncs it. After a power cut before that, a resume checks again.
   native.record("require", { path = path, seen = seen }, false, true)

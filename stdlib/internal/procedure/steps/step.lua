@@ -21,7 +21,7 @@ local fail = frames.fail
 
 local steps = {}
 
--- Only procedures with api = 2 load these.
+-- The plan of a new run loads neither.
 local function present() return native.internal("procedure/present/checks") end
 local function unreached() return native.internal("procedure/present/unreached") end
 
@@ -170,7 +170,7 @@ local function verify(step, value)
   return finish_acted(step, value, seen, own)
 end
 
--- `position`: where the function of an api 2 step continues; nil: at its start.
+-- `position`: where the function continues; nil: at its start.
 local function act(step, position)
   repair.begin_attempt(step)
   step.s.attempt = step.s.attempt + 1
@@ -226,14 +226,6 @@ local function has_goal(step)
   return ok and reached
 end
 
--- Sites have written hooks for api = 1, where `done` finishes an interrupted step. Such a step may have several changes
--- now, so its `done` settles only the first one.
-local function settle_by_goal_of_hook(step)
-  local frame = step.frame
-  while frame and not frame.hook and not frame.is_procedure do frame = frame.parent end
-  if frame and frame.hook and not step.is_undo then continuation.settle_first_change(step, has_goal) end
-end
-
 -- Goes on after a failure if the reply to a change was lost, or if the option `retry` can repeat the function safely.
 local function after_failure(step, failure, attempts)
   local object = native.to_error(failure)
@@ -246,11 +238,10 @@ local function after_failure(step, failure, attempts)
   local is_lost, is_clear, has_unfinished = object.maybe_applied and record.verdict == "ask", record.may_repeat, true
   -- The answer "retry" would bypass that function.
   if step.options.may_continue and record.verdict == "ask" then fail_step(step, failure) end
-  if step.api == 2 and not record.acted and not record.may_repeat then
+  if not step.is_whole and not record.acted and not record.may_repeat then
     if tracked.unended[step.path] then fail_step(step, failure) end
     local result = step.options.trust_done and (is_lost or retries) and finish_if_done(step)
     if result then return result end
-    if is_lost then settle_by_goal_of_hook(step) end
     local is_finished
     is_finished, is_clear, has_unfinished = continuation.assess(step)
     is_lost = is_lost and (is_finished or has_unfinished)
@@ -282,11 +273,11 @@ function attempt_until_done(step, attempts, position)
   return after_failure(step, result, attempts)
 end
 
--- With api = 2, a goal that the first change has reached must not hide that a later change has failed.
+-- A goal that the first change has reached must not hide that a later change has failed.
 local function is_cut_short(step, record)
   if step.options.trust_done then return false end
   return record and record.changed and not record.acted and not record.was_done and not step.options.is_ready_step
-    and continuation.applies(step, record)
+    and not (step.is_whole and record.is_whole)
 end
 
 local function run_from_start(step)
@@ -332,7 +323,7 @@ local function settle(step, cut_off)
   local is_exit = not native.is_stop(failure) and native.to_error(failure).code:find("%.exit$")
   if is_exit and continues_itself(step, native.step_state(step.path)) then return true end
   -- A person sees the failure in the question, and needs no second resume.
-  local may_ask = is_exit and step.api == 2 and native.has_terminal() and not native.is_plan()
+  local may_ask = is_exit and not step.is_whole and native.has_terminal() and not native.is_plan()
     and run.on_failure == "stop" and not run.options.in_doubt and not native.step_state(step.path).may_repeat
   if not may_ask then raw_error(failure, 0) end
   return false
@@ -377,10 +368,7 @@ local function take_on(step, record)
   if record.verdict == "verify" then return take_on_acted(step, record, cut_off) end
   step.s.in_doubt = record.verdict == "ask"
   if step.s.in_doubt and continues_itself(step, record) then return attempt_until_done(step, 1) end
-  if step.s.in_doubt and is_cut_short(step, record) then
-    settle_by_goal_of_hook(step)
-    return decide(step, 1)
-  end
+  if step.s.in_doubt and is_cut_short(step, record) then return decide(step, 1) end
   if step.s.in_doubt then return finish_if_done(step) or decide(step, 1) end
   -- It made no change, so a clean-up cannot have undone it.
   if before.finished and not step.options.done and not record.changed then
@@ -412,6 +400,9 @@ end
 --- True for a step with the script's own function: no ready step, handler or wait.
 function steps.is_own(options) return not (options.is_ready_step or options.is_handler or options.is_wait) end
 
+--- True if a resume runs the whole function again, and does not continue it at its first unfinished change.
+function steps.is_whole(options) return (options.is_ready_step or options.whole) == true end
+
 --- True if a rollback may go past the step although it has no undo. The built-in steps are designed for that.
 function steps.is_harmless(options)
   if options.undo or options.is_wait or options.is_of_block then return nil end
@@ -442,7 +433,7 @@ local function try_to_run(step, record)
     if run.resume_plan then return run.resume_plan.take_on(step, record, start) end
     return start(step, record)
   end
-  local ok, result = raw_pcall(frames.tracked, step.frame, step.path, step.options, work)
+  local ok, result = raw_pcall(frames.tracked, step.path, step.options, work)
   step.tracker = nil
   if not ok and native.step_state(step.path).state == "begun" then
     local _, failure = raw_pcall(fail_step, step, result)
@@ -526,7 +517,7 @@ local function begin_in_order(step, record)
     frames.unwind(step.path)
   end
   steps.check_may_begin(step.path, not record, step.options)
-  local has_lane = run.mode == "run" and frames.records_inputs(step.frame)
+  local has_lane = run.mode == "run"
   if has_lane then unreached().before_step(step.path, record) end
   local ok, result = begin(step, record)
   if has_lane and not ok then unreached().note_failure(step.path, result) end
@@ -573,7 +564,7 @@ end
 local function new_step(path, options, record, part)
   local frame = frames.current()
   local step = { path = path, options = options, enclosure = frame.enclosure, frame = frame, part = part,
-    api = options.is_ready_step and 1 or options.api or frame.api,
+    is_whole = steps.is_whole(options),
     s = { attempt = record and record.attempts or 0, in_doubt = false, began = record and record.began or nil } }
   if part then step.is_of_block, step.is_undo, step.is_unguarded = true, part.prefix ~= "", part.is_unguarded end
   if not (part and run.mode == "rollback") then
@@ -625,7 +616,7 @@ function steps.without_hooks(name, options)
   end
   local record = native.step_state(path)
   replay.reach("step", path)
-  if record and run.mode == "run" and run.records_inputs and run.has_lanes then present().pass(path) end
+  if record and run.mode == "run" and run.has_lanes then present().pass(path) end
   native.internal("procedure/steps/cleanup").note_step(path)
   if not record and replay.must_continue() then return skipped_in_replay(path) end
   local step = new_step(path, options, record)

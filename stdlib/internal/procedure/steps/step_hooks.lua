@@ -211,8 +211,6 @@ local function call(step, kind, index, argument)
   local name = group_name(step, kind, index)
   local path = frames.path(name)
   local scope = { uses = file.uses_with(frames.current().uses), hook = { is_past = is_past(step, kind, path) } }
-  -- The guides teach these rules, and a site cannot change the version of a library's procedure.
-  scope.api = run.rules >= 2 and 2 or nil
   scope.hook.precedes_no_return = kind == "before" and not run.has_step_after[frames.no_return() or ""]
   local about = about_step(step.name, step.options)
   local ok, result = native.pcall(frames.within, name, function()

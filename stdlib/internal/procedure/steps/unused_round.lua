@@ -30,7 +30,7 @@ end
 ---@param failure any
 ---@return boolean
 function unused_round.is_due(block, failure)
-  if run.rules < 2 or not block.entered_at or block.awaits_task or native.is_plan() then return false end
+  if not block.entered_at or block.awaits_task or native.is_plan() then return false end
   if native.is_stop(failure) and not OF_QUESTION[failure.code] then return false end
   -- A drain that has just begun may only need more time, so its first round stays.
   local is_first = run.mode == "run" and not block:rounds()[2]

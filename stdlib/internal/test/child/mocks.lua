@@ -75,7 +75,7 @@ local function ask_test_in_doubt(doubt)
       native.internal("procedure/run").options.in_doubt = link.ask("doubt", { part = step.path }).answer
     end
     if question.is_whole or not question.option then return choose(step, question) end
-    -- With api = 2 the question is about the last unrepeatable change. A function that cannot continue gets no answer.
+    -- The question is about the last unrepeatable change. A function that cannot continue gets no answer.
     local find = native.internal("front/text").find
     local is_applied = link.ask("doubt", { part = step.path, is_about_last = true }).answer == "skip"
     step.decided_by = "--in-doubt"

@@ -51,7 +51,7 @@ local function declare_commands(module, class)
     { "fails", "string", "the code of the error, or of one of its causes, with which it must fail" },
     { "yes", "boolean", "--yes" },
     { "answers", "table<string, any>", 'answers to questions, by their path; "yes" for a confirmation' },
-    { "in_doubt", '"retry"|"skip"|"stop"|"correct"|"continue"|"restart"|"skip-rest"',
+    { "in_doubt", '"retry"|"skip"|"stop"|"correct"',
       "--in-doubt; correct: skip if the change was applied, else retry" },
     { "on_failure", '"stop"|"rollback"', "--on-failure" },
     { "env", "table<string, string>", "environment variables; the run gets no others" },
@@ -61,7 +61,6 @@ local function declare_commands(module, class)
     { "sudo_user", "string", '--sudo-user; "root" is --sudo. Default: that of the recording' },
     unpack(shared) })
   module.record("ResumeOptions", "How to continue the last run. Its `yes`, `answers` and `env` still apply", {
-    { "reopened", '"retry"|"skip"|"stop"', "--reopened" }, { "in_try", '"retry"|"skip"|"stop"', "--in-try" },
     { "skip_host", "any", "--skip-host: a name, or a list of them" },
     { "skip_step", "any", "--skip-step: a path, or a list of them" },
     { "obstacles", '"stop"|"keep"|"restore"|"revert"',

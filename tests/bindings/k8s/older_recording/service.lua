@@ -1,6 +1,6 @@
 local k8s, procedure = require "k8s", require "ops.procedure"
 
-return procedure.define { summary = "Apply a Service whose port has no protocol", api = 1, uses = { k8s = "change" },
+return procedure.define { summary = "Apply a Service whose port has no protocol", uses = { k8s = "change" },
   run = function(ctx)
     local cluster = k8s.connect { context = "admin", namespace = "default" }
     ctx:step("apply", { run = function()

@@ -1,5 +1,5 @@
 local procedure, ssh = require "ops.procedure", require "ssh"
-return procedure.define { summary = "Collect a directory", api = 1, uses = { ssh = "observe" }, run = function(ctx)
+return procedure.define { summary = "Collect a directory", uses = { ssh = "observe" }, run = function(ctx)
   return ctx:step("collect", { run = function()
     return #ssh.hosts({ "web1", "web2" }):get("/etc/shop", "trees/", { recursive = true }).succeeded
   end }).value

@@ -31,7 +31,7 @@ void step(std::string path, bool repeatable) {
   auto& scope = scoped->runtime.scheduler().current()->scope;
   auto inner = std::make_shared<Scope>(*scope);
   inner->step =
-      std::make_shared<Step>(Step{.path = std::move(path), .repeatable = repeatable, .unrepeatable_change = {}});
+      std::make_shared<Step>(Step{.path = std::move(path), .repeatable = repeatable, .unrepeatable_change = {}, .is_whole = true});
   scope = std::move(inner);
 }
 
@@ -114,8 +114,8 @@ TEST_CASE("what cannot be repeated is the last change of its step") {
   CHECK(test.run_in(kEverything,
                     "scopes.step('stop db', false) bench.put('/a', 'x') bench.wipe('/b') bench.put('/c', 'x')") ==
         "script.lua:1: bench.put: bench.put(\"/c\", \"x\") follows bench.wipe in the step \"stop db\". That change "
-        "is not repeatable, so with api = 1 it must be the last one of its function. Set api = 2 in procedure.define, "
-        "which allows several changes in one function [gate.after_unrepeatable]");
+        "is not repeatable, so it must be the last one of a step with whole = true. Move the next change into a step "
+        "of its own, or remove that option [gate.after_unrepeatable]");
   CHECK(test.log() == "put /a; put /a done; wipe /b");
   CHECK(test.run_in(kEverything, "scopes.step('all', true) bench.wipe('/b') bench.wipe('/c') return 'fine'") ==
         "\"fine\"");

@@ -1,4 +1,4 @@
--- The warnings about the order of changes, blocks, commands and variables. "@" marks each position to be reported.
+-- The warnings about clean-ups, blocks, commands and variables. "@" marks each position to be reported.
 local t = require "testing"
 
 local HEAD = 'local ops, machine, procedure = require "ops", require "local", require "ops.procedure"\n'
@@ -7,55 +7,26 @@ local HEAD = 'local ops, machine, procedure = require "ops", require "local", re
 local BLOCK = 'ctx:during("out", { enter = print, leave = print }, function() end)'
 
 local function procedure(body)
-  return 'return procedure.define { summary = "x", api = 1, uses = options, run = function(ctx) ' .. body .. " end }"
+  return 'return procedure.define { summary = "x", uses = options, run = function(ctx) ' .. body .. " end }"
 end
 local function step(body, fields, before)
   return procedure(("%s ctx:step('s', { %s run = function() %s end })"):format(before or "", fields or "", body))
 end
 
-local REFUSED = {
-  step 'host:run { "a" } @host:run { "b" } host:run { "c" }',
-  step 'machine.run { "a" } @machine.write_file("f", "")',
-  step 'db:execute("CREATE USER ?", { x }) @db:execute("GRANT")',
-  step 'service.restart(host, "a") @service.reload(host, "b")',
-  step 'host:run({ "a" }, { repeatable = false }) @host:run({ "b" }, { repeatable = true })',
-  step('host:run { "a" } @host:run { "b" }', "repeatable = false,"),
-  step 'x:run { "a" } @x:execute "b"',
-  step 'if x then host:run { "a" } end @host:run { "b" }',
-  step 'host:run { "a" } if x then return end if options then @host:run { "b" } end',
-  step 'if x then host:run { "a" } else host:run { "b" } @host:run { "c" } end',
-  step 'if host:run({ "a" }).stdout == "" then @host:run { "b" } end',
-  step 'for _, name in ipairs(x) do @host:run { "rm", name } end',
-  step 'pcall(function() host:run { "a" } end) @host:run { "b" }',
-  step('sh "a" @sh "b"', "", 'local function sh(line) return host:run { line } end'),
-  step('sh "a" @sh "b"', "", 'local sh = function(line) host:run { line } end'),
-  step("both()", "undo = both,", 'local function both() host:run { "a" } @host:run { "b" } end'),
-  step("", 'undo = function() db:execute "DROP DATABASE a" @require("mysql").restore(db, "a.sql") end,'),
-  procedure 'ctx:step("s", function() host:run { "a" } @host:run { "b" } end)',
-  procedure 'ctx:handler("h", { repeatable = false, run = function() host:run { "a" } @host:run { "b" } end }, print)',
-  procedure 'ctx:during("d", { enter = print, leave = function() host:run { "a" } @host:run { "b" } end }, print)',
-}
+local function cleanup(body, before)
+  return procedure(("%s ctx:cleanup('c', function() %s end)"):format(before or "", body))
+end
 
-local ALLOWED = {
-  step 'host:write_file("f", "") service.stop(host, "a") host:run { "a" } host:read { "b" }',
-  step('host:run { "a" } host:run { "b" }', "repeatable = true,"),
-  step('host:run { "a" } host:run { "b" }', "repeatable = x,"),
-  step 'host:run({ "a" }, { repeatable = true }) db:execute("b", {}, { repeatable = true }) host:run { "c" }',
-  step 'host:run({ "a" }, options) x:run({ "b" }, options) host:run { "c" }',
-  step 'if x then host:run { "a" } elseif options then host:run { "b" } else host:run { "c" } end',
-  step 'if x then host:run { "a" } end if not x then host:run { "b" } end',
-  step 'if x then return host:run { "a" } end host:run { "b" }',
-  step 'if x then host:run { "a" } error "no" end host:run { "b" }',
-  step 'if x then host:run { "a" } ctx:fail "no" end host:run { "b" }',
-  step 'local _ = x and host:run { "a" } or host:run { "b" }',
-  step 'for _, name in ipairs(x) do if name == "a" then host:run { name } end end',
-  step 'for _, name in ipairs(x) do host:run { name } break end',
-  step 'db:transaction(function(tx) tx:execute "a" tx:execute "b" end)',
-  step('host:run { "a" }', 'undo = function() host:run { "b" } end,'),
-  step('sh "a" sh "b"', "", 'local function sh(line) host:run { line } end sh = print'),
-  procedure 'ctx:step("a", function() host:run { "a" } end) ctx:step("b", function() host:run { "b" } end)',
-  procedure 'ctx:handler("h", { run = function() host:run { "a" } host:run { "b" } end }, print)',
-  'host:run { "a" } host:run { "b" }',
+local CLEANUPS = {
+  cleanup 'host:write_file("f", "") service.stop(host, "a") host:read { "a" } @host:run { "b" } host:run { "c" }',
+  cleanup 'if x then @db:execute "GRANT" end',
+  cleanup 'host:run({ "a" }, { repeatable = true }) @host:run({ "b" }, { repeatable = false })',
+  cleanup 'host:run({ "a" }, options) x:run({ "b" }, options) @x:run { "c" }',
+  cleanup 'pcall(function() @service.restart(host, "a") end)',
+  cleanup('@sh "a"', 'local function sh(line) return host:run { line } end'),
+  cleanup('@sh "a"', 'local sh = function(line) host:run { line } end'),
+  cleanup('sh "a"', 'local function sh(line) host:run { line } end sh = print'),
+  procedure 'ctx:cleanup("c", print) ctx:step("s", function() host:run { "a" } host:run { "b" } end)',
 }
 
 local BLOCKS = {
@@ -101,36 +72,37 @@ local REBOOTS = {
   'host:run { "reboot" }',
 }
 
+local function with_undo(before, write, read) return step(write, ("undo = function() %s end,"):format(read), before) end
+
 local VARIABLES = {
-  step("@old = x", "undo = function() print(old) end,", "local old"),
-  procedure 'local s = {} ctx:step("s", function() @s.old = x end) print(s.old)',
-  procedure 'local s = {} ctx:step("s", function() @s[#s + 1] = x end) return s',
-  procedure 'local s = {} ctx:step("s", function() table.insert(@s, x) end) print(#s)',
-  procedure 'local s = {} ctx:step("s", function() s.old = x print(s.old) end) print(s.other)',
-  procedure 'local old ctx:step("s", function() local old old = x end) print(old)',
-  procedure 'local c ctx:step("s", function() c = c or require("ssh").connect { host = "a" } end) print(c)',
-  procedure 'local old ctx:group("g", function() old = x end) print(old)',
+  with_undo("local old", "@old = x", "print(old)"),
+  with_undo("local s = {}", "@s.old = x", "print(s.old)"),
+  with_undo("local s = {}", "@s[#s + 1] = x", "return s"),
+  with_undo("local s = {}", "table.insert(@s, x)", "print(#s)"),
+  with_undo("local s = {}", "s.old = x print(s.old)", "print(s.other)"),
+  with_undo("local old", "local old old = x", "print(old)"),
+  with_undo("local c", 'c = c or require("ssh").connect { host = "a" }', "print(c)"),
+  procedure 'local old ctx:step("s", function() old = x end) print(old)',
 }
 
 require "support.with_natives"(function(native, case)
   local declarations, findings = native.internal("source/declarations").load(), native.internal("check/findings")
 
-  local function compare(sources, has_api_1)
+  local function compare(sources, has_private_variables)
     for _, marked in ipairs(sources) do
       local source = HEAD .. marked:gsub("@", "")
       assert(loadstring(source))
-      local found = findings(source, "x.lua", declarations, nil, has_api_1)
+      local found = findings(source, "x.lua", declarations, nil, has_private_variables)
       for _, finding in ipairs(sources ~= VALUES and found or {}) do t.truthy(not finding.is_mistake) end
       for i = #found, 1, -1 do source = source:sub(1, found[i].at - 1) .. "@" .. source:sub(found[i].at) end
       t.equal(source:sub(#HEAD + 1), marked)
     end
   end
 
-  case("a change after an unrepeatable one is reported", function() compare(REFUSED, true) end)
-  case("repeatable changes and exclusive branches are not", function() compare(ALLOWED, true) end)
+  case("an unrepeatable change in a clean-up is reported", function() compare(CLEANUPS, false) end)
   case("a wrong value or call is reported", function() compare(VALUES, false) end)
   case("a reboot in an own step is reported", function() compare(REBOOTS, false) end)
-  case("a variable that a resume loses is reported only with api = 1", function()
+  case("a variable that a colleague's undo would lack is reported only if variables are private", function()
     compare(VARIABLES, true)
     compare({ (VARIABLES[1]:gsub("@", "")) }, false)
   end)

@@ -18,7 +18,7 @@ end
 local ALL_FINISHED = { calls = { call(), call() }, finished = 2, expected = 2 }
 
 local function facts(changes)
-  return with({ path = "s", sent = 2, api = 2, script_api = 2, log = log(), last_result = "failed" }, changes)
+  return with({ path = "s", sent = 2, log = log(), last_result = "failed" }, changes)
 end
 
 local function summary(question)
@@ -32,7 +32,8 @@ local BARRED = "s@2: restart skip-rest"
 
 for _, case in ipairs {
   { "a failed change", {}, PLAIN .. ", failed" },
-  { "api 1, killed after its command", { api = 1, script_api = 1, last_result = "succeeded", ends_with_command = true },
+  { "a whole step, killed after its command",
+    { is_whole = true, is_whole_now = true, last_result = "succeeded", ends_with_command = true },
     "s@2: retry skip, may vanish" },
   { "a later attempt", { sent = 3, last_result = "unknown" }, "s@3: retry skip restart skip-rest" },
   { "a lost reply", { last_result = "unknown" }, PLAIN },
@@ -53,9 +54,9 @@ for _, case in ipairs {
   { "an open transaction", { log = log { session = "begin" } }, BARRED },
   { "a fan-out", { log = log(nil, { is_parallel = true, has_unrepeatable_success = true }) }, BARRED },
   { "a fan-out without a success", { log = log(nil, { is_parallel = true }) }, "s@2: retry restart skip-rest, failed" },
-  { "an edited api", { script_api = 1 }, BARRED },
+  { "a step that is whole now", { is_whole_now = true }, BARRED },
   { "a missed goal", { acted = true, log = ALL_FINISHED }, "s@2: skip restart skip-rest, may vanish" },
-  { "api 1", { api = 1, script_api = 1 }, "s@2: retry skip, failed" },
+  { "a whole step", { is_whole = true, is_whole_now = true }, "s@2: retry skip, failed" },
   { "a reopened step", { was_done = true, acted = true, reopened = true }, "s (reopened)@2: retry skip" },
   { "one with a goal", { was_done = true, reopened = true, has_goal = true },
     "s (reopened)@2: retry skip, may vanish" },

@@ -1,1 +1,0 @@
-return require("products.driver.definition")(1)
