@@ -38,7 +38,6 @@ end
 
 return procedure.define {
   summary = "Upgrade etcd one member at a time, the leader last",
-  api = 2,
   forbid_skips = "the cluster could lose its quorum",
   params = {
     hosts = param.hosts { default = { "@etcd" }, doc = "all members" },

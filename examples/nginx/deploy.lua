@@ -6,7 +6,7 @@ local ensure, service, ssh = require "ops.ensure", require "ops.service", requir
 local param = procedure.param
 
 return procedure.define {
-  summary = "Deploy the web site", api = 2,
+  summary = "Deploy the web site",
   params = {
     hosts = param.hosts { doc = "the web servers" },
     release = param.string { doc = "the version of the site" },

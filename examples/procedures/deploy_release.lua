@@ -5,7 +5,7 @@ local ensure, service, ssh = require "ops.ensure", require "ops.service", requir
 local param = procedure.param
 
 return procedure.define {
-  summary = "Deploy a release of the shop", api = 2,
+  summary = "Deploy a release of the shop",
   params = { hosts = param.hosts { doc = "the web servers" }, release = param.string { doc = "the version" } },
   uses = { ssh = "change", http = "observe" },
   run = function(ctx, p)

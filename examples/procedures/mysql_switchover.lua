@@ -43,7 +43,6 @@ UNION SELECT CONCAT(COUNT(*), ' replicas') FROM information_schema.PROCESSLIST W
 
 return procedure.define {
   summary = "Switch a MySQL pair and its virtual address to the replica",
-  api = 2,
   command_timeout = "60s",  -- clients cannot write meanwhile, so a hung command has to fail soon
   forbid_skips = "both servers could accept writes",
   params = {

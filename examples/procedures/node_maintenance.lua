@@ -64,7 +64,6 @@ end
 
 return procedure.define {
   summary = "Drain and reboot Kubernetes nodes",
-  api = 2,
   params = {
     context = param.string { doc = "the cluster's context in the kubeconfig" },
     nodes = param.hosts { doc = "the nodes" },

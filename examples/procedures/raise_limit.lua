@@ -2,7 +2,7 @@ local ensure, machine, procedure = require "ops.ensure", require "local", requir
 local param = procedure.param
 
 return procedure.define {
-  summary = "Raise max_connections of a database server", api = 2,
+  summary = "Raise max_connections of a database server",
   params = { conf = param.string { doc = "configuration file" }, reload = param.string { doc = "reload command" } },
   uses = { ["local"] = "change" },
   run = function(ctx, p)

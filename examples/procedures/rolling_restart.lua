@@ -11,7 +11,6 @@ local param = procedure.param
 
 return procedure.define {
   summary = "Set the number of workers of web servers, a few hosts at a time",
-  api = 2,
   params = {
     hosts = param.hosts { doc = "the web servers" },
     workers = param.integer { doc = "the new number of workers" },

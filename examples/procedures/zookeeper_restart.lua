@@ -35,7 +35,6 @@ end
 
 return procedure.define {
   summary = "Restart ZooKeeper without losing its quorum",
-  api = 2,
   forbid_skips = "the ensemble could lose its quorum",
   params = {
     hosts = param.hosts { doc = "all servers of the ensemble" },

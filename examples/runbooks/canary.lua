@@ -12,7 +12,7 @@ local ERROR_RATE = [[1 - sum(rate(http_requests_total{instance=~"$host(:[0-9]+)?
   / sum(rate(http_requests_total{instance=~"$host(:[0-9]+)?"}[1m]))]]
 
 return procedure.define {
-  summary = "Release the shop, to a canary first", api = 2, on_failure = "rollback",
+  summary = "Release the shop, to a canary first", on_failure = "rollback",
   params = {
     hosts = param.hosts { doc = "the web servers; the first one is the canary" },
     balancer = param.host { doc = "the host of HAProxy" },

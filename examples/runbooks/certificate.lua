@@ -27,7 +27,7 @@ local function can_reload(host)
 end
 
 return procedure.define {
-  summary = "Rotate the TLS certificate", api = 2,
+  summary = "Rotate the TLS certificate",
   params = {
     hosts = param.hosts { doc = "the web servers" },
     certificate = param.path { doc = "the new certificate, followed by its intermediates" },

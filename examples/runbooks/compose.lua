@@ -11,7 +11,7 @@ local DATABASE_SERVICE, DATABASES = "db", { "shop" }
 local MIGRATE = { "/app/migrate" }  -- nil if the application, or a one-shot service, migrates at its start
 
 return procedure.define {
-  summary = "Release the Compose application", api = 2,
+  summary = "Release the Compose application",
   params = {
     host = param.host { doc = "the Docker host" },
     tag = param.string { doc = "the tag of the new image; it is set in .env or in the Compose file" },

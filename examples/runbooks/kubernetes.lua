@@ -7,7 +7,7 @@ local helm, k8s, procedure = require "everyday.helm", require "k8s", require "op
 local param = procedure.param
 
 return procedure.define {
-  summary = "Migrate the database and upgrade a Helm release", api = 2,
+  summary = "Migrate the database and upgrade a Helm release",
   params = {
     context = param.string { doc = "the context of the kubeconfig" },
     namespace = param.string { default = "shop", doc = "the namespace" },

@@ -11,7 +11,7 @@ local HEALTH = "http://ADDRESS:9000/"  -- a page that logs in to the database
 local ALPHABET = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"  -- "_" is for validate_password
 
 return procedure.define {
-  summary = "Rotate the application's database password", api = 2,
+  summary = "Rotate the application's database password",
   params = {
     hosts = param.hosts { doc = "all hosts that log in with the account" },
     database = param.host { doc = "the MySQL primary" },

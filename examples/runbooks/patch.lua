@@ -13,7 +13,7 @@ local param = procedure.param
 local function connect(name) return ssh.connect { host = name, as_user = "root" } end
 
 return procedure.define {
-  summary = "Patch and reboot a pool of servers", api = 2,
+  summary = "Patch and reboot a pool of servers",
   params = {
     hosts = param.hosts { doc = "the servers; HAProxy and the label `instance` have the name or the address" },
     balancer = param.hosts { doc = "the hosts of HAProxy" },

@@ -4,7 +4,6 @@ local ensure, http, machine, procedure = require "ops.ensure", require "http", r
 
 return procedure.define {
   summary = "Give a web service more workers",
-  api = 2,
   params = { workers = procedure.param.integer { default = 8, doc = "the new number of workers" } },
   uses = { ["local"] = "change", http = "change" },
   run = function(ctx, p)

@@ -123,7 +123,6 @@ end
 return procedure.define {
   summary = "Remove containers of an Ark site that nothing manages any more",
   source = "Ark fault recovery guide 5.3",
-  api = 2,
   command_timeout = "60s",
   params = {
     host = param.string { optional = true, doc = "only those on this host; default is all hosts" },

@@ -47,7 +47,6 @@ end
 return procedure.define {
   summary = "Find what is broken in an Ark site, and recover it",
   source = "Ark fault recovery guide",
-  api = 2,
   command_timeout = "60s",
   forbid_skips = "a database pair could get two primaries, or ZooKeeper could lose its quorum",
   params = {

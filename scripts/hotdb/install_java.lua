@@ -97,7 +97,6 @@ end
 return procedure.define {
   summary = "Install JDK 8, which HotDB needs from version 2.5.6 on",
   source = "HotDB Server upgrade handbook, JDK upgrade",
-  api = 2,
   command_timeout = "60s",
   params = {
     hosts = param.hosts { doc = "the hosts of the compute nodes and of the management platform" },

@@ -67,7 +67,6 @@ end
 return procedure.define {
   summary = "Collect the machine fingerprints for a request of HotDB licences",
   source = "HotDB Server upgrade handbook, new licence",
-  api = 2,
   command_timeout = "60s",
   params = {
     nodes = param.hosts { default = { "@" .. site.groups.nodes }, doc = "the compute nodes" },

@@ -92,7 +92,7 @@ local function publish(repository, group, backup)
 end
 
 return procedure.define {
-  summary = "Copy one server to the repository of backups", api = 2, replaceable = true,
+  summary = "Copy one server to the repository of backups", replaceable = true,
   forbid_skips = "an incomplete backup could count",
   params = {
     servers = param.strings { default = { "@mysql" }, doc = "the primary and all its replicas" },

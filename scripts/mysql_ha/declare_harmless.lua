@@ -145,7 +145,7 @@ end
 
 return procedure.define {
   summary = "End errant transactions that change no data, without a rebuild",
-  api = 2, command_timeout = "60s",
+  command_timeout = "60s",
   forbid_skips = "a replica with other data could count as healthy",
   params = { servers = groups.PARAM, target = param.string { doc = "the server that has the errant transactions" } },
   uses = groups.USES,

@@ -248,7 +248,7 @@ end
 
 return procedure.define {
   summary = "Replace a failed primary by a replica, with all transactions that any log still has",
-  api = 2, command_timeout = "60s", needs_journal_copy = false,
+  command_timeout = "60s", needs_journal_copy = false,
   forbid_skips = "two servers could accept writes, or acknowledged writes could be lost",
   params = {
     servers = groups.PARAM,

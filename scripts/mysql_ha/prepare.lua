@@ -85,7 +85,7 @@ end
 
 return procedure.define {
   summary = "Give a working cluster the GTIDs, options and accounts that a switchover needs",
-  api = 2, command_timeout = "60s",
+  command_timeout = "60s",
   forbid_skips = "a server that misses a step could not replicate",
   params = {
     servers = groups.PARAM,

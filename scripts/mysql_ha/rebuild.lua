@@ -290,7 +290,7 @@ end
 
 return procedure.define {
   summary = "Replace the data of a replica by a copy of another server",
-  api = 2, command_timeout = "60s",
+  command_timeout = "60s",
   forbid_skips = "a server with a part of the data could become a replica",
   params = {
     -- A rebuild may take hours, so it holds only its target: the other servers can fail over meanwhile.

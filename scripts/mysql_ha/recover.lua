@@ -6,7 +6,7 @@ local procedure, recovery = require "ops.procedure", require "mysql_ha.lib.backu
 local merge, param = require("ops.table").merge, procedure.param
 
 return procedure.define {
-  summary = "Recover the data of one point in time, and copy tables back", api = 2,
+  summary = "Recover the data of one point in time, and copy tables back",
   forbid_skips = "the spare could end with other data than planned",
   params = {
     servers = param.strings { default = { "@mysql" }, doc = "the primary and all its replicas; they may be down" },

@@ -176,7 +176,7 @@ end
 
 return procedure.define {
   summary = "Make a returned server a replica of the primary",
-  api = 2, command_timeout = "60s",
+  command_timeout = "60s",
   forbid_skips = "a server with other data could become a replica",
   params = {
     servers = groups.PARAM,

@@ -153,7 +153,7 @@ end
 
 return procedure.define {
   summary = "Repair stopped replicas, and reopen a primary that has restarted read-only",
-  api = 2, command_timeout = "60s",
+  command_timeout = "60s",
   forbid_skips = "rows could be overwritten without a copy",
   params = {
     servers = groups.PARAM,

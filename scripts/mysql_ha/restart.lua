@@ -4,7 +4,7 @@ local procedure, rolling = require "ops.procedure", require "mysql_ha.lib.rollin
 
 return procedure.define {
   summary = "Restart the replicas one at a time, switch over, then restart the former primary",
-  api = 2, command_timeout = "60s",
+  command_timeout = "60s",
   forbid_skips = "the primary could lose its last replica",
   params = rolling.params {},
   uses = group.USES,

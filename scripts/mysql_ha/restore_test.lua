@@ -5,7 +5,7 @@ local procedure, recovery = require "ops.procedure", require "mysql_ha.lib.backu
 local param = procedure.param
 
 return procedure.define {
-  summary = "Test the recovery of the newest state, and delete the result", api = 2, replaceable = true,
+  summary = "Test the recovery of the newest state, and delete the result", replaceable = true,
   forbid_skips = "an untested backup could count as tested",
   params = {
     servers = param.strings { default = { "@mysql" }, doc = "the primary and all its replicas" },

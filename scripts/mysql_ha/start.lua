@@ -36,7 +36,7 @@ end
 
 return procedure.define {
   summary = "Remove the fence of a server and start it read-only, while there is no primary",
-  api = 2, command_timeout = "60s",
+  command_timeout = "60s",
   forbid_skips = "a server could start writable",
   params = {
     servers = groups.PARAM,

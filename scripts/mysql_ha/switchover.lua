@@ -237,7 +237,7 @@ end
 
 return procedure.define {
   summary = "Make a replica the primary, without losing a write",
-  api = 2, command_timeout = "60s",
+  command_timeout = "60s",
   forbid_skips = "two servers could accept writes",
   params = {
     servers = groups.PARAM,

@@ -139,7 +139,7 @@ end
 
 return procedure.define {
   summary = "Upgrade the replicas one at a time, switch over, then upgrade the former primary",
-  api = 2, command_timeout = "60s",
+  command_timeout = "60s",
   forbid_skips = "a replica could be left with an older version than its primary",
   params = rolling.params {
     version = param.string { doc = "the version that the servers will report, such as 8.4.2" },

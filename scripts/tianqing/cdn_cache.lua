@@ -145,7 +145,6 @@ end
 return procedure.define {
   summary = "Keep the cache of Tianqing's darwin-cdn on the machines' disks",
   source = "Tianqing V10 cluster upgrade guide 6.2",
-  api = 2,
   command_timeout = "60s",
   params = { target = param.host { doc = "the cluster: a host of the inventory" } },
   uses = { ssh = "change", k8s = "change", ["local"] = "observe" },

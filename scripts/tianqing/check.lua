@@ -24,7 +24,6 @@ end
 return procedure.define {
   summary = "Check a Tianqing site before its upgrade",
   source = "Tianqing V10 cluster upgrade guide 2, 3",
-  api = 2,
   params = {
     target = param.host { doc = "the cluster: a host of the inventory" },
     current = param.string { optional = true, doc = "the running version; default: read from the site" },

@@ -116,7 +116,6 @@ end
 return procedure.define {
   summary = "Limit the requests to services of Tianqing",
   source = "Tianqing V10 cluster upgrade guide 6.1",
-  api = 2,
   command_timeout = "60s",
   params = {
     target = param.host { doc = "the cluster: a host of the inventory" },

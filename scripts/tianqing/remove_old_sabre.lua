@@ -17,7 +17,6 @@ end
 return procedure.define {
   summary = "Delete the old sabre, whose ports clash with the new one",
   source = "Tianqing V10 cluster upgrade guide 3",
-  api = 2,
   command_timeout = "60s",
   params = { target = param.host { doc = "the cluster: a host of the inventory" } },
   uses = { ssh = "change", k8s = "destroy", ["local"] = "observe" },

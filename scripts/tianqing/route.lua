@@ -123,7 +123,6 @@ end
 return procedure.define {
   summary = "Check whether a Tianqing site can be upgraded",
   source = "Tianqing V10 cluster upgrade guide 2, 8.1, 8.2",
-  api = 2,
   params = {
     target = param.host { doc = "the cluster: a host of the inventory" },
     current = param.string { optional = true, doc = "the running version; default: read from the site" },

@@ -194,7 +194,6 @@ end
 return procedure.define {
   summary = "Start a Tianqing site after a stop, or after a restore of snapshots",
   source = "Tianqing V10 cluster upgrade guide 8.5",
-  api = 2,
   command_timeout = "60s",
   params = { target = param.host { doc = "the cluster: a host of the inventory" } },
   -- Changes by http are for the site's own functions.

@@ -200,7 +200,6 @@ end
 return procedure.define {
   summary = "Stop all services of a Tianqing site for snapshots",
   source = "Tianqing V10 cluster upgrade guide 8.5",
-  api = 2,
   command_timeout = "60s",
   params = {
     target = param.host { doc = "the cluster: a host of the inventory" },

@@ -231,7 +231,6 @@ end
 return procedure.define {
   summary = "Upgrade a Tianqing site to the version of the setting target_version",
   source = "Tianqing V10 cluster upgrade guide 2-5",
-  api = 2,
   command_timeout = "60s",
   params = {
     target = param.host { doc = "the cluster: a host of the inventory" },

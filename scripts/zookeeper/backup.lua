@@ -136,7 +136,7 @@ end
 
 return procedure.define {
   summary = "Copy a snapshot and its logs to this machine, and verify them",
-  api = 2, command_timeout = "60s", replaceable = true,
+  command_timeout = "60s", replaceable = true,
   params = {
     -- A backup only reads the members. With locks, one that fails would block their repair and the next backup.
     servers = param.hosts { default = { "@zookeeper" }, lock = false, doc = "all members, also observers" },

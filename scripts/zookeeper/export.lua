@@ -67,7 +67,7 @@ local function from_backup(ctx, p, top, before)
 end
 
 return procedure.define {
-  summary = "Write a subtree of the ensemble or of a backup to a file, for zookeeper.import", api = 2,
+  summary = "Write a subtree of the ensemble or of a backup to a file, for zookeeper.import",
   params = live.with_params {
     path = param.string { doc = "the top node of the subtree" },
     to = param.path { doc = "a new file of this machine" },

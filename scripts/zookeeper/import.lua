@@ -134,7 +134,7 @@ local function report_differences(job, export, created)
 end
 
 return procedure.define {
-  summary = "Create the nodes of an export that the ensemble lacks, while it serves", api = 2,
+  summary = "Create the nodes of an export that the ensemble lacks, while it serves",
   params = live.with_params {
     from = param.path { doc = "the file of zookeeper.export" },
     path = param.string { optional = true, doc = "only this node of the export and those below it" },

@@ -38,7 +38,7 @@ end
 
 return procedure.define {
   summary = "Replace the damaged or lost data of one member with the leader's",
-  api = 2, command_timeout = "60s",
+  command_timeout = "60s",
   forbid_skips = "the ensemble could lose its quorum or its data",
   params = {
     servers = group.PARAM, target = param.string { doc = "the member" },

@@ -43,7 +43,7 @@ end
 
 return procedure.define {
   summary = "Bring back a lost quorum from the newest data that is left",
-  api = 2, command_timeout = "60s",
+  command_timeout = "60s",
   forbid_skips = "a member with old data or none could take over the ensemble",
   params = {
     servers = group.PARAM,

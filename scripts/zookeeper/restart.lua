@@ -5,7 +5,7 @@ local rolling = require "zookeeper.lib.rolling"
 
 return procedure.define {
   summary = "Restart the members one at a time, the leader last",
-  api = 2, command_timeout = "60s",
+  command_timeout = "60s",
   forbid_skips = "the ensemble could lose its quorum",
   params = {
     servers = group.PARAM, set = rolling.SET, unset = rolling.UNSET,

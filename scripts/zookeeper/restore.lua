@@ -192,7 +192,7 @@ end
 
 return procedure.define {
   summary = "Replace the data of all members with a backup, after a lost quorum",
-  api = 2, command_timeout = "60s",
+  command_timeout = "60s",
   forbid_skips = "a member with other data could take over the ensemble",
   params = {
     servers = group.PARAM,

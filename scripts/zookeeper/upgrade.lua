@@ -48,7 +48,7 @@ end
 
 return procedure.define {
   summary = "Upgrade the members one at a time, from an archive or from packages",
-  api = 2, command_timeout = "60s",
+  command_timeout = "60s",
   forbid_skips = "the ensemble could lose its quorum",
   params = {
     servers = group.PARAM, set = rolling.SET, unset = rolling.UNSET,

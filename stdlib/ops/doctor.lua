@@ -150,7 +150,7 @@ handle.method { "require",
   raises = { "procedure.require" },
   doc = "Check assumptions as one precondition of a procedure",
   example = DECLARED .. [[
-return require("ops.procedure").define { summary = "Check the site", api = 2, uses = { ["local"] = "observe" },
+return require("ops.procedure").define { summary = "Check the site", uses = { ["local"] = "observe" },
   run = function(ctx) assumptions:require(ctx, {}, { "shell" }) end }]],
   run = function(self, ctx, site, ids)
     ctx:require("the site is as the library assumes", function()

@@ -21,7 +21,7 @@ written.]],
 local ensure, machine, procedure = require "ops.ensure", require "local", require "ops.procedure"
 
 return procedure.define {
-  summary = "Configure the shop", api = 2, uses = { ["local"] = "change" },
+  summary = "Configure the shop", uses = { ["local"] = "change" },
   run = function(ctx)
     local on = ensure.on(ctx, machine)
     on:directory("shop", { mode = "0750" })
@@ -344,7 +344,7 @@ local flag = ensure.define {
   end,
 }
 
-return procedure.define { summary = "Begin the maintenance", api = 2, uses = { ["local"] = "destroy" },
+return procedure.define { summary = "Begin the maintenance", uses = { ["local"] = "destroy" },
   run = function(ctx) flag(ctx, machine, "maintenance", { reason = "upgrade" }) end }]],
   run = function(definition)
     return function(ctx, target, name, wanted, options)

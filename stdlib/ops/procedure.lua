@@ -30,7 +30,6 @@ local param = procedure.param
 
 return procedure.define {
   summary = "Write a greeting",
-  api = 2,
   params = { path = param.string { default = "greeting", doc = "the file" } },
   uses = { ["local"] = "change" },
   run = function(ctx, p)

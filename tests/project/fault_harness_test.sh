@@ -5,7 +5,7 @@ source "$OPSHOST_SOURCE/tests/support/cli.sh"
 
 cat >files.lua <<'LUA'
 local machine = require "local"
-return require("ops.procedure").define { summary = "Write files", api = 2, uses = { ["local"] = "change" }, run = function(ctx)
+return require("ops.procedure").define { summary = "Write files", uses = { ["local"] = "change" }, run = function(ctx)
   for number = 1, 4 do
     local name = "file" .. number
     ctx:step(name, {

@@ -12,7 +12,7 @@ scenario() {
   touch {a,b,c}/restarts
   cat >p.lua <<LUA
 local machine, procedure = require "local", require "ops.procedure"
-return procedure.define { summary = "x", api = 2, uses = { ["local"] = "destroy" }, ${2:-}
+return procedure.define { summary = "x", uses = { ["local"] = "destroy" }, ${2:-}
   params = { hosts = procedure.param.hosts { default = { "a", "b", "c" } } },
   run = function(ctx, p)
     local on = require("ops.ensure").on(ctx, machine)

@@ -8,7 +8,7 @@ trap 'rm -rf "$OPSHOST_STATE"' EXIT
 
 cat >set.lua <<'LUA'
 local machine, procedure = require "local", require "ops.procedure"
-return procedure.define { summary = "x", api = 2, uses = { ["local"] = "change" },
+return procedure.define { summary = "x", uses = { ["local"] = "change" },
   params = { file = procedure.param.string { doc = "x" } },
   run = function(ctx, p)
     require("ops.ensure").on(ctx, machine):file(p.file, "new")
@@ -29,7 +29,7 @@ machine.write_file("ready", "")
 machine.read_stdin()
 LUA
 cat >procedure.lua <<LUA
-return require("ops.procedure").define { summary = "x", api = 2, uses = { ["local"] = "change" },
+return require("ops.procedure").define { summary = "x", uses = { ["local"] = "change" },
   run = function(ctx) ctx:step(("w"):rep(tonumber(os.getenv "LETTERS" or 8000)), { run = function() $(cat work.lua) end }) error "on purpose" end }
 LUA
 latest() { "$OPSHOST" runs --json | jq -r '.[0].run'; }

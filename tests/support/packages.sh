@@ -25,7 +25,7 @@ note_procedure() {
   cat >"$1/note.lua" <<LUA
 local procedure, ssh = require "ops.procedure", require "ssh"
 return procedure.define {
-  summary = "Leave a note on a host", api = 2, uses = { ssh = "change" },
+  summary = "Leave a note on a host", uses = { ssh = "change" },
   params = { text = procedure.param.string { doc = "the note" } },
   run = function(ctx, p)
     local host = ssh.connect {

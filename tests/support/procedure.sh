@@ -9,7 +9,7 @@ procedure() {
   local last=', replaceable = true'
   [[ ${2:-} != *param.host* ]] || last=''
   printf '%s\n' 'local machine, ops = require "local", require "ops"' \
-    "return require(\"ops.procedure\").define { summary = \"x\", api = 2, uses = { [\"local\"] = \"destroy\" }, ${2:-}" \
+    "return require(\"ops.procedure\").define { summary = \"x\", uses = { [\"local\"] = \"destroy\" }, ${2:-}" \
     'run = function(ctx)' "$1" "return machine ~= nil and ops ~= nil end$last }" >p.lua
 }
 

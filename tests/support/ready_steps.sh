@@ -16,7 +16,7 @@ umask 022
 steps() {
   cat >p.lua <<LUA
 local machine, ops = require "local", require "ops"
-return require("ops.procedure").define { summary = "x", api = 2,
+return require("ops.procedure").define { summary = "x",
   uses = { ["local"] = "change", ssh = "change", docker = "destroy", k8s = "destroy", http = "observe" },
   run = function(ctx)
     local place, dir = $place, "$dir"

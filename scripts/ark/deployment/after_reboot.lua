@@ -51,7 +51,6 @@ end
 return procedure.define {
   summary = "Make the containers of an Ark host reachable after its reboot",
   source = "Ark deployment guide 7.2",
-  api = 2,
   command_timeout = "60s",
   params = { target = param.host { doc = "host of the inventory that was rebooted" } },
   uses = component.USES,

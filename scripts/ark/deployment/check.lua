@@ -135,7 +135,6 @@ end
 return procedure.define {
   summary = "Check the environment of an Ark deployment",
   source = "Ark deployment guide 3.2",
-  api = 2,
   command_timeout = "60s",
   params = {
     mode = param.choice { choices = { "physical", "virtual" }, doc = "machine type" },

@@ -100,7 +100,6 @@ end
 return procedure.define {
   summary = "Install Ark on bare hosts",
   source = "Ark deployment guide 6",
-  api = 2,
   command_timeout = "60s",
   forbid_skips = "a database pair could get two primaries, or ZooKeeper could lose its quorum",
   params = {

@@ -88,7 +88,6 @@ end
 return procedure.define {
   summary = "Place the containers of an Ark task on hosts and addresses",
   source = "Ark deployment guide 5",
-  api = 2,
   params = {
     components = param.string { doc = "YAML file with the components: name, count, labels" },
     subnet = param.string { optional = true, doc = "subnet of the containers; without it they use the hosts' network" },

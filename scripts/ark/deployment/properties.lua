@@ -35,7 +35,6 @@ end
 return procedure.define {
   summary = "Check the file ark.properties of an Ark deployment",
   source = "Ark deployment guide 5, table 5-1",
-  api = 2,
   params = {
     file = param.string { doc = "the file, or the folder of Ark that has it" },
     mode = param.choice { choices = { "physical", "virtual" }, doc = "machine type" },

@@ -126,7 +126,6 @@ end
 return procedure.define {
   summary = "Fill the image registry of an Ark site without internet access",
   source = "Ark deployment guide 7.1",
-  api = 2,
   command_timeout = "60s",
   params = {
     target = param.host { doc = "the client host, which has the registry" },

@@ -66,7 +66,6 @@ end
 return procedure.define {
   summary = "Plan the machines for an Ark deployment",
   source = "Ark deployment guide 3.1",
-  api = 2,
   params = {
     products = param.strings { doc = "any of " .. table.concat(tables.products, ", ") },
     mode = param.choice { choices = { "physical", "virtual" }, doc = "machine type" },

@@ -243,7 +243,6 @@ end
 return procedure.define {
   summary = "Bring one host of an Ark site back after maintenance",
   source = "Ark maintenance guide 3.1-3.5",
-  api = 2,
   command_timeout = "60s",
   forbid_skips = "a database pair could get two primaries, or ZooKeeper could lose its quorum",
   params = {

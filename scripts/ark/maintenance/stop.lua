@@ -363,7 +363,6 @@ end
 return procedure.define {
   summary = "Stop one host of an Ark site for maintenance",
   source = "Ark maintenance guide 2.1-2.5",
-  api = 2,
   command_timeout = "60s",
   forbid_skips = "a database pair could get two primaries, or ZooKeeper could lose its quorum",
   params = {

@@ -342,7 +342,6 @@ end
 return procedure.define {
   summary = "Recover the business databases on a host of an Ark site",
   source = "Ark fault recovery guide 1.1, 2.1, 3.1, 4.1",
-  api = 2,
   command_timeout = "60s",
   forbid_skips = "a database pair could get two primaries",
   params = {

@@ -226,7 +226,6 @@ end
 return procedure.define {
   summary = "Bring a host of an Ark site back after a crash",
   source = "Ark fault recovery guide 2.13, 3.14",
-  api = 2,
   command_timeout = "60s",
   forbid_skips = "a database pair could get two primaries, or ZooKeeper could lose its quorum",
   params = {

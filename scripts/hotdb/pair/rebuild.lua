@@ -36,7 +36,6 @@ end
 return procedure.define {
   summary = "Rebuild a pair of compute nodes of HotDB after a switch or a failure",
   source = "HotDB Server upgrade handbook, high availability rebuild",
-  api = 2,
   command_timeout = "60s",
   forbid_skips = "two compute nodes could serve as the primary",
   params = { nodes = param.hosts { doc = "both compute nodes of the pair" } },

@@ -40,7 +40,6 @@ end
 return procedure.define {
   summary = "Switch a pair of compute nodes of HotDB over",
   source = "HotDB Server upgrade handbook, switch of the primary",
-  api = 2,
   command_timeout = "60s",
   forbid_skips = "two compute nodes could serve as the primary",
   params = { nodes = param.hosts { doc = "both compute nodes of the pair" } },

@@ -103,7 +103,6 @@ params.hosts = param.hosts { default = { "@" .. site.groups.storage }, doc = "th
 return procedure.define {
   summary = "Upgrade the backup programs of HotDB",
   source = "HotDB Server upgrade handbook, backup program",
-  api = 2,
   command_timeout = "60s",
   params = params,
   uses = { ssh = "change", ["local"] = "observe" },

@@ -251,7 +251,6 @@ params.allow = param.strings {
 return procedure.define {
   summary = "Upgrade a cluster of HotDB compute nodes",
   source = "HotDB Server upgrade handbook, cluster",
-  api = 2,
   command_timeout = "60s",
   forbid_skips = "the cluster could lose its majority",
   params = params,

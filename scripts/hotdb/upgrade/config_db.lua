@@ -88,7 +88,6 @@ end
 return procedure.define {
   summary = "Upgrade the config database of HotDB's compute nodes",
   source = "HotDB Server upgrade handbook, config database",
-  api = 2,
   command_timeout = "60s",
   params = {
     target = param.host { doc = "a compute node, whose configuration names the database" },

@@ -148,7 +148,6 @@ params.hosts = param.hosts { default = { "@" .. site.groups.storage }, doc = "th
 return procedure.define {
   summary = "Upgrade the listeners of HotDB",
   source = "HotDB Server upgrade handbook, listener",
-  api = 2,
   command_timeout = "60s",
   params = params,
   uses = { ssh = "change", mysql = "observe", ["local"] = "observe" },

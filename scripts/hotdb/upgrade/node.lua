@@ -132,7 +132,6 @@ params.together = param.hosts {
 return procedure.define {
   summary = "Upgrade a single compute node of HotDB, with downtime",
   source = "HotDB Server upgrade handbook, single node",
-  api = 2,
   command_timeout = "60s",
   params = params,
   uses = { ssh = "change", mysql = "change", ["local"] = "observe" },

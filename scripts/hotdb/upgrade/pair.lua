@@ -163,7 +163,6 @@ params.allow = param.strings {
 return procedure.define {
   summary = "Upgrade a pair of compute nodes of HotDB",
   source = "HotDB Server upgrade handbook, primary and backup",
-  api = 2,
   command_timeout = "60s",
   forbid_skips = "two compute nodes could serve as the primary",
   params = params,

@@ -137,7 +137,6 @@ params.sql = param.strings {
 return procedure.define {
   summary = "Upgrade the management platform of HotDB",
   source = "HotDB Server upgrade handbook, management platform",
-  api = 2,
   command_timeout = "60s",
   params = params,
   -- http is for the page.

@@ -178,7 +178,6 @@ params.allow = param.strings {
 return procedure.define {
   summary = "Upgrade the compute nodes of a HotDB site with two rooms",
   source = "HotDB Server upgrade handbook, disaster recovery mode",
-  api = 2,
   command_timeout = "60s",
   forbid_skips = "two compute nodes could serve as the primary",
   params = params,

@@ -158,7 +158,6 @@ end
 return procedure.define {
   summary = "Remove an old access point of Tianqing, which cannot be upgraded",
   source = "Tianqing V10 cluster upgrade guide 7.1",
-  api = 2,
   command_timeout = "60s",
   params = {
     target = param.host { doc = "the machine of the access point" },

@@ -147,7 +147,6 @@ end
 return procedure.define {
   summary = "Upgrade an access point of Tianqing",
   source = "Tianqing V10 cluster upgrade guide 7.2",
-  api = 2,
   command_timeout = "60s",
   params = {
     target = param.host { doc = "the cluster of the access point: a host of the inventory" },

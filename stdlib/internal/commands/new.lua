@@ -11,7 +11,7 @@ local PROCEDURE = [[
 local ensure, machine, procedure = require "ops.ensure", require "local", require "ops.procedure"
 
 return procedure.define {
-  summary = "Put a notice into a file", api = 2, uses = { ["local"] = "change" },
+  summary = "Put a notice into a file", uses = { ["local"] = "change" },
   params = {
     file = procedure.param.string { default = "NAME.txt", doc = "the file" },
     notice = procedure.param.string { default = "under maintenance", doc = "the text to write" },

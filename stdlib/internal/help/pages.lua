@@ -10,7 +10,7 @@ local FIRST_SCRIPT = [[
 local machine, procedure = require "local", require "ops.procedure"
 
 return procedure.define {
-  summary = "Note the kernel", api = 2, uses = { ["local"] = "change" },
+  summary = "Note the kernel", uses = { ["local"] = "change" },
   run = function(ctx)
     local kernel = machine.read({ "uname", "-r" }).stdout
     ctx:step("write the note", function()

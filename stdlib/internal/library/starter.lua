@@ -52,7 +52,7 @@ local function examine(name)
 end
 
 return procedure.define {
-  summary = "Show the state of NAME on each host", api = 2, uses = { ssh = "observe" },
+  summary = "Show the state of NAME on each host", uses = { ssh = "observe" },
   params = { hosts = procedure.param.hosts { default = { "@NAME" }, doc = "the hosts" } },
   run = function(ctx, p)
     -- With "collect", a dead host does not hide the others. What could not be read is unknown, and never healthy.
@@ -74,7 +74,7 @@ local node = require "NAME.lib.node"
 local param, settings = procedure.param, require("NAME.library").settings
 
 return procedure.define {
-  summary = "Change a setting of NAME, and restart one host at a time", api = 2, uses = { ssh = "change" },
+  summary = "Change a setting of NAME, and restart one host at a time", uses = { ssh = "change" },
   params = {
     hosts = param.hosts { default = { "@NAME" }, doc = "the hosts, in the order of their restarts" },
     key = param.string { doc = "the name of the setting" },

@@ -14,7 +14,7 @@ local PROCEDURE = [[
 ${front}local procedure = require "ops.procedure"
 
 return procedure.define {
-  summary = ${summary}, api = 2, uses = {},
+  summary = ${summary}, uses = {},
   run = function(ctx)
 ${body}
   end,

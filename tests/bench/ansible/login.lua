@@ -2,7 +2,7 @@
 local procedure, ssh = require "ops.procedure", require "ssh"
 
 return procedure.define {
-  summary = "Log in", api = 2, uses = { ssh = "change" },
+  summary = "Log in", uses = { ssh = "change" },
   params = { root = procedure.param.string {} },
   run = function(ctx)
     ctx:each(require("ops.inventory").hosts(), {}, function(entry)

@@ -2,7 +2,7 @@
 local ensure, ops, procedure, ssh = require "ops.ensure", require "ops", require "ops.procedure", require "ssh"
 
 return procedure.define {
-  summary = "Time one step", api = 2, uses = { ssh = "change" },
+  summary = "Time one step", uses = { ssh = "change" },
   params = { root = procedure.param.string {} },
   run = function(ctx, p)
     local on = ensure.on(ctx, ssh.connect { host = "web1", as_user = "root" }, { backups = p.root .. "-backups" })

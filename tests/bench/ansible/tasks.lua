@@ -2,7 +2,7 @@
 local ensure, procedure, ssh = require "ops.ensure", require "ops.procedure", require "ssh"
 
 return procedure.define {
-  summary = "Five tasks", api = 2, uses = { ssh = "change" },
+  summary = "Five tasks", uses = { ssh = "change" },
   params = { root = procedure.param.string {} },
   run = function(ctx, p)
     ctx:each(require("ops.inventory").hosts(), {}, function(entry)

@@ -2,7 +2,7 @@
 local machine, procedure = require "local", require "ops.procedure"
 
 return procedure.define {
-  summary = "Read and change many times", api = 2,
+  summary = "Read and change many times",
   params = {
     folder = procedure.param.path { doc = "a scratch directory" },
     changes = procedure.param.integer { doc = "their number" },

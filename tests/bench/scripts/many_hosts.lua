@@ -3,7 +3,7 @@ local param = procedure.param
 
 -- A connection is closed after its step, so that the lab's sshd need not hold thousands of sessions.
 return procedure.define {
-  summary = "One change on each host", api = 2,
+  summary = "One change on each host",
   params = { hosts = param.hosts { doc = "addresses of the lab" }, known_hosts = param.string { doc = "a file" } },
   uses = { ssh = "change" },
   run = function(ctx, p)

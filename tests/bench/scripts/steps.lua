@@ -1,7 +1,7 @@
 local procedure = require "ops.procedure"
 
 return procedure.define {
-  summary = "Steps that act, one after the other", api = 2,
+  summary = "Steps that act, one after the other",
   params = { count = procedure.param.integer { doc = "number of steps" } },
   uses = {},
   run = function(ctx, p)

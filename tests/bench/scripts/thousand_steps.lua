@@ -3,7 +3,7 @@ local machine = require "local"
 
 -- The last step fails while the file that is named says so, so that the run can be taken on.
 return procedure.define {
-  summary = "A thousand steps with nothing to do", api = 2,
+  summary = "A thousand steps with nothing to do",
   params = { fail_while = procedure.param.string { doc = "a file" } },
   uses = { ["local"] = "change" },
   run = function(ctx, p)

@@ -42,7 +42,7 @@ found 'a ContainerSummary is plain data and has no method "read"; a Container ha
 
 # Of a procedure: its context, its parameters, what it may do.
 procedure() {
-  printf 'return require("ops.procedure").define { summary = "x", api = 2, uses = { ["local"] = "observe" },
+  printf 'return require("ops.procedure").define { summary = "x", uses = { ["local"] = "observe" },
   params = { target = require("ops.procedure").param.host {} }, run = function(ctx, p)\n%s\nend }' "$1"
 }
 found '' "$(procedure 'ctx:fact(p.target, function() return require("local").exists("x") ~= nil end)')"
@@ -96,7 +96,7 @@ found '' "$(procedure "$on"'on:file("made.j2", "") on:template("made.j2", "a") o
 found '' 'return function(ctx) '"$on"'on:template("of-the-caller.j2", "a") end'
 cat >unused.lua <<LUA
 $param
-return require("ops.procedure").define { summary = "x", api = 2, uses = {}, params = { n = param.integer { default = "3" } },
+return require("ops.procedure").define { summary = "x", uses = {}, params = { n = param.integer { default = "3" } },
   run = function(ctx, p) if p.n == 0 then $on on:template("missing.j2", "a") ctx.log("x") end end }
 LUA
 OPSHOST_STATE=$PWD/other run run unused.lua --n 1
@@ -188,7 +188,7 @@ END
 found 'unknown field "api" of StepOptions; replace api = 1 by whole = true' \
   "$define"' run = function(ctx) ctx:step("s", { api = 1, run = print }) end }'
 found 'perhaps a mistake: this handler has a ctx:during block in its body, so its `run` comes after the block'"'"'s `leave`, for example a restart after the host is back in its pool; put the handler inside the block' \
-  "$define"' api = 2, run = function(ctx)
+  "$define"' run = function(ctx)
   ctx:handler("h", { run = print }, function() ctx:during("out", { enter = print, leave = print }, print) end) end }'
 run describe script.lua
 holds "describe lists a block" grep -qF 'during "out"' "$TMPDIR/stdout"

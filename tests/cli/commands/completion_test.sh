@@ -21,7 +21,7 @@ chmod go-w site.yml
 cat >stop.lua <<'LUA'
 local machine, procedure = require "local", require "ops.procedure"
 return procedure.define {
-  summary = "Stop a host", api = 2, uses = { ["local"] = "change" },
+  summary = "Stop a host", uses = { ["local"] = "change" },
   params = {
     target = procedure.param.host { doc = "the host" },
     mode = procedure.param.choice { choices = { "fast", "safe" }, default = "safe", doc = "how" },
@@ -32,7 +32,7 @@ LUA
 cat >touches.lua <<'LUA'
 print("printed")
 require("local").write_file("touched", "")
-return require("ops.procedure").define { summary = "x", api = 2, uses = {}, run = function() end }
+return require("ops.procedure").define { summary = "x", uses = {}, run = function() end }
 LUA
 cat >secrets.lua <<'LUA'
 local ops = require "ops"
@@ -42,7 +42,7 @@ pcall(ops.secret.input, "Password")
 pcall(ops.each, { 1 }, {}, function() ops.secret.command { "touch", "touched" } end)
 pcall(ops.sleep, "1s")
 return require("ops.procedure").define {
-  summary = "x", api = 2, uses = {}, params = { size = require("ops.procedure").param.number { doc = "x" } },
+  summary = "x", uses = {}, params = { size = require("ops.procedure").param.number { doc = "x" } },
   run = function() end,
 }
 LUA

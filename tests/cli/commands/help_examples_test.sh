@@ -110,7 +110,7 @@ same "the events" "run begun,step begun,step attempt,change begun,change ended,s
 cat >two_steps.lua <<'LUA'
 local machine, procedure = require "local", require "ops.procedure"
 return procedure.define {
-  summary = "Two steps, of which the second fails without the file `repaired`", api = 2,
+  summary = "Two steps, of which the second fails without the file `repaired`",
   uses = { ["local"] = "destroy" },
   run = function(ctx)
     ctx:step("first", {
@@ -164,7 +164,7 @@ cat >restart.lua <<'LUA'
 local machine, procedure = require "local", require "ops.procedure"
 local function state() return machine.read({ "systemctl", "is-active", "web" }).stdout:match("%l+") end
 return procedure.define {
-  summary = "Restart web", api = 2, uses = { ["local"] = "change" },
+  summary = "Restart web", uses = { ["local"] = "change" },
   run = function(ctx)
     ctx:step("stop", {
       done = function() return state() == "stopped", state() end,
@@ -237,7 +237,7 @@ not_run blocks silenced "it needs a host; tests/project/manual/guides_test.sh ru
 # in_procedure TOPIC FRAGMENT: the example is the body of asks.lua.
 in_procedure() {
   take "$1" "$2"
-  printf '%s\n' 'return require("ops.procedure").define { summary = "x", api = 2, uses = {}, run = function(ctx)' \
+  printf '%s\n' 'return require("ops.procedure").define { summary = "x", uses = {}, run = function(ctx)' \
     "$example" 'end }' >asks.lua
 }
 in_procedure secrets ctx:secret

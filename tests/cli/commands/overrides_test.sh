@@ -46,7 +46,7 @@ prints $'true\tfunction'
 # procedure FILE CODE: its first step changes a file, and its second one runs the code.
 procedure() {
   own "$1" <<END
-return require("ops.procedure").define { summary = "s", api = 2, uses = { ["local"] = "change" }, run = function(ctx)
+return require("ops.procedure").define { summary = "s", uses = { ["local"] = "change" }, run = function(ctx)
   ctx:step("first", { repeatable = true, run = function() require("local").write_file("changed", "") end })
   ctx:step("second", { repeatable = true, run = function() $2 end })
 end }

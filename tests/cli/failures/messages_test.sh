@@ -36,7 +36,7 @@ number=0
 deploy() {
   cat >deploy.lua <<LUA
 local ensure, ops, procedure, ssh = require "ops.ensure", require "ops", require "ops.procedure", require "ssh"
-return procedure.define { summary = "Deploy the shop", api = 2, ${2:-}
+return procedure.define { summary = "Deploy the shop", ${2:-}
   uses = { ssh = "change", ["local"] = "observe", mysql = "change" },
   params = { hosts = procedure.param.hosts { doc = "the web servers" } },
   run = function(ctx, p)

@@ -9,7 +9,7 @@ procedure() {
   cat >p.lua <<END
 local procedure = require "ops.procedure"
 local function step(ctx) ctx:step("work", { run = function() print("worked") end }) end
-return procedure.define { summary = "s", api = 2, params = { hosts = procedure.param.hosts {} }, $1,
+return procedure.define { summary = "s", params = { hosts = procedure.param.hosts {} }, $1,
   run = function(ctx, p) $2 end }
 END
 }
@@ -63,7 +63,7 @@ procedure 'uses = { ssh = "observe" }, shardable = true' 'require("ssh").connect
 refused 1 run p.lua --hosts a <<<'opshost: p.lua:4: a shardable procedure cannot use Host:get, because in a fleet the file would be lost with its pod [procedure.definition]'
 cat >drain.lua <<'END'
 local procedure = require "ops.procedure"
-return procedure.define { summary = "s", api = 2, params = { host = procedure.param.host {} }, uses = { http = "change" },
+return procedure.define { summary = "s", params = { host = procedure.param.host {} }, uses = { http = "change" },
   run = function() end }
 END
 procedure 'uses = { http = "change" }, shardable = true' 'ctx:call("drain", { host = "balancer" })'

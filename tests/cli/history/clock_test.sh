@@ -11,7 +11,7 @@ OPSHOST=$PWD/opshost
 
 cat >set.lua <<'LUA'
 local machine, procedure = require "local", require "ops.procedure"
-return procedure.define { summary = "x", api = 2, uses = { ["local"] = "change" },
+return procedure.define { summary = "x", uses = { ["local"] = "change" },
   params = { file = procedure.param.string { doc = "x" }, text = procedure.param.string { doc = "x" } },
   run = function(ctx, p)
     ctx:step("check", { run = function()

@@ -5,11 +5,11 @@ source "$OPSHOST_SOURCE/tests/support/cli.sh"
 export OPSHOST_STATE=$PWD/state
 
 cat >status.lua <<'LUA'
-return require("ops.procedure").define { summary = "x", api = 2, uses = { ["local"] = "observe" }, run = function() end }
+return require("ops.procedure").define { summary = "x", uses = { ["local"] = "observe" }, run = function() end }
 LUA
 cat >set.lua <<'LUA'
 local machine, procedure = require "local", require "ops.procedure"
-return procedure.define { summary = "x", api = 2, uses = { ["local"] = "change" },
+return procedure.define { summary = "x", uses = { ["local"] = "change" },
   params = { target = procedure.param.host { doc = "x" } },
   run = function(ctx, p)
     ctx:step("write", { run = function() machine.write_file(p.target, "new") end,

@@ -17,7 +17,7 @@ done
 
 cat >steps.lua <<'LUA'
 local machine = require "local"
-return require("ops.procedure").define { summary = "x", api = 2, uses = { ["local"] = "change" }, run = function(ctx)
+return require("ops.procedure").define { summary = "x", uses = { ["local"] = "change" }, run = function(ctx)
   for i = 1, 1100 do
     local file = i == 1050 and os.getenv "TOUCHES" or "other"
     ctx:step(("w"):rep(200) .. i, { run = function() machine.write_file(file, "new") end })

@@ -11,12 +11,12 @@ scene() {
   export OPSHOST_STATE=$PWD/state
   touch opshost.toml
   cat >status.lua <<'LUA'
-return require("ops.procedure").define { summary = "x", api = 2, uses = { ["local"] = "observe" }, run = function() end }
+return require("ops.procedure").define { summary = "x", uses = { ["local"] = "observe" }, run = function() end }
 LUA
   for name in a b; do
     cat >$name.lua <<LUA
 local machine, procedure = require "local", require "ops.procedure"
-return procedure.define { summary = "$name", api = 2, uses = { ["local"] = "change" },
+return procedure.define { summary = "$name", uses = { ["local"] = "change" },
   params = { file = procedure.param.string { default = "conf", doc = "x" },
     first = procedure.param.string { default = "", doc = "x" } },
   run = function(ctx, p)

@@ -8,7 +8,7 @@ shopt -s nullglob
 cat >touch.lua <<'LUA'
 local machine, ops, procedure = require "local", require "ops", require "ops.procedure"
 return procedure.define {
-  summary = "x", api = 2, uses = { ["local"] = "destroy" },
+  summary = "x", uses = { ["local"] = "destroy" },
   params = { target = procedure.param.host { doc = "the host" }, how = procedure.param.string { default = "", doc = "x" } },
   run = function(ctx, p)
     if p.how == "owes" then ctx:cleanup("close", function() machine.write_file("no/such/folder/file", "") end) end
@@ -21,7 +21,7 @@ return procedure.define {
 LUA
 cat >asks.lua <<'LUA'
 return require("ops.procedure").define {
-  summary = "x", api = 2, uses = {},
+  summary = "x", uses = {},
   run = function(ctx) return (ctx:last("touch.lua", { target = "web1" }) or {}).state end,
 }
 LUA

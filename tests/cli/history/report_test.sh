@@ -19,7 +19,7 @@ cat >app.cnf <<<'limit = 100'
 cat >change.lua <<'LUA'
 local machine, procedure = require "local", require "ops.procedure"
 return procedure.define {
-  summary = "Raise a limit", source = "handbook 3.2", api = 2, uses = { ["local"] = "change" },
+  summary = "Raise a limit", source = "handbook 3.2", uses = { ["local"] = "change" },
   params = { hosts = procedure.param.hosts { doc = "the hosts" } },
   run = function(ctx, p)
     ctx:confirm("window", { text = "Is the <b>window</b> open?" })
@@ -77,7 +77,7 @@ same "it stays" "limit = <500>" "$(cat app.cnf)"
 
 cat >each.lua <<'LUA'
 return require("ops.procedure").define {
-  summary = "Fail on each host", api = 2, uses = { ["local"] = "change" }, params = {},
+  summary = "Fail on each host", uses = { ["local"] = "change" }, params = {},
   run = function(ctx)
     ctx:each({ "web1", "web2" }, {}, function()
       ctx:step("fail", { run = function() require("local").run { "false" } end })

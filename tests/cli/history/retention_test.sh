@@ -6,11 +6,11 @@ export OPSHOST_STATE=$PWD/state
 
 mkdir ours theirs tools
 cat >ours/status.lua <<'LUA'
-return require("ops.procedure").define { summary = "x", api = 2, uses = { ["local"] = "observe" },
+return require("ops.procedure").define { summary = "x", uses = { ["local"] = "observe" },
   run = function() assert(not os.getenv "FAILS") end }
 LUA
 cat >ours/deploy.lua <<LUA
-return require("ops.procedure").define { summary = "x", api = 2, uses = { ["local"] = "change" },
+return require("ops.procedure").define { summary = "x", uses = { ["local"] = "change" },
   run = function(ctx)
     require("ops.ensure").on(ctx, require "local", { backups = "$PWD/backups" }):file("$PWD/motd", os.getenv "TEXT")
     assert(not os.getenv "FAILS")

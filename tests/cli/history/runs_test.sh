@@ -11,7 +11,7 @@ prints "no runs"
 cat >touch.lua <<'LUA'
 local machine, procedure = require "local", require "ops.procedure"
 return procedure.define {
-  summary = "x", api = 2, uses = { ["local"] = "change" }, params = { target = procedure.param.host { doc = "the host" } },
+  summary = "x", uses = { ["local"] = "change" }, params = { target = procedure.param.host { doc = "the host" } },
   run = function(ctx, p)
     ctx:step("touch", { run = function() machine.write_file(p.target, "") end })
     ctx:step("look", { run = function() machine.read_file("missing") end })
@@ -60,7 +60,7 @@ chmod go-w site.yml
 cat >each.lua <<'LUA'
 local machine, inventory = require "local", require "ops.inventory"
 return require("ops.procedure").define {
-  summary = "x", api = 2, uses = { ["local"] = "change" }, params = {},
+  summary = "x", uses = { ["local"] = "change" }, params = {},
   run = function(ctx)
     ctx:each(inventory.load("site.yml"):hosts(), {}, function()
       ctx:step("touch", { run = function() machine.write_file("touched", "") end })

@@ -7,7 +7,7 @@ export OPSHOST_STATE=$PWD/state NO_COLOR=1
 cat >p.lua <<'END'
 local machine, procedure = require "local", require "ops.procedure"
 local function check() if os.getenv("BUG") then return #os.getenv("UNSET") end machine.run { "sh", "fails" } end
-return procedure.define { summary = "x", api = 2, replaceable = true, uses = { ["local"] = "change" }, run = function(ctx)
+return procedure.define { summary = "x", replaceable = true, uses = { ["local"] = "change" }, run = function(ctx)
   ctx:each({ "eu/west", "us" }, { parallel = 1 }, function()
     ctx:step("conf/app.ini", { run = function() machine.run { "true" } end, undo = function() machine.run { "true" } end })
   end)
@@ -38,7 +38,7 @@ same "groups, undone steps, errors and advice in the report" "1 2 1 0" "$(count 
 
 cat >ready.lua <<'END'
 local machine, procedure = require "local", require "ops.procedure"
-return procedure.define { summary = "x", api = 2, replaceable = true, uses = { ["local"] = "change" }, run = function(ctx)
+return procedure.define { summary = "x", replaceable = true, uses = { ["local"] = "change" }, run = function(ctx)
   local on = require("ops.ensure").on(ctx, machine)
   ctx:step("drain", { title = "Drain the shop", repeatable = true, run = function() machine.run { "true" } end,
     undo = function() machine.run { "test", "-e", "repaired" } end })
@@ -72,7 +72,7 @@ same "its heading, and the steps that were undone earlier" "1 11" \
 
 cat >left.lua <<'END'
 local machine, procedure = require "local", require "ops.procedure"
-return procedure.define { summary = "x", api = 2, replaceable = true, uses = { ["local"] = "change" }, run = function(ctx)
+return procedure.define { summary = "x", replaceable = true, uses = { ["local"] = "change" }, run = function(ctx)
   ctx:group("a", function() require("ops.ensure").on(ctx, machine):directory("data") end)
   ctx:step("a/fill", { run = function() machine.write_file("data/row", "") end })
   ctx:manual("cable", { text = "Move the cable." })

@@ -87,7 +87,7 @@ printed '(function() local t = { 1 } return { t, t } end)()' $'{1}\n{1}' '[[1],[
 cat >printing.lua <<'LUA'
 local procedure, ops, data = require "ops.procedure", require "ops", require "data"
 return procedure.define {
-  summary = "Prints", api = 2, uses = {},
+  summary = "Prints", uses = {},
   run = function() ops.print(data.from_yaml("a: [1, {b: 2}]\n")) end,
 }
 LUA
@@ -101,7 +101,7 @@ holds "the first line is what it printed" test "$(head -1 "$TMPDIR/stdout")" = '
 # A callee may declare what it needs not, too.
 cat >caller.lua <<'LUA'
 local procedure = require "ops.procedure"
-return procedure.define { summary = "Calls", api = 2, uses = {}, run = function(ctx) ctx:call("callee", {}) end }
+return procedure.define { summary = "Calls", uses = {}, run = function(ctx) ctx:call("callee", {}) end }
 LUA
 sed 's/uses = {}/uses = { data = "observe" }/' printing.lua >callee.lua
 run run caller.lua

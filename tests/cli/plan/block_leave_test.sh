@@ -5,7 +5,7 @@ source "$OPSHOST_SOURCE/tests/support/cli.sh"
 
 cat >p.lua <<'END'
 local http = require "http"
-return require("ops.procedure").define { summary = "Silence", api = 2, uses = { http = "destroy" }, run = function(ctx)
+return require("ops.procedure").define { summary = "Silence", uses = { http = "destroy" }, run = function(ctx)
   ctx:during("silenced", {
     enter = function() return http.post("http://alerts.invalid/silences").body end,
     leave = function(id) http.delete("http://alerts.invalid/silence/" .. id) end,

@@ -8,7 +8,7 @@ umask 022
 page() {
   cat >p.lua <<END
 local machine = require "local"
-return require("ops.procedure").define { summary = "s", api = 2, uses = { ["local"] = "destroy" }, run = function(ctx)
+return require("ops.procedure").define { summary = "s", uses = { ["local"] = "destroy" }, run = function(ctx)
   local on = require("ops.ensure").on(ctx, machine)
   local function step(name, run) ctx:step(name, { run = run }) end
   local function replace(from, to)

@@ -13,7 +13,7 @@ echo 'return {}' >repository/ops/site.lua
 touch repository/ops/opshost.toml
 cat >repository/ops/p.lua <<END
 local machine, procedure = require "local", require "ops.procedure"
-return procedure.define { summary = "x", api = 2, uses = { ["local"] = "change" },
+return procedure.define { summary = "x", uses = { ["local"] = "change" },
   params = { archive = procedure.param.path {}, root = procedure.param.string {} },
   run = function(ctx, p)
     ctx:step("send " .. p.archive, { run = function() machine.run { "cp", p.archive, "$top/site" } end })

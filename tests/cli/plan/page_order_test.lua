@@ -13,7 +13,7 @@ local function at(host) return host and ssh.connect { host = host .. ".invalid",
 local function act(host, ...)
   if host then at(host):run { "true", ... } else machine.run { "true", ... } end
 end
-return require("ops.procedure").define { summary = "s", api = 2, uses = { ["local"] = "change", ssh = "change" },
+return require("ops.procedure").define { summary = "s", uses = { ["local"] = "change", ssh = "change" },
   run = function(ctx)
 ]]
 

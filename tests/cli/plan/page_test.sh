@@ -10,7 +10,7 @@ local machine, procedure = require "local", require "ops.procedure"
 local param = procedure.param
 
 return procedure.define {
-  summary = "Release a new version of the shop", source = "Shop manual, chapter 4", api = 2,
+  summary = "Release a new version of the shop", source = "Shop manual, chapter 4",
   params = {
     version = param.string { doc = "the version" },
     hosts = param.strings { default = { "web1", "web2", "web3" }, doc = "its servers" },
@@ -195,7 +195,7 @@ An error ended this plan: what would follow is missing.
 # A step's own words, and text of a host that must stay text.
 cat >words.lua <<'END'
 local machine, procedure = require "local", require "ops.procedure"
-return procedure.define { summary = "Move <b>it</b>", api = 2, uses = { ["local"] = "change" }, run = function(ctx)
+return procedure.define { summary = "Move <b>it</b>", uses = { ["local"] = "change" }, run = function(ctx)
   ctx:step("s", { title = "switch to the replica", impact = "connections are lost", irreversible = "the cache is lost",
     repeatable = true, undo = function() end, run = function()
       machine.edit("foreign", function() return "new\n" end)
@@ -254,7 +254,7 @@ same "passwords in it" 0 "$(grep -c hunter2 kept.json)"
 page_of() {
   cat >body.lua <<END
 local machine, items = require "local", { "h1", "h2", "h3", "h4", "h5", "h6", "h7", "h8" }
-return require("ops.procedure").define { summary = "s", api = 2, uses = { ["local"] = "destroy" }, run = function(ctx)
+return require("ops.procedure").define { summary = "s", uses = { ["local"] = "destroy" }, run = function(ctx)
 $(cat)
 end }
 END

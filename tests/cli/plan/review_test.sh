@@ -16,7 +16,7 @@ echo 'return "done"' >ci/ops/lib/word.lua
 echo motd >ci/ops/motd
 cat >ci/ops/set.lua <<END
 local machine, ops, procedure = require "local", require "ops", require "ops.procedure"
-return procedure.define { summary = "Change a setting", api = 2, uses = { ["local"] = "change" },
+return procedure.define { summary = "Change a setting", uses = { ["local"] = "change" },
   params = { key = procedure.param.string {}, value = procedure.param.string {}, source = procedure.param.path {} },
   run = function(ctx, p)
     ctx:confirm("window", { text = "Now?" })

@@ -7,7 +7,7 @@ source "$OPSHOST_SOURCE/tests/support/cli.sh"
 write_procedure() {
   cat >p.lua <<END
 local machine, ops = require "local", require "ops"
-return require("ops.procedure").define { summary = "s", api = 2, uses = { ["local"] = "change" }, run = function(ctx)
+return require("ops.procedure").define { summary = "s", uses = { ["local"] = "change" }, run = function(ctx)
   local done = {}
   local function change() machine.run { "true" } end
   local function step(name, item, after)

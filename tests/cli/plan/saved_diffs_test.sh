@@ -12,7 +12,7 @@ planned() {
   cat >p.lua <<END
 local machine, procedure = require "local", require "ops.procedure"
 local text = procedure.param.string { default = "" }
-return procedure.define { summary = "x", api = 2, uses = { ["local"] = "change" },
+return procedure.define { summary = "x", uses = { ["local"] = "change" },
   params = { auth = text, admin_pin = text, auth_plugin = text },
   run = function(ctx, p)
     local on = require("ops.ensure").on(ctx, machine)

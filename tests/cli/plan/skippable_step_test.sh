@@ -6,7 +6,7 @@ export OPSHOST_STATE=$TMPDIR/state
 
 cat >p.lua <<'END'
 local machine = require "local"
-return require("ops.procedure").define { summary = "Tidy, then work", api = 2, uses = { ["local"] = "change" },
+return require("ops.procedure").define { summary = "Tidy, then work", uses = { ["local"] = "change" },
   run = function(ctx)
     ctx:group("first", function()
       ctx:step("tidy", { skip_if_unplanned = true, done = function() return machine.exists "tidy" ~= nil end,
@@ -34,7 +34,7 @@ echo "== a library follows the plan of its older version"
 cat >p.lua <<'END'
 local library, machine = require "mysql_ha.library", require "local"
 local former = ("# a long script\n"):rep(500) .. "touch tidy"
-return require("ops.procedure").define { summary = "Work", api = 2, uses = { ["local"] = "change" },
+return require("ops.procedure").define { summary = "Work", uses = { ["local"] = "change" },
   run = function(ctx)
     ctx:step("work", function()
       machine.run { "sh", "-c", (os.getenv "OLDER" or library:is_planned(former)) and former or "touch work" }

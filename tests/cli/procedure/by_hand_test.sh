@@ -37,7 +37,7 @@ first_line 'opshost: the run RUN of /PWD/p.lua on a is not finished (refused) [p
 
 cat >after.lua <<'LUA'
 local last
-return require("ops.procedure").define { summary = "x", api = 2, uses = {}, run = function(ctx)
+return require("ops.procedure").define { summary = "x", uses = {}, run = function(ctx)
   last = ctx:last(os.getenv("BEFORE"), { target = "a" })
   ctx:log(last == nil and "none" or last.state .. " " .. last.facts.seen)
 end }

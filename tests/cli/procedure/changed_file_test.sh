@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# api = 2: a resumed step does not overwrite a file that has changed since its recorded read.
+# A resumed step does not overwrite a file that has changed since its recorded read.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/support/procedure.sh"

@@ -6,7 +6,7 @@ tar -xf "$OPSHOST_SOURCE/tests/project/stored/zookeeper.tar.gz" --no-same-owner 
 
 cat >p.lua <<'LUA'
 local machine, procedure = require "local", require "ops.procedure"
-return procedure.define { summary = "x", api = 2, uses = { ["local"] = "change", ssh = "observe", zk = "observe" },
+return procedure.define { summary = "x", uses = { ["local"] = "change", ssh = "observe", zk = "observe" },
   run = function(ctx)
     require("ops.ensure").on(ctx, machine):file("note", "exported\n")
     ctx:call("zookeeper.export", { from = "zookeeper/backup", path = "/app", to = "app.export" })

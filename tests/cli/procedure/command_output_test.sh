@@ -9,7 +9,7 @@ export OPSHOST_STATE=$PWD/state
 step() {
   cat >p.lua <<LUA
 local machine, ops = require "local", require "ops"
-return require("ops.procedure").define { summary = "x", api = 2, uses = { ["local"] = "change" }, run = function(ctx)
+return require("ops.procedure").define { summary = "x", uses = { ["local"] = "change" }, run = function(ctx)
   ctx:step("upgrade", { $1 run = function() $2 end })
 end }
 LUA

@@ -155,7 +155,7 @@ SAYS
 mkdir lib
 cat >lib/inner.lua <<'LUA'
 local machine = require "local"
-return require("ops.procedure").define { summary = "x", api = 2, uses = { ["local"] = "change" }, on_failure = "stop",
+return require("ops.procedure").define { summary = "x", uses = { ["local"] = "change" }, on_failure = "stop",
   run = function(ctx)
     ctx:step("make", { run = function() machine.mkdir("inner") end, undo = function() machine.run({ "rmdir", "inner" }) end })
     ctx:step("fail", { run = function() ctx:fail("no") end })
@@ -166,7 +166,7 @@ run run p.lua
 exits 2 "what follows a failure is the root's word"
 holds "it was taken back" test ! -e inner
 cat >observes.lua <<'LUA'
-return require("ops.procedure").define { summary = "x", api = 2, uses = { ["local"] = "observe" },
+return require("ops.procedure").define { summary = "x", uses = { ["local"] = "observe" },
   run = function(ctx) ctx:call("lib.inner", {}) end }
 LUA
 run run observes.lua
@@ -197,7 +197,7 @@ refused "a name that makes no flag" 'p.lua: the name of a parameter must be lowe
 procedure '' 'params = { target = 1 },'
 refused "a parameter of no kind" 'p.lua: the parameter "target" is number, expected param.string{...} or another kind of procedure.param [procedure.definition]'
 procedure '' 'retires = 1,'
-refused "an unknown field" 'p.lua:2:100: unknown field "retires" of Procedure [script.mistake]'
+refused "an unknown field" 'p.lua:2:91: unknown field "retires" of Procedure [script.mistake]'
 
 procedure 'ctx:log("x")' 'params = { id = require("ops.procedure").param.integer { doc = "x" } },'
 sed -i 's/run = function(ctx)/run = function(ctx, p)/; s/ctx:log("x")/ctx:log(tostring(p.id))/' p.lua

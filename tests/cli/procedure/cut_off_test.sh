@@ -8,7 +8,7 @@ cat >migrate.lua <<'LUA'
 local machine, procedure = require "local", require "ops.procedure"
 
 return procedure.define {
-  summary = "A migration that takes its time", api = 2,
+  summary = "A migration that takes its time",
   uses = { ["local"] = "change" },
   run = function(ctx)
     ctx:cleanup("serve again", function() machine.write_file("log", machine.read_file("log") .. "serves\n") end)

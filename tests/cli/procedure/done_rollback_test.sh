@@ -7,7 +7,7 @@ export OPSHOST_STATE=$PWD/state
 
 cat >p.lua <<'LUA'
 local machine, procedure = require "local", require "ops.procedure"
-return procedure.define { summary = "x", api = 2, uses = { ["local"] = "change" },
+return procedure.define { summary = "x", uses = { ["local"] = "change" },
   params = { host = procedure.param.host { doc = "x" }, word = procedure.param.string { doc = "x" } },
   run = function(ctx, p)
     local before = ctx:fact("before", function() return machine.read_file(p.host) end)
@@ -46,7 +46,7 @@ holds "the other host keeps its state" test "$(cat a b)" = oldother
 # A run without hosts may have worked anywhere.
 cat >q.lua <<'LUA'
 local machine, procedure = require "local", require "ops.procedure"
-return procedure.define { summary = "x", api = 2, uses = { ["local"] = "destroy" },
+return procedure.define { summary = "x", uses = { ["local"] = "destroy" },
   run = function(ctx)
     local old = machine.read_file("old.conf")
     ctx:step("write", { run = function() machine.write_file("new.conf", old) end,
@@ -73,7 +73,7 @@ holds "nothing was undone" test -e new.conf -a ! -e old.conf
 # What a run that was rolled back still owes is a clean-up, not a resume.
 cat >owes.lua <<'LUA'
 local machine = require "local"
-return require("ops.procedure").define { summary = "x", api = 2, uses = { ["local"] = "change" },
+return require("ops.procedure").define { summary = "x", uses = { ["local"] = "change" },
   on_failure = "rollback",
   run = function(ctx)
     ctx:cleanup("tidy", function() machine.write_file("missing/tidied", "") end)

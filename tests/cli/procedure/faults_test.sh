@@ -24,7 +24,7 @@ local machine = require "local"
 local param = procedure.param
 
 return procedure.define {
-  summary = "Two files", api = 2,
+  summary = "Two files",
   params = { target = param.host { doc = "the host" }, fill = param.boolean { default = false, doc = "the disk" } },
   uses = { ["local"] = "change" },
   run = function(ctx, p)
@@ -144,7 +144,7 @@ local machine = require "local"
 local param = procedure.param
 
 return procedure.define {
-  summary = "Hold", api = 2,
+  summary = "Hold",
   params = { target = param.host { doc = "the host" } },
   uses = { ["local"] = "destroy" },
   run = function(ctx)
@@ -196,7 +196,7 @@ cat >many.lua <<'LUA'
 local procedure = require "ops.procedure"
 local machine = require "local"
 return procedure.define {
-  summary = "Many hosts", api = 2,
+  summary = "Many hosts",
   params = { hosts = procedure.param.hosts { doc = "the hosts" } },
   uses = { ["local"] = "change" },
   run = function(ctx)

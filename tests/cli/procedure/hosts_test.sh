@@ -9,7 +9,7 @@ export OPSHOST_STATE=$PWD/state
 working_on() {
   cat >p.lua <<LUA
 local machine, procedure = require "local", require "ops.procedure"
-return procedure.define { summary = "x", api = 2, uses = { ["local"] = "change", $1 },
+return procedure.define { summary = "x", uses = { ["local"] = "change", $1 },
   params = { hosts = procedure.param.hosts { doc = "x" } },
   run = function(ctx, p)
     ctx:rolling(p.hosts, {}, function(name) ctx:step("work", { run = function() machine.mkdir(name) end }) end)
@@ -38,7 +38,7 @@ exits 0 "a procedure that goes to no host by its name"
 # There a misspelt name shows only in the middle of the run.
 cat >late.lua <<'LUA'
 local machine, procedure = require "local", require "ops.procedure"
-return procedure.define { summary = "x", api = 2, uses = { ["local"] = "change", http = "observe" },
+return procedure.define { summary = "x", uses = { ["local"] = "change", http = "observe" },
   params = { host = procedure.param.host { doc = "x" }, asks = procedure.param.string { doc = "x" } },
   run = function(ctx, p)
     ctx:step("work", { run = function() machine.mkdir(p.host) end })

@@ -10,7 +10,7 @@ out_of_order() {
   echo old >conf
   cat >p.lua <<END
 local ensure, machine, procedure = require "ops.ensure", require "local", require "ops.procedure"
-return procedure.define { summary = "Late", api = 2, uses = { ["local"] = "destroy" }, run = function(ctx)
+return procedure.define { summary = "Late", uses = { ["local"] = "destroy" }, run = function(ctx)
   local conf = "$PWD/conf"
   ctx:group("first", function() ctx:rolling({ "a", "b" }, { serial = 1, max_fail = 1 }, function(host)
     if host == "b" then return end

@@ -194,7 +194,7 @@ says_nothing
 # Runs for different hosts share a directory and a scratch file on this machine.
 cat >export.lua <<'END'
 local machine, procedure = require "local", require "ops.procedure"
-return procedure.define { summary = "x", api = 2, uses = { ["local"] = "destroy" },
+return procedure.define { summary = "x", uses = { ["local"] = "destroy" },
   params = { hosts = procedure.param.hosts {} }, run = function(ctx, p)
     local on = require("ops.ensure").on(ctx, machine)
     on:directory "exported"

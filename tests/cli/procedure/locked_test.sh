@@ -169,7 +169,7 @@ done
 echo "== a host that is locked after the start"
 on_hosts "$work"
 fails_at work
-echo 'return require("ops.procedure").define { summary = "x", api = 2, uses = { ["local"] = "destroy" },
+echo 'return require("ops.procedure").define { summary = "x", uses = { ["local"] = "destroy" },
   run = function(ctx) ctx:call("repair", {}) end }' >outer.lua
 run run outer.lua
 exits 5 "a called procedure"

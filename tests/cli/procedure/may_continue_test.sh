@@ -7,7 +7,7 @@ export OPSHOST_STATE=$PWD/state
 cat >load.lua <<'END'
 local machine = require "local"
 return require("ops.procedure").define {
-  summary = "Load in two parts", api = 2, uses = { ["local"] = "change" },
+  summary = "Load in two parts", uses = { ["local"] = "change" },
   run = function(ctx)
     local command = "echo first >>log; echo second >&2; false"
     ctx:step("load", {

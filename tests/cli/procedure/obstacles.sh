@@ -20,7 +20,7 @@ deploy() {
   cat >p.lua <<END
 local ensure, machine, procedure = require "ops.ensure", require "local", require "ops.procedure"
 local function log(line) machine.run({ "sh", "-c", 'echo "\$0" >>log', line }, { repeatable = true }) end
-return procedure.define { summary = "Deploy", api = 2, ${forbid:-} uses = { ["local"] = "destroy" }, run = function(ctx)
+return procedure.define { summary = "Deploy", ${forbid:-} uses = { ["local"] = "destroy" }, run = function(ctx)
   ${2:-}
   ctx:rolling({ "a", "b", "c" }, { serial = 1 }, function(host)
     local on = ensure.on(ctx, machine)

@@ -17,7 +17,7 @@ script() {
   cat >p.lua <<END
 local ensure, machine, procedure = require "ops.ensure", require "local", require "ops.procedure"
 local function sh(line) machine.run({ "sh", "-c", line }, { repeatable = true }) end
-return procedure.define { summary = "x", api = 2, uses = { ["local"] = "destroy" }, run = function(ctx)
+return procedure.define { summary = "x", uses = { ["local"] = "destroy" }, run = function(ctx)
   local on = ensure.on(ctx, machine)
   local function own(name, line, undo)
     ctx:step(name, { run = function() sh(line) end, undo = undo and function() sh(undo) end })

@@ -66,7 +66,7 @@ edits() {
   rm -rf "$OPSHOST_STATE"
   cat >p.lua <<END
 local ensure, machine, procedure = require "ops.ensure", require "local", require "ops.procedure"
-return procedure.define { summary = "Edit", api = 2, ${2:-} uses = { ["local"] = "destroy" }, run = function(ctx)
+return procedure.define { summary = "Edit", ${2:-} uses = { ["local"] = "destroy" }, run = function(ctx)
   local on = ensure.on(ctx, machine)
   ctx:handler("restart", { repeatable = true, run = function() machine.run { "sh", "-c", "echo restart >>log" } end },
     function() $1 end)

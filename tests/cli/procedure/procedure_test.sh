@@ -143,7 +143,7 @@ unknown from here, because stdout of change 1 is not known before the run  (p.lu
 1 change; the plan is not exact: 1 unknown, 0 reads a change may alter'
 
 cat >p.lua <<'END'
-return require("ops.procedure").define { summary = "x", api = 2, uses = {}, run = function(ctx)
+return require("ops.procedure").define { summary = "x", uses = {}, run = function(ctx)
   ctx:step("others are there", { done = function() return false, "1 of 3" end, run = function() end })
   ctx:step("nothing to see", { done = function() return false end, run = function() end })
   ctx:step("a value", { run = function() return 1 end })

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# api = 2: after the last change that has taken effect, a resume reads and checks again.
+# After the last change that has taken effect, a resume reads and checks again.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/support/procedure.sh"

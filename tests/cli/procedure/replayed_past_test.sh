@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# api = 2: up to the last change that has taken effect, a resume gives the script what it got the first time.
+# Up to the last change that has taken effect, a resume gives the script what it got the first time.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/support/procedure.sh"

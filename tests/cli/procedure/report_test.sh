@@ -63,7 +63,7 @@ return parts
 LUA
 cat >main.lua <<'LUA'
 local parts = require "lib.parts"
-return require("ops.procedure").define { summary = "x", api = 2, uses = {}, run = function(ctx)
+return require("ops.procedure").define { summary = "x", uses = {}, run = function(ctx)
   ctx:confirm("sure", { text = "Sure?" })
   parts.drain(ctx)
 end }
@@ -82,7 +82,7 @@ in /PWD/lib/parts.lua
 run describe --json main.lua
 holds "as JSON" grep -q '{"method":"step","name":"drain","line":2,"file":"[^"]*/lib/parts.lua"}' "$TMPDIR/stdout"
 cat >computed.lua <<'LUA'
-return require("ops.procedure").define { summary = "x", api = 2, uses = {}, run = function(ctx, db, list)
+return require("ops.procedure").define { summary = "x", uses = {}, run = function(ctx, db, list)
   ctx:step("stop " .. db.name .. " now", {})
   ctx:step(db.name .. " serves", {})
   ctx:group(("%s has %d%% of %s"):format(db.name, #list, db.disk), print)

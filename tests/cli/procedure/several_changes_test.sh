@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# api = 2: a function with several changes continues at its first unfinished one, or asks before it sends anything.
+# A function with several changes continues at its first unfinished one, or asks before it sends anything.
 # shellcheck disable=SC2016  # the backquotes are part of what opshost says
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"

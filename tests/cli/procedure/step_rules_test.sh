@@ -12,7 +12,7 @@ local machine = require "local"
 local function has_log() return machine.exists("log") ~= nil end
 local function work_then_fail(options) machine.run({ "sh", "-c", "echo work >>log; false" }, options) end
 return require("ops.procedure").define {
-  summary = "Work", api = 2, uses = { ["local"] = "change" }, $1
+  summary = "Work", uses = { ["local"] = "change" }, $1
   run = function(ctx) $2 end,
 }
 END
@@ -83,7 +83,7 @@ limited() {
   cat >"scripts/$1.lua" <<END
 local machine = require "local"
 return require("ops.procedure").define {
-  summary = "Work", api = 2, uses = { ["local"] = "change" }, $2
+  summary = "Work", uses = { ["local"] = "change" }, $2
   run = function(ctx) $3 end,
 }
 END

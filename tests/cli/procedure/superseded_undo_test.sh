@@ -10,7 +10,7 @@ skip_last() {
   echo old >data/rows
   cat >p.lua <<END
 local ensure, machine, procedure = require "ops.ensure", require "local", require "ops.procedure"
-return procedure.define { summary = "Skip", api = 2, uses = { ["local"] = "destroy" }, run = function(ctx)
+return procedure.define { summary = "Skip", uses = { ["local"] = "destroy" }, run = function(ctx)
   local on, data, last = ensure.on(ctx, machine), "$PWD/data", { name = "last" }
   local rows = data .. "/rows"
   $1

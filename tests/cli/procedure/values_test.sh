@@ -30,7 +30,7 @@ run resume last
 exits 0 "taken on"
 holds "with all of it" grep -qx '100003 end 70000 20000 30000' lengths
 cat >after.lua <<'LUA'
-return require("ops.procedure").define { summary = "x", api = 2, uses = {}, run = function(ctx)
+return require("ops.procedure").define { summary = "x", uses = {}, run = function(ctx)
   local last = ctx:last(os.getenv("BEFORE"), {})
   ctx:log(("%d %d %d"):format(last.result.length, #last.result.again, #last.facts.long))
 end }

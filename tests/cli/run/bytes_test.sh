@@ -167,7 +167,7 @@ exits 0 "bytes while logging"
 export OPSHOST_STATE=$PWD/state
 cat >steps.lua <<'LUA'
 local machine, procedure = require "local", require "ops.procedure"
-return procedure.define { summary = "x", api = 2, uses = { ["local"] = "change" }, run = function(ctx)
+return procedure.define { summary = "x", uses = { ["local"] = "change" }, run = function(ctx)
   ctx:step("one \255", { run = function() machine.run({ "sh", "-c", "echo 1 >>count" }) end })
   ctx:step("two \254", { run = function() machine.run({ "sh", "-c", "echo 2 >>count; exit 1" }) end })
 end }

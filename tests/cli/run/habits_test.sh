@@ -18,7 +18,7 @@ END
 # -i and groups in parameters -------------------------------------------------------------------------------------------
 cat >p.lua <<'LUA'
 local procedure = require "ops.procedure"
-return procedure.define { summary = "x", api = 2, uses = { ["local"] = "change" },
+return procedure.define { summary = "x", uses = { ["local"] = "change" },
   params = { hosts = procedure.param.hosts { default = "@web" }, flag = procedure.param.string { default = "" } },
   run = function(ctx, p)
     print(table.concat(p.hosts, " ") .. p.flag)

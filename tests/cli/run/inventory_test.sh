@@ -67,7 +67,7 @@ holds "the script ran" test -e begun
 cat >work.lua <<'LUA'
 local procedure, ops, machine = require "ops.procedure", require "ops", require "local"
 return procedure.define {
-  summary = "On every host", api = 2, uses = { ["local"] = "destroy" },
+  summary = "On every host", uses = { ["local"] = "destroy" },
   run = function(ctx)
     local hosts = ctx:fact("hosts", ops.inventory.hosts)
     ctx:each(hosts, {}, function(host)
@@ -91,7 +91,7 @@ holds "what was done is not done again, on the same hosts" test -z "$(find . -na
 cat >plain.lua <<'LUA'
 local procedure, ops, machine = require "ops.procedure", require "ops", require "local"
 return procedure.define {
-  summary = "Names its hosts", api = 2, uses = { ["local"] = "change" },
+  summary = "Names its hosts", uses = { ["local"] = "change" },
   run = function(ctx)
     for _, host in ipairs(ops.inventory.hosts()) do print(host.name, host.address, host.password) end
     ctx:step("end", { run = function() machine.run({ "test", "-e", "mended2" }) end, repeatable = true })

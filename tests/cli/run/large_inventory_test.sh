@@ -18,7 +18,7 @@ END
 echo 'require "describe"()' >direct.lua
 cat >later.lua <<'END'
 local describe = require "describe"
-return require("ops.procedure").define { summary = "Describe", api = 2, uses = {}, run = function(ctx)
+return require("ops.procedure").define { summary = "Describe", uses = {}, run = function(ctx)
   ctx:confirm("continue", { text = "Continue?" })
   describe()
 end }
@@ -70,7 +70,7 @@ done
 
 cat >url.lua <<'END'
 local ops = require "ops"
-return require("ops.procedure").define { summary = "Use a URL", api = 2, uses = {}, run = function(ctx)
+return require("ops.procedure").define { summary = "Use a URL", uses = {}, run = function(ctx)
   local text = ops.template.render("{{ url }} {{ db.password }} {{ db.port }} ", nil, { host = "n2" })
   print(((text .. ops.inventory.host("n2").vars.own_url):gsub("%p+", " ")))
   ctx:confirm("continue", { text = "Continue?" })

@@ -73,7 +73,7 @@ cat >p.lua <<'LUA'
 local procedure, ssh, machine = require "ops.procedure", require "ssh", require "local"
 local early = os.getenv "EARLY" and ssh.connect "lb1"
 local function change(host) return function() ssh.connect(host):run { "true" } end end
-return procedure.define { summary = "x", api = 2, uses = { ssh = "change", ["local"] = "change" },
+return procedure.define { summary = "x", uses = { ssh = "change", ["local"] = "change" },
   params = { balancer = procedure.param.host { optional = true }, what = procedure.param.string() },
   run = function(ctx, p)
     ctx:step("first", { run = function() machine.write_file("first", "") end, undo = change "web2" })

@@ -68,7 +68,7 @@ exits 4 "its plan"
 
 cat >procedure.lua <<'LUA'
 return require("ops.procedure").define {
-  summary = "Looks at none", api = 2, uses = { docker = "observe" }, run = function() dofile("ends.lua")() return 5 end,
+  summary = "Looks at none", uses = { docker = "observe" }, run = function() dofile("ends.lua")() return 5 end,
 }
 LUA
 run run procedure.lua
@@ -78,7 +78,7 @@ exits 4 "a procedure, as JSON"
 holds "its last line has the error" grep -q '"result":5,.*"error":{"code":"group.overlooked"' "$TMPDIR/stdout"
 
 cat >each.lua <<'LUA'
-return require("ops.procedure").define { summary = "x", api = 2, uses = {}, run = function(ctx)
+return require("ops.procedure").define { summary = "x", uses = {}, run = function(ctx)
   local results = ctx:each({ "web1", "web2" }, { on_error = "collect" }, function(name)
     if name == "web2" then ctx:refuse("no") end
   end)

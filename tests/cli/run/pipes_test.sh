@@ -50,7 +50,7 @@ exits 10 "a plan reads the input"
 holds "and lists its changes" grep -qF two "$TMPDIR/stdout"
 holds "without making them" test ! -e two
 
-define='return require("ops.procedure").define { summary = "x", api = 2, uses = { ["local"] = "observe" }, run = function()'
+define='return require("ops.procedure").define { summary = "x", uses = { ["local"] = "observe" }, run = function()'
 echo "$define require('local').read_stdin() end }" >inside.lua
 echo "require('local').read_stdin() $define end }" >before.lua
 for procedure in inside.lua before.lua; do

@@ -73,7 +73,7 @@ local planted = {
   ops.secret.env("PLANTED_ENV"), ops.secret.file("file.secret"), ops.secret.command({ "cat", "command.secret" }),
 }
 return procedure.define {
-  summary = "Leaks wherever it can", api = 2, uses = { ["local"] = "destroy", data = "observe" },
+  summary = "Leaks wherever it can", uses = { ["local"] = "destroy", data = "observe" },
   params = { fail = procedure.param.boolean { default = false, doc = "end with an error" } },
   run = function(ctx, p)
     local text = machine.read_file("everything.txt")
@@ -175,7 +175,7 @@ searched "the error" raised.txt raised.log
 cat >as_text.lua <<'LUA'
 local procedure, ssh, machine = require "ops.procedure", require "ssh", require "local"
 return procedure.define {
-  summary = "Has its password as a text", api = 2, uses = { ssh = "change", ["local"] = "change" },
+  summary = "Has its password as a text", uses = { ssh = "change", ["local"] = "change" },
   params = { place = procedure.param.string { doc = "where" } },
   run = function(ctx, p)
     local password = "hunter2hunter2"
@@ -221,7 +221,7 @@ holds "no half of it is left" test "$(grep -caF planted "$TMPDIR/stderr")" = 0
 cat >secret_params.lua <<'LUA'
 local procedure = require "ops.procedure"
 return procedure.define {
-  summary = "Takes a secret", api = 2, uses = {},
+  summary = "Takes a secret", uses = {},
   params = { db_password = procedure.param.string { optional = true, doc = "where it is" } },
   run = function(ctx, p)
     print(p.db_password)

@@ -53,7 +53,7 @@ TOKEN=hunter2-example run eval --unmasked 'local _ = ops.secret.env "TOKEN"
   ops.print(setmetatable({}, { __tostring = function() ops.print_stderr("hunter2-example") return "" end }))'
 says <<<'***'
 
-echo 'return require("ops.procedure").define { summary = "x", uses = {}, api = 2, run = function() print("password=hunter22") end }' >procedure.lua
+echo 'return require("ops.procedure").define { summary = "x", uses = {}, run = function() print("password=hunter22") end }' >procedure.lua
 run run procedure.lua
 exits 0 "a procedure's output is a log"
 prints 'password=***'
@@ -89,7 +89,7 @@ holds "to its end" test -e last
 
 cat >saved.lua <<'END'
 local machine = require "local"
-return require("ops.procedure").define { summary = "x", api = 2, uses = { ["local"] = "change" }, run = function(ctx)
+return require("ops.procedure").define { summary = "x", uses = { ["local"] = "change" }, run = function(ctx)
   local long = ctx:fact("long", function() return machine.read({ "echo", "hello" }, { max_output = 3 }) end)
   ctx:step("save", function() machine.run({ "echo", long.stdout_tail }, { stdout_file = "saved" }) end)
   ctx:step("use", function() print(long.stdout) end)

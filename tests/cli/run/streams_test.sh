@@ -127,7 +127,7 @@ escapes() { grep -q $'\e' "$1"; }
 on_terminal() { TERM=$1 script -qec "$2" /dev/null; }
 
 # A terminal as stderr, and the warning that stdout is full.
-echo 'return require("ops.procedure").define { summary = "x", uses = {}, api = 2, run = function() print "x" end }' >logs.lua
+echo 'return require("ops.procedure").define { summary = "x", uses = {}, run = function() print "x" end }' >logs.lua
 warn="$OPSHOST run logs.lua >/dev/full"
 on_terminal xterm "$warn" >with_color
 holds "a terminal: a warning is coloured" escapes with_color

@@ -21,7 +21,7 @@ end
 
 t.test("no output has the password of a command, and the saved plan still compares it", function()
   machine.write_file("p.lua", [[local machine = require "local"
-    return require("ops.procedure").define { summary = "x", api = 2, uses = { ["local"] = "change" },
+    return require("ops.procedure").define { summary = "x", uses = { ["local"] = "change" },
       run = function(ctx)
         for i, words in ipairs(require("data").from_json(os.getenv "COMMANDS")) do
           ctx:step("s" .. i, { run = function() machine.run(words) end })

@@ -8,7 +8,7 @@ umask 022
 steps() {
   cat >p.lua <<END
 local machine = require "local"
-return require("ops.procedure").define { summary = "s", api = 2, uses = { ["local"] = "change" }, run = function(ctx)
+return require("ops.procedure").define { summary = "s", uses = { ["local"] = "change" }, run = function(ctx)
   local on = require("ops.ensure").on(ctx, machine)
   $1
   return on ~= nil

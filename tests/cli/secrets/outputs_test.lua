@@ -31,7 +31,7 @@ local function outputs(change, mode)
   machine.write_file("f", file(old, 5), { mode = mode })
   machine.write_file("new", file(new, 6), { mode = "0644" })
   machine.write_file("p.lua", ([[local machine = require "local"
-    return require("ops.procedure").define { summary = "x", api = 2, uses = { ["local"] = "change" },
+    return require("ops.procedure").define { summary = "x", uses = { ["local"] = "change" },
       run = function(ctx) local text = machine.read_file "new" %s end }]]):format(change))
   machine.run { "rm", "-rf", "state", "log", "report.html" }
   local found = {}

@@ -17,7 +17,7 @@ echo 'return { steps = { ["deploy.lua"] = { check = { before = function(ctx) ctx
 cat >repository/ops/deploy.lua <<LUA
 local machine, procedure = require "local", require "ops.procedure"
 local function note(line) machine.run { "sh", "-c", 'echo "\$0" >>$top/server/trace', line } end
-return procedure.define { summary = "x", api = 2, uses = { ["local"] = "change" },
+return procedure.define { summary = "x", uses = { ["local"] = "change" },
   params = { archive = procedure.param.path { default = "../app.tar" }, notes = procedure.param.boolean { default = false } },
   run = function(ctx, p)
     local on = require("ops.ensure").on(ctx, machine)
@@ -110,7 +110,7 @@ has server/trace "sent withdrawn"
 fails
 cd ../job/ops
 cat >status.lua <<'END'
-return require("ops.procedure").define { summary = "x", api = 2, uses = { ["local"] = "observe" },
+return require("ops.procedure").define { summary = "x", uses = { ["local"] = "observe" },
   run = function(ctx) ctx:step("read", { run = function() require("local").stat("up") end }) end }
 END
 run run status.lua

@@ -17,7 +17,7 @@ put vendor/shop/internal/unused.lua <<<'-- A script that only the library runs.
 print "unused"'
 put vendor/shop/hello.lua <<<'print(require "shop.internal.greeting"())'
 put vendor/shop/deploy.lua <<'END'
-return require("ops.procedure").define { summary = "Deploy", api = 2, uses = { ["local"] = "change" }, run = function(ctx)
+return require("ops.procedure").define { summary = "Deploy", uses = { ["local"] = "change" }, run = function(ctx)
   ctx:step("write", { repeatable = true, run = function()
     require("local").write_file("out/text", require "shop.internal.greeting"())
   end })

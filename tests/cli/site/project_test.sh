@@ -14,7 +14,7 @@ echo 'return "of the project"' >lib/origin.lua
 echo 'return "of the flag"' >../flag/origin.lua
 cat >p.lua <<'END'
 local inventory, machine, procedure = require "ops.inventory", require "local", require "ops.procedure"
-return procedure.define { summary = "x", api = 2, uses = { ["local"] = "change" },
+return procedure.define { summary = "x", uses = { ["local"] = "change" },
   params = { file = procedure.param.path { default = "note" } },
   run = function(ctx, p)
     ctx:wait("go", function() return machine.exists(p.file .. ".go") ~= nil end, { timeout = "0.01s" })

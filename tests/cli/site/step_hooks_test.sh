@@ -38,7 +38,7 @@ traced "+b +a +c"
   cat >p.lua <<'END'
 local procedure = require "ops.procedure"
 local function nothing() end
-return procedure.define { summary = "x", api = 2, uses = { ["local"] = "change" },
+return procedure.define { summary = "x", uses = { ["local"] = "change" },
   params = { target = procedure.param.host {} }, run = function(ctx)
     ctx:step("plain", { run = nothing })
     ctx:each(require("ops.inventory").hosts("web2"), {}, function()
@@ -103,7 +103,7 @@ exits 1 "the original runs once"
 traced "+a +b"
 
 fresh
-echo 'return require("ops.procedure").define { summary = "x", api = 2, uses = {},
+echo 'return require("ops.procedure").define { summary = "x", uses = {},
   run = function(ctx) ctx:manual("ask", { text = "Do it" }) end }' >inner.lua
 steps 'ctx:each({ "one" }, {}, function() ctx:call("inner") end)'
 inner='steps = { inner = { ["*"] = { replace = function(ctx) mark(ctx, "y") end } } }'

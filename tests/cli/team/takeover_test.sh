@@ -10,7 +10,7 @@ cat >origin/deploy.lua <<LUA
 local machine, procedure = require "local", require "ops.procedure"
 local function add(word) machine.append_file("$team/log", word .. "\n") end
 return procedure.define {
-  summary = "Deploy", api = 2, uses = { ["local"] = "change" }, params = { host = procedure.param.host {} },
+  summary = "Deploy", uses = { ["local"] = "change" }, params = { host = procedure.param.host {} },
   run = function(ctx)
     ctx:during("drained", { enter = function() add "drain" end, leave = function() add "undrain" end,
       verify = function() return true end }, function()
@@ -23,7 +23,7 @@ return procedure.define {
   end,
 }
 LUA
-sed 's/api = 2,/api = 2, needs_journal_copy = false,/' origin/deploy.lua >origin/failover.lua
+sed 's/summary = /needs_journal_copy = false, &/' origin/deploy.lua >origin/failover.lua
 sed 's/^  run = function(ctx)$/& ctx:secret "token"/' origin/deploy.lua >origin/secret.lua
 echo 'for _, run in ipairs(require("ops.procedure").unfinished { "web1" }) do print(run.run, run.state) end' >origin/heal.lua
 

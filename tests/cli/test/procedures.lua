@@ -11,7 +11,6 @@ function procedures.write(body)
   count = count + 1
   local path = ("%s/p%d.lua"):format(cwd, count)
   machine.write_file(path, 'local ops = require "ops" return require("ops.procedure").define { summary = "x", '
-    .. "api = 2, "
     .. 'uses = { ssh = "destroy", http = "change", mysql = "change", docker = "destroy", ["local"] = "destroy", '
     .. 'k8s = "destroy" }, '
     .. 'run = function(ctx) local host = require("ssh").connect { host = "web1" }\n' .. body .. "\nend }")

@@ -8,7 +8,7 @@ export OPSHOST_STATE=$PWD/state
 cat >load.lua <<'END'
 local procedure = require "ops.procedure"
 local path = procedure.param.path
-return procedure.define { summary = "Load a certificate", api = 2, uses = { ["local"] = "observe" },
+return procedure.define { summary = "Load a certificate", uses = { ["local"] = "observe" },
   params = { certificate = path {}, key = path {}, ca_file = path { optional = true },
     names = procedure.param.strings { default = { "WWW.shop.test" } } },
   run = function(ctx, p)

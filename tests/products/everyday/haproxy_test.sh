@@ -54,7 +54,7 @@ local haproxy, machine, ops = require "everyday.haproxy", require "local", requi
 local procedure = require "ops.procedure"
 local param = procedure.param
 return procedure.define {
-  summary = "Drain", api = 2, uses = { ["local"] = "change" },
+  summary = "Drain", uses = { ["local"] = "change" },
   params = { servers = param.string { default = "a" }, backend = param.string { optional = true },
     socket = param.string { default = "admin.sock" }, work = param.string { default = "true" } },
   run = function(ctx, p)

@@ -2,7 +2,7 @@
 local machine, packages, procedure = require "local", require "everyday.packages", require "ops.procedure"
 
 return procedure.define {
-  summary = "Upgrade", api = 2, uses = { ["local"] = "change" },
+  summary = "Upgrade", uses = { ["local"] = "change" },
   params = { remove = procedure.param.boolean { default = false } },
   run = function(ctx, p)
     packages.needs_reboot(ctx, machine)

@@ -10,7 +10,7 @@ commands() { echo "return { settings = { $1 = { commands = { $2 } } } }" >script
 cat >send.lua <<'END'
 local library, machine = require "tianqing.library", require "local"
 return require("ops.procedure").define {
-  summary = "Send one command in both forms", api = 2, uses = { ["local"] = "change" },
+  summary = "Send one command in both forms", uses = { ["local"] = "change" },
   run = function(ctx)
     ctx:step("send", { run = function()
       machine.run(library:command("commands.unit_start", { UNIT = "%1 UNIT" }))

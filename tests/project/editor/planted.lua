@@ -11,7 +11,6 @@ end
 
 return procedure.define {
   summary = "Planted mistakes",
-  api = 2,
   uses = { ssh = "change", mysql = "observe", docker = "observe" },
   on_failure = "roll back", -- mistake
   shardabel = true, -- mistake

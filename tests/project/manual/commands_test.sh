@@ -85,7 +85,7 @@ holds "cron's log has the result" grep -qE '"state": ?"done"' rotate.log
 
 cat >steps.lua <<'LUA'
 local machine, ops = require "local", require "ops"
-return require("ops.procedure").define { summary = "Three files", api = 2, uses = { ["local"] = "change" }, run = function(ctx)
+return require("ops.procedure").define { summary = "Three files", uses = { ["local"] = "change" }, run = function(ctx)
   local on = require("ops.ensure").on(ctx, machine)
   on:file("one", "")
   ops.wait_until(function() return not machine.exists("hold") end, { every = "20ms" })

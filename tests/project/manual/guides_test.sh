@@ -10,7 +10,7 @@ lua_blocks() { awk '/^```/ { inside = $0 == "```lua"; next } inside' "$@"; }
 
 for page in "$docs"/reference/bindings/*.md; do lua_blocks "$page" >"$(basename "$page" .md)_guide.lua"; done
 cat >ready_steps.lua <<LUA
-return require("ops.procedure").define { summary = "Examples", api = 2, uses = { ssh = "change", http = "observe" }, run = function(ctx)
+return require("ops.procedure").define { summary = "Examples", uses = { ssh = "change", http = "observe" }, run = function(ctx)
   local on = require("ops.ensure").on(ctx, require("ssh").connect { host = "web1", as_user = "root" })
   $(grep '^on:' "$docs/reference/ops.ensure.md")
 end }
@@ -68,7 +68,7 @@ tail -n +2 "${fragments[0]}" >patch.lua
 # These three pass a point of no return, so they are a procedure of their own.
 cat >purge.lua <<LUA
 $prelude
-return require("ops.procedure").define { summary = "Examples", api = 2, uses = { ssh = "change", mysql = "change" },
+return require("ops.procedure").define { summary = "Examples", uses = { ssh = "change", mysql = "change" },
   run = function(ctx)
     host = ssh.connect { host = "db1" }
     on = ensure.on(ctx, host)
@@ -80,7 +80,7 @@ tail -n +2 blocks/from-ansible_* >workers.lua
 printf '[web]\nweb1\n' >web.ini
 cat >writing.lua <<LUA
 $prelude
-return require("ops.procedure").define { summary = "Examples", api = 2, uses = { ssh = "change", http = "observe", zk = "change" },
+return require("ops.procedure").define { summary = "Examples", uses = { ssh = "change", http = "observe", zk = "change" },
   run = function(ctx)
     z = require("zk").connect { hosts = "zk1:2181" }
     $(tail -qn +2 "${fragments[@]}")
@@ -100,7 +100,7 @@ holds "writing-procedures.md, ready-steps.md, from-ansible.md, and the stubs of 
 
 cat >deployment.lua <<LUA
 $prelude
-return require("ops.procedure").define { summary = "Examples", api = 2,
+return require("ops.procedure").define { summary = "Examples",
   uses = { ssh = "change", http = "observe", docker = "destroy", k8s = "destroy", ["local"] = "observe" }, run = function(ctx)
     local host = ssh.connect { host = "web1" }
     on, p = ensure.on(ctx, host), require "params"

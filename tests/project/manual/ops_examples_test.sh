@@ -20,7 +20,7 @@ done <functions
 run help Context:confirm
 holds "help shows an example" grep -qF 'ctx:confirm("downtime"' "$TMPDIR/stdout"
 
-define='return require("ops.procedure").define { summary = "Example", api = 2,
+define='return require("ops.procedure").define { summary = "Example",
   uses = { ssh = "destroy", http = "observe", docker = "destroy", k8s = "destroy" },'
 for file in examples/*; do
   name=${file#*/} code=$(<"$file")
@@ -30,7 +30,7 @@ for file in examples/*; do
     ops.test.* | Site:* | Target:*) printf 'require("ops.test").test("%s", function(site)\n%s\nend)\n' "$name" "$code" >>site_test.lua ;;
     Context:* | ops.ensure.on | ops.ensure.container | ops.ensure.manifests) printf '%s run = function(ctx)\n%s\nend }\n' "$define" "$code" >"mocked/$name.lua" ;;
     Params:*)
-      printf '%s\n%s\n' "$code" 'return require("ops.procedure").define { summary = "Example", api = 2,
+      printf '%s\n%s\n' "$code" 'return require("ops.procedure").define { summary = "Example",
         uses = {}, params = params, run = print }' >p.lua
       read -ra flags <<<"${code##* -- }"
       run run --inventory hosts.ini p.lua "${flags[@]}"

@@ -17,7 +17,7 @@ Host *
 CONFIG
 cat >note.lua <<'LUA'
 local machine, ssh = require "local", require "ssh"
-return require("ops.procedure").define { summary = "x", api = 2, uses = { ssh = "change", ["local"] = "change" },
+return require("ops.procedure").define { summary = "x", uses = { ssh = "change", ["local"] = "change" },
   run = function(ctx)
     local host = ssh.connect { host = "web1" }
     ctx:step("note", { run = function() host:run { "sh", "-c", "echo one >note" } end })

@@ -317,7 +317,7 @@ local function procedure_text(case, place, params, lines)
   return ([[
 %s
 return procedure.define {
-  summary = "A random procedure", api = 2, uses = { %s },%s
+  summary = "A random procedure", uses = { %s },%s
 %s
   end,
 }

@@ -25,7 +25,7 @@ $body
   $ending
 end
 
-return procedure.define { summary = "Shell habits", api = 2, uses = { ["local"] = "change" }, run = run }
+return procedure.define { summary = "Shell habits", uses = { ["local"] = "change" }, run = run }
 """)
 DRAIN = """
     ctx:during("out of the pool", {

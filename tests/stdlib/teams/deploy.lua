@@ -20,7 +20,7 @@ end
 
 local function gate(name, place) machine.run { site .. "/gate", name, place } end
 
-return procedure.define { summary = "Deploy", api = 2, uses = { ssh = "change", ["local"] = "change" },
+return procedure.define { summary = "Deploy", uses = { ssh = "change", ["local"] = "change" },
   replaceable = true,
   params = {
     hosts = procedure.param.hosts { default = { "@all" }, doc = "the servers" },

@@ -219,7 +219,7 @@ def a_refused_login_is_tried_once(site):
         return (site.folder / "sshd.log").read_text().count("Connection from")
 
     (site.checkout("ann") / "one.lua").write_text(
-        'return require("ops.procedure").define { summary = "x", api = 2, uses = { ssh = "change" },\n'
+        'return require("ops.procedure").define { summary = "x", uses = { ssh = "change" },\n'
         '  run = function(ctx) ctx:step("x", function()\n'
         '    require("ssh").connect { host = "web1", user = "nobody" }:run { "true" } end) end }')
     before = attempts()
@@ -315,7 +315,7 @@ def script(site, body, fields=""):
     for operator in ("ann", "bob"):
         (site.checkout(operator) / "one.lua").write_text(
             'local ssh, machine, ops, site = require "ssh", require "local", require "ops", os.getenv "SITE"\n'
-            'return require("ops.procedure").define { summary = "x", api = 2,\n'
+            'return require("ops.procedure").define { summary = "x",\n'
             'uses = { ssh = "change", ["local"] = "change" },\n'
             f"{fields} run = function(ctx)\n{body}\nend }}")
 

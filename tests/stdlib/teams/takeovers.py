@@ -26,7 +26,7 @@ PATIENCE = 120
 PROCEDURE = """
 local ensure, procedure, ssh = require "ops.ensure", require "ops.procedure", require "ssh"
 return procedure.define {
-  summary = "Deploy", api = 2, uses = { ssh = "change" }, params = { hosts = procedure.param.hosts {} },
+  summary = "Deploy", uses = { ssh = "change" }, params = { hosts = procedure.param.hosts {} },
   run = function(ctx, p)
     ctx:each(p.hosts, { parallel = %(parallel)d }, function(name)
       local host = ssh.connect(name)

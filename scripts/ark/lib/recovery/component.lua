@@ -118,7 +118,6 @@ function M.define(about)
   return procedure.define {
     summary = about.summary,
     source = about.source,
-    api = 2,
     command_timeout = "60s",
     forbid_skips = "a database pair could get two primaries, or ZooKeeper could lose its quorum",
     params = {

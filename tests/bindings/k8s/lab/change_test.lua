@@ -67,7 +67,7 @@ test("set in a procedure: the plan shows the merge, and an undo restores a whole
     local blob = cluster:create(support.free_form(cluster, "b") .. "spec: {users: [{name: anna}]}")
     local before, folder = web:inspect().spec.template, machine.temp()
     machine.write_file(folder .. "/p.lua", ([[
-      return require("ops.procedure").define { summary = "set", api = 2, uses = { k8s = "change" },
+      return require("ops.procedure").define { summary = "set", uses = { k8s = "change" },
         run = function(ctx)
           local cluster = require("k8s").connect { kubeconfig = %q, context = "admin", namespace = %q }
           local web, blob = cluster:workload("deploy/web"), cluster:object("blob", "b")

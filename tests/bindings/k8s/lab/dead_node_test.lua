@@ -104,7 +104,7 @@ test("`force` passes a budget, but keeps data in emptyDir, and a plan only lists
     t.raises("k8s.not_evictable", nil,
       function() node:drain { dead_node = "leave", unowned = true, scratch = "all" } end)
     t.raises("k8s.not_evictable", nil, function() node:drain { dead_node = "force", unowned = true } end)
-    local plan = support.script(namespace, ([[return require("ops.procedure").define { summary = "drain", api = 2,
+    local plan = support.script(namespace, ([[return require("ops.procedure").define { summary = "drain",
       uses = { k8s = "destroy" }, run = function(ctx) ctx:step("drain", { run = function()
         cluster:node(%q):drain { dead_node = "force", unowned = true, scratch = "work" } end }) end }]])
       :format(namespace), { "plan" })
@@ -136,7 +136,7 @@ test("`force` warns of attached volumes; `detach` taints the node until `uncordo
     node:uncordon()
     t.equal(taints(), { true })
     local plan, file = require("local").temp() .. "/plan.json", require("local").temp() .. "/p.lua"
-    require("local").write_file(file, ([[return require("ops.procedure").define { summary = "drain", api = 2,
+    require("local").write_file(file, ([[return require("ops.procedure").define { summary = "drain",
       uses = { k8s = "destroy" }, run = function(ctx)
         local node = require("k8s").connect({ kubeconfig = %q, context = "admin" }):node(%q)
         ctx:step("drain", { run = function() node:drain { dead_node = "force", detach = true } end })

@@ -163,7 +163,7 @@ test("undo_apply brings back what was removed, and deletes a Job with its pods",
       spec = { restartPolicy = "Never", containers = { { name = "a", image = "bad:1" } } } } } }
     local run = support.script(namespace, ([[
 local manifest = %q
-return require("ops.procedure").define { summary = "fails", api = 2, uses = { k8s = "destroy" },
+return require("ops.procedure").define { summary = "fails", uses = { k8s = "destroy" },
   on_failure = "rollback", run = function(ctx)
     ctx:step("apply", { undo = function() cluster:undo_apply(manifest) end, run = function()
       cluster:apply(manifest)

@@ -76,7 +76,7 @@ test("undo_apply restores the strategy, in both directions", function()
       cluster:apply(deployment(name, case[1]))
       local before = strategy_of(namespace, name)
       local result = support.script(namespace, ([[local manifest = %q
-        return require("ops.procedure").define { summary = "undo", api = 2, uses = { k8s = "destroy" },
+        return require("ops.procedure").define { summary = "undo", uses = { k8s = "destroy" },
           on_failure = "rollback", run = function(ctx)
             ctx:step("apply", { run = function() print(cluster:apply(manifest)[1].action) end,
               undo = function() cluster:undo_apply(manifest) end })

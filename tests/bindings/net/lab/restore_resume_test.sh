@@ -8,7 +8,7 @@ export OPSHOST_STATE=$PWD/state
 cat >restore.lua <<'END'
 local mysql, procedure, ssh = require "mysql", require "ops.procedure", require "ssh"
 return procedure.define {
-  summary = "Restore a dump", api = 2, uses = { ssh = "change", mysql = "change" },
+  summary = "Restore a dump", uses = { ssh = "change", mysql = "change" },
   params = { dump = procedure.param.string { doc = "the dump" } },
   run = function(ctx, p)
     local host = ssh.connect({ host = "127.9.0.1", port = tonumber(os.getenv "LAB_SSH_PORT"),

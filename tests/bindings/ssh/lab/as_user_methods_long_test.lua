@@ -62,7 +62,7 @@ test("ready steps; the journal has no password", function()
   in_each_case(function(_, case, known_hosts)
     local folder, password = machine.temp(), case[2].as_user_password
     machine.write_file(folder .. "/p.lua", ([[
-return require("ops.procedure").define { summary = "x", api = 2, uses = { ssh = "destroy" }, run = function(ctx)
+return require("ops.procedure").define { summary = "x", uses = { ssh = "destroy" }, run = function(ctx)
   local host = require("ssh").connect { host = "127.0.0.1", port = 12290, known_hosts = %q, key = %q, user = %q,
     as_user = "root", as_user_method = %q, as_user_password = %s }
   local on = require("ops.ensure").on(ctx, host, { backups = %q })

@@ -169,7 +169,7 @@ prints "$(printf '<host %s>\n' db1 db2 db3 '10.0.0.9 (web1)' gw)"
 cat >deploy.lua <<'LUA'
 local machine, procedure = require "local", require "ops.procedure"
 return procedure.define {
-  summary = "Print the file /etc/may-deploy, which only web2 has", api = 2, uses = { ["local"] = "observe" },
+  summary = "Print the file /etc/may-deploy, which only web2 has", uses = { ["local"] = "observe" },
   run = function(ctx)
     ctx:step("deploy", { run = function() print(machine.read_file("/etc/may-deploy")) end })
   end,

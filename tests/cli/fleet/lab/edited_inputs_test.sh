@@ -10,7 +10,7 @@ sed 's/h3: {/h3: {ansible_user: misspelt, /' right.yml >hosts.yml
 echo '{{ inventory_hostname }} one' >app.j2
 cat >p.lua <<END
 local procedure = require "ops.procedure"
-return procedure.define { summary = "Configure", api = 2, shardable = true, uses = { ssh = "destroy" },
+return procedure.define { summary = "Configure", shardable = true, uses = { ssh = "destroy" },
   params = { hosts = procedure.param.hosts { doc = "the hosts" } },
   run = function(ctx, p)
     ctx:each(p.hosts, {}, function(name)

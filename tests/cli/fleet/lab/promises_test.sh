@@ -12,7 +12,7 @@ fleet() {
   fresh
   cat >p.lua <<END
 local procedure, ssh = require "ops.procedure", require "ssh"
-return procedure.define { summary = "s", api = 2, shardable = true, uses = { ssh = "change" }, on_failure = "rollback",
+return procedure.define { summary = "s", shardable = true, uses = { ssh = "change" }, on_failure = "rollback",
   params = { hosts = procedure.param.hosts {} },
   run = function(ctx, p)
     ctx:each(p.hosts, {}, function(name)

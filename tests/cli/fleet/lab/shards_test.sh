@@ -13,7 +13,7 @@ cat >look.lua <<'END'
 local procedure = require "ops.procedure"
 local machine = require "local"
 local param = procedure.param
-return procedure.define { summary = "s", api = 2, shardable = true, uses = { ["local"] = "observe" },
+return procedure.define { summary = "s", shardable = true, uses = { ["local"] = "observe" },
   params = { hosts = param.hosts {}, password = param.string {}, folder = param.string {}, text = param.string {} },
   run = function(ctx, p)
     ctx:confirm("sure", { text = "Sure?" })

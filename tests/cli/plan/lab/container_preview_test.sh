@@ -16,7 +16,7 @@ same "its diff" $'   -3\n   +4\n1 change; the plan is exact' "$(tail -n 3 "$TMPD
 docker run -d --name upgraded lab/busybox:1 sleep 600 >/dev/null
 trap 'docker rm -f preview upgraded >/dev/null' EXIT
 cat >upgrade.lua <<'END'
-return require("ops.procedure").define { summary = "x", api = 2, uses = { docker = "destroy" }, run = function(ctx)
+return require("ops.procedure").define { summary = "x", uses = { docker = "destroy" }, run = function(ctx)
   local engine = require("docker").connect("unix://" .. os.getenv "LAB_DOCKER_SOCKET")
   require("ops.ensure").container(ctx, engine, "upgraded", { image = "lab/busybox:1", env = { LEVEL = "2" } })
 end }

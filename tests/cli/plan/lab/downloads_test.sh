@@ -10,7 +10,7 @@ host="require('ssh').connect { host = '127.9.0.1', name = 'web1', port = $LAB_SS
 procedure() {
   cat >../p.lua <<END
 local machine, ops, host = require "local", require "ops", $host
-return require("ops.procedure").define { summary = "s", api = 2, uses = { ssh = "${2:-observe}", ["local"] = "observe" },
+return require("ops.procedure").define { summary = "s", uses = { ssh = "${2:-observe}", ["local"] = "observe" },
   run = function(ctx) $1 end }
 END
 }

@@ -13,7 +13,7 @@ CONNECT="local function connect(number)
 end"
 cat >p.lua <<LUA
 $CONNECT
-return require("ops.procedure").define { summary = "x", api = 2, uses = { ssh = "change", ["local"] = "observe" },
+return require("ops.procedure").define { summary = "x", uses = { ssh = "change", ["local"] = "observe" },
   run = function(ctx)
     for number = 1, 5 do
       local host = connect(number)

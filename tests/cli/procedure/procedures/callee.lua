@@ -4,7 +4,7 @@ local machine = require "local"
 local param = procedure.param
 
 return procedure.define {
-  summary = "One step of its own", api = 2,
+  summary = "One step of its own",
   params = { dir = param.string { doc = "the folder" } },
   uses = { ["local"] = "change" },
   run = function(ctx, p)

@@ -8,7 +8,7 @@ local param = procedure.param
 local function exists(path) return machine.exists(path) ~= nil end
 
 return procedure.define {
-  summary = "Everything at once", api = 2,
+  summary = "Everything at once",
   params = {
     dir = param.string { doc = "the folder" },
     fails = param.boolean { default = false, doc = "fail at the end" },

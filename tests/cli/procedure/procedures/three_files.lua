@@ -3,7 +3,7 @@ local procedure = require "ops.procedure"
 local machine = require "local"
 local param = procedure.param
 return procedure.define {
-  summary = "Three files", source = "Manual 1.2", api = 2,
+  summary = "Three files", source = "Manual 1.2",
   params = {
     target = param.host { doc = "host to work on" },
     grace = param.duration { default = "60s", doc = "time it gets" },

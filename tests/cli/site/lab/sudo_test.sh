@@ -71,7 +71,7 @@ prints $'keyonly\nkeyonly\nkeyonly\nroot\ntrue'
 # --- a run keeps its user
 
 cat >deploy.lua <<LUA
-return require("ops.procedure").define { summary = "x", api = 2, uses = { ssh = "destroy" }, run = function(ctx)
+return require("ops.procedure").define { summary = "x", uses = { ssh = "destroy" }, run = function(ctx)
   local host = require("ssh").connect "127.9.0.1"
   require("ops.ensure").on(ctx, host, { backups = "$files/backups" }):file("$files/conf", "new\n")
   ctx:step("check", { run = function()
@@ -106,7 +106,7 @@ exits 0 "its replay has the option"
 
 cat >own.lua <<'LUA'
 local procedure = require "ops.procedure"
-return procedure.define { summary = "x", api = 2, uses = { ssh = "observe" },
+return procedure.define { summary = "x", uses = { ssh = "observe" },
   params = { sudo = procedure.param.boolean { default = false, doc = "x" } },
   run = function(_, p) io.write(tostring(p.sudo), " ", require("ssh").connect("127.9.0.1"):read({ "id", "-un" }).stdout) end }
 LUA

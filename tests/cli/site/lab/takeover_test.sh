@@ -29,7 +29,7 @@ ansible_ssh_private_key_file=~/.ssh/deploy
 END
 cat >repository/deploy.lua <<LUA
 local procedure, ssh = require "ops.procedure", require "ssh"
-return procedure.define { summary = "Set the memory", api = 2, uses = { ssh = "change" },
+return procedure.define { summary = "Set the memory", uses = { ssh = "change" },
   params = { hosts = procedure.param.hosts { default = { "@web" } }, memory = procedure.param.string {} },
   run = function(ctx, p)
     ctx:rolling(p.hosts, { serial = 1 }, function(name)

@@ -2,7 +2,7 @@ local ensure, machine, procedure = require "ops.ensure", require "local", requir
 local library = require "shop.library"
 
 return procedure.define {
-  summary = "Write the configuration of shop", api = 2, uses = { ["local"] = "change" },
+  summary = "Write the configuration of shop", uses = { ["local"] = "change" },
   params = { workers = procedure.param.integer { default = 4, doc = "number of workers" } },
   run = function(ctx, p)
     ensure.on(ctx, machine):template(library:path "templates/shop.conf.j2", library.settings.file,

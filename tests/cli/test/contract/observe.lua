@@ -2,7 +2,7 @@
 local observe = {}
 
 function observe.procedure(run)
-  return require("ops.procedure").define { summary = "Print what the servers answer", api = 2,
+  return require("ops.procedure").define { summary = "Print what the servers answer",
     uses = { ["local"] = "destroy", ssh = "destroy", docker = "destroy", mysql = "destroy", zk = "destroy",
       k8s = "destroy" },
     run = function(ctx)

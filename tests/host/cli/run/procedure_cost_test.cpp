@@ -25,7 +25,7 @@ class ProcedureRun {
     cli::ProcedureSlot slot;
     const auto loaded = runtime_.run_text(
         "local quick = require 'quick'\n"
-        "return require('ops.procedure').define { summary = 'x', api = 2, uses = { quick = 'change' }, run = "
+        "return require('ops.procedure').define { summary = 'x', uses = { quick = 'change' }, run = "
         "function(ctx)\n" +
             body + "\nend }",
         "=procedure.lua", {}, slot.keeper());

@@ -16,7 +16,7 @@ wait_until test -s port
 
 cat >make.lua <<'LUA'
 local docker, maker, run_scripts = require "docker", require "ark.lib.deployment.container_maker", require "ark.lib.run_scripts"
-return require("ops.procedure").define { summary = "x", api = 2, uses = { docker = "change" }, run = function(ctx)
+return require("ops.procedure").define { summary = "x", uses = { docker = "change" }, run = function(ctx)
   local machine = { handles = {}, engine = docker.connect("tcp://127.0.0.1:" .. os.getenv "PORT", { tls = false }),
     container_state = function() return "gone" end }
   -- Without the pauses between attempts.

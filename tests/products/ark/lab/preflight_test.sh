@@ -10,8 +10,8 @@ trap put_back EXIT
 
 # The site's inventory tells of no endpoint any more: a host's engine is behind its ssh.
 sed '/docker_endpoint/d' "$LAB_ARK_INVENTORY" >site.yaml
-echo 'return require("ops.procedure").define { summary = "x", api = 2, uses = { docker = "observe" }, run = function() end }' >p.lua
-echo 'return require("ops.procedure").define { summary = "x", api = 2, uses = { docker = "observe", ssh = "observe" }, run = function() end }' >both.lua
+echo 'return require("ops.procedure").define { summary = "x", uses = { docker = "observe" }, run = function() end }' >p.lua
+echo 'return require("ops.procedure").define { summary = "x", uses = { docker = "observe", ssh = "observe" }, run = function() end }' >both.lua
 units() { on_machine ark2 systemctl is-active docker.socket docker.service | paste -sd ' '; }
 docker_check() { grep '^[a-z ]*host ark2, docker' "$TMPDIR/stdout"; }
 

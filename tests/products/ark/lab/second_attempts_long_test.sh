@@ -37,7 +37,7 @@ done
 
 cat >caller.lua <<'END'
 return require("ops.procedure").define {
-  summary = "Recover, then ask", api = 2, uses = require("ark.lib.recovery.component").USES,
+  summary = "Recover, then ask", uses = require("ark.lib.recovery.component").USES,
   run = function(ctx)
     ctx:call("ark.recovery.txc", { target = "ark3" })
     ctx:manual("stop it", { text = "Stop the TXC server.", answer = "stopped" })

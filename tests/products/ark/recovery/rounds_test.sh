@@ -30,7 +30,7 @@ END
 cat >own/ark/recovery/container.lua <<'END'
 local machine, procedure = require "local", require "ops.procedure"
 local text = procedure.param.string {}
-return procedure.define { summary = "repair", api = 2, uses = { ["local"] = "change" },
+return procedure.define { summary = "repair", uses = { ["local"] = "change" },
   params = { target = text, container = text, fault = text },
   run = function(ctx, p)
     ctx:step("repair", { run = function()

@@ -2,7 +2,7 @@ local alertmanager, haproxy = require "everyday.alertmanager", require "everyday
 local http, procedure, ssh = require "http", require "ops.procedure", require "ssh"
 
 return procedure.define {
-  summary = "Restart a server with a silence, or drained from several balancers", api = 2,
+  summary = "Restart a server with a silence, or drained from several balancers",
   uses = { http = "destroy", ssh = "change" },
   params = { balancers = procedure.param.strings { optional = true } },
   run = function(ctx, p)

@@ -1,7 +1,7 @@
 local procedure, releases = require "ops.procedure", require "everyday.releases"
 
 return procedure.define {
-  summary = "Remove old releases", api = 2, uses = { ssh = "change" },
+  summary = "Remove old releases", uses = { ssh = "change" },
   params = { release = procedure.param.string { default = "new" } },
   run = function(ctx, p)
     releases.prune(ctx, require("ssh").connect { host = "web1" },

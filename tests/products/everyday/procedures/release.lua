@@ -2,7 +2,7 @@
 local procedure = require "ops.procedure"
 
 return procedure.define {
-  summary = "Release", api = 2,
+  summary = "Release",
   params = { part = procedure.param.string { default = "", doc = "job or helm: it gets a secret" } },
   uses = { k8s = "destroy", ["local"] = "change" },
   run = function(ctx, p)

@@ -2,7 +2,7 @@ local compose, procedure, ssh = require "everyday.compose", require "ops.procedu
 local param = procedure.param
 
 return procedure.define {
-  summary = "Restore while the application is stopped", api = 2, uses = { ssh = "change" },
+  summary = "Restore while the application is stopped", uses = { ssh = "change" },
   params = {
     services = param.strings { doc = "the services to stop", default = { "web", "worker" } },
     on_failure = param.string { doc = "of the block", default = "stay" },

@@ -1,7 +1,7 @@
 local procedure, prometheus = require "ops.procedure", require "everyday.prometheus"
 
 return procedure.define {
-  summary = "Watch a query after a change", api = 2, uses = { http = "change" },
+  summary = "Watch a query after a change", uses = { http = "change" },
   params = { data_before = procedure.param.boolean { default = true } },
   run = function(ctx, p)
     prometheus.watched(ctx, "http://prometheus/", "errors", {

@@ -7,7 +7,7 @@ source "$OPSHOST_SOURCE/tests/support/nodes.sh"
 cat >start.lua <<'LUA'
 local procedure, list = require "ops.procedure", require "ops.list"
 return procedure.define {
-  summary = "start", api = 2, uses = { ssh = "change" },
+  summary = "start", uses = { ssh = "change" },
   params = { host = procedure.param.string { doc = "host" }, kind = procedure.param.string { doc = "kind" } },
   run = function(ctx, p)
     local host = require("ssh").connect { host = p.host, as_user = "root" }

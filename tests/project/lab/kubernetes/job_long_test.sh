@@ -4,7 +4,7 @@ set -euo pipefail
 source "$OPSHOST_SOURCE/tests/project/lab/kubernetes/cluster.sh"
 
 cat >p.lua <<LUA
-return require("ops.procedure").define { summary = "x", api = 2, uses = { k8s = "destroy", ["local"] = "observe" },
+return require("ops.procedure").define { summary = "x", uses = { k8s = "destroy", ["local"] = "observe" },
   run = function(ctx)
     require("everyday.job").run(ctx, require("k8s").connect { context = "admin", namespace = "$ns" },
       { manifest = require("local").read_file "job.yaml", patience = "2s" })

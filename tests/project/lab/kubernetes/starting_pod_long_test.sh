@@ -4,7 +4,7 @@ set -euo pipefail
 source "$OPSHOST_SOURCE/tests/project/lab/kubernetes/cluster.sh"
 
 cat >p.lua <<LUA
-return require("ops.procedure").define { summary = "x", api = 2, uses = { k8s = "change" }, run = function(ctx)
+return require("ops.procedure").define { summary = "x", uses = { k8s = "change" }, run = function(ctx)
   local cluster = require("k8s").connect { context = "admin", namespace = "$ns" }
   ctx:step("start", function()
     cluster:wait_exists("serviceaccount", "default")

@@ -6,7 +6,7 @@ source "$OPSHOST_SOURCE/tests/support/nodes.sh"
 
 cat >migrate.lua <<'END'
 local procedure, ssh = require "ops.procedure", require "ssh"
-return procedure.define { summary = "Migrate", api = 2, uses = { ssh = "change" },
+return procedure.define { summary = "Migrate", uses = { ssh = "change" },
   params = { host = procedure.param.host { doc = "the server" } },
   run = function(ctx, p)
     local host = ssh.connect { host = p.host, as_user = "root" }

@@ -2,7 +2,7 @@
 local http, inventory, procedure = require "http", require "ops.inventory", require "ops.procedure"
 
 return procedure.define {
-  summary = "Block a path at the balancer", api = 2,
+  summary = "Block a path at the balancer",
   params = { path = procedure.param.string { doc = "the beginning of the paths to block" } },
   uses = { http = "observe" },
   run = function(ctx, p)

@@ -61,7 +61,7 @@ stop_client
 
 # The example's query has only ranges. This one reads the latest sample, which is from before the change.
 cat >instant.lua <<'END'
-return require("ops.procedure").define { summary = "Stop the shop", api = 2, uses = { ssh = "change", http = "observe" },
+return require("ops.procedure").define { summary = "Stop the shop", uses = { ssh = "change", http = "observe" },
   run = function(ctx)
     local host = require("ssh").connect { host = "node1", as_user = "root" }
     require("everyday.prometheus").watched(ctx, "http://10.94.0.31:9090", "up", {

@@ -6,7 +6,7 @@ source "$OPSHOST_SOURCE/tests/project/lab/runbooks/compose.sh"
 
 cat >up.lua <<'END'
 local compose, ensure, procedure, ssh = require "everyday.compose", require "ops.ensure", require "ops.procedure", require "ssh"
-return procedure.define { summary = "Up", api = 2, uses = { ssh = "change" }, run = function(ctx)
+return procedure.define { summary = "Up", uses = { ssh = "change" }, run = function(ctx)
   local host = ssh.connect { host = "dk1", as_user = "root" }
   compose.up(ctx, host, "/srv/other app", {}, function()
     ensure.on(ctx, host):directory("/srv/other app")

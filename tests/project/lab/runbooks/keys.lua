@@ -3,7 +3,7 @@ local ensure, procedure, ssh = require "ops.ensure", require "ops.procedure", re
 local authorized_keys, machine, param = require "everyday.authorized_keys", require "local", procedure.param
 
 return procedure.define {
-  summary = "Replace a key", api = 2, uses = { ssh = "destroy", ["local"] = "observe" },
+  summary = "Replace a key", uses = { ssh = "destroy", ["local"] = "observe" },
   params = { user = param.string {}, create = param.boolean { default = false }, add = param.path { optional = true },
     remove = param.path { optional = true }, options = param.string { optional = true },
     login = param.path { optional = true }, shared = param.boolean { optional = true } },

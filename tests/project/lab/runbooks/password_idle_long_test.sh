@@ -52,7 +52,7 @@ exits 0 "a second rotation without visitors"
 # This check passes only while the old account is unlocked.
 cat >lock.lua <<'END'
 local accounts = require "everyday.mysql_account"
-return require("ops.procedure").define { summary = "Lock api1", api = 2,
+return require("ops.procedure").define { summary = "Lock api1",
   uses = { mysql = "change", ssh = "observe" }, run = function(ctx)
   local db = require("mysql").connect "node1"
   accounts.retire(ctx, db, "api1", { successor = "operator", quiet_time = "1s",

@@ -23,7 +23,7 @@ local function install_certificate(ctx, host, p)
 end
 
 return procedure.define {
-  summary = "Rotate the certificate and the API's account", api = 2,
+  summary = "Rotate the certificate and the API's account",
   params = {
     certificate = param.path { doc = "the new certificate" },
     key = param.path { doc = "its private key" },

@@ -21,7 +21,7 @@ END
 cat >p.lua <<'END'
 local procedure = require "ops.procedure"
 local param = procedure.param
-return procedure.define { summary = "Work on node1", api = 2, uses = { ssh = "change" },
+return procedure.define { summary = "Work on node1", uses = { ssh = "change" },
   params = { socket = param.string { optional = true }, sessions = param.string { optional = true },
     work = param.string { default = "true" } },
   run = function(ctx, p)

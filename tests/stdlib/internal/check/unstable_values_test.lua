@@ -5,7 +5,7 @@ local MODULES = 'local ops, machine, procedure = require "ops", require "local",
 local SAVE = ' ctx:step("save", { run = function() machine.write_file(name, "") end }) '
 
 local function procedure(body, top)
-  return (top or "") .. ' return procedure.define { summary = "x", api = 2, uses = { ["local"] = "change" },\n'
+  return (top or "") .. ' return procedure.define { summary = "x", uses = { ["local"] = "change" },\n'
     .. "run = function(ctx) " .. body .. " end }"
 end
 

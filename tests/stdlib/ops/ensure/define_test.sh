@@ -39,7 +39,7 @@ steps() {
   echo '{"quota":10,"shell":"sh"}' >things/ann
   cat >p.lua <<LUA
 local account, ensure, ops = require "account", require "ops.ensure", require "ops"
-return require("ops.procedure").define { summary = "x", api = 2, uses = { ["local"] = "destroy" },
+return require("ops.procedure").define { summary = "x", uses = { ["local"] = "destroy" },
   run = function(ctx) $1 return ensure and ops and nil end }
 LUA
 }

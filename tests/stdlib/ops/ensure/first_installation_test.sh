@@ -5,7 +5,7 @@ source "$OPSHOST_SOURCE/tests/support/cli.sh"
 
 cat >p.lua <<'END'
 local ensure, procedure = require "ops.ensure", require "ops.procedure"
-return procedure.define { summary = "Install", api = 2, uses = { ssh = "change" },
+return procedure.define { summary = "Install", uses = { ssh = "change" },
   params = { first = procedure.param.string { doc = "what starts the service" } },
   run = function(ctx, p)
     local host = require("ssh").connect { host = "db1" }

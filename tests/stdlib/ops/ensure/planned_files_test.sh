@@ -10,7 +10,7 @@ echo TAG=1 >app/.env
 touch app/old app/same
 cat >p.lua <<'END'
 local ensure, machine, ops = require "ops.ensure", require "local", require "ops"
-return require("ops.procedure").define { summary = "Files", api = 2, uses = { ["local"] = "change" }, run = function(ctx)
+return require("ops.procedure").define { summary = "Files", uses = { ["local"] = "change" }, run = function(ctx)
   local on = ensure.on(ctx, machine)
   on:setting("app/.env", "TAG", "2")
   on:file("app/conf/token", ops.secret.env "TOKEN")

@@ -99,7 +99,7 @@ says_nothing
 
 # A resume notices an edit of an included file.
 cat >p.lua <<'END'
-return require("ops.procedure").define { summary = "x", api = 2, uses = { ["local"] = "change" }, run = function(ctx)
+return require("ops.procedure").define { summary = "x", uses = { ["local"] = "change" }, run = function(ctx)
   require("ops.ensure").on(ctx, require "local"):template("templates/main.j2", os.getenv("HOME") .. "/out")
   ctx:step("stop", { repeatable = true, run = function() assert(os.getenv("GO")) end })
 end }

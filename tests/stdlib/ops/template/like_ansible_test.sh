@@ -90,7 +90,7 @@ prints $'ab\tba'
 
 # A resume has the host from the journal.
 cat >p.lua <<'END'
-return require("ops.procedure").define { summary = "x", api = 2, uses = {}, run = function(ctx)
+return require("ops.procedure").define { summary = "x", uses = {}, run = function(ctx)
   ctx:step("stop", { repeatable = true, run = function() assert(os.getenv("GO")) end })
   print(require("ops.template").render("{{ newest }} {{ flag }} {{ nothing is none }} {{ sudoers[0].nopasswd }}", {},
     { host = "a" }))
@@ -102,7 +102,7 @@ prints '2.3 false True yes'
 
 # A rollback runs the script again, and must get past a template that a run refuses.
 cat >undone.lua <<'END'
-return require("ops.procedure").define { summary = "x", api = 2, uses = {}, run = function(ctx)
+return require("ops.procedure").define { summary = "x", uses = {}, run = function(ctx)
   local text = require("ops.template").render(os.getenv("TEXT"), {}, { host = "a" })
   ctx:step("one", { run = function() end, undo = function() print("undone", text) end })
 end }

@@ -115,7 +115,7 @@ renders '{{ ansible_managed }}' "app.j2 on $(uname -n) for web1, 100%"
 printf %s '{{ login }} {{ ansible_managed }}' >roles/app/templates/app.j2
 cat >deploy.lua <<'END'
 local ensure, ssh = require "ops.ensure", require "ssh"
-return require("ops.procedure").define { summary = "Configure", api = 2, uses = { ssh = "change" }, run = function(ctx)
+return require("ops.procedure").define { summary = "Configure", uses = { ssh = "change" }, run = function(ctx)
   ensure.on(ctx, ssh.connect "web1"):template("roles/app/templates/app.j2", "/etc/app.conf")
 end }
 END

@@ -3,7 +3,7 @@ local files = require "files"
 local machines = require "machines"
 local procedure = require "ops.procedure"
 
-return procedure.define { summary = "Compact the agents' files", api = 2, uses = { ssh = "change" },
+return procedure.define { summary = "Compact the agents' files", uses = { ssh = "change" },
   params = { hosts = procedure.param.hosts { doc = "the servers" } },
   run = function(ctx, p)
     ctx:each(p.hosts, { parallel = 2 }, function(name)

@@ -3,7 +3,7 @@ local files = require "files"
 local machines = require "machines"
 local procedure = require "ops.procedure"
 
-return procedure.define { summary = "Fail over to the second host", api = 2, uses = { ssh = "change" },
+return procedure.define { summary = "Fail over to the second host", uses = { ssh = "change" },
   params = { hosts = procedure.param.hosts { doc = "the servers" } },
   run = function(ctx, p)
     local old, new = machines.connect(p.hosts[1]), machines.connect(p.hosts[2])

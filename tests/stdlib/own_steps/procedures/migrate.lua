@@ -3,7 +3,7 @@ local files = require "files"
 local machines = require "machines"
 local procedure = require "ops.procedure"
 
-return procedure.define { summary = "Migrate the shop offline", api = 2, uses = { ssh = "change" },
+return procedure.define { summary = "Migrate the shop offline", uses = { ssh = "change" },
   params = { hosts = procedure.param.hosts { doc = "the servers" } },
   run = function(ctx, p)
     ctx:rolling(p.hosts, { serial = 1 }, function(name)

@@ -3,7 +3,7 @@ local files = require "files"
 local machines = require "machines"
 local procedure = require "ops.procedure"
 
-return procedure.define { summary = "Patch the web servers", api = 2, uses = { ssh = "change" },
+return procedure.define { summary = "Patch the web servers", uses = { ssh = "change" },
   params = { hosts = procedure.param.hosts { doc = "the servers" } },
   run = function(ctx, p)
     local lb, monitor = machines.connect "lb1", machines.connect "monitor1"

@@ -3,7 +3,7 @@ local files = require "files"
 local machines = require "machines"
 local procedure = require "ops.procedure"
 
-return procedure.define { summary = "Rotate the shop's login", api = 2, uses = { ssh = "change" },
+return procedure.define { summary = "Rotate the shop's login", uses = { ssh = "change" },
   params = { hosts = procedure.param.hosts { doc = "the servers" } },
   run = function(ctx, p)
     local password, database = ctx:secret("password"), machines.connect(p.hosts[1])

@@ -5,7 +5,7 @@ local source = {}
 
 local PROCEDURE = [[
 local parts, procedure = require "parts", require "ops.procedure"
-return procedure.define { summary = "Deploy", api = 2, uses = { ["local"] = "destroy" },%s
+return procedure.define { summary = "Deploy", uses = { ["local"] = "destroy" },%s
   params = { hosts = procedure.param.hosts { doc = "hosts" }, number = procedure.param.string { doc = "of the run" } },
   run = function(ctx, p)
     parts.run_number = p.number
@@ -17,7 +17,7 @@ return procedure.define { summary = "Deploy", api = 2, uses = { ["local"] = "des
 source.OTHER = [[
 local machine, procedure = require "local", require "ops.procedure"
 local param = procedure.param
-return procedure.define { summary = "Add a line", api = 2, uses = { ["local"] = "change" },
+return procedure.define { summary = "Add a line", uses = { ["local"] = "change" },
   params = { host = param.host { doc = "to lock", optional = true }, file = param.string { doc = "to edit" },
     line = param.string { doc = "to add", optional = true } },
   run = function(ctx, p)

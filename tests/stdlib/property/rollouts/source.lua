@@ -6,7 +6,7 @@ local source = {}
 local PROCEDURE = [[
 local parts, procedure = require "parts", require "ops.procedure"
 local CODES = { "local.*", "ssh.*", "docker.*", "ensure.*" }
-return procedure.define { summary = "Roll out", api = 2,
+return procedure.define { summary = "Roll out",
   uses = { ["local"] = "destroy", ssh = "destroy", docker = "destroy" },
   params = { release = procedure.param.integer { optional = true, doc = "in place of the setting" } },
   run = function(ctx, p)

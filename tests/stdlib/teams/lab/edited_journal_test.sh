@@ -12,7 +12,7 @@ mkdir -p origin/.git outside
 printf '#!/bin/sh\ntouch %s/ran\necho "{}"\n' "$team" | tee origin/tool.sh >outside/tool.sh
 chmod 755 origin/tool.sh outside/tool.sh
 echo "require('local').read { 'touch', '$team/ran' }" | tee origin/plain.lua outside/site.lua >outside/deploy.lua
-echo 'return require("ops.procedure").define { summary = "x", api = 2, uses = {}, run = function() end }' >>outside/deploy.lua
+echo 'return require("ops.procedure").define { summary = "x", uses = {}, run = function() end }' >>outside/deploy.lua
 
 printf 'journal_copy = "ops1"\ninventory = "hosts.ini"\n' >origin/opshost.toml
 echo "web1 ansible_host=${LAB_SSH_ADDRESS_PREFIX}1 ansible_port=$LAB_SSH_PORT ansible_user=$LAB_SSH_KEY_USER" \
@@ -21,7 +21,7 @@ echo "web1 ansible_host=${LAB_SSH_ADDRESS_PREFIX}1 ansible_port=$LAB_SSH_PORT an
 cat >origin/deploy.lua <<LUA
 local ensure, machine, procedure, ssh = require "ops.ensure", require "local", require "ops.procedure", require "ssh"
 return procedure.define {
-  summary = "Deploy", api = 2, uses = { ssh = "change", ["local"] = "change" },
+  summary = "Deploy", uses = { ssh = "change", ["local"] = "change" },
   params = { token = procedure.param.string { default = "env:HOME" }, file = procedure.param.path { optional = true } },
   run = function(ctx, p)
     require("ops.secret").from(p.token)

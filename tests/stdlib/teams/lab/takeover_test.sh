@@ -32,7 +32,7 @@ END
   cat >deploy.lua <<LUA
 local ensure, procedure, ssh = require "ops.ensure", require "ops.procedure", require "ssh"
 return procedure.define {
-  summary = "Deploy", api = 2, uses = { ssh = "change" }, params = { host = procedure.param.host {} },
+  summary = "Deploy", uses = { ssh = "change" }, params = { host = procedure.param.host {} },
   run = function(ctx, p)
     local host = ssh.connect(p.host)
     local function send(line) host:run({ "sh", "-c", line }, { cwd = "$world/host" }) end
@@ -42,7 +42,7 @@ return procedure.define {
 }
 LUA
   cat >restart.lua <<LUA
-return require("ops.procedure").define { summary = "Reboot", api = 2, uses = { ssh = "destroy" }, run = function(ctx)
+return require("ops.procedure").define { summary = "Reboot", uses = { ssh = "destroy" }, run = function(ctx)
   require("ops.ensure").on(ctx, require("ssh").connect "ops1"):rebooted { command = { "touch", "$world/host/rebooted" }, timeout = 5 }
 end }
 LUA

@@ -59,7 +59,7 @@ holds "once in all" effects 1
 
 fresh
 cat >dump.lua <<END
-return require("ops.procedure").define { summary = "dump", api = 2, uses = { docker = "change" }, run = function(ctx)
+return require("ops.procedure").define { summary = "dump", uses = { docker = "change" }, run = function(ctx)
   ctx:step("dump", function()
     require("docker").connect():container("$container"):run(require("ops").shell "$slow; echo rows", { stdout_file = "dump" })
   end)

@@ -4,7 +4,7 @@
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 
-echo 'return require("ops.procedure").define { summary = "x", api = 2, uses = { docker = "observe" }, run = function() end }' >p.lua
+echo 'return require("ops.procedure").define { summary = "x", uses = { docker = "observe" }, run = function() end }' >p.lua
 cat >site.yaml <<END
 all:
   hosts:

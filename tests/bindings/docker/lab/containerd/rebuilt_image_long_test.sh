@@ -32,7 +32,7 @@ holds "the script may give the value" has "3 c mine"
 
 build 4 b
 cat >release.lua <<'LUA'
-return require("ops.procedure").define { summary = "Release", api = 2, uses = { docker = "destroy" }, run = function(ctx)
+return require("ops.procedure").define { summary = "Release", uses = { docker = "destroy" }, run = function(ctx)
   require("ops.ensure").container(ctx, require("docker").connect(), "web",
     { image = "app:latest", grace = 0, stable = "0s", keep_settings = true })
   error("the release is bad")

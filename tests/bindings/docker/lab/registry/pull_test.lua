@@ -121,7 +121,7 @@ test("a procedure with the login of config.json: its plan checks the login, and 
   local name, folder = registry.publish(), machine.temp()
   machine.write_file(folder .. "/upgrade.lua", ([[
 local docker = require "docker"
-return require("ops.procedure").define { summary = "Pull", api = 2, uses = { docker = "change" }, run = function(ctx)
+return require("ops.procedure").define { summary = "Pull", uses = { docker = "change" }, run = function(ctx)
   local engine = docker.connect(%q)
   local digest = engine:registry_digest(%q)
   ctx:step("pull", { run = function() engine:pull(%q .. "@" .. digest) end })

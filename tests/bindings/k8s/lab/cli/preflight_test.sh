@@ -6,7 +6,7 @@ source "$OPSHOST_SOURCE/tests/support/cli.sh"
 
 export KUBECONFIG=$LAB_K8S_KUBECONFIG
 cat >p.lua <<'END'
-return require("ops.procedure").define { summary = "x", api = 2, uses = { k8s = "change" }, run = function() end }
+return require("ops.procedure").define { summary = "x", uses = { k8s = "change" }, run = function() end }
 END
 cat >site.yaml <<'END'
 all:

@@ -44,7 +44,7 @@ prints "$(
   cat <<'END'
 cluster admin: https://127.0.0.1:16443, UID
 password:
-  1. Object:apply(<the manifest of secret db>) on secret db of namespace NS in admin  (release.lua:18)
+  1. Object:apply(<the manifest of secret db>) on secret db of namespace NS in admin  (release.lua:17)
      --- secret db in NS
      +++ secret db in NS (new)
      @@ -0,0 +1,8 @@
@@ -57,7 +57,7 @@ password:
      +  namespace: NS
      +type: Opaque
 environment:
-  2. Object:set({spec = {template = {spec = {containers = {{env = {{name = "DB_PASSWORD", value = <***>}, {name = "LEVEL", value = "info"}}, name = "web"}}}}}}, {lists = "merge"}) on deployment web of namespace NS in admin  (release.lua:22)
+  2. Object:set({spec = {template = {spec = {containers = {{env = {{name = "DB_PASSWORD", value = <***>}, {name = "LEVEL", value = "info"}}, name = "web"}}}}}}, {lists = "merge"}) on deployment web of namespace NS in admin  (release.lua:21)
      --- deployment web in NS
      +++ deployment web in NS (new)
      @@ -23,7 +23,12 @@
@@ -75,7 +75,7 @@ environment:
                 name: web
                 resources: {}
 size:
-  3. Object:set({spec = {replicas = 2}}) on deployment web of namespace NS in admin  (release.lua:27)
+  3. Object:set({spec = {replicas = 2}}) on deployment web of namespace NS in admin  (release.lua:26)
      as it is before change 2:
      --- deployment web in NS
      +++ deployment web in NS (new)
@@ -89,7 +89,7 @@ size:
         selector:
           matchLabels:
 tidy up:
-  4. destroy Object:delete(<uid OF-OLD>) on configmap old of namespace NS in admin  (release.lua:30)
+  4. destroy Object:delete(<uid OF-OLD>) on configmap old of namespace NS in admin  (release.lua:29)
 4 changes; the plan is exact
 END
 )"
@@ -120,7 +120,7 @@ exits 5 "a resume that meets another cluster under the same name"
 sed -i "s/$other/OTHER/g; s/$run_id/RUN/g" "$TMPDIR/stderr"
 hide
 says <<'END'
-opshost: release.lua:27: admin (https://127.0.0.1:16443) is the cluster OTHER, and this run began with the cluster UID [k8s.other_cluster]
+opshost: release.lua:26: admin (https://127.0.0.1:16443) is the cluster OTHER, and this run began with the cluster UID [k8s.other_cluster]
   because: changes are sent only to the intended cluster [procedure.refused]
 Step: size
   this step has changed nothing

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# api = 2 with statements: what a session has lost is never taken for done, and what is committed is never sent again.
+# Statements in a step: what a session has lost is never taken for done, and what is committed is never sent again.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/support/procedure.sh"

@@ -24,7 +24,7 @@ local CALLS = {
   corrected = function() mysql.restore(connect("root"), "foreign.sql") end,
 }
 return procedure.define {
-  api = 2, summary = "refused calls", uses = { mysql = "change" },
+  summary = "refused calls", uses = { mysql = "change" },
   params = { call = procedure.param.string { doc = "the call of the step" } },
   run = function(ctx, p)
     if p.call == "restore" then

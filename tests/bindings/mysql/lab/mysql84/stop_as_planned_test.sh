@@ -27,7 +27,7 @@ wait_until has_table
 
 cat >stop.lua <<LUA
 local mysql, procedure = require "mysql", require "ops.procedure"
-return procedure.define { summary = "Stop a replica", api = 2, uses = { mysql = "change" },
+return procedure.define { summary = "Stop a replica", uses = { mysql = "change" },
   run = function(ctx)
     local db = mysql.connect { socket = "$LAB_MYSQL_REPLICA_SOCKET", user = "root" }
     ctx:step("stop", { run = function() db:stop_replica { timeout = "50s" } end })

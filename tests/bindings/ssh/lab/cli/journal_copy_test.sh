@@ -11,7 +11,7 @@ cat >"$standby/site/steps.lua" <<LUA
 local machine, procedure = require "local", require "ops.procedure"
 local function add(name) machine.run { "sh", "-c", "echo \$0 >>$world/log", name } end
 return procedure.define {
-  summary = "x", api = 2, uses = { ["local"] = "destroy" },
+  summary = "x", uses = { ["local"] = "destroy" },
   run = function(ctx)
     assert(#ctx:fact("long", function() return ("x"):rep(40000) end) == 40000)
     ctx:step("one", { run = function() add "one" end })

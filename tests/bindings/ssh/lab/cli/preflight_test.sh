@@ -7,7 +7,7 @@ source "$OPSHOST_SOURCE/tests/support/cli.sh"
 cat >p.lua <<'END'
 local procedure = require "ops.procedure"
 return procedure.define {
-  summary = "x", api = 2, uses = { ssh = "change" },
+  summary = "x", uses = { ssh = "change" },
   params = { target = procedure.param.host { doc = "x", optional = true } },
   run = function() error("preflight runs nothing") end,
 }

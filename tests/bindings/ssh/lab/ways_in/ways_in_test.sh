@@ -193,7 +193,7 @@ holds "ssh ends with a killed opshost" wait_until has_ended "$master"
 
 cat >step.lua <<'END'
 local procedure, ssh = require "ops.procedure", require "ssh"
-return procedure.define { summary = "One command", api = 2, uses = { ssh = "change" }, run = function(ctx)
+return procedure.define { summary = "One command", uses = { ssh = "change" }, run = function(ctx)
   ctx:step("work", { run = function()
     local line = "echo sent >>third; until [ -e go ]; do sleep 0.05; done"
     ssh.connect({ host = "newest", config = "config" }):run({ "sh", "-c", line }, { cwd = os.getenv "LAB_SSH_DISK" })

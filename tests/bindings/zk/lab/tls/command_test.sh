@@ -22,7 +22,7 @@ exits 0 "an inventory"
 sed -i s/zookeeper_port/zk_port/ hosts.ini
 cat >mark.lua <<'END'
 return require("ops.procedure").define {
-  summary = "Create a node", api = 2, uses = { zk = "change" },
+  summary = "Create a node", uses = { zk = "change" },
   run = function(ctx)
     local client = require("zk").connect "@zk"
     ctx:step("create", { run = function() client:create("/mark", "", { ephemeral = true }) end })

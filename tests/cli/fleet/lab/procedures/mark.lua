@@ -8,7 +8,6 @@ local MARK = 'cd "$1" && echo "$2" >>log && while [ -e "hold.$2" ]; do sleep 0.1
 
 return procedure.define {
   summary = "Mark each host once",
-  api = 2,
   shardable = true,
   params = {
     hosts = param.hosts { doc = "the hosts" },

@@ -23,7 +23,7 @@ end
 LUA
 cat >repair.lua <<'LUA'
 local replication, server = require "ark.lib.recovery.replication", require "servers"
-return require("ops.procedure").define { summary = "Repair", api = 2, uses = { mysql = "change" },
+return require("ops.procedure").define { summary = "Repair", uses = { mysql = "change" },
   run = function(ctx) replication.restore(ctx, server "REPLICA", server "PRIMARY") end }
 LUA
 cat >problem.lua <<'LUA'

@@ -12,7 +12,7 @@ granted() { sql "SHOW GRANTS FOR 'o''neil'" | sed -E 's/^GRANT (.*) TO .*/\1/; s
 account() {
   cat >p.lua <<END
 local accounts, password = require "everyday.mysql_account", require("ops.secret").env "PASSWORD"
-return require("ops.procedure").define { summary = "Account", api = 2, uses = { mysql = "change" }, run = function(ctx)
+return require("ops.procedure").define { summary = "Account", uses = { mysql = "change" }, run = function(ctx)
   accounts.$1(ctx, require("mysql").connect { user = "root", socket = os.getenv "SOCKET" }, "o'neil", { $2 })
 end }
 END

@@ -16,7 +16,7 @@ described() {
 cat >p.lua <<END
 local accounts, procedure = require "everyday.mysql_account", require "ops.procedure"
 local function connect(socket) return require("mysql").connect { user = "root", socket = socket } end
-return procedure.define { summary = "Copy", api = 2, uses = { mysql = "change" },
+return procedure.define { summary = "Copy", uses = { mysql = "change" },
   params = { from = procedure.param.string {}, to = procedure.param.string {} },
   run = function(ctx, p)
     local db, replicas = connect "$LAB_MYSQL_PRIMARY_SOCKET", { connect "$LAB_MYSQL_REPLICA_SOCKET" }

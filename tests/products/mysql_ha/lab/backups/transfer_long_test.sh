@@ -145,7 +145,7 @@ sudo_login() {
 long_route() {
   cat >route.lua <<'END'
 local transfer = require "mysql_ha.lib.backups.transfer"
-return require("ops.procedure").define { summary = "Send a long input", api = 2, uses = { ssh = "destroy", mysql = "observe" },
+return require("ops.procedure").define { summary = "Send a long input", uses = { ssh = "destroy", mysql = "observe" },
   run = function(ctx)
     local server = require("mysql_ha.lib.group").open({ "db3" }).servers[1]
     local lines = {}

@@ -59,7 +59,7 @@ ha status
 exits 0 "no errant transaction"
 
 cat >rotate.lua <<'END'
-return require("ops.procedure").define { summary = "Rotate", api = 2, uses = { mysql = "change" }, run = function(ctx)
+return require("ops.procedure").define { summary = "Rotate", uses = { mysql = "change" }, run = function(ctx)
   local db = require("mysql").connect { host = "10.93.0.12", user = "app", password = "lab-app" }
   require("mysql_ha.lib.server.log_rotation").rotate(ctx, { name = "db2", db = db })
 end }

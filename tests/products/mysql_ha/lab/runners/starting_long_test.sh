@@ -7,7 +7,7 @@ control() {
   cat >control.lua <<LUA
 local group = require "mysql_ha.lib.group"
 return require("ops.procedure").define {
-  summary = "Start or stop db3", api = 2, uses = group.USES,
+  summary = "Start or stop db3", uses = group.USES,
   run = function(ctx)
     local control = group.open { "db3" }:get("db3"):control()
     ctx:step("command", { run = function() control:$1(10) end })

@@ -11,7 +11,7 @@ local function attempt(ctx, name, fn)
 end
 
 return procedure.define {
-  summary = "Inspect, save and apply", api = 2, uses = groups.USES,
+  summary = "Inspect, save and apply", uses = groups.USES,
   params = {
     inspect = param.string { optional = true }, log_name = param.string { optional = true },
     from = param.string { optional = true }, log = param.string { default = "binary" },

@@ -7,7 +7,7 @@ local container = {
 }
 local world = { machine = { container = function() return container end } }
 
-return require("ops.procedure").define { summary = "Open db2", api = 2, uses = { ["local"] = "change" },
+return require("ops.procedure").define { summary = "Open db2", uses = { ["local"] = "change" },
   run = function(ctx)
     database_steps.await_relay_log(ctx, world, { side = { container = "db2" } }, true)
     ctx:step("open", { run = function() database_steps.run_sql(world, "db2", "SET GLOBAL read_only = 0") end })

@@ -16,7 +16,7 @@ local function connect(number, options)
   options.host, options.port, options.known_hosts = "127.9.0." .. number, $LAB_SSH_PORT, "$LAB_SSH_KNOWN_HOSTS"
   return ssh.connect(options)
 end
-return require("ops.procedure").define { summary = "x", api = 2, uses = { ssh = "change", docker = "change" },
+return require("ops.procedure").define { summary = "x", uses = { ssh = "change", docker = "change" },
   run = function(ctx)
     ${5:-}
     local on = require("ops.ensure").on(ctx, $2, { backups = "$scratch/backups", $3 })

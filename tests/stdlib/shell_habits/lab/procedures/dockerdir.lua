@@ -2,7 +2,7 @@
 local ensure, procedure, ssh = require "ops.ensure", require "ops.procedure", require "ssh"
 
 return procedure.define {
-  summary = "Give Docker another data root", api = 2, uses = { ssh = "change" },
+  summary = "Give Docker another data root", uses = { ssh = "change" },
   params = {
     host = procedure.param.host { doc = "runs the engine" },
     to = procedure.param.string { doc = "the data root afterwards" },

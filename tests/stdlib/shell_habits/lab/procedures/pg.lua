@@ -13,7 +13,7 @@ local function holds(server, condition)
 end
 
 return procedure.define {
-  summary = "Swap the roles of two PostgreSQL servers", api = 2, uses = { ssh = "change" },
+  summary = "Swap the roles of two PostgreSQL servers", uses = { ssh = "change" },
   params = {
     from = procedure.param.host { doc = "takes the writes now" },
     to = procedure.param.host { doc = "takes the writes afterwards" },

@@ -16,7 +16,7 @@ local function sends(server, ...)
 end
 
 return procedure.define {
-  summary = "Swap the roles of two Redis servers", api = 2, uses = { ssh = "change" },
+  summary = "Swap the roles of two Redis servers", uses = { ssh = "change" },
   params = {
     from = procedure.param.host { doc = "takes the writes now" },
     to = procedure.param.host { doc = "takes the writes afterwards" },

@@ -6,7 +6,7 @@ local procedure = require "ops.procedure"
 local param = procedure.param
 
 return procedure.define {
-  summary = "Everything at once, on containers", api = 2,
+  summary = "Everything at once, on containers",
   params = {
     dir = param.string { doc = "the folder" },
     fails = param.boolean { default = false, doc = "fail at the end" },

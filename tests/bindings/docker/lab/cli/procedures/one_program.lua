@@ -4,7 +4,7 @@ local procedure = require "ops.procedure"
 local param = procedure.param
 
 return procedure.define {
-  summary = "One program", api = 2,
+  summary = "One program",
   params = {
     container = param.string { doc = "where it runs" },
     line = param.string { doc = "what its shell runs" },

@@ -4,7 +4,7 @@ local procedure = require "ops.procedure"
 local param = procedure.param
 
 return procedure.define {
-  summary = "Restart containers in batches", api = 2,
+  summary = "Restart containers in batches",
   params = { prefix = param.string { doc = "how their names begin" } },
   uses = { docker = "change" },
   run = function(ctx, p)

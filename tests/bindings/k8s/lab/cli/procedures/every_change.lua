@@ -5,7 +5,6 @@ local procedure = require "ops.procedure"
 
 return procedure.define {
   summary = "change objects of a cluster in every way",
-  api = 2,
   uses = { k8s = "destroy", ["local"] = "observe" },
   params = { dir = procedure.param.string { doc = "a folder" } },
   run = function(ctx, p)

@@ -6,7 +6,6 @@ local secret = require "ops.secret"
 
 return procedure.define {
   summary = "release web",
-  api = 2,
   uses = { k8s = "destroy", ["local"] = "observe" },
   params = {
     namespace = procedure.param.string { doc = "where it runs" },

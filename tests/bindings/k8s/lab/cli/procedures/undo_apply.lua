@@ -5,7 +5,6 @@ local procedure = require "ops.procedure"
 
 return procedure.define {
   summary = "apply a manifest, and take it back",
-  api = 2,
   uses = { k8s = "destroy", ["local"] = "change" },
   on_failure = "rollback",
   params = {

@@ -8,7 +8,7 @@ local param = procedure.param
 local THREADS = "slave_parallel_threads"
 
 return procedure.define {
-  summary = "Catch up with one applier thread", api = 2,
+  summary = "Catch up with one applier thread",
   params = { socket = param.string { doc = "the replica's" }, go = param.string { doc = "the file" } },
   uses = { mysql = "change", ["local"] = "observe" },
   run = function(ctx, p)

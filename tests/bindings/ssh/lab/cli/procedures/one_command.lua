@@ -4,7 +4,7 @@ local ssh = require "ssh"
 local param = procedure.param
 
 return procedure.define {
-  summary = "One command", api = 2,
+  summary = "One command",
   params = {
     line = param.string { doc = "what the host's shell runs" },
     job = param.string { default = "", doc = "run it as a job of that name, and wait for it" },

@@ -5,7 +5,7 @@ local ssh = require "ssh"
 local param = procedure.param
 
 return procedure.define {
-  summary = "One file", api = 2,
+  summary = "One file",
   params = {
     path = param.string { doc = "of the file there" },
     enough = param.string { default = "", doc = "a file here with which the step has nothing to do any more" },

@@ -4,7 +4,7 @@ local mysql, ops, procedure, zk = require "mysql", require "ops", require "ops.p
 local LOCK = "/promote/lock"
 
 return procedure.define {
-  summary = "Promote the replica", api = 2, uses = { mysql = "change", zk = "change" },
+  summary = "Promote the replica", uses = { mysql = "change", zk = "change" },
   run = function(ctx)
     local function server(name)
       return mysql.connect { socket = os.getenv("LAB_MYSQL_" .. name .. "_SOCKET"), user = "root" },

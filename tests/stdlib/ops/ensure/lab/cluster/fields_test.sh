@@ -90,7 +90,7 @@ holds "Helm's next upgrade" as_helm < <(chart 7 third-word 3Gi)
 chart 3 fifth-word 3Gi >m.yaml
 cat >fleet.lua <<END
 local procedure, machine = require "ops.procedure", require "local"
-return procedure.define { summary = "x", api = 2, shardable = true, uses = { ["local"] = "observe", k8s = "destroy" },
+return procedure.define { summary = "x", shardable = true, uses = { ["local"] = "observe", k8s = "destroy" },
   params = { hosts = procedure.param.hosts {} },
   run = function(ctx, p) ctx:each(p.hosts, {}, function() $(manifests m.yaml "force = true") end) end }
 END
