@@ -29,7 +29,7 @@ hide
 says <<'END'
 opshost: 1 host failed; 1 of 2 shards stopped early:
   h2: it is out of order [group.failed]
-Step: h2/mark  (mark.lua:30)
+Step: h2/mark  (mark.lua:32)
   this step has changed nothing
 Hosts:
   done (2): h1, h4

@@ -27,9 +27,11 @@ return procedure.define {
         local append = { "sh", "-c", 'echo "$2" >>"$1/half"; false', "sh", p.world, name }
         ctx:try("try", function() ctx:step("half", { run = function() host:run(append) end }) end, { "ssh.exit" })
       end
+      -- A fleet stores no reads, so a resume would ask about a step that reads before its change.
+      local is_out_of_order = host:exists(p.world .. "/fail." .. name)
       ctx:step("mark", {
         run = function()
-          if host:exists(p.world .. "/fail." .. name) then ctx:fail("it is out of order") end
+          if is_out_of_order then ctx:fail("it is out of order") end
           host:run({ "sh", "-c", MARK, "sh", p.world, name }, { timeout = "5m" })
         end,
         undo = function() host:run { "sh", "-c", 'echo "$2" >>"$1/undone"', "sh", p.world, name } end,
