@@ -1,5 +1,6 @@
 return require("ops.library").define {
   summary = "Install, maintain and recover an Ark site", version = "0.7.0",
+  oldest_run = "0.7.0",
   settings_files = { ark = "ark.site", ["ark.recovery"] = "ark.recovery.settings",
     ["ark.deployment"] = "ark.deployment.site" },
   settings_warnings = "ark.lib.checks.settings",

@@ -1,5 +1,6 @@
 return require("ops.library").define {
   summary = "Upgrade a HotDB site", version = "0.7.0",
+  oldest_run = "0.7.0",
   settings_files = { hotdb = "hotdb.site" },
   settings_errors = "hotdb.lib.program.commands",
   assumptions = "hotdb.lib.assumptions",

@@ -2,6 +2,7 @@ local library, param = require "ops.library", require("ops.procedure").param
 
 return library.define {
   summary = "Operate a MySQL or MariaDB primary and its replicas", version = "0.7.0",
+  oldest_run = "0.7.0",
   settings = {
     replication = {
       user = param.string { default = "repl", doc = "the account with which replicas log in" },

@@ -2,6 +2,7 @@ local library, param = require "ops.library", require("ops.procedure").param
 
 return library.define {
   summary = "Check a whole site, and show each problem with its evidence and the next command", version = "0.7.0",
+  oldest_run = "0.7.0",
   settings = {
     timeout = param.duration { default = "10s", doc = "how long one check may take; then its result is unknown" },
     parallel = param.integer { default = 200, doc = "how many hosts are checked at the same time" },

@@ -2,6 +2,7 @@ local library, param = require "ops.library", require("ops.procedure").param
 
 return library.define {
   summary = "Check, restart, upgrade, repair and restore a ZooKeeper ensemble", version = "0.7.0",
+  oldest_run = "0.7.0",
   settings = {
     service = param.string { default = "zookeeper",
       doc = "the systemd unit or init script; per host: zookeeper_service" },

@@ -26,6 +26,7 @@ module.record("LibraryDefinition", "A library", {
   { "summary", "string", "one line, for help", required = true },
   { "version", "string", "its own version; runs record it", required = true },
   { "requires", "string", "the oldest version of opshost that can run it" },
+  { "oldest_run", "string", "its oldest version whose runs it can continue; raise it when steps or facts change" },
   { "settings", "any", "name -> a kind of `procedure.param`, or a table of them; site.lua changes them" },
   { "settings_files", "any", 'instead, for lists and maps of records: "NAME" or "NAME.PART" -> a module that returns'
     .. " the defaults" },
@@ -163,6 +164,16 @@ local function add_sections(library, definition)
   library.sections[library.name] = { name = library.name, library = library }
 end
 
+--- A resume reads the field from the text of the file (history/outdated_library.lua).
+---@param library library.Library
+---@param definition table
+local function check_oldest_run(library, definition)
+  local oldest, compare = definition.oldest_run, native.globals.require("ops.version").compare
+  if oldest == registry.literal(library, "oldest_run") and compare(oldest, definition.version) <= 0 then return end
+  registry.fail(library, '`oldest_run` must be a version in quotes, such as "1.2.0", and not later than `version`, %q',
+    definition.version)
+end
+
 module.fn { "define",
   params = { { "definition", "LibraryDefinition", "its description, settings and hooks" } },
   returns = "Library", returns_doc = "for library.lua to return", raises = { "script.library" },
@@ -183,6 +194,7 @@ return library.define {
         .. ' script directory. Load that file with require "NAME.library". NAME must not be a module of opshost'), 0)
     end
     if definition.requires then registry.check_opshost_version(library, definition.requires) end
+    if definition.oldest_run then check_oldest_run(library, definition) end
     definition.hooks = own_texts(library, "hooks", definition.hooks)
     add_sections(library, definition)
     local fields = setmetatable({ name = library.name, version = definition.version }, { __index = function(_, key)

@@ -114,6 +114,15 @@ exits 0 "it rolls back"
 logged "drain migrate undrain prepare stop drain unmigrate undrain"
 same "its keys" "" "$(cat home/.ssh/authorized_keys)"
 
+restore api_1
+run resume last
+exits 5 "a run with api = 1 does not resume"
+holds "and stays as it is" diff -r /mnt/stored/api_1 /mnt/case
+run resume last --rollback --obstacles keep
+exits 7 "it rolls back from its journal"
+logged "migrate"
+same "its files" "workers = 4" "$(cat shop.ini token 2>/dev/null)"
+
 restore built_in
 cp -r /mnt/stored/zookeeper/backup ..
 run resume last --edited

@@ -62,6 +62,23 @@ void check_state_allows(journal::RunJournal& run, const std::string& mode, const
   throw Error(refusal->code(), refusal->message() + (may_mean_other_run ? journal::open_run_hint() : ""));
 }
 
+/// True if a library can no longer continue the run (`oldest_run`). Throws, unless the journal alone can roll it back.
+bool has_outdated_library(journal::RunJournal& run, const std::string& mode, Runtime& runtime) {
+  const auto& folder = run.folder();
+  const auto reason =
+      front_end_text(runtime, "history/outdated_library", {ValueMap{{"id", folder.id}, {"path", folder.path}}});
+  if (reason.empty()) return false;
+  const auto& history = run.history();
+  const bool needs_script = journal::is_fleet(history) || journal::awaits_takeover(folder, history);
+  if (!needs_script && (mode.ends_with("rollback") || (mode == "resume" && history.rolling_back()))) return true;
+  const auto program = program_for_runs();
+  const bool may_roll_back = !needs_script && !journal::refusal_of(journal::Action::rollback, history, folder.id);
+  const auto rollback = ", or undo its ready steps on paths: `" + program + " resume " + folder.id + " --rollback`";
+  throw Error("procedure.refused", reason + (may_roll_back ? rollback : "") + ", or abandon it: `" + program +
+                                       " abandon " + folder.id + " --reason TEXT`")
+      .with(ValueMap{{"oldest_run", true}});
+}
+
 /// Throws if a later run is in the way. Returns the ids of those that are ignored, or null.
 Value check_later_runs(journal::RunJournal& run, const std::string& mode, const RunOptions& options, Runtime& runtime) {
   const bool rolls_back = mode != "resume" || run.history().rolling_back();
@@ -235,7 +252,7 @@ int take_on(const journal::RunFolder& folder, const std::string& asked, const Se
   auto run = reopen_run(runtime.scheduler().io(), folder);
   auto mode = mode_for(asked, run->history());
   check_state_allows(*run, asked == "plan resume" ? "resume" : mode, options);
-  const bool has_old_rules = journal::has_old_rules(run->history());
+  const bool has_old_rules = journal::has_old_rules(run->history()) || has_outdated_library(*run, mode, runtime);
   if (!plans && journal::awaits_takeover(folder, run->history())) {
     // A fetched journal is only data, so it can undo nothing without the script.
     if (has_old_rules) throw journal::refusal_of_old_rules(run->history(), folder.id);
@@ -354,7 +371,8 @@ int with_reopened_run(const std::string& name, const std::string& mode, const Se
     (void)runtime->run_text("require 'ops.procedure'", "=[opshost] resume", {});  // declares the advice for this error
     const auto outcome = refused(error);
     // These errors come after the journal was read. The others are about the journal, or about the choice of the run.
-    const bool has_alternatives = error.code() == "procedure.no_return" || error.code() == "procedure.refused";
+    const bool is_refusal = error.code() == "procedure.no_return" || error.code() == "procedure.refused";
+    const bool has_alternatives = is_refusal && error.detail().field("oldest_run") == nullptr;
     has_alternatives ? report_refusal(outcome, folder, session, *runtime) : report(outcome, session, *runtime);
     return outcome.exit_code;
   }

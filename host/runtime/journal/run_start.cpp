@@ -55,7 +55,8 @@ ValueMap with_session(RunJournal& run, ValueMap fields, const std::vector<FileHa
   fields.emplace_back("version", std::string(build_info().version));
   fields.emplace_back("who", identity());
   // The rollback of such a run loads no script, and the opshost that finishes it has to notice an edit.
-  fields.emplace_back("files", has_old_rules(run.history()) ? run.history().files() : list_of(files));
+  const bool has_no_script = std::ranges::count(fields, "without_script", &ValueMap::value_type::first) > 0;
+  fields.emplace_back("files", has_no_script ? run.history().files() : list_of(files));
   return fields;
 }
 

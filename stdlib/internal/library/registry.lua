@@ -90,10 +90,18 @@ function registry.check_opshost_version(library, wanted)
     .. " version of the library", library.name, wanted, native.opshost_version())
 end
 
+--- A version in library.lua, without running that file.
+---@param library library.Library
+---@param field string
+---@return string?
+function registry.literal(library, field)
+  return library.text:gsub("%-%-[^\n]*", ""):match("%f[%w_]" .. field .. "%s*=%s*[\"']([%d.]+)[\"']")
+end
+
 ---@param library library.Library
 local function load(library)
   -- Before the file runs, because it may call functions that this version lacks.
-  local wanted = library.text:gsub("%-%-[^\n]*", ""):match("%f[%w_]requires%s*=%s*[\"']([%d.]+)[\"']")
+  local wanted = registry.literal(library, "requires")
   if wanted then registry.check_opshost_version(library, wanted) end
   -- This makes it a file of the run.
   if library.folder ~= "" then native.read_script(library.file) end

@@ -393,7 +393,8 @@ local function begin(definition, p, request, fleet_options)
   if native.is_plan() then return end
   local fields, hosts = { mode = request.mode, edited = request.edited, ignored_runs = request.ignored_runs,
     skip_hosts = run.options.skip_hosts, skip_steps = run.options.skip_steps, obstacles = run.options.obstacles,
-    accepts_edits = run.options.edited, without_plan = run.options.without_plan }, nil
+    accepts_edits = run.options.edited, without_plan = run.options.without_plan,
+    without_script = run.has_old_rules }, nil
   if request.mode == "run" then
     fields = { procedure = definition.name, summary = definition.summary, uses = definition.uses,
       source = definition.source, fleet = fleet_options, script = request.script, on_failure = definition.on_failure,

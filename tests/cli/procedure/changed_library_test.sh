@@ -63,4 +63,62 @@ same "the export" kept "$(cat app.export)"
 run resume "$id" --rollback
 exits 0 "the run rolls back"
 holds "its file is gone" test ! -e note
+
+stopped
+edit_journal '
+for record in records:
+    for library in record.get("libraries", [record]):
+        if library.get("name") == "zookeeper": library["version"] = "0.6.9"'
+cp -a "$OPSHOST_STATE" before
+for command in resume cleanup; do
+  run $command "$id" --edited
+  exits 5 "$command of a run from before oldest_run"
+done
+run resume "$id"
+says <<END
+opshost: the run $id began with the library zookeeper 0.6.9, and its present version continues only runs of 0.7.0 or later; nothing was changed. Finish the run with opshost 0.7.0, or undo its ready steps on paths: \`opshost resume $id --rollback\`, or abandon it: \`opshost abandon $id --reason TEXT\` [procedure.refused]
+What to do: remove the reason in the message, then run or resume it.
+END
+holds "its journal has no new record" cmp {before,"$OPSHOST_STATE"}/runs/"$id"/journal.jsonl
+run resume "$id" --rollback
+exits 0 "it rolls back from its journal"
+holds "its file is gone" test ! -e note
+
+# A user's library, whose rollback must not use the renamed step.
+mkdir shop
+library() { echo "return require('ops.library').define { summary = 'x', $1 }" >shop/library.lua; }
+library 'version = "1.9"'
+cat >shop/release.lua <<'LUA'
+local machine, procedure = require "local", require "ops.procedure"
+return procedure.define { summary = "x", api = 2, uses = { ["local"] = "change" },
+  run = function(ctx)
+    ctx:step("migrate", { run = function() machine.append_file("log", "migrate\n") end,
+      undo = function() machine.append_file("log", "undo\n") end })
+    ctx:fail("it stops here")
+  end }
+LUA
+run run --scripts . shop.release
+exits 2 "a run of a user's library"
+library 'version = "1.10", oldest_run = "1.10"'
+run resume last --edited
+exits 5 "it is older than oldest_run"
+said "Finish the run with shop 1.9, or"
+run resume last --rollback
+exits 5 "its own step is an obstacle"
+same "the changes" migrate "$(cat log)"
+library 'version = "1.10", oldest_run = "1.9"'
+run resume last --rollback
+exits 3 "the journal still knows the run's files"
+said "shop/library.lua"
+run resume last --rollback --edited
+exits 0 "a version that continues it"
+same "the changes" "migrate undo" "$(xargs <log)"
+
+for fields in 'version = "1.0", oldest_run = "1.1"' 'version = "1.0", oldest_run = tostring(1)'; do
+  library "$fields"
+  run run --scripts . shop.release
+  exits 1 "$fields"
+  # shellcheck disable=SC2016  # the message has backticks
+  said '`oldest_run` must be a version in quotes, such as "1.2.0", and not later than `version`, "1.0"'
+done
 finish

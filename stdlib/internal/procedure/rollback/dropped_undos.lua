@@ -51,8 +51,8 @@ end
 ---@return table  StepOptions
 local function obstacle(step, reason)
   local message = run.has_old_rules
-    and 'the step "%s" made changes, and the journal alone cannot undo them: %s. Roll back with opshost 0.7.0, or undo'
-      .. " them by hand"
+    and 'the step "%s" made changes, and the journal alone cannot undo them: %s. Roll back with the version that'
+      .. " began the run, or undo them by hand"
     or 'the step "%s" made changes, but the procedure did not reach it this time, so it cannot be undone: %s. Restore'
       .. " the step in the script, or undo its changes by hand"
   local refusal = native.new_error("procedure.refused", message:format(step.path, reason))
