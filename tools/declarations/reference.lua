@@ -53,7 +53,7 @@ local function error_link(name) return ("[`%s`](errors.md#%s)"):format(name, nam
 
 ---@param catalog help.Catalog
 ---@param record table
----@return string
+---@return string?
 local function fields(catalog, record)
   local function row(...)
     local cells = { ... }

@@ -198,7 +198,7 @@ void warn_if_copy_is_behind(RunJournal& run, bool has_ended) {
 Command journal_copy_command(const Modules& modules) {
   return {.name = "journal-copy",
           .summary = "receive a journal; `run --journal-copy` starts this over ssh",
-          .arguments = "ID",
+          .arguments = "PROTOCOL",
           .required_arguments = 1,
           .run = [modules](const std::vector<std::string>& arguments) {
             std::optional<Runtime> runtime;

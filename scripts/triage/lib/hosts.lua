@@ -40,7 +40,7 @@ local MAX_OUTPUT = "1MiB"
 --- Runs a command that only reads. Any exit code is accepted, unless `accept` is given.
 ---@param command string[]
 ---@param options? table  RunOptions of ssh
----@return ssh.CommandResult
+---@return local.CommandResult
 function Host:read(command, options)
   local all = { accept = "any", max_output = MAX_OUTPUT, grace = 0.2 }
   for name, value in pairs(options or {}) do all[name] = value end
@@ -52,7 +52,7 @@ function Host:read(command, options)
     for _, word in ipairs(command) do argv[#argv + 1] = word end
     command = argv
   end
-  return machine.read(command, all) --[[@as ssh.CommandResult]]
+  return machine.read(command, all)
 end
 
 --- Runs a command that adds evidence to a known problem. It gets a part of the check's time, so that a slow or failed

@@ -66,7 +66,7 @@ end
 --- Connects, and sends the survey. If the switch to another user fails, the login still sees most of the host.
 ---@param host triage.Host
 ---@param report triage.Report
----@return ssh.CommandResult
+---@return local.CommandResult
 local function send(host, report)
   local command = script(settings.host.limit_percent)
   if host.ssh then return host:read(command) end

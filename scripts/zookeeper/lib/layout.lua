@@ -248,7 +248,7 @@ function layout.change_of(member, reads_mounts)
     if read.error then return member.name .. ": " .. read.error end
     after = { read.data_dir, read.log_dir }
   elseif member.container then
-    before = own.directories
+    before = assert(own.directories)
   end
   for i, name in ipairs { "dataDir", "dataLogDir" } do
     if before[i] ~= after[i] then

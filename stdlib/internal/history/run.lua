@@ -284,7 +284,7 @@ function Run:backups()
     local value = is_candidate and fact.value
     local path = type(value) == "table" and type(value.path) == "string" and value.path
     local step = path and not is_listed[path] and by_id[path:sub(-16)]
-    if not step then return nil end
+    if not path or not step then return nil end
     is_listed[path] = true
     return { step = step, host = tostring(value.name or self.start.who.host), path = path }
   end)

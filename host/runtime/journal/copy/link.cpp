@@ -85,7 +85,7 @@ std::vector<std::string> ssh_words(const CopyMachine& machine) {
   const auto program = program_of(machine);
   // No terminal, no agent, no forwarded ports and no questions, whatever ~/.ssh/config wants for a person's login.
   return with_login({"ssh", "-Tax", "-oBatchMode=yes", "-oClearAllForwardings=yes", "-oConnectTimeout=10"}, machine,
-                    shell_word(program.empty() ? "opshost" : program) + " journal-copy " + kAnyRun);
+                    shell_word(program.empty() ? "opshost" : program) + " journal-copy " + kCopyProtocol);
 }
 
 std::string install_command(const CopyMachine& machine) {

@@ -17,8 +17,8 @@ namespace opshost::journal {
 /// Begins each line of the receiver. Other lines are passed over, because a login shell may greet.
 inline constexpr std::string_view kCopyAnswer = "opshost-copy ";
 
-/// The argument of a receiver whose requests name their runs. An opshost up to 0.7.0 takes only the id of a run.
-inline constexpr const char* kAnyRun = "team";
+/// The receiver's argument. An opshost that is too old refuses it as the id of a run.
+inline constexpr const char* kCopyProtocol = "team";
 
 struct CopyMachine {
   std::string target;                ///< "MACHINE", or "MACHINE:/path/of/opshost"

@@ -39,9 +39,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// After this silence a run counts as disconnected. An opshost up to 0.7.0 reports less often.
+/// After this silence a run counts as disconnected.
 constexpr int kSilenceMs = 20'000;
-constexpr int kOlderSilenceMs = 60'000;
 /// Without an open run the other end may wait for a person.
 constexpr int kIdleMs = 3'600'000;
 constexpr const char* kTeamFolder = "/var/lib/opshost";
@@ -215,9 +214,7 @@ void send_run(const RunFolder& folder) {
 
 class Receiver {
  public:
-  /// `only_run`: named by an older opshost; else empty.
-  Receiver(std::string only_run, const std::function<Value(const Value&)>& answer)
-      : only_run_(std::move(only_run)), answer_(answer) {}
+  explicit Receiver(const std::function<Value(const Value&)>& answer) : answer_(answer) {}
 
   void serve() {
     while (const auto line = requests_.line()) {
@@ -257,15 +254,15 @@ class Receiver {
       const auto [text, is_copy] = stored_journal(folder);
       text.empty() ? tell_sender("missing") : tell_state(is_busy ? "busy" : is_copy ? "free" : "taken", folder, text);
     } else if ((request.word == "open" || request.word == "create") && !lock_) {
-      open(folder_of_copy(only_run_.empty() ? request.name : only_run_), request.word == "create");
+      open(folder_of_copy(request.name), request.word == "create");
     } else {
       return false;
     }
     return true;
   }
 
-  void refuse(const std::string& word, const RunFolder& folder) const {
-    only_run_.empty() ? tell_state(word, folder, stored_journal(folder).text) : tell_sender(word);
+  static void refuse(const std::string& word, const RunFolder& folder) {
+    tell_state(word, folder, stored_journal(folder).text);
   }
 
   void open(const RunFolder& folder, bool creates) {
@@ -274,7 +271,7 @@ class Receiver {
       if (!creates) return tell_sender("missing");
     }
     make_private_folder(folder.path + "/values");
-    auto lock = lock_soon(folder, std::chrono::milliseconds(only_run_.empty() ? 200 : 10'000));
+    auto lock = lock_soon(folder, std::chrono::milliseconds(200));
     if (!lock) return refuse("busy", folder);
     auto [text, is_copy] = stored_journal(folder);
     if (!is_copy) return refuse("taken", folder);
@@ -285,7 +282,7 @@ class Receiver {
     run_ = folder;
     lock_ = std::move(lock);
     kept_ = std::move(text);
-    requests_.wait_at_most(only_run_.empty() ? kSilenceMs : kOlderSilenceMs);
+    requests_.wait_at_most(kSilenceMs);
   }
 
   bool serve_run(const Request& request) {
@@ -328,7 +325,6 @@ class Receiver {
     return true;
   }
 
-  std::string only_run_;
   const std::function<Value(const Value&)>& answer_;
   Requests requests_;
   RunFolder run_;
@@ -339,15 +335,18 @@ class Receiver {
 
 }  // namespace
 
-void receive_copy(const std::string& id, const std::function<Value(const Value&)>& answer) {
+void receive_copy(const std::string& protocol, const std::function<Value(const Value&)>& answer) {
+  if (protocol != kCopyProtocol) {
+    throw Error("usage.argument",
+                "this opshost does not receive journals in that way; use one version on both machines");
+  }
   try {
-    if (id != kAnyRun) return Receiver(folder_of_copy(id).id, answer).serve();
     prefer_team_folder();
     raise_descriptor_limit();  // each locked target is an open file
     const auto latest = latest_order_time();
     tell_sender("hello " + std::to_string(kFormat) + (shares_variables() ? " 1 " : " 0 ") + place_of_state() + " " +
                 (latest.empty() ? "" : id_at(latest)));
-    Receiver("", answer).serve();
+    Receiver(answer).serve();
   } catch (const fs::filesystem_error& error) {
     check_written(error.path1().string(), error.code().value());
   }

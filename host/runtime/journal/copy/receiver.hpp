@@ -4,8 +4,7 @@
 // `WORD SIZE NAME` and a text of that size:
 //
 //   state ID              missing, or WORD FORMAT SIZE SHA256 SILENT_MS WHO about the journal that it has. WORD is
-//   free,
-//                         busy if the run is connected, or taken if the journal is no copy
+//                         free; busy if the run is connected; or taken if the journal is no copy
 //   fetch ID              `file SIZE NAME` and the text for each file of the run, then end
 //   ask                   `text SIZE` and the answer of stdlib/internal/team/answers.lua, or `error SIZE CODE`
 //   open ID, create ID    as `state`; ready in place of free: the run is locked, and the next requests are about it
@@ -15,8 +14,6 @@
 //   private NAME OFFSET   the end of a file with variables; no answer. `forget NAME` deletes one
 //   records               synced
 //   remove                removed
-//
-// An opshost up to 0.7.0 names its run on the command line, gets no `hello`, and begins with a bare `open` or `create`.
 #include <functional>
 #include <string>
 
@@ -25,7 +22,7 @@
 namespace opshost::journal {
 
 /// Receives until stdin ends, or an open run has been silent for too long. `answer` serves `ask`. Throws Error.
-void receive_copy(const std::string& id, const std::function<Value(const Value&)>& answer);
+void receive_copy(const std::string& protocol, const std::function<Value(const Value&)>& answer);
 
 /// True if the folder was made for a copy, and no resume has completely taken it over.
 bool is_marked_as_copy(const RunFolder& folder);

@@ -62,7 +62,7 @@ end
 ---@param own zookeeper.MemberFacts  with its state
 function causes.note(member, own)
   local found = own.access
-  if own.is_full then return end
+  if not found or own.is_full then return end
   local logged = own.state == "down" and own.disk and member:last_error() or nil
   if logged and not matches(logged.text, FATAL) then logged = nil end
   -- The user of a stopped server is not certain, and a start script may correct the owner. So the log has to agree.
