@@ -176,9 +176,12 @@ return procedure.define {
 }
 LUA
 on web2 'echo deployed on web2 >/etc/may-deploy'
-EXIT=2 run_line journal-copy 'opshost run'
+EXIT=2 run_line journal-copy 'opshost run --'
+run_line journal-copy 'opshost runs'
+shows deploy.lua
+not_run journal-copy 'opshost resume RUN' "needs a colleague's checkout; tests/stdlib/teams/lab/takeover_test.sh tests it"
 confirms_take_over() { wait_until grep -qF '[y/N]' "$TMPDIR/stdout" >&2 && echo y; }
-take journal-copy 'opshost resume'
+take journal-copy 'opshost resume last'
 OPSHOST=bash with_person confirms_take_over -c "$example"
 exits 0 "help journal-copy: $example"
 shows 'deployed on web2'
