@@ -209,7 +209,7 @@ class Procedure:
                       "      end)", "    end)"]
         return "\n".join([
             f"-- revision {self.revision}", 'local parts = require "parts"', 'return require("ops.procedure").define {',
-            '  summary = "Generated", uses = { ["local"] = "change" },', "  run = function(ctx)",
+            '  summary = "Generated", api = 2, uses = { ["local"] = "change" },', "  run = function(ctx)",
             *lines, *lua(self.last_nodes, 2), "  end,", "}", ""])
 
 

@@ -3,7 +3,8 @@
     search.py OPSHOST [--verbose] [--brief] [--begin-with RELEASE] [SEED | FIRST-LAST]...
 
 The default seeds are 1-500. --verbose prints the script and the log of each seed, which otherwise only a failure does.
---brief prints only what is broken. With --begin-with, that older executable starts each run, and OPSHOST continues it.
+--brief prints only what is broken. With --begin-with, opshost 0.7.0 or later starts each run, and OPSHOST continues it.
+The procedures have `api = 2` for that release.
 """
 
 import argparse
@@ -24,7 +25,7 @@ from oracle import PROMISES, History
 from plans import document, plan_matches
 
 RULES = PROMISES | dangers.PROMISES | {"plan": [plan_matches]}
-# A run that an older release has begun keeps its other rules.
+# The release that begins a run may lack the other promises.
 RULES_OF_OLDER_RUNS = {name: RULES[name] for name in ("promise 1", "block", "end", "plan", *dangers.PROMISES)}
 
 
