@@ -178,7 +178,6 @@ LUA
 on web2 'echo deployed on web2 >/etc/may-deploy'
 EXIT=2 run_line journal-copy 'opshost run --'
 run_line journal-copy 'opshost runs'
-shows deploy.lua
 not_run journal-copy 'opshost resume RUN' "needs a colleague's checkout; tests/stdlib/teams/lab/takeover_test.sh tests it"
 confirms_take_over() { wait_until grep -qF '[y/N]' "$TMPDIR/stdout" >&2 && echo y; }
 take journal-copy 'opshost resume last'
