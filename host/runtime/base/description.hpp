@@ -56,7 +56,6 @@ struct FunctionInfo {
   int file_argument = 0;              ///< names a file of this machine whose content the call sends (from 1); 0: none
   std::string file_field{};           ///< the field of that argument that names it; empty: the argument itself
   bool hidden = false;                ///< internal: only stdlib calls it, undocumented
-  std::string replaced_by{};          ///< the new name of an old function, which help does not show
   std::string example{};              ///< runnable Lua, may be several lines
 
   /// The name as scripts write it: "docker.connect", "Container:stop".

@@ -50,7 +50,6 @@ struct Field {
   bool required = false;
   std::string default_text{};  ///< as Lua writes it; empty: nil
   Value default_value{};       ///< the same as data; only for records declared in Lua
-  std::string replaced_by{};   ///< the new name of an old field, which help does not show
 };
 
 /// Immutable once published; lives as long as the process.

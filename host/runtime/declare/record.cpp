@@ -55,15 +55,14 @@ std::string text_of_default(const Value& value) { return std::visit(DefaultText{
 
 Type named_type(Kind kind, const char* name, const char* doc) { return {.kind = kind, .name = name, .doc = doc}; }
 
-void add_field(Type& record, const char* name, const char* doc, const Type& type, const FieldTraits& traits,
+void add_field(Type& record, const char* name, const char* doc, const Type& type, FieldRule rule,
                const std::string& default_text) {
-  const bool is_required = traits.rule == FieldRule::required;
+  const bool is_required = rule == FieldRule::required;
   record.fields.push_back({.name = name,
                            .doc = doc,
                            .type = &type,
                            .required = is_required,
-                           .default_text = is_required ? std::string() : default_text,
-                           .replaced_by = traits.replaced_by});
+                           .default_text = is_required ? std::string() : default_text});
 }
 
 }  // namespace opshost::detail

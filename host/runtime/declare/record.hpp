@@ -20,39 +20,24 @@ struct FieldName {
 };
 inline constexpr FieldName named(const char* text) { return {text}; }
 
-/// Further element of a field in OPSHOST_RECORD: an old field that scripts may still use. Help and completion leave it
-/// out, and `opshost check` names the new one.
-struct NewName {
-  const char* text;
-};
-inline constexpr NewName replaced_by(const char* text) { return {text}; }
-
-/// What the further elements of a field say.
-struct FieldTraits {
-  FieldRule rule = FieldRule::optional;
-  const char* replaced_by = "";
-};
-
 namespace detail {
-inline void apply(FieldName name, const char*& field, FieldTraits&) { field = name.text; }
-inline void apply(FieldRule given, const char*&, FieldTraits& traits) { traits.rule = given; }
-inline void apply(NewName name, const char*&, FieldTraits& traits) { traits.replaced_by = name.text; }
+inline void apply(FieldName name, const char*& field, FieldRule&) { field = name.text; }
+inline void apply(FieldRule given, const char*&, FieldRule& rule) { rule = given; }
 
-/// Every visitor gets four arguments: name, member, doc, traits.
+/// Every visitor gets four arguments: name, member, doc, rule.
 template <class Visitor, class Member, class... Elements>
 void visit_field(Visitor& visit, const char* field, Member member, const char* doc, Elements... elements) {
-  FieldTraits traits;  // NOLINT(misc-const-correctness): const only for a field without further elements
-  (apply(elements, field, traits), ...);
-  visit(field, member, doc, traits);
+  auto rule = FieldRule::optional;  // NOLINT(misc-const-correctness): const only without further elements
+  (apply(elements, field, rule), ...);
+  visit(field, member, doc, rule);
 }
 
 /// Visits the fields that a record inherits, as members of the derived one.
 template <class Derived, class Base, class Visitor>
 void visit_inherited(const Base* base, Visitor& visit) {
-  opshost_record_fields(
-      base, [&visit]<class F>(const char* field, F Base::* member, const char* doc, const FieldTraits& traits) {
-        visit(field, static_cast<F Derived::*>(member), doc, traits);
-      });
+  opshost_record_fields(base, [&visit]<class F>(const char* field, F Base::* member, const char* doc, FieldRule rule) {
+    visit(field, static_cast<F Derived::*>(member), doc, rule);
+  });
 }
 }  // namespace detail
 
@@ -127,7 +112,7 @@ namespace detail {
 std::string text_of_default(const Value& value);
 // No templates, because they would be compiled for each record and field, in each file that uses the record.
 Type named_type(Kind kind, const char* name, const char* doc);
-void add_field(Type& record, const char* name, const char* doc, const Type& type, const FieldTraits& traits,
+void add_field(Type& record, const char* name, const char* doc, const Type& type, FieldRule rule,
                const std::string& default_text);
 
 template <class T>
@@ -176,8 +161,8 @@ struct TypeOf<T, std::enable_if_t<Record<T>>> {
     Type type = detail::named_type(Kind::record, name, doc);
     const T defaults{};
     opshost_record_fields(
-        &defaults, [&]<class F>(const char* field, F T::* member, const char* field_doc, const FieldTraits& traits) {
-          detail::add_field(type, field, field_doc, type_of<F>(), traits, default_text(defaults.*member));
+        &defaults, [&]<class F>(const char* field, F T::* member, const char* field_doc, FieldRule rule) {
+          detail::add_field(type, field, field_doc, type_of<F>(), rule, default_text(defaults.*member));
         });
     return type;
   }
