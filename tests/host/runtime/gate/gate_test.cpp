@@ -30,8 +30,8 @@ void procedure(std::map<std::string, std::string> uses) {
 void step(std::string path, bool repeatable) {
   auto& scope = scoped->runtime.scheduler().current()->scope;
   auto inner = std::make_shared<Scope>(*scope);
-  inner->step =
-      std::make_shared<Step>(Step{.path = std::move(path), .repeatable = repeatable, .unrepeatable_change = {}, .is_whole = true});
+  inner->step = std::make_shared<Step>(
+      Step{.path = std::move(path), .repeatable = repeatable, .unrepeatable_change = {}, .is_whole = true});
   scope = std::move(inner);
 }
 
