@@ -1,5 +1,5 @@
--- What the library assumes about an Ark site. The checks take a world of ark.recovery.world or ark.site_access. If it
--- has a `machine`, only that host is checked.
+-- What the library assumes about an Ark site. The checks take a world of ark.lib.recovery.world or ark.lib.site_access.
+-- If it has a `machine`, only that host is checked.
 local doctor = require "ops.doctor"
 local settings = require "ark.lib.checks.settings"
 

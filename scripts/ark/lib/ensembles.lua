@@ -84,8 +84,8 @@ function M.middleware_servers(engine, containers)
   return {}
 end
 
---- The ensembles whose servers are in a survey of ark.survey: a list of {name, servers, health, problem}. `health` is
---- the result of zk.ensemble. `problem`: why not all its servers are known. One in containers has the set `hosts`.
+--- The ensembles whose servers are in a survey of ark.lib.survey: a list of {name, servers, health, problem}. `health`
+--- is the result of zk.ensemble. `problem`: why not all its servers are known. One in containers has the set `hosts`.
 function M.read(engine, survey)
   local ensembles = {}
   if #survey.managers > 0 then

@@ -230,8 +230,8 @@ function M.find(world, name, host)
   return found, ("no run script creates a container %s on %s"):format(name, host)
 end
 
---- A container as ark.snapshot would have it, from its script alone: without its variables and its command, which may
---- have passwords.
+--- A container as ark.lib.snapshot would have it, from its script alone: without its variables and its command, which
+--- may have passwords.
 function M.container(script, host)
   local spec = script.spec or { labels = {}, image = "" }
   local container = {

@@ -33,8 +33,9 @@ local function networks(document, container)
   return addresses_of
 end
 
---- A container of ark.survey with what only its engine knows: {id, host, name, class, why, component, product, pair,
---- labels, running, status, policy, mounts, address, networks, is_disconnected}. `address`: see ark.lib.addresses.
+--- A container of ark.lib.survey with what only its engine knows: {id, host, name, class, why, component, product,
+--- pair, labels, running, status, policy, mounts, address, networks, is_disconnected}. `address`: see
+--- ark.lib.addresses.
 function M.describe(swarm, container)
   local document = swarm:container(container.id):inspect()
   return {

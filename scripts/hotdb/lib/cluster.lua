@@ -6,9 +6,9 @@ local site_access = require "hotdb.lib.site_access"
 
 local M = {}
 
---- Asks nodes at the same time which members they see. `before`: their states by name, from `hotdb.snapshot`. Returns a
---- list of views: {name, host, members}, with `problem` instead of `members` if the node did not answer. `host`: the
---- node's own address in the cluster.
+--- Asks nodes at the same time which members they see. `before`: their states by name, from `hotdb.lib.snapshot`.
+--- Returns a list of views: {name, host, members}, with `problem` instead of `members` if the node did not answer.
+--- `host`: the node's own address in the cluster.
 function M.look(nodes, before)
   return site_access.ask_all(nodes, function(node)
     local state = before[node.name]

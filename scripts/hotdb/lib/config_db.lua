@@ -230,8 +230,8 @@ local function servers_at_position(self, manager)
 end
 
 --- The name of the server to change: the primary of a group, or the one that the node uses, which its manager port
---- tells. `manager`: `hotdb.manager` of a running node; nil: the first that the configuration names. Returns nil and
---- the problem if it cannot be told.
+--- tells. `manager`: `hotdb.lib.manager` of a running node; nil: the first that the configuration names. Returns nil
+--- and the problem if it cannot be told.
 function ConfigDb:in_use(manager)
   if self.is_group then return primary_of_group(self) end
   if not manager or #self.names == 1 then return self.names[1] end

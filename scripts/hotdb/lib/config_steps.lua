@@ -18,8 +18,8 @@ local M = {}
 
 --- Finds the config database of a program and checks it: writable, and level with its partner. `options`:
 ---   from      the version that runs
----   manager   a function that returns the `hotdb.manager` of a running node, which tells the server in use; nil: the
----             first server that the configuration names
+---   manager   a function that returns the `hotdb.lib.manager` of a running node, which tells the server in use; nil:
+---             the first server that the configuration names
 ---   hosts     the names of the nodes, whose earlier runs may have left SQL unfinished; nil: the program's host
 ---   allow     statements that are excepted from the rule, as "FILE:LINE"
 --- Returns {db, name, database, hosts, allow}: the `hotdb.lib.config_db`, and the name of the server to change.

@@ -32,8 +32,8 @@ local function checksums(package)
   return known[package.sha256]
 end
 
---- Whether a program is installed from this package, a record of `hotdb.package_file`: all files that only the vendor
---- changes are the same. nil: it has no such files.
+--- Whether a program is installed from this package, a record of `hotdb.lib.package_file`: all files that only the
+--- vendor changes are the same. nil: it has no such files.
 function M.is(program, package)
   local wanted = checksums(package)
   if wanted == "" then return nil end

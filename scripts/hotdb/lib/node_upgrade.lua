@@ -73,8 +73,8 @@ function M.old_packages(ctx, p, package)
 end
 
 --- Refuses nodes that cannot be upgraded, before their states are recorded (`snapshot.take`). `states`: by the nodes'
---- names. `form`: a name in `hotdb.package.forms`. `package`: from `open_package`. Returns whether any node may have
---- another version than the package.
+--- names. `form`: a name in `hotdb.lib.package.forms`. `package`: from `open_package`. Returns whether any node may
+--- have another version than the package.
 function M.check(ctx, nodes, states, form, package, p)
   local differs = false
   for _, node in ipairs(nodes) do
@@ -92,8 +92,8 @@ function M.check(ctx, nodes, states, form, package, p)
   return differs
 end
 
---- Begins an upgrade of nodes, a list of `hotdb.program`, and checks their hosts. Changes nothing. `states`: recorded
---- snapshots by the nodes' names, which have passed `check`. Returns an upgrade:
+--- Begins an upgrade of nodes, a list of `hotdb.lib.program`, and checks their hosts. Changes nothing. `states`:
+--- recorded snapshots by the nodes' names, which have passed `check`. Returns an upgrade:
 ---   nodes      the given nodes
 ---   before     the states
 ---   pending    the nodes that do not have the new version yet; empty: there is nothing to do

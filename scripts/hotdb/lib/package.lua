@@ -172,8 +172,8 @@ local function can_start_from(form, from)
 end
 
 --- Whether nodes of version `from` can be upgraded to `to` in this form, which is a name in `package.forms`. Returns a
---- boolean and what was seen. The SQL of the upgrade has its own rule for those without downtime (`hotdb.sql_rule`).
---- `is_confirmed`: a person decides about two builds whose order is unknown.
+--- boolean and what was seen. The SQL of the upgrade has its own rule for those without downtime
+--- (`hotdb.lib.sql_rule`). `is_confirmed`: a person decides about two builds whose order is unknown.
 function M.allows(name, from, to, is_confirmed)
   for _, form in ipairs(M.forms) do
     if form.name == name then

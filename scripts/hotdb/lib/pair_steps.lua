@@ -18,8 +18,8 @@ local M = {}
 local function joined(list) return table.concat(list, "; ") end
 
 --- Opens the pair of the inventory's hosts with these names, and reads its state. Returns a world: {pair, primary,
---- backup, before, ports, hosts}: the `hotdb.pair`, its nodes by the virtual address, their snapshots and their ports
---- by name, and the inventory's hosts. `check(world)` refuses a pair that the procedure cannot work with
+--- backup, before, ports, hosts}: the `hotdb.lib.pair`, its nodes by the virtual address, their snapshots and their
+--- ports by name, and the inventory's hosts. `check(world)` refuses a pair that the procedure cannot work with
 --- (`hotdb.lib.precondition`): then nothing is recorded, and a resume looks again.
 function M.open(ctx, names, check)
   local hosts, records = preflight.hosts(ctx, { node = names }, check and preflight.NODES or preflight.HOSTS), {}

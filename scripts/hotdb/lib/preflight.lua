@@ -7,8 +7,8 @@ local site_access = require "hotdb.lib.site_access"
 
 local M = {}
 
--- Ids in `hotdb.assumptions`. The procedures have their own preconditions for the others that they depend on, because
--- those apply only to some versions or to the primary.
+-- Ids in `hotdb.lib.assumptions`. The procedures have their own preconditions for the others that they depend on,
+-- because those apply only to some versions or to the primary.
 M.ACCESS = { "timeouts", "root", "tools" }
 M.HOSTS = { "timeouts", "root", "tools", "owner", "folders" }
 M.NODES = { "timeouts", "root", "tools", "owner", "folders", "processes", "manager port" }

@@ -79,7 +79,8 @@ function Program:ports()
   return ports
 end
 
---- The manager port of a compute node, as `hotdb.manager`. `port`: where the configuration may be moved away already.
+--- The manager port of a compute node, as `hotdb.lib.manager`. `port`: where the configuration may be moved away
+--- already.
 function Program:manager(port)
   self.open_manager = self.open_manager or manager.open(self.machine, port or self:ports().manager)
   return self.open_manager

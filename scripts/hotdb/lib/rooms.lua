@@ -1,5 +1,6 @@
 -- A site with two rooms: the center serves the clients, and the recovery room can take over from it. The conditions
--- work on states from `hotdb.snapshot`, so they can be tested without servers. Each returns a boolean and what it saw.
+-- work on states from `hotdb.lib.snapshot`, so they can be tested without servers. Each returns a boolean and what it
+-- saw.
 local M = {}
 
 --- Whether the nodes with these states are in two rooms, and in both of them.

@@ -88,7 +88,8 @@ function M.of_nodes(nodes)
 end
 
 --- Records the states of nodes, by their names. `check(states)` refuses those that a procedure cannot work with
---- (`hotdb.precondition`): then nothing is recorded, and a resume looks again. What it adds to them is recorded, too.
+--- (`hotdb.lib.precondition`): then nothing is recorded, and a resume looks again. What it adds to them is recorded,
+--- too.
 function M.take(ctx, nodes, check)
   local before = ctx:fact("before", function()
     local states = M.of_nodes(nodes)

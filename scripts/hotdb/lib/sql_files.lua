@@ -63,8 +63,8 @@ function M.are_complete(files, from, to)
   return true, "from " .. numbers(from) .. " to " .. last
 end
 
---- Judges the files by `hotdb.sql_rule`, against the live columns. `config_db`: a `hotdb.config_db`; `name`: its
---- server.
+--- Judges the files by `hotdb.lib.sql_rule`, against the live columns. `config_db`: a `hotdb.lib.config_db`; `name`:
+--- its server.
 function M.judge(files, config_db, name)
   local verdicts = sql_rule.judge(files, {
     database = config_db.database,

@@ -23,8 +23,8 @@ local function has_owner(node)
 end
 
 --- Whether a stopped node is only switched off, as far as that can be seen, and what was seen. Adds to its state, from
---- `hotdb.snapshot`, what its files tell: `version`, and `has_files`, which is true if they are those of the package.
---- `given`: the version that a person has named, for files that no package has.
+--- `hotdb.lib.snapshot`, what its files tell: `version`, and `has_files`, which is true if they are those of the
+--- package. `given`: the version that a person has named, for files that no package has.
 function M.read(node, state, package, given)
   local stopped, seen = program_steps.is_stopped(node, state.ports)
   if not stopped then return false, seen end

@@ -31,7 +31,7 @@ local function sources_are_available(world)
   return true, "all data sources are available"
 end
 
--- The form of the recovery room's upgrade, a name in `hotdb.package.forms`.
+-- The form of the recovery room's upgrade, a name in `hotdb.lib.package.forms`.
 local function form_of(world)
   if #world.recovery == 1 then return "single node" end
   return world.before[world.recovery[1].name].ha_mode .. " with downtime"

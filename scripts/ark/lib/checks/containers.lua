@@ -1,4 +1,5 @@
--- The checks of ark.assumptions that concern containers. Each returns true, false or nil (unknown), and what was seen.
+-- The checks of ark.lib.assumptions that concern containers. Each returns true, false or nil (unknown), and what was
+-- seen.
 local addresses = require "ark.lib.addresses"
 local answers = require "ark.lib.answers"
 local broker_group = require "ark.lib.recovery.broker_group"

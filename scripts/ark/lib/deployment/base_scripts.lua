@@ -47,8 +47,8 @@ local function entries_for(mode)
   return entries
 end
 
---- The run scripts of the base: a list as `ark.deployment.task` has them, in the order of their start; and a list of
---- problems. Fields of `about`:
+--- The run scripts of the base: a list as `ark.lib.deployment.task` has them, in the order of their start; and a list
+--- of problems. Fields of `about`:
 ---   hosts         a list of {name, address}
 ---   client        the name of the client host
 ---   managers      the hosts with Swarm managers, as in `hosts`

@@ -14,9 +14,9 @@ local function judge(requirement, host, world)
   return { state = state, seen = seen }
 end
 
---- Judges a world of `ark.deployment.survey`. Returns a list of {requirement, cells}, with one cell {state, seen} for
---- each host, in their order. The states are those of `ark.deployment.requirements`, and "?" for a host that does not
---- answer.
+--- Judges a world of `ark.lib.deployment.survey`. Returns a list of {requirement, cells}, with one cell {state, seen}
+--- for each host, in their order. The states are those of `ark.lib.deployment.requirements`, and "?" for a host that
+--- does not answer.
 function M.judge(world)
   local rows = {}
   for i, requirement in ipairs(requirements.that_apply(world.about)) do

@@ -149,8 +149,8 @@ local function confirm_hosts(ctx, rows, hosts)
   })
 end
 
---- Makes true what can be. `sorted`: from `ark.deployment.survey`. `world` and `rows`: what was found on its hosts; a
---- resume needs the same. `password`: for sudo. Returns whether there was something to do.
+--- Makes true what can be. `sorted`: from `ark.lib.deployment.survey`. `world` and `rows`: what was found on its hosts;
+--- a resume needs the same. `password`: for sudo. Returns whether there was something to do.
 function M.run(ctx, sorted, world, rows, password)
   if not sorted.is_named then confirm_hosts(ctx, rows, world.hosts) end
   local chosen, work, about = choose(ctx, rows, world.hosts), {}, {}

@@ -1,5 +1,5 @@
--- The machines that the deployment guide recommends (3.1.1, 3.1.2), as checks of ark.deployment.requirements. A site
--- can run on less, so all but the kernel only warn.
+-- The machines that the deployment guide recommends (3.1.1, 3.1.2), as checks of ark.lib.deployment.requirements. A
+-- site can run on less, so all but the kernel only warn.
 local site = require "ark.deployment.site"
 local version = require "ops.version"
 

@@ -9,7 +9,8 @@ local survey = require "ark.lib.survey"
 
 local M = {}
 
--- The pairs of a task: a list of {name, sides}, with sides as ark.database_steps has them. The first one is to write.
+-- The pairs of a task: a list of {name, sides}, with sides as ark.lib.database_steps has them. The first one is to
+-- write.
 local function read_pairs(ctx, scripts)
   local list = {}
   for _, pair in ipairs(site.databases) do

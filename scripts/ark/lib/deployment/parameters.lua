@@ -187,9 +187,10 @@ local function check_metadata(values, wrong)
   end
 end
 
---- Checks a file. `file`: as `ark.deployment.properties_file` reads it. `mode`: "physical" or "virtual". Returns a list
---- of {parameter, key, value, line, problem}, and the values as they are meant, by the name of the parameter. Secrets
---- are shown as "***". Keys that are no parameter of the guide come without a value, which may be a secret, too.
+--- Checks a file. `file`: as `ark.lib.deployment.properties_file` reads it. `mode`: "physical" or "virtual". Returns a
+--- list of {parameter, key, value, line, problem}, and the values as they are meant, by the name of the parameter.
+--- Secrets are shown as "***". Keys that are no parameter of the guide come without a value, which may be a secret,
+--- too.
 function M.check(file, mode)
   local rows, values, by_name, taken = {}, {}, {}, {}
   for _, parameter in ipairs(site.parameters) do

@@ -74,8 +74,8 @@ end
 --- Reads only the hosts that get the platform. Returns what `ark.lib.deployment.requirements` calls `world.hosts`.
 function M.read_hosts(sorted, about, password) return ask_all(sorted.hosts, about, password) end
 
---- Reads the site. `sorted`: from `M.sort`. `about`: see `ark.deployment.probe`, and `subnet`. `password`: for sudo.
---- Returns what `ark.lib.deployment.requirements` calls a world.
+--- Reads the site. `sorted`: from `M.sort`. `about`: see `ark.lib.deployment.probe`, and `subnet`. `password`: for
+--- sudo. Returns what `ark.lib.deployment.requirements` calls a world.
 function M.read(sorted, about, password)
   local world = { about = about, others = { has_arms = sorted.arms ~= nil } }
   world.hosts = M.read_hosts(sorted, about, password)

@@ -69,8 +69,8 @@ local function parse(text)
 end
 
 --- The run scripts of an archive: a list of {name, text, spec, host, component, product, class, pair, labels, address},
---- with the fields of a container as `ark.run_scripts` has them. `host`: of the folder that it is in, nil if that is
---- named after none.
+--- with the fields of a container as `ark.lib.run_scripts` has them. `host`: of the folder that it is in, nil if that
+--- is named after none.
 function M.read(ctx, client, archive, host_names)
   local scripts, problems = {}, {}
   local result = client.ssh:read({ "bash", "-c", READ, archive })

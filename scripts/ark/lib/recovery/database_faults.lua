@@ -272,8 +272,9 @@ local function business(world, databases, found, states)
   return true
 end
 
---- Looks at all databases. Returns {pairs, lacks_platform}: the control databases, as ark.survey has them, and whether
---- nobody could be asked for the business databases. `states`: of the hosts, from ark.lib.recovery.container_faults.
+--- Looks at all databases. Returns {pairs, lacks_platform}: the control databases, as ark.lib.survey has them, and
+--- whether nobody could be asked for the business databases. `states`: of the hosts, from
+--- ark.lib.recovery.container_faults.
 function M.all(world, containers, found, states)
   local databases = control(world, containers, found)
   return { pairs = databases, lacks_platform = not business(world, databases, found, states) }

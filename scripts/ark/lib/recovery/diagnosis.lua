@@ -51,8 +51,8 @@ local function look_at_all(world, containers, states, listed, found)
   return values
 end
 
---- Returns the data of ark.recovery.findings, and {count, awaited, states}: the number of containers that were looked
---- at; by host that is down the containers that come back after it; and the state of each host.
+--- Returns the data of ark.lib.recovery.findings, and {count, awaited, states}: the number of containers that were
+--- looked at; by host that is down the containers that come back after it; and the state of each host.
 function M.read(world)
   local containers, found = survey.containers(world.swarm), findings.new()
   local states, listed = container_faults.hosts(world, found)

@@ -84,7 +84,8 @@ function M.begin(ctx, machine, name)
 end
 
 --- Has the data of a server copied from its partner. `name`: as M.begin had it; `lost` and `partner`: {host, container,
---- port, address}; `partner` is nil if it is dead. `look`: the present state of the lost server, as ark.survey has it.
+--- port, address}; `partner` is nil if it is dead. `look`: the present state of the lost server, as ark.lib.survey has
+--- it.
 function M.ask(ctx, machine, name, lost, partner, look)
   ctx:manual("rebuild " .. name, {
     text = ("The data of %s on %s is lost, and the guide has no procedure that brings it back. If only its disk is not "

@@ -12,7 +12,7 @@ local REQUIRED = {
   undo = { "file", "line", "secret", "template", "copy", "link", "directory", "absent", "own", "handler", "hook" },
   cleanup = { "maintenance" },
   state = { "done", "rolled_back", "partial" },
-  answer = { "--in-doubt=", "about a clean-up", "continue", "--edited", "--ignore-later-runs", "--yes",
+  answer = { "--in-doubt=", "about a clean-up", "continue", "--edited", "--ignore-later-runs",
     "--obstacles keep", "--obstacles restore" },
   error = { "ensure.changed", "ensure.no_backup", "procedure.paused" },
   ["refusal for"] = { "a lock", "a later run", "a half-done host", "forbid_skips", "the point of no return" },
