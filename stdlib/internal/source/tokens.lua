@@ -40,7 +40,8 @@ function tokens.required(source)
   while mention or is_argument do
     local kind, text, _, last = next_token()
     if kind == "end" or kind == "broken" then break end
-    if is_argument and kind == "string" then names[#names + 1] = text end
+    local is_literal = is_argument and kind == "string" and not source:find("^%s*%.%.", last + 1)
+    if is_literal then names[#names + 1] = text end
     is_argument = kind == "name" and text == "require" or is_argument and kind == "symbol" and text == "("
     if mention and mention <= last then mention = source:find("require", last + 1, true) end
   end
