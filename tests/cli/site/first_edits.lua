@@ -128,6 +128,8 @@ t.test("a new type is started, and restarted although its stop command fails", f
   gateway:on("run", { "/opt/orders/bin/start" }, {})
   gateway:on("run", { "/opt/orders/bin/stop" }, { exit_code = 1 })
   site:at("container task_1207_g0_order-gateway_csb_2"):on("read", t.like "/opt/orders/bin/status", {})
+  -- The new type has no known port, so the test of the network has other targets than the recorded one.
+  site:at("container task_1207_g0_drds-manager_drds"):on("read", t.like "for target; do", {})
   in_order(site:run("ark.recover", options "type").changes,
     { ": start", "bin/start", "bin/stop", "csb_1: stop", ": start", "bin/start" })
   t.equal(grace, "2m")
