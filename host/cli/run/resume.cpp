@@ -71,7 +71,7 @@ bool has_outdated_library(journal::RunJournal& run, const std::string& mode, Run
   const auto& history = run.history();
   const bool needs_script = journal::is_fleet(history) || journal::awaits_takeover(folder, history);
   if (!needs_script && (mode.ends_with("rollback") || (mode == "resume" && history.rolling_back()))) return true;
-  const auto program = program_for_runs();
+  const auto& program = program_for_runs();
   const bool may_roll_back = !needs_script && !journal::refusal_of(journal::Action::rollback, history, folder.id);
   const auto rollback = ", or undo its ready steps on paths: `" + program + " resume " + folder.id + " --rollback`";
   throw Error("procedure.refused", reason + (may_roll_back ? rollback : "") + ", or abandon it: `" + program +
@@ -253,9 +253,10 @@ int take_on(const journal::RunFolder& folder, const std::string& asked, const Se
   auto mode = mode_for(asked, run->history());
   check_state_allows(*run, asked == "plan resume" ? "resume" : mode, options);
   const bool has_old_rules = journal::has_old_rules(run->history()) || has_outdated_library(*run, mode, runtime);
+  // A fetched journal is only data, so it can undo nothing without the script, not even in a plan.
+  if (has_old_rules && journal::fetched_records(folder) > 0)
+    throw journal::refusal_of_old_rules(run->history(), folder.id);
   if (!plans && journal::awaits_takeover(folder, run->history())) {
-    // A fetched journal is only data, so it can undo nothing without the script.
-    if (has_old_rules) throw journal::refusal_of_old_rules(run->history(), folder.id);
     confirm_takeover(folder, options, runtime);
     take_over_fetched(*run);
   }

@@ -61,6 +61,8 @@ def as_script(path, real): start.update(script=path, procedure=path, files=[
 $3"
   if [[ ${4:-} == abandon ]]; then
     run abandon "$id" --take-over --reason edited
+  elif [[ ${4:-} == plan ]]; then
+    run plan --rollback "$id"
   else
     run resume "$id" --take-over --in-doubt retry "${@:4}"
   fi
@@ -90,6 +92,9 @@ in_record="[r['login'].update(options=['ProxyCommand=' + tool]) for r in records
 edited "that of a record on a host" 0 "$in_record" --rollback
 edited "the same for abandon" 0 "$in_record" abandon
 edited "an inventory program for abandon" 0 "start['inventory']['file'] = tool" abandon
+without_script="start['api'] = 1; start['uses']['plain'] = 'observe'"
+edited "a module for the rollback of an old run" 5 "$without_script" --rollback
+edited "the same in its plan" 5 "$without_script" plan
 edited "a reference in a parameter" 3 "start['params']['token'] = 'command:' + tool"
 edited "a path in a parameter" 3 "start['params']['file'] = tool"
 edited "which the operator can accept" 0 "start['params']['file'] = tool" --answer "parameter file=$team/outside/tool.sh"
