@@ -46,6 +46,7 @@ call("Cluster", of_docker.cluster, { { "listing" }, { "containers" }, { "contain
 
 local replica = mysql.connect { socket = os.getenv "LAB_MYSQL_REPLICA_SOCKET", user = "root" }
 local db = call("mysql", mysql, { { "connect", { socket = os.getenv "LAB_MYSQL_PRIMARY_SOCKET", user = "root" } },
+  { "dump_rules" },
   { "parse", "DO 1" }, { "parse_changes", "DROP TABLE a" }, { "to_epoch", "2020-01-01 00:00:00" }, { "from_epoch", 1 },
   { "to_seconds", "01:00:00" }, { "gtid_compare", "0-1-5", "0-1-7" }, { "gtid_subtract", "0-1-5", "0-1-7" },
   { "gtid_union", "0-1-5", "0-1-7" }, { "topology", { replica = replica } } }).connect
