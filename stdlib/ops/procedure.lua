@@ -337,7 +337,7 @@ module.fn { "open_blocks",
   params = { { "host", "any", "a host from ssh.connect" } },
   returns = "OpenBlock[]?", returns_doc = "nil in a test, and if the records are switched off",
   doc = "List the blocks in effect according to the records of runs on a host, for its login and its `as_user`",
-  waits = true,
+  waits = true, timeout = "5s",
   example = [[
 local host = require("ssh").connect { host = "web1" }
 for _, block in ipairs(require("ops.procedure").open_blocks(host) or {}) do print(block.run, block.path) end]],
