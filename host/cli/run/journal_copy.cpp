@@ -57,9 +57,7 @@ void give_up_copy(RunJournal& run, const RunOptions& options) {
     CopySender(target, run.folder(), CopySender::Expect::existing).remove();
   } catch (const Error& error) {
     if (error.code() != "journal.copy_lost") throw;
-    ask_for_take_over(error.message() + "\nChanges could be made twice. Make sure that nobody has resumed the run " +
-                          run.folder().id + " there, and nobody will.",
-                      options);
+    confirm_lost_copy(run, error, options);
     log(Level::warn, "a copy of the journal on " + target + " is out of date from now on; abandon the run " +
                          run.folder().id + " there");
   }
@@ -129,6 +127,14 @@ void confirm_takeover(const journal::RunFolder& folder, const RunOptions& option
   const auto text = front_end_text(runtime, "team/takeover_text", {ValueMap{{"id", folder.id}, {"path", folder.path}}});
   if (options.take_over) say(text + "\n");
   ask_for_take_over(text, options);
+}
+
+void confirm_lost_copy(const RunJournal& run, const Error& error, const RunOptions& options) {
+  ask_for_take_over(error.message() + "\nChanges could be made twice. Make sure that nobody has resumed the run " +
+                        run.folder().id +
+                        " there, and nobody will.\nLater changes could be overwritten. Make sure that no later run of "
+                        "the team has changed the same things.",
+                    options);
 }
 
 void take_over_fetched(RunJournal& run) {

@@ -18,6 +18,8 @@ std::string fetch_team_run(const std::string& name, const SessionOptions& sessio
 
 /// Shows a fetched run and asks, unless --take-over has answered. Throws Error if it is not to be taken over.
 void confirm_takeover(const journal::RunFolder& folder, const RunOptions& options, Runtime& runtime);
+/// Asks whether the run may leave the copy that has failed with `error`, unless --take-over has answered. Throws Error.
+void confirm_lost_copy(const journal::RunJournal& run, const Error& error, const RunOptions& options);
 /// Fences the machine that had the fetched run, and connects the copy. Throws Error if a colleague was faster.
 void take_over_fetched(journal::RunJournal& run);
 

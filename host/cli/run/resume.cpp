@@ -69,7 +69,7 @@ bool has_outdated_library(journal::RunJournal& run, const std::string& mode, Run
       front_end_text(runtime, "history/outdated_library", {ValueMap{{"id", folder.id}, {"path", folder.path}}});
   if (reason.empty()) return false;
   const auto& history = run.history();
-  const bool needs_script = journal::is_fleet(history) || journal::awaits_takeover(folder, history);
+  const bool needs_script = journal::is_fleet(history) || journal::fetched_records(folder) > 0;
   if (!needs_script && (mode.ends_with("rollback") || (mode == "resume" && history.rolling_back()))) return true;
   const auto& program = program_for_runs();
   const bool may_roll_back = !needs_script && !journal::refusal_of(journal::Action::rollback, history, folder.id);
@@ -80,14 +80,29 @@ bool has_outdated_library(journal::RunJournal& run, const std::string& mode, Run
 }
 
 /// Throws if a later run is in the way. Returns the ids of those that are ignored, or null.
-Value check_later_runs(journal::RunJournal& run, const std::string& mode, const RunOptions& options, Runtime& runtime) {
-  const bool rolls_back = mode != "resume" || run.history().rolling_back();
+/// Sets `options.take_over` if the operator has confirmed that the run leaves a copy that does not answer.
+Value check_later_runs(journal::RunJournal& run, const std::string& mode, bool plans, RunOptions& options,
+                       Runtime& runtime) {
   if (mode == "cleanup") return {};
-  return call_front_end(runtime, "team/later_runs",
-                        {ValueMap{{"id", run.folder().id}, {"path", run.folder().path}},
-                         ValueMap{{"rolls_back", rolls_back},
-                                  {"is_done", run.history().state() == "done"},
-                                  {"ignore", options.ignore_later_runs}}});
+  const auto& history = run.history();
+  const auto check = [&](bool may_be_unknown) {
+    return call_front_end(runtime, "team/later_runs",
+                          {ValueMap{{"id", run.folder().id}, {"path", run.folder().path}},
+                           ValueMap{{"rolls_back", mode != "resume" || history.rolling_back()},
+                                    {"is_done", history.state() == "done"},
+                                    {"ignore", options.ignore_later_runs}},
+                           may_be_unknown});
+  };
+  try {
+    return check(plans || history.start()->flag("copy_is_optional"));
+  } catch (const Error& error) {
+    const auto& copy = history.journal_copy();
+    const bool leaves_copy = !copy.empty() && options.journal_copy.value_or(copy) != copy;
+    if (error.code() != "journal.copy_lost" || !leaves_copy) throw;
+    confirm_lost_copy(run, error, options);
+    options.take_over = true;
+    return check(true);
+  }
 }
 
 /// True if the rollback has nothing to undo. It then names the run that has made the changes.
@@ -246,7 +261,7 @@ std::string mode_for(const std::string& asked, const journal::History& history) 
 }
 
 int take_on(const journal::RunFolder& folder, const std::string& asked, const SessionOptions& session,
-            const RunOptions& options, const Checkout& checkout, Runtime& runtime, const ContinueRun& then) {
+            RunOptions options, const Checkout& checkout, Runtime& runtime, const ContinueRun& then) {
   bool plans = asked.starts_with("plan ");
   if (journal::is_given_up(folder)) throw nothing_to_resume(folder, "abandoned");
   auto run = reopen_run(runtime.scheduler().io(), folder);
@@ -264,7 +279,7 @@ int take_on(const journal::RunFolder& folder, const std::string& asked, const Se
   Value ignored_runs;
   Value refusal;
   try {
-    ignored_runs = check_later_runs(*run, mode, options, runtime);
+    ignored_runs = check_later_runs(*run, mode, plans, options, runtime);
   } catch (const Error& error) {
     if (mode != "rollback" || error.detail().field("later_runs") == nullptr || journal::is_fleet(run->history())) throw;
     // A plan finds the further reasons, and then refuses (stdlib/internal/procedure/rollback/all_reasons.lua).

@@ -116,8 +116,9 @@ end
 local function check_rollback_allowed()
   native.check_rollback_allowed()
   if not run.resuming then return end
+  -- The rollback's first change fails without the copy, unless the run may continue without it.
   native.internal("team/later_runs")(native.run_folder(),
-    { rolls_back = true, ignore = run.options.ignore_later_runs })
+    { rolls_back = true, ignore = run.options.ignore_later_runs }, true)
 end
 
 local function may_roll_back()

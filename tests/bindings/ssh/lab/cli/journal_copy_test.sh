@@ -159,9 +159,9 @@ lose_standby
 run resume --yes --journal-copy none "$id"
 exits 3 "a copy that cannot be asked is given up only by a person"
 tells <<'END'
-HH:MM:SS warning: the later runs of the team are unknown: the copy of the journal on COPY cannot be reached; stderr: out of order
 opshost: the copy of the journal on COPY cannot be reached; stderr: out of order
 Changes could be made twice. Make sure that nobody has resumed the run RUN there, and nobody will.
+Later changes could be overwritten. Make sure that no later run of the team has changed the same things.
 There is no terminal to confirm this; if you are sure, add --take-over [answer.needed]
 To answer yes: opshost resume --yes --journal-copy none RUN --take-over
 END
