@@ -228,6 +228,17 @@ local function needs_answer(record, other)
     and not native.recorded("mark", ignoring_mark(other))
 end
 
+--- The answers of a resume about further runs, which the journal lacks: it has one only once the run has passed a host.
+--- The next command must repeat them. That of a new run repeats all its options.
+---@param other others.RecordedRun
+---@return string[]
+local function unused_answers(other)
+  return text.map(run.resuming and run.options.if_locked or {}, function(word)
+    local id = word:match("^%a+:([%w-]+)$")
+    return id and id ~= other.id and not native.recorded("mark", "meets " .. id) and word
+  end)
+end
+
 ---@param record others.HostRecord
 ---@param other others.RecordedRun
 local function ask(record, other)
@@ -239,7 +250,8 @@ local function ask(record, other)
     return
   end
   local offers = not facts.no_replacement and text.map(answer.valid(facts), function(valid)
-    return { purpose = MEANINGS[valid], options = ("--if-locked %s:%s"):format(valid, other.id) }
+    local words = text.append(unused_answers(other), { valid .. ":" .. other.id })
+    return { purpose = MEANINGS[valid], options = "--if-locked " .. table.concat(words, " --if-locked ") }
   end) or nil
   local advice = offers and "It may still be running; ask its operator, or choose an answer"
     or not reason and facts.no_replacement:gsub("^i", "I")
