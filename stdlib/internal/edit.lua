@@ -101,8 +101,8 @@ function edit.apply(at, path, change, options)
     planned_texts.set(at, path, options, { text = not secret_text and not native.is_unknown(after) and after or nil })
   end
   if native.is_plan() and not options.repeatable then
-    local planned = native.internal("procedure/plans/planned")
-    planned.edits = planned.edits + 1
+    local notes = native.internal("plan/notes")
+    notes.unrepeatable_edits = notes.unrepeatable_edits + 1
   end
   if diff and native.is_plan() then
     native.plan_diff(diff)

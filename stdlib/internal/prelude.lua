@@ -18,6 +18,9 @@ local is_stop, PARK = native.is_stop, native.park
 -- ops.args. The host fills it in later, possibly after the static check has loaded `ops`.
 native.args = {}
 
+-- fiber -> true while its reads are not those of the script (with_local_reads.lua, procedure/past/calls.lua)
+native.reads_own_files = {}
+
 -- Protected calls of our own -----------------------------------------------------------------------------------------
 
 -- For the prompt at a failed step. Scripts do not have these functions.

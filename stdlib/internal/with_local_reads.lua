@@ -3,9 +3,6 @@ local native = ...
 
 local raw_pcall, raw_error = native.pcall, error
 
--- fiber -> true while its reads are not those of the script (procedure/past/calls.lua)
-native.reads_own_files = {}
-
 local function finish(was_reading, ok, ...)
   native.reads_own_files[native.fiber()] = was_reading
   native.pop_scope()

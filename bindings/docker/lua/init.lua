@@ -7,7 +7,7 @@ local edit = native.internal("edit")
 local hidden = native.hidden("docker")
 
 -- Queries interrupted programs for a resume. The engine deletes its records itself, so there is no `forget`.
-native.internal("procedure/past/tracked").command_stores.docker = {
+native.internal("command_stores").docker = {
   ask = function(note, timeout) return hidden.ask_tracked(note, { timeout = timeout }) end,
   locate = function(note)
     return ("a program in the container %s on %s; to stop it, kill the process that `docker top` shows there")
@@ -138,7 +138,7 @@ engines.registry_digest = with_stored_login(engines.registry_digest, false)
 
 module.method("Container", edit.declaration(module, { raises = { "docker.not_found", "docker.wrong_type" } }))
 
-if native.is_plan() then native.internal("plan/write_preview").add_to_methods(containers) end
+if native.is_plan() then native.internal("plan/preview_methods")(containers) end
 
 native.internal("docker/stats")
 

@@ -19,7 +19,7 @@ local function runs(note)
   return state ~= "Z" and state ~= "X" and tonumber(fields[19]) == note.started
 end
 
-native.internal("procedure/past/tracked").command_stores["local"] = {
+native.internal("command_stores")["local"] = {
   ask = function(note, timeout)
     if not runs(note) then return { state = "unknown", reason = "it has ended, and its exit code is lost" } end
     if not waiting.until_true(timeout, 0.2, function() return not runs(note) end) then

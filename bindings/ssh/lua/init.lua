@@ -10,7 +10,7 @@ local inventory_host = native.internal("inventory/connect_options")
 local hidden = native.hidden("ssh")
 
 -- Queries interrupted commands for a resume.
-native.internal("procedure/past/tracked").command_stores.ssh = {
+native.internal("command_stores").ssh = {
   ask = function(note, timeout) return hidden.ask_tracked(note, { timeout = timeout }) end,
   locate = function(note, failure)
     -- The command leads its own session.
@@ -41,7 +41,7 @@ module.record("HostsOptions", "How to work on many hosts", {
 
 local methods = native.methods("ssh", "Host")
 default_user.accept_false(methods)
-if native.is_plan() then native.internal("plan/write_preview").add_to_methods(methods) end
+if native.is_plan() then native.internal("plan/preview_methods")(methods) end
 methods.get = native.internal("plan/downloads").guarded("Host:get", methods.get)
 native.internal("ssh/directory_copy")(methods)
 

@@ -16,6 +16,10 @@ local place = native.internal("place")
 local Target = {}
 Target.__index = Target
 
+--- The containers and pods that an edited script has given to ops.ensure.on, for resume/recorded_target.lua.
+---@type ensure.Target[]
+Target.opened = {}
+
 ---@class ensure.Command
 ---@field script string
 ---@field args string[]  the first one names the action, the others are $1, $2, ...; plans and journals show them
@@ -63,7 +67,7 @@ function Target.new(at, options)
     native.internal("procedure/run").accounts[connection.name or connection.host] = options.as_user or nil
   elseif self.kind == "Container" or self.kind == "Pod" then
     self.name = self.id:match("([^ ]+)>$")
-    if native.internal("procedure/run").dropped then native.internal("ensure/resume/recorded_target").note(self) end
+    if native.internal("procedure/run").dropped then table.insert(Target.opened, self) end
   else
     frames.fail("usage.argument", "ops.ensure.on: expected the module `local`, a host from ssh.connect, a container or"
       .. " a pod, got " .. native.describe(at))

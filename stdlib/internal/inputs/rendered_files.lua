@@ -11,6 +11,8 @@ local checksums = {}
 --- The same for the files that were rendered before the run began; nil once it has.
 ---@type table<string, string>?
 local early = {}
+---@type fun(path: string, sha256: string)
+local note_source
 
 --- Called with each result of local.read_file.
 ---@param path string
@@ -22,7 +24,7 @@ end
 
 ---@param files table<string, string>
 local function record(files)
-  for path, sha256 in pairs(files) do native.internal("inputs/sources").note_rendered(path, sha256) end
+  for path, sha256 in pairs(files) do note_source(path, sha256) end
 end
 
 ---@param text string  a template
@@ -43,9 +45,10 @@ function rendered_files.note_role(sources)
 end
 
 --- Called when a run has its journal.
-function rendered_files.begin()
+---@param note fun(path: string, sha256: string)  records a rendered file
+function rendered_files.begin(note)
   local files = early or {}
-  early = nil
+  early, note_source = nil, note
   record(files)
 end
 

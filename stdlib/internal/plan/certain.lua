@@ -8,6 +8,8 @@ local certain = {
   --- The messages of certain errors after which the plan has continued.
   ---@type string[]
   passed = {},
+  --- True once a download has a destination whose content only the run will have.
+  has_unknown_downloads = false,
 }
 
 local MISTAKES = { ["secret.placeholder"] = true, ["secret.exposed"] = true }
@@ -90,7 +92,7 @@ function certain.may_be_created(file, before)
     -- A person, or a part that is not planned, may do anything.
     if entry.kind == "manual" or entry.kind == "unknown" then return true end
   end
-  return native.internal("plan/downloads").has_unknown == true or has_stale_values(native.step_path())
+  return certain.has_unknown_downloads or has_stale_values(native.step_path())
 end
 
 --- Calls a read of a file of this machine. After a planned change a plan gives an unknown for a missing file. Here the
@@ -137,7 +139,7 @@ end
 ---@param file string?  the source of a ready step; nil: the script has passed the text
 ---@param has_variables boolean?  the script has passed some
 function certain.of_template(failure, file, has_variables)
-  if file and (may_be_rewritten(file) or native.internal("plan/downloads").has_unknown) then return end
+  if file and (may_be_rewritten(file) or certain.has_unknown_downloads) then return end
   -- The reads of a `done` or a guard are not listed one by one.
   if not file and native.is_read_only() then return end
   local depends_on_script = not file or has_variables and failure.code ~= "template.syntax"

@@ -7,10 +7,9 @@ local saved_diffs = native.internal("plan/saved_diffs")
 return function()
   if saved_diffs.is_wanted or not native.files_with_diffs()[1] then return end
   saved_diffs.is_wanted = true
-  local preview = native.internal("plan/write_preview")
-  preview.add_to_module(native.globals.require("local"))
+  native.internal("plan/write_preview").add_to_module(native.globals.require("local"))
   for module, handle in pairs { ssh = "Host", docker = "Container" } do
     native.globals.require(module)
-    preview.add_to_methods(native.methods(module, handle))
+    native.internal("plan/preview_methods")(native.methods(module, handle))
   end
 end

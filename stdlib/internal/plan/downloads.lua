@@ -65,8 +65,9 @@ end
 
 --- Lets the reads of such a destination return an unknown, instead of failing because its copy is missing.
 local function hide_unknown_files()
-  if downloads.has_unknown then return end
-  downloads.has_unknown = true
+  local certain = native.internal("plan/certain")
+  if certain.has_unknown_downloads then return end
+  certain.has_unknown_downloads = true
   local machine = native.globals.require("local")
   for _, name in ipairs { "read_file", "stat", "exists", "checksum", "list" } do
     local read = machine[name]

@@ -44,6 +44,8 @@ local notes = {
   ---@type table<string, string>  the kinds of the parameters that are not booleans, by their flags
   takes_value = {},
   downloads = 0,
+  --- The number of planned edits that a run does not repeat.
+  unrepeatable_edits = 0,
   ---@type plan.Resume?  only in the plan of a resume
   resume = nil,
   --- In the plan of a resume: the steps that it does not run again.

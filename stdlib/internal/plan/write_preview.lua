@@ -9,7 +9,6 @@ local page_diff = native.internal("plan/page_diff")
 local place = native.internal("place")
 local planned_texts = native.internal("plan/texts")
 local saved_diffs = native.internal("plan/saved_diffs")
-local with_local_reads = native.internal("with_local_reads")
 
 local preview = {}
 
@@ -228,34 +227,6 @@ function preview.add_to_module(machine)
   end)
 end
 
---- Adds the diff to `write_file` and `put` of a handle type.
----@param methods table
-function preview.add_to_methods(methods)
-  watch_other_changes(methods)
-  local write_file, put = methods.write_file, rawget(methods, "put")
-  methods.write_file = function(...)
-    local arguments, count = { ... }, select("#", ...)
-    local at, path, content, options = ...
-    if native.is_unknown(at) or type(at) ~= "userdata" then return write_file(...) end
-    planned(function() write_file(unpack(arguments, 1, count)) end, at, path, options, given(content))
-  end
-  if not put then return end
-  methods.put = function(...)
-    local arguments, count = { ... }, select("#", ...)
-    local at, source, path, options = ...
-    if native.is_unknown(at) or native.is_unknown(source) then return put(...) end
-    if type(at) ~= "userdata" or type(source) ~= "string" then return put(...) end
-    local changes_before = native.planned_changes()
-    local result
-    if classifier.is_password_file(source, false) then
-      result = put(...)
-    else
-      result = planned(function() return put(unpack(arguments, 1, count)) end, at, path, options,
-        function() return with_local_reads(read, native.globals.require("local"), source) end)
-    end
-    if native.planned_changes() > changes_before then native.internal("plan/certain").check_upload(source) end
-    return result
-  end
-end
+preview.read, preview.planned, preview.given, preview.watch_other_changes = read, planned, given, watch_other_changes
 
 return preview

@@ -16,11 +16,14 @@ local text = native.internal("front/text")
 ---@field rest string the text after it, as it was typed
 ---@field prompt prompt.Setting
 ---@field usage fun(problem: string) raises
+---@field run fun(line: string, prompt: prompt.Setting): prompt.Done  runs another line
 
 ---@class prompt.Done
 ---@field failed boolean?
 ---@field script string? Lua that does the same, for `:save`
 ---@field typed string? a shell line, for the comment that `:save --changes` makes of it
+
+local run_line
 
 ---@param unknown string
 ---@return prompt.Done
@@ -42,7 +45,7 @@ local function request_of(command, rest, prompt)
   local flags = text.map(text.keys(command.options or {}), function(flag)
     return "[" .. text.join(" ", flag, command.options[flag] ~= true and command.options[flag] --[[@as string]]) .. "]"
   end)
-  local request = { name = command.name, options = {}, prompt = prompt }
+  local request = { name = command.name, options = {}, prompt = prompt, run = run_line }
   function request.usage(problem)
     text.fail("usage.command", "%s. Usage: %s", problem,
       text.join(" ", command.name, table.concat(flags, " "), command.usage))
@@ -82,7 +85,7 @@ end
 ---@param line string
 ---@param prompt prompt.Setting
 ---@return prompt.Done
-return function(line, prompt)
+function run_line(line, prompt)
   local ok, done = native.pcall(run, line, prompt)
   if ok then return done end
   if not native.is_error(done) or done.code ~= "usage.command" or native.internal("prompt/session").is_watching then
@@ -91,3 +94,5 @@ return function(line, prompt)
   native.say(done.message .. "\n")
   return { failed = true }
 end
+
+return run_line

@@ -176,6 +176,39 @@ local function grant_uses(functions)
   end
 end
 
+--- `settings` of site.lua, with `ark = { recovery = ... }` under the name "ark.recovery".
+---@param given table
+---@return table<string, table>
+local function settings_by_library(given)
+  local found = {}
+  local function add(library, values)
+    if type(values) ~= "table" then
+      file.fail("settings.%s must be a table, got %s", library, native.describe(values))
+    end
+    if found[library] then file.fail("settings has %s twice; keep one", library) end
+    found[library] = {}
+    for key, value in pairs(values) do
+      local part = library .. "." .. tostring(key)
+      if registry.section(part) then add(part, value) else found[library][key] = value end
+    end
+  end
+  for _, library in ipairs(names.sorted(given)) do
+    local name = tostring(library)
+    local known = registry.find(name:match("^[^.]*"))
+    if known and (known.sections[name] or name == known.name) then
+      add(name, given[library])
+      if not known.sections[name] then
+        if next(found[name]) then file.fail("settings has %s, but that library declares none", name) end
+        found[name] = nil
+      end
+    else
+      local hint = native.nearest(name, known and names.sorted(known.sections) or registry.names())
+      if hint ~= "" then file.fail("settings has the unknown library %q%s", name, hint) end
+    end
+  end
+  return found
+end
+
 --- Unloads the scripts that are not in `before`, if a library is among them.
 ---@param before table<string, any>
 ---@return boolean has_unloaded
@@ -202,7 +235,7 @@ local function load(path, run)
   if type(site) ~= "table" or native.is_procedure(site) then return site end
   check_shape(site)
   if site.settings then
-    file.settings = native.internal("site/settings").by_library(site.settings)
+    file.settings = settings_by_library(site.settings)
     -- The libraries that the file has required were loaded without its settings.
     if unload_libraries(before) then site = run() end
   end

@@ -25,39 +25,6 @@ local settings = {
 local function has_named_keys(value) return type(value) == "table" and value[1] == nil and next(value) ~= nil end
 settings.has_named_keys = has_named_keys
 
---- `settings` of site.lua, with `ark = { recovery = ... }` under the name "ark.recovery".
----@param given table
----@return table<string, table>
-function settings.by_library(given)
-  local found = {}
-  local function add(library, values)
-    if type(values) ~= "table" then
-      file.fail("settings.%s must be a table, got %s", library, native.describe(values))
-    end
-    if found[library] then file.fail("settings has %s twice; keep one", library) end
-    found[library] = {}
-    for key, value in pairs(values) do
-      local part = library .. "." .. tostring(key)
-      if registry.section(part) then add(part, value) else found[library][key] = value end
-    end
-  end
-  for _, library in ipairs(names.sorted(given)) do
-    local name = tostring(library)
-    local known = registry.find(name:match("^[^.]*"))
-    if known and (known.sections[name] or name == known.name) then
-      add(name, given[library])
-      if not known.sections[name] then
-        if next(found[name]) then file.fail("settings has %s, but that library declares none", name) end
-        found[name] = nil
-      end
-    else
-      local hint = native.nearest(name, known and names.sorted(known.sections) or registry.names())
-      if hint ~= "" then file.fail("settings has the unknown library %q%s", name, hint) end
-    end
-  end
-  return found
-end
-
 --- True for an edited copy of the whole file. What such a copy lacks in a map was removed on purpose.
 ---@param own table
 ---@param defaults table

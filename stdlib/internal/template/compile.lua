@@ -49,15 +49,6 @@ function compile.file(text, position)
   return function(scope) return (run(scope)) end
 end
 
---- An included file has the settings of its template, and loses its last line break.
----@param text string
----@param position template.Position
----@return template.Statement
-function compile.included(text, position)
-  text = text:gsub("\r\n?", "\n"):gsub("\n$", "")
-  return statements(Tokens.new(lex(text, position.syntax, position), position))
-end
-
 --- Ansible does not convert the text of these filters, if a variable prints nothing else.
 local KEEPS_TEXT = { string = true, to_json = true, to_nice_json = true, to_yaml = true, to_nice_yaml = true }
 

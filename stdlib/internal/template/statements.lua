@@ -1,7 +1,9 @@
 -- Compiles the text and the statements of a template into closures that return their output.
 local native = ...
 
+local Tokens = native.internal("template/tokens")
 local expressions = native.internal("template/expressions")
+local lex = native.internal("template/lexer")
 local signature = native.internal("template/signature")
 local values = native.internal("template/values")
 
@@ -230,6 +232,26 @@ STATEMENTS.macro = function(tokens)
   end
 end
 
+---@param tokens template.Tokens
+---@return fun(scope: template.Scope): string, any  also returns the last value that it has printed
+local function whole_template(tokens)
+  local run = sequence(tokens, {})
+  return function(scope)
+    scope[TOP_LEVEL] = scope
+    local output = run(scope)
+    return output, rawget(scope, PRINTED)
+  end
+end
+
+--- An included file has the settings of its template, and loses its last line break.
+---@param text string
+---@param position template.Position
+---@return template.Statement
+local function included(text, position)
+  text = text:gsub("\r\n?", "\n"):gsub("\n$", "")
+  return whole_template(Tokens.new(lex(text, position.syntax, position), position))
+end
+
 local DEEPEST_INCLUDE = 50
 
 STATEMENTS.include = function(tokens)
@@ -245,7 +267,7 @@ STATEMENTS.include = function(tokens)
     local line, outer = position.line, position.included
     position.line, position.included = 1, { name = name, depth = (outer and outer.depth or 0) + 1 }
     if position.included.depth > DEEPEST_INCLUDE then fail("limit", "includes are nested too deeply; end the cycle") end
-    local output = native.internal("template/compile").included(text, position)(inner_scope(scope))
+    local output = included(text, position)(inner_scope(scope))
     position.line, position.included = line, outer
     return output
   end
@@ -263,13 +285,4 @@ STATEMENTS.block = function(tokens)
   end
 end
 
----@param tokens template.Tokens
----@return fun(scope: template.Scope): string, any  also returns the last value that it has printed
-return function(tokens)
-  local run = sequence(tokens, {})
-  return function(scope)
-    scope[TOP_LEVEL] = scope
-    local output = run(scope)
-    return output, rawget(scope, PRINTED)
-  end
-end
+return whole_template

@@ -2,8 +2,8 @@
 -- after the edit, and now.
 local native = ...
 
-local content = native.internal("ensure/content/content")
 local diff = native.internal("diff")
+local split_lines = native.internal("ensure/content/split_lines")
 local text = native.internal("front/text")
 
 --- A line that belongs to the key, pattern or block of an edit.
@@ -59,7 +59,7 @@ end
 ---@return ensure.LineScope
 function line_reversal.matching(is_own)
   return { find = function(whole)
-    return text.map(content.lines(whole).lines, function(line, number)
+    return text.map(split_lines(whole).lines, function(line, number)
       return is_own(line) and { number = number, value = line }
     end)
   end }
@@ -88,7 +88,7 @@ end
 local function hunks_of(scope, old, new)
   local by_others, hunks = {}, {}
   for side, whole in pairs { old = old, new = new } do
-    local lines = content.lines(whole).lines
+    local lines = split_lines(whole).lines
     for position, own in ipairs(scope.find(whole)) do
       local others = own.number - position
       if not by_others[others] then
@@ -139,11 +139,11 @@ end
 ---@param current string  its own lines mean the same as those of `new`
 ---@return string?  nil: ambiguous
 local function with_old_lines(scope, old, new, current)
-  local file, own_now, own_then = content.lines(current), scope.find(current), scope.find(new)
+  local file, own_now, own_then = split_lines(current), scope.find(current), scope.find(new)
   local hunks, inserted = hunks_of(scope, old, new), {}
   -- A program has split or joined the lines of the key, so they can only be replaced together.
   if #own_now ~= #own_then then
-    local lines = content.lines(old).lines
+    local lines = split_lines(old).lines
     hunks = { { old = text.map(scope.find(old), function(own) return lines[own.number] end),
       positions = text.map(own_now, function(_, position) return position end) } }
   end
@@ -158,7 +158,7 @@ local function with_old_lines(scope, old, new, current)
       for _, own in ipairs(own_then) do
         if own.number < number then number = number + 1 end
       end
-      local at = insertion_point(content.lines(new).lines, file.lines, number)
+      local at = insertion_point(split_lines(new).lines, file.lines, number)
       if not at then return nil end
       table.insert(inserted, 1, { at = at, lines = hunk.old })
     end
@@ -189,7 +189,7 @@ end
 ---@return table<string, integer[]?>
 local function numbers_by_line(whole)
   local numbers = {}
-  for number, line in ipairs(content.lines(whole).lines) do
+  for number, line in ipairs(split_lines(whole).lines) do
     local trimmed = line:match("^%s*([^#;%s].*)$")
     if trimmed then numbers[trimmed] = text.append(numbers[trimmed] or {}, { number }) end
   end
@@ -227,7 +227,7 @@ end
 function line_reversal.may_be_rewritten(old, new, current)
   local function set_of(whole)
     local set = {}
-    for _, line in ipairs(content.lines(whole).lines) do set[line] = true end
+    for _, line in ipairs(split_lines(whole).lines) do set[line] = true end
     return set
   end
   local function first_word(line) return (line:match("[^%s=:]+") or ""):lower() end

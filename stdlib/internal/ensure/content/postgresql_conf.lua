@@ -2,8 +2,8 @@
 -- that of an included file.
 local native = ...
 
-local content = native.internal("ensure/content/content")
 local line_reversal = native.internal("ensure/content/line_reversal")
+local split_lines = native.internal("ensure/content/split_lines")
 local text = native.internal("front/text")
 
 local IS_INCLUDE = { include = true, include_if_exists = true, include_dir = true }
@@ -70,7 +70,7 @@ return function(key, value, is_absent, reject)
     .. " boolean or a secret; write a list as one text with commas")) --[[@as string]]
   local function apply(whole, refuse)
     if whole:find("\r[^\r\n]") then refuse("a line ends in a carriage return alone; convert the line breaks to LF") end
-    local file = content.lines(whole)
+    local file = split_lines(whole)
     local found, last_include = find(file.lines, name)
     local last = found[#found]
     local is_final = not is_absent and last and last.number > last_include
@@ -84,7 +84,7 @@ return function(key, value, is_absent, reject)
     return file.text()
   end
   local scope = { find = function(whole)
-    local found, last_include = find(content.lines(whole).lines, name)
+    local found, last_include = find(split_lines(whole).lines, name)
     return text.map(found, function(own)
       local mark = own.number < last_include and "overridable " or ""
       return { number = own.number, value = mark .. meaning_of(own.word) }

@@ -29,6 +29,12 @@ else access=missing; fi
 
 ---@alias ensure.BackupAccess "readable"|"denied"|"missing"
 
+--- The staging directory of a step. Its name is the same in a resume, which removes what a killed script has left.
+---@param top string
+---@param backup string
+---@return string
+function backups.stage(top, backup) return top .. "/.opshost-" .. native.sha256(backup):sub(1, 16) end
+
 --- True if an attempt of the step is known to have made its change.
 ---@param step ensure.Step
 ---@return boolean

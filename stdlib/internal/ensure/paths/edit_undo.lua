@@ -2,6 +2,7 @@
 -- in the file as it is now. The old values come from the step's backup, so the journal needs none.
 local native = ...
 
+local backups = native.internal("ensure/paths/backups")
 local facts = native.internal("procedure/steps/step_facts")
 local model = native.internal("ensure/model")
 local obstacles = native.internal("procedure/rollback/obstacles")
@@ -149,7 +150,7 @@ function edit_undo.send(target, step, path, edit, now, wanted, timeout)
   if not native.is_plan() and not is_chosen(step) then native.record_value("fact", { path = fact_path(step) }, true) end
   if states.line(wanted) == states.line(current) and not now.is_staged then return end
   local saved_in = path_obstacles.directory_for_found(step.path, now.backup)
-  local stage = native.internal("ensure/paths/path_undo").stage(now.fact.top, now.backup)
+  local stage = backups.stage(now.fact.top, now.backup)
   local names = table.concat(text.map(edit.parts, function(part) return part.name end), ", ")
   local diff, kept_diff, page_diff = states.diffs(path, current, wanted)
   local header = table.concat({ now.backup, now.fact.path, stage, now.fact.top, states.line(current), wanted.uid,

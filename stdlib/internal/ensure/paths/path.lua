@@ -191,7 +191,7 @@ return function(target, path, options, spec)
     local diff, kept_diff, page_diff = states.diffs(path, old, wanted,
       native.internal("plan/saved_diffs").has(path))
     local ids = old.type == "absent" and found or wanted
-    local header = table.concat({ backup, found.path, undo.stage(before.top, backup), before.top, states.line(old),
+    local header = table.concat({ backup, found.path, backups.stage(before.top, backup), before.top, states.line(old),
       ids.uid or "", ids.gid or "", old.type == "absent" and wanted.inherits and "inherit" or wanted.mode or "",
       (wanted.converted or wanted.source or {}).sha256 or wanted.detail or "", input, "" }, "\n")
     local was = old.type == "link" and wanted.type == "link" and old.detail ~= wanted.detail

@@ -18,12 +18,6 @@ local undo = {}
 
 local function edit_undo() return native.internal("ensure/paths/edit_undo") end
 
---- The staging directory of a step. Its name is the same in a resume, which removes what a killed script has left.
----@param top string
----@param backup string
----@return string
-function undo.stage(top, backup) return top .. "/.opshost-" .. native.sha256(backup):sub(1, 16) end
-
 ---@class ensure.Situation
 ---@field fact table
 ---@field backup string
@@ -44,8 +38,8 @@ local function inspect(target, step, spec, timeout)
   local fact, backup = facts.read(step.path, "before"), backups.recorded(step)
   if not fact then return nil end
   local before, staged, after = target:read({ script = scripts.READ_BACKUP, what = "read the backup " .. backup,
-    args = { "backup", backup, undo.stage(fact.top, backup) }, touches = model.read_path(backup), timeout = timeout })
-    :match("^([^\n]*)\n(%l*)(\n.*)$")
+    args = { "backup", backup, backups.stage(fact.top, backup) }, touches = model.read_path(backup),
+    timeout = timeout }):match("^([^\n]*)\n(%l*)(\n.*)$")
   local found = probe.path(target, fact.path, { limit = spec.limit, timeout = timeout })
   local inode = found.state.type == "file" and (found.state.stamp or ""):match("^%d+")
   return { fact = fact, backup = backup, found = found,
@@ -328,7 +322,7 @@ function undo.run(target, step, path, spec, timeout)
     touches = path,
     note = { mark = previous.type == "absent" and "-" or current.type == "absent" and "+" or "~", diff = page_diff },
     what = what .. states.attribute_changes(current, previous), timeout = timeout, diff = diff, kept_diff = kept_diff,
-    stdin = table.concat({ now.backup, fact.path, undo.stage(fact.top, now.backup), fact.top, states.line(current),
+    stdin = table.concat({ now.backup, fact.path, backups.stage(fact.top, now.backup), fact.top, states.line(current),
       "", "", members == "keep" and "keep" or "", "", saved_in or "", "" }, "\n") }
   if saved_in then
     obstacles.saved(path .. (target.name and " on " .. target.name or ""),

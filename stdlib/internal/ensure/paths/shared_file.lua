@@ -3,12 +3,12 @@
 -- a backup of its own, under the path of the undo.
 local native = ...
 
-local content = native.internal("ensure/content/content")
 local facts = native.internal("procedure/steps/step_facts")
 local line_reversal = native.internal("ensure/content/line_reversal")
 local model = native.internal("ensure/model")
 local path_undo = native.internal("ensure/paths/path_undo")
 local probe = native.internal("ensure/paths/probe")
+local split_lines = native.internal("ensure/content/split_lines")
 local states = native.internal("ensure/paths/states")
 local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
@@ -20,13 +20,14 @@ local text = native.internal("front/text")
 ---@field is_secret boolean
 ---@field limit integer  the size of the largest file
 ---@field apply fun(text: string, refuse: fun(reason: string)): string
+---@field goal_of function  content.edit_goal, for the edit that reverts it
 
 local shared_file = {}
 
 ---@param whole string
 ---@return string
 local function sorted_lines(whole)
-  local lines = content.lines(whole).lines
+  local lines = split_lines(whole).lines
   table.sort(lines)
   return table.concat(lines, "\n")
 end
@@ -98,7 +99,7 @@ function shared_file.revert(edit, step)
   if not now or not now.before or now.is_own or now.before == states.line(now.found.state) then return false end
   local result = text_without_edit(edit, step, now)
   if not result then return false end
-  local goal = content.edit_goal(edit.target, now.fact.path,
+  local goal = edit.goal_of(edit.target, now.fact.path,
     { timeout = edit.options.timeout, validate = edit.options.validate }, edit.is_secret, function(current, refuse)
       if current ~= now.found.state.content then refuse("somebody is changing it at the same time") end
       return result

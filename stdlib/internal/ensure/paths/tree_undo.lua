@@ -6,7 +6,6 @@ local facts = native.internal("procedure/steps/step_facts")
 local model = native.internal("ensure/model")
 local obstacles = native.internal("procedure/rollback/obstacles")
 local path_obstacles = native.internal("ensure/paths/path_obstacles")
-local path_undo = native.internal("ensure/paths/path_undo")
 local probe = native.internal("ensure/paths/probe")
 local resource = native.internal("ensure/resource")
 local scripts = native.internal("ensure/paths/tree_scripts")
@@ -31,7 +30,7 @@ local tree_undo = {}
 ---@param saved_in string?  the directory for the entries of the member `found`
 ---@return string
 function tree_undo.input(backup, fact, members, saved_in)
-  return table.concat({ backup, fact.path, path_undo.stage(fact.top, backup), fact.top, "", "", "", "", "",
+  return table.concat({ backup, fact.path, backups.stage(fact.top, backup), fact.top, "", "", "", "", "",
     saved_in or "",
     tree_source.tar(members) }, "\n")
 end
@@ -60,7 +59,7 @@ function tree_undo.inspect(target, step, timeout)
   local situation = { changes = {}, foreign = {}, is_as_left = fact ~= nil }
   if not fact then return situation end
   local head, scan = target:read({ script = scripts.READ_BACKUP, what = "read the backup " .. backup, timeout = timeout,
-    args = { "tree backup", backup, fact.top, path_undo.stage(fact.top, backup) },
+    args = { "tree backup", backup, fact.top, backups.stage(fact.top, backup) },
     touches = model.read_path(fact.path) }):match("^(%Z*)%z(.*)$")
   local histories, found, access = {}, tree_changes.parse(scan, fact.top), head:match("^%l+")
   for name, from, to, attempt in head:gmatch("\n%.([^\t\n]*)\t([^\t]*)\t([^\t]*)\t(%d+)") do

@@ -7,13 +7,6 @@ local Target = native.internal("ensure/target")
 
 local recorded_target = {}
 
---- The containers and pods that the script has given to ops.ensure.on.
----@type ensure.Target[]
-local opened = {}
-
----@param target ensure.Target
-function recorded_target.note(target) table.insert(opened, target) end
-
 ---@param options table?  of ssh.connect
 ---@param login table?  of the journal
 ---@return boolean
@@ -47,7 +40,7 @@ end
 ---@return ensure.Target?
 local function find_container(recorded)
   local backup = recorded.backup
-  for _, target in ipairs(opened) do
+  for _, target in ipairs(Target.opened) do
     local is_same = target.kind == backup.kind and target.name == backup.name
       and (recorded.target or target.id) == target.id
     if is_same then

@@ -2,6 +2,7 @@
 local native = ...
 
 local content = native.internal("ensure/content/content")
+local split_lines = native.internal("ensure/content/split_lines")
 local step = native.internal("ensure/step")
 
 ---@param line string
@@ -46,7 +47,7 @@ end
 ---@return ensure.LineScope
 local function scope_of(opening, closing)
   return { find = function(whole)
-    local lines, own = content.lines(whole).lines, {}
+    local lines, own = split_lines(whole).lines, {}
     local marks = marks_of(lines, opening, closing)
     for number = marks[1] or 1, marks[#marks] or 0 do own[#own + 1] = { number = number, value = lines[number] } end
     return own
@@ -66,14 +67,14 @@ return function(target, path, given, options)
     reject('`marker` must be one line with {mark}: "# {mark} shop"')
   end
   local block = { opening }
-  for i, line in ipairs(content.lines(text).lines) do
+  for i, line in ipairs(split_lines(text).lines) do
     if line == opening or line == closing then reject("the text contains the marker " .. line) end
     block[i + 1] = line
   end
   block[#block + 1] = closing
   local name = ("block %s %s%s"):format(path, options.absent and "without " or "", opening)
   local function edit(old, refuse)
-    local file = content.lines(old)
+    local file = split_lines(old)
     local marks = marks_of(file.lines, opening, closing)
     local is_pair = #marks == 2 and trimmed(file.lines[marks[1]]) == trimmed(opening)
       and trimmed(file.lines[marks[2]]) == trimmed(closing)

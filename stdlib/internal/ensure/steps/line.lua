@@ -7,6 +7,7 @@ local frames = native.internal("procedure/frame")
 local line_match = native.internal("ensure/content/line_match")
 local run = native.internal("procedure/run")
 local saved_changes = native.internal("plan/saved_changes")
+local split_lines = native.internal("ensure/content/split_lines")
 local step = native.internal("ensure/step")
 
 --- The numbers of the matching lines that the new line replaces.
@@ -33,7 +34,7 @@ end
 ---@return string
 ---@return integer?
 local function expanded(text, matches, template)
-  local file, matching, first = content.lines(text), {}, nil
+  local file, matching, first = split_lines(text), {}, nil
   for i, old in ipairs(file.lines) do matching[#matching + 1] = matches(old) and i or nil end
   if not matching[1] then return text, nil end
   local sample, is_there = template.expand(file.lines[to_replace(file.lines, matching, true, false)[1]]), false
@@ -63,7 +64,7 @@ local function edit_with_references(is_finished, template, matches, options, rej
         .. "same line again"):format(again, again == changed and "again" or "too"))
     end
     if changed then return new end
-    local lines = content.lines(text).lines
+    local lines = split_lines(text).lines
     for _, old in ipairs(lines) do
       if matches(old) or template.could_give(old) then return text end
     end
@@ -123,7 +124,7 @@ return function(target, path, given, options)
       function(old) return matches(old) or template.could_give(old) end)
   end
   local function edit(text, refuse)
-    local file, matching, is_there = content.lines(text), {}, false
+    local file, matching, is_there = split_lines(text), {}, false
     for i, old in ipairs(file.lines) do
       if matches and matches(old) or not matches and old == line then matching[#matching + 1] = i end
       is_there = is_there or old == line

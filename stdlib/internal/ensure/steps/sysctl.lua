@@ -6,6 +6,7 @@ local model = native.internal("ensure/model")
 local parameters = native.internal("ensure/kernel_parameters")
 local resource = native.internal("ensure/resource")
 local resource_obstacles = native.internal("ensure/resource_obstacles")
+local split_lines = native.internal("ensure/content/split_lines")
 local step = native.internal("ensure/step")
 
 local DEFINITIONS = "definitions:\n"
@@ -191,7 +192,7 @@ return function(target, given_name, given, options)
   end
   local value = type(given) == "number" and ("%.0f"):format(given) or parameters.normalized(name, given)
   local function edit(text)
-    local file, is_set = content.lines(text), false
+    local file, is_set = split_lines(text), false
     for i, line in ipairs(file.lines) do
       local old = value_in(line, name)
       is_set = is_set or old ~= nil

@@ -306,7 +306,7 @@ local function change(watch, called, fn, ...)
 end
 
 ---@return boolean
-local function reads_own_files() return (native.reads_own_files or {})[native.fiber()] == true end
+local function reads_own_files() return native.reads_own_files[native.fiber()] == true end
 
 ---@param called prelude.Called
 ---@param fn function

@@ -3,6 +3,7 @@
 -- cannot be found, and no clean-up or undo runs beside a command.
 local native = ...
 
+local command_stores = native.internal("command_stores")
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local step_kind = native.internal("step_kind")
@@ -10,17 +11,6 @@ local step_kind = native.internal("step_kind")
 local raw_pcall, raw_error = native.pcall, error
 
 local tracked = {}
-
---- module -> { ask(note, timeout), forget(note), records_before_sending }, for its journal notes "tracked".
----   ask          waits for a running command and returns { state, reason, result }, state being "never_began",
----                "running", "ended" or "unknown"; does not wait for jobs. Raises `*.exit` or `*.signal` for an
----                end that was not accepted, `wait.timeout` for a command that does not end
----   locate       (note, that error): where the command runs, and how to stop it
----   forget       deletes the stored data; the outcome is in the journal
----   with_own_login  (note, host of the inventory or nil): removes the login from a note of another machine. Without
----                this function such a command cannot be queried
----   records_before_sending  functions that write their note ("tracked" or "untracked") before they send anything
-tracked.command_stores = {}
 
 --- By the path of their step: the commands that may be running, according to the last query of their host.
 --- `is_running`: the host has said so; otherwise it has not answered.
@@ -60,7 +50,7 @@ end
 -- Deletes the stored data. Ignores errors, because the outcome is recorded.
 local function forget(change)
   if native.is_plan() then return end
-  local ok, failure = raw_pcall(tracked.command_stores[change.note.module].forget, change.note)
+  local ok, failure = raw_pcall(command_stores[change.note.module].forget, change.note)
   if not ok and native.is_stop(failure) then raw_error(failure, 0) end
 end
 
@@ -125,7 +115,7 @@ local function state_of_command(change, ok, answer)
 end
 
 local function keeper_of(change)
-  for _, keeper in pairs(tracked.command_stores) do
+  for _, keeper in pairs(command_stores) do
     if keeper.records_before_sending[change.called] then return keeper end
   end
   return nil
@@ -149,7 +139,7 @@ end
 
 -- Returns whether the command has succeeded, and the error of one that has failed. Raises for one that keeps running.
 local function ask(change, step, timeout)
-  local keeper = tracked.command_stores[change.note.module]
+  local keeper = command_stores[change.note.module]
   if not keeper then
     stays_open(change, "the script has not loaded " .. change.note.module .. ", which could ask")
     return false, nil

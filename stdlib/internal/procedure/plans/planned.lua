@@ -4,7 +4,6 @@ local native = ...
 local raw_pcall, raw_error = native.pcall, error
 
 local planned = {
-  edits = 0,  -- planned edits that a run does not repeat
   changing = {},  -- path of a step with changes -> "surely", or "maybe" if it is done now
   replayed = {},  -- in the plan of a resume or rollback: path of a step or handler -> { name, frame, options }
 }

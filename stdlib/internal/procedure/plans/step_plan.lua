@@ -25,10 +25,10 @@ end
 -- Retries like a run, which sends the changes before the failure again, but not after an unrepeatable one.
 local function try(step)
   step.s.attempt = step.s.attempt + 1
-  local edits = planned.edits
+  local edits = notes.unrepeatable_edits
   local ok, value = raw_pcall(step.options.run, step.s)
   if ok then return value end
-  local repeatable = planned.edits == edits and not native.has_unrepeatable_change()
+  local repeatable = notes.unrepeatable_edits == edits and not native.has_unrepeatable_change()
   if not repeatable or not steps.may_retry(step, value, step.s.attempt) then raw_error(value, 0) end
   return try(step)
 end

@@ -47,7 +47,11 @@ end
 function inputs.begin(request)
   for _, record in ipairs(accepted) do native.append("source", record) end
   native.internal("inputs/sent_secrets").watch()
-  if goes_forward(request) then native.internal("inputs/rendered_files").begin() end
+  if goes_forward(request) then
+    native.internal("inputs/rendered_files").begin(function(...)
+      native.internal("inputs/sources").note_rendered(...)
+    end)
+  end
   if goes_forward(request) and not native.seam then
     run.before_each_change(function(...)
       if run.has_lanes then native.internal("inputs/sent_files")(...) end

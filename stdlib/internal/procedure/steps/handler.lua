@@ -306,7 +306,7 @@ local function stop_options(handler)
       verify_undo = function() return not options.running() end,
     })
   end
-  local stop = not options.undo and services.stopper(handler)
+  local stop = not options.undo and native.internal("procedure/steps/service_stopper")(handler)
   return stop and step_options(handler, { undo = stop }) or nil
 end
 

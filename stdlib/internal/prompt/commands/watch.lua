@@ -16,7 +16,7 @@ local function action_of(request, line)
     if not text.find(REPEATABLE, line:match("^%S+")) then
       request.usage("LINE is Lua, or one of " .. table.concat(REPEATABLE, " "))
     end
-    return function() native.internal("prompt/commands")(line, request.prompt) end
+    return function() request.run(line, request.prompt) end
   end
   local source = native.prompt_source(line)
   local chunk, problem = native.load("return " .. source, "=repl")

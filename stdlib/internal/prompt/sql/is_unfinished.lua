@@ -9,6 +9,6 @@ return function(typed)
   if not code then return true end
   local line = native.internal("plain_text").trim(code)
   local is_whole = line == "" or line:sub(-1) == ";" or line:find("^\\[gG]", -2) or line:lower():find("^use%s+%S+$")
-    or line == "help" or native.internal("prompt/sql/mode").is_exit(line)
+    or line == "help" or native.internal("prompt/sql/is_exit")(line)
   return not is_whole
 end

@@ -1,6 +1,7 @@
 -- The SQL mode: each line is SQL for the same sessions, so USE, SET and BEGIN last.
 local native = ...
 
+local is_exit = native.internal("prompt/sql/is_exit")
 local session = native.internal("prompt/session")
 local text = native.internal("front/text")
 
@@ -15,13 +16,6 @@ function mode.label() return "sql:" .. assert(current).hosts end
 ---@param typed string
 ---@return boolean
 function mode.is_unfinished(typed) return native.internal("prompt/sql/is_unfinished")(typed) end
-
----@param line string
----@return boolean
-function mode.is_exit(line)
-  local word = line:lower():gsub(";$", "")
-  return word == "\\q" or word == "exit" or word == "quit"
-end
 
 local function leave()
   if current then current.sessions:close() end
@@ -66,7 +60,7 @@ end
 ---@param line string
 ---@return prompt.Done
 function mode.run(line)
-  if not current or mode.is_exit(line) then
+  if not current or is_exit(line) then
     leave()
     return {}
   end

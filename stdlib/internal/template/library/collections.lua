@@ -2,6 +2,7 @@
 -- Ansible.
 local native = ...
 
+local callables = native.internal("template/callables")
 local operators = native.internal("template/operators")
 local unicode = native.internal("template/unicode")
 local values = native.internal("template/values")
@@ -31,7 +32,7 @@ end
 ---@return fun(item: any): any
 local function by_name(kind, arguments, keywords)
   if type(arguments[1]) ~= "string" then values.fail("value", "expected the name of a %s in quotes", kind) end
-  local callable = native.internal("template/library").find(kind, arguments[1])
+  local callable = callables.find(kind, arguments[1])
   return function(item) return callable({ item, unpack(arguments, 2) }, keywords) end
 end
 
