@@ -2,6 +2,7 @@
 local native = ...
 
 local inventory_host = native.internal("inventory/connect_options")
+local jump_host = native.internal("ssh/jump_host")
 local limit = native.internal("inventory/limit")
 local ssh_endpoint = native.internal("docker/ssh_endpoint")
 
@@ -58,7 +59,7 @@ local function connect_to_host(connect, host, options, ...)
   local ssh = native.globals.require("ssh")
   local own = inventory_host.value_of(host, "docker_endpoint")
   if ssh_endpoint.is_one(own) then return connect(ssh_endpoint.resolve(own, options, host)) end
-  if with_way.via == nil and own and host.via then with_way.via = inventory_host.way_to(host, with_way) end
+  if with_way.via == nil and own and host.via then with_way.via = jump_host(host, with_way) end
   local is_behind_ssh = not own and not inventory_host.is_this_machine(host)
   if with_way.via == nil and is_behind_ssh then
     with_way.via = ssh.connect(rawget(host, "is_unlisted") and host.name or host)

@@ -2,6 +2,7 @@
 local native = ...
 
 local inventory_host = native.internal("inventory/connect_options")
+local jump_host = native.internal("ssh/jump_host")
 
 local ssh_endpoint = {}
 
@@ -56,7 +57,7 @@ function ssh_endpoint.resolve(endpoint, options, owner)
   elseif owner and owner.via and login.via == nil then
     -- As for a tcp:// endpoint, unless the inventory has a route for that name, or it is the jump host itself.
     local is_listed = inventory_host.chosen_host(login.host) ~= login.host
-    if not is_listed and login.host ~= owner.via.address then login.via = inventory_host.way_to(owner, {}) end
+    if not is_listed and login.host ~= owner.via.address then login.via = jump_host(owner, {}) end
   end
   all.via = ssh.connect(login)
   return socket, all

@@ -2,6 +2,7 @@
 local native = ...
 
 local inventory_host = native.internal("inventory/connect_options")
+local jump_host = native.internal("ssh/jump_host")
 local limit = native.internal("inventory/limit")
 local redirects = native.internal("mysql/redirects")
 local value_of = inventory_host.value_of
@@ -86,7 +87,7 @@ local function mysql_options(host, given)
     has_warned = true
     native.warn(("mysql_socket of %s has no effect without a route; add mysql_via=ssh to use it"):format(host.name))
   end
-  options.host, options.via = host.address, inventory_host.way_to(host, given)
+  options.host, options.via = host.address, jump_host(host, given)
   return options
 end
 

@@ -4,7 +4,7 @@ local native = ...
 local ansible_arguments = native.internal("ssh/ansible_arguments")
 local become = native.internal("ssh/become")
 local inventory_host = native.internal("inventory/connect_options")
-local refused_variables = native.internal("inventory/refused_variables")
+local jump_host = native.internal("ssh/jump_host")
 local sudo_passwords = native.internal("inventory/sudo_passwords")
 local value_of = inventory_host.value_of
 
@@ -15,10 +15,10 @@ inventory_host.bindings.ssh = {
 }
 
 local function check_ssh(host, given)
-  refused_variables.check_login(host, nil, given)
+  inventory_host.check_login(host, given)
   for _, name in ipairs { "ansible_connection", "ansible_ssh_args", "ansible_ssh_common_args",
-    "ansible_ssh_extra_args" } do refused_variables.check(host, name) end
-  if rawget(host, "project") then native.internal("inventory/relative_paths").check(host) end
+    "ansible_ssh_extra_args" } do inventory_host.check(host, name) end
+  if rawget(host, "project") then native.internal("inventory/relative_paths").check(host, value_of) end
 end
 
 -- A template or vault value that cannot be read is skipped, because the login may need no sudo. The second result
@@ -65,7 +65,7 @@ local function ssh_options(host, given)
   end
   local skipped
   if given.as_user_password == nil then options.as_user_password, skipped = sudo_password(host, given) end
-  options.via = inventory_host.way_to(host, given)
+  options.via = jump_host(host, given)
   inventory_host.variables(host, "ssh", { as_user = true, as_user_method = true }, options)
   options.options = ansible_arguments.applied(host, options.options, given.transport or options.transport)
   local user = given.as_user

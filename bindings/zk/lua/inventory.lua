@@ -3,6 +3,7 @@ local native = ...
 
 local host_group = native.internal("inventory/host_group")
 local inventory_host = native.internal("inventory/connect_options")
+local jump_host = native.internal("ssh/jump_host")
 local limit = native.internal("inventory/limit")
 
 local raw_error = error
@@ -130,7 +131,7 @@ local function resolved(options)
   add_common_variables(hosts, copy)
   if copy.via == nil then
     local first = check_one_way(hosts)
-    if first then copy.via = inventory_host.way_to(first, copy) end
+    if first then copy.via = jump_host(first, copy) end
   end
   return copy, hosts
 end

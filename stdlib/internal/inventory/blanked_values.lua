@@ -57,12 +57,13 @@ end
 ---@param host string
 ---@param name string
 ---@param stored any
+---@param load inventory.Loader
 ---@param is_written boolean?  `stored` is the variable's template, and not its value
 ---@return any
-function blanked_values.read(host, name, stored, is_written)
+function blanked_values.read(host, name, stored, load, is_written)
   local value = restored(stored, nil)
   if value ~= nil then return value end
-  local inventory = native.internal("inventory/chosen").whole()
+  local inventory = load()
   local source = inventory and native.internal("inventory/variables").source_of(inventory)
   local current = source and (is_written and source.written(host) or inventory:find_host(host))
   value = current and restored(stored, rawget(current.vars, name))

@@ -11,13 +11,25 @@ local known, given, corrected, of_run
 
 local loaded = {}
 
+---@return table
+local function module() return native.internal("inventory/module") end
+
 --- The inventory, without --limit; nil if chosen.file() is nil. It is read once, because it may be a slow script.
 function chosen.whole()
   local path, password = chosen.file(), native.internal("inventory/vault").password_file()
   if path and (loaded.path ~= path or loaded.password ~= password) then
-    loaded = { path = path, password = password, inventory = native.globals.require("ops.inventory").load(path) }
+    loaded = { path = path, password = password, inventory = module().exports.load(path) }
   end
   return path and loaded.inventory
+end
+
+--- Prepares hosts that come from a journal or from the coordinator of a fleet.
+---@param hosts table?  one, or a list
+---@return table
+local function prepare(hosts)
+  -- It declares the errors that their variables raise.
+  if hosts then module() end
+  return refused_variables.prepare(hosts, nil, chosen.whole)
 end
 
 --- The sources as absolute paths, with commas between them.
@@ -27,21 +39,9 @@ function chosen.absolute()
   return table.concat(paths, ","), #paths
 end
 
---- Takes the corrected connection details of an earlier resume or of this one. Raises if a secret variable of the hosts
---- is not available, as with a missing vault password.
-function chosen.resume(request)
-  corrected, of_run = request.corrected_hosts, nil
-  if request.corrects_hosts then corrected, of_run = native.internal("inputs/corrected_hosts")(), nil end
-  if request.own_checkout then corrected = native.internal("team/fetched").hosts(request.options.edited) end
-  for _, host in ipairs(chosen.packed()) do
-    while type(host) == "table" do
-      for name, reason in pairs(host.refused or {}) do
-        if reason.variable and not reason.is_optional then refused_variables.check(host, name, "detect") end
-      end
-      host = host.via
-    end
-  end
-end
+--- Gives a resumed run these hosts in place of the recorded ones.
+---@param hosts table[]?  nil: the recorded ones
+function chosen.correct(hosts) corrected, of_run = hosts, nil end
 
 --- What is known of the selected hosts in the inventory's file.
 ---@return table  whole, limit, names; `rendered` by name; `hosts` and `outline`, once they were needed
@@ -134,10 +134,7 @@ end
 local FEWEST_PACKED = 200
 
 ---@return table
-local function packed_hosts()
-  native.globals.require("ops.inventory")
-  return native.internal("inventory/packed_hosts")
-end
+local function packed_hosts() return native.internal("inventory/packed_hosts") end
 
 ---@class inventory.Stored
 ---@field list table[]  as packed_hosts.pack returns it; scripts get only copies
@@ -160,7 +157,7 @@ local function stored()
       table.insert(of_run.outline, { name = host.name, groups = host.groups })
     end
   end
-  if list then refused_variables.prepare(whole) end
+  if list then prepare(whole) end
   return of_run
 end
 
@@ -170,7 +167,7 @@ end
 local function unpacked(from, name)
   local host = packed_hosts().unpack(from.by_name[name], from.by_name)
   native.internal("inventory/blanked_values").guard(host)
-  return refused_variables.prepare(host)
+  return prepare(host)
 end
 
 --- The selected hosts. A resumed run keeps its original hosts, even if the inventory has changed. Raises
@@ -294,7 +291,7 @@ end
 function chosen.give(record, hosts)
   native.internal("inventory/ansible_templates").allow(record and record.unsafe)
   of_run, record_of_run, outside_of_run = nil, nil, nil
-  given = { record = record, hosts = refused_variables.prepare(hosts) }
+  given = { record = record, hosts = prepare(hosts) }
 end
 
 return chosen

@@ -68,6 +68,14 @@ local function is_host(value)
 end
 inventory_host.is_host = is_host
 
+local function chosen_inventory() return native.internal("inventory/chosen").whole() end
+
+--- refused_variables.check for any host, also one from a journal.
+function inventory_host.check(host, name, mode) return refused_variables.check(host, name, chosen_inventory, mode) end
+
+--- Raises the reason if a field of the host's login has no value, unless `given` has that field.
+function inventory_host.check_login(host, given) refused_variables.check_login(host, nil, given, chosen_inventory) end
+
 local function place_of(host, variable)
   for place, name in pairs(host.places or {}) do
     if name == variable then return place .. ": " end
@@ -80,7 +88,7 @@ local function value_of(host, name)
   name = variable_for(host, name)
   local value = rawget(host.vars, name)
   -- Also with a value: that of ssh_options may be only the part that Ansible's variables add.
-  local computed = refused_variables.check(host, name, native.is_secret_name(name) and "secret" or "reveal")
+  local computed = inventory_host.check(host, name, native.is_secret_name(name) and "secret" or "reveal")
   if computed ~= nil then return computed end
   if type(value) ~= "string" or not value:find("{{", 1, true) then return value end
   raw_error(native.internal("inventory/unrendered").error(host.name, name) or native.new_error("inventory.template",
@@ -110,7 +118,7 @@ end
 -- Reads a secret of the host. Call it only if the script gives none, because a person may have to type it.
 local function secret(host, name, reference)
   name = name == "password" and rawget(host, "project") and "ansible_password" or variable_for(host, name)
-  if not reference then return refused_variables.check(host, name) end
+  if not reference then return inventory_host.check(host, name) end
   if native.reveal(reference) then return reference end
   if reference == "input" then return type_secret(host, name) end
   local ok, value = raw_pcall(native.globals.require("ops.secret").from, reference)
@@ -134,13 +142,6 @@ local function variables(host, binding, apart, into)
     end
   end
   return into
-end
-
--- The jump host: from the script, else from the inventory.
-local function way_to(host, given)
-  if given.via ~= nil or not host.via then return nil end
-  local ssh = native.globals.require("ssh")
-  return limit.use_as_route(ssh.connect { host = host.via, as_user = false, is_jump_host = true })
 end
 
 --- The host of that name in the inventory, also outside of --limit; else the given value.
@@ -207,7 +208,6 @@ function inventory_host.is_this_machine(host)
   return connection == "local" or connection == "ansible.builtin.local"
 end
 
-inventory_host.value_of, inventory_host.secret = value_of, secret
-inventory_host.variables, inventory_host.way_to = variables, way_to
+inventory_host.value_of, inventory_host.secret, inventory_host.variables = value_of, secret, variables
 
 return inventory_host

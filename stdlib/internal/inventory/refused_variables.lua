@@ -8,20 +8,26 @@ local unrendered = native.internal("inventory/unrendered")
 
 local raw_error = error
 
---- `unguarded` has the methods of an inventory without the wrappers of `guard`.
-local refused_variables = { unguarded = {} }
+local refused_variables = {
+  --- The methods of an inventory without the wrappers of `guard`.
+  unguarded = {},
+  --- The inventory that a host was read from. The key is the record's `refused`, which a shallow copy shares.
+  inventory_by_refused = setmetatable({}, { __mode = "k" }),
+}
+
+--- Returns the inventory in which the secrets of a recorded host are; nil: this process has none.
+---@alias inventory.Loader fun(): table?
 
 --- Raises the reason if the host's variable is refused. Returns its value if it is a secret (inventory/variables.lua).
-function refused_variables.check(host, name, mode)
+---@param load inventory.Loader
+function refused_variables.check(host, name, load, mode)
   local reason = host.refused and host.refused[name]
   if not reason then return nil end
   if reason.variable then
-    native.globals.require("ops.inventory")
-    return native.internal("inventory/variables").read(host, reason.variable, mode or "secret")
+    return native.internal("inventory/variables").read(host, reason.variable, mode or "secret", load)
   end
   if reason.stored ~= nil then
-    native.globals.require("ops.inventory")
-    return native.internal("inventory/blanked_values").read(host.name, name, reason.stored)
+    return native.internal("inventory/blanked_values").read(host.name, name, reason.stored, load)
   end
   -- Journals store the short form: a large project has many such variables.
   if reason.is_bare then raw_error(unrendered.error(host.name, name, reason.message), 0) end
@@ -29,10 +35,11 @@ function refused_variables.check(host, name, mode)
 end
 
 --- Raises the reason if a field of the host's login has no value: `field`, or without it any that `given` lacks.
-function refused_variables.check_login(host, field, given)
+---@param load inventory.Loader
+function refused_variables.check_login(host, field, given, load)
   for name, reason in pairs(rawget(host, "refused") or {}) do
     if reason.field and reason.field == (field or reason.field) and not (given and given[reason.field]) then
-      refused_variables.check(host, name)
+      refused_variables.check(host, name, load)
     end
   end
 end
@@ -55,20 +62,20 @@ local function check_missing(owner, name, reader)
     ("%s of %q may be %s"):format(name, owner.name, unread_of(owner)), { target = owner.name }), 0)
 end
 
-local function guarded(owner)
+local function guarded(owner, load)
   local refused = rawget(owner, "refused") or {}
   -- `password` is a field of the host, not of its variables.
   local login = owner.project and "ansible_password" or "password"
   for name, reason in pairs(refused) do
     if name == login or reason.field then
       setmetatable(owner, { __index = function(_, field)
-        refused_variables.check_login(owner, field)
-        return field == "password" and refused_variables.check(owner, login) or nil
+        refused_variables.check_login(owner, field, nil, load)
+        return field == "password" and refused_variables.check(owner, login, load) or nil
       end })
     end
   end
   setmetatable(owner.vars, { __index = function(_, name)
-    if refused[name] then return refused_variables.check(owner, name) end
+    if refused[name] then return refused_variables.check(owner, name, load) end
     if unread_of(owner) then check_missing(owner, name, native.get_info(2, "S").source) end
   end })
 end
@@ -91,23 +98,25 @@ local function warn_of_encrypted(host)
 end
 
 --- The texts with `!unsafe` in the inventories that this process has read: Ansible does not fill them in either.
-function refused_variables.unsafe_texts()
-  native.globals.require("ops.inventory")
-  return native.hidden("ops.inventory").unsafe_texts()
-end
+function refused_variables.unsafe_texts() return native.hidden("ops.inventory").unsafe_texts() end
 
---- Prepares a result of an inventory: a host, a group, a list of hosts, or nil. `inventory`: nil for recorded hosts.
-function refused_variables.prepare(given, inventory)
+--- Prepares a result of an inventory: a host, a group, a list of hosts, or nil.
+---@param inventory table?  nil for recorded hosts
+---@param load inventory.Loader?  only for those
+function refused_variables.prepare(given, inventory, load)
   if type(given) ~= "table" then return given end
+  load = load or function() return inventory end
   ansible_templates.allow(refused_variables.unsafe_texts())
   for _, owner in ipairs(given.vars and { given } or given) do
-    if inventory then native.internal("inventory/skipped_files").mark(inventory, owner) end
+    if inventory then
+      native.internal("inventory/skipped_files").mark(inventory, owner, refused_variables.unguarded.group)
+    end
     key_orders.note(owner)
     ansible_templates.refuse_in_changes(owner)
     ansible_templates.note(rawget(owner, "templates"))
     inventory_by_vars[owner.vars] = inventory
-    if owner.refused or unread_of(owner) then guarded(owner) end
-    if owner.refused and inventory then native.internal("inventory/sudo_passwords").remember(owner, inventory) end
+    if owner.refused or unread_of(owner) then guarded(owner, load) end
+    if owner.refused and inventory then refused_variables.inventory_by_refused[owner.refused] = inventory end
     if owner.encrypted then warn_of_encrypted(owner) end
   end
   return given

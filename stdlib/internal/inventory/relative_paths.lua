@@ -3,7 +3,6 @@
 local native = ...
 
 local files = native.internal("inventory/files")
-local inventory_host = native.internal("inventory/connect_options")
 local text = native.internal("front/text")
 local with_local_reads = native.internal("with_local_reads")
 
@@ -76,10 +75,11 @@ end
 
 --- Raises if the ssh settings of the host have a path that only works in its project's directory.
 ---@param host table
-function relative_paths.check(host)
+---@param value_of fun(host: table, name: string): any  that of connect_options.lua
+function relative_paths.check(host, value_of)
   local prefix = prefixes[rawget(host, "project")]
   if not prefix then return end
-  local options, config = inventory_host.value_of(host, "ssh_options"), inventory_host.value_of(host, "ssh_config")
+  local options, config = value_of(host, "ssh_options"), value_of(host, "ssh_config")
   options, config = type(options) == "table" and options or {}, type(config) == "string" and config or nil
   local key = table.concat({ prefix, config or "", unpack(text.map(options, function(one) return tostring(one) end)) },
     "\n")

@@ -84,7 +84,7 @@ local function matching(text)
       groups.all.hosts[name], named[#named + 1] = native.null, sign == "" and name or nil
     end
   end
-  local inventory = native.globals.require("ops.inventory").parse(native.globals.require("data").to_yaml(groups),
+  local inventory = native.internal("inventory/module").exports.parse(native.globals.require("data").to_yaml(groups),
     { format = "yaml", file = native.chosen_limit() and "the inventory within --limit" or native.chosen_inventory() })
   local ok, names = native.pcall(inventory.names, inventory, text)
   if not ok then

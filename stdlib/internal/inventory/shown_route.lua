@@ -3,7 +3,6 @@ local native = ...
 
 local inventory_host = native.internal("inventory/connect_options")
 local masking = native.internal("inventory/masking")
-local refused_variables = native.internal("inventory/refused_variables")
 local shared_result = native.internal("inventory/shared_results")
 local text = native.internal("front/text")
 
@@ -111,7 +110,7 @@ end
 function Route:add_password()
   local host, name = self.host, self.host.project and "ansible_password" or "password"
   local reason = host.refused and host.refused[name]
-  if reason and not reason.variable then refused_variables.check(host, name) end
+  if reason and not reason.variable then inventory_host.check(host, name) end
   self:add("password", reason and masking.MASK or rawget(host, "password"), self:field("password"))
 end
 

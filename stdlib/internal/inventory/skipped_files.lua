@@ -174,8 +174,9 @@ end
 
 ---@param self inventory.Comparison
 ---@param group table
-local function mark_group(self, group)
-  local whole = self.whole and native.internal("inventory/refused_variables").unguarded.group(self.whole, group.name)
+---@param read_group function
+local function mark_group(self, group, read_group)
+  local whole = self.whole and read_group(self.whole, group.name)
   for _, values in ipairs { whole and whole.vars or {}, whole and whole.refused or {} } do
     for name, value in next, values do
       local own = rawget(group.vars, name)
@@ -190,10 +191,11 @@ end
 --- host without a certain one raises.
 ---@param inventory table
 ---@param owner table
+---@param read_group function  Inventory:group without the guard of refused_variables.lua
 ---@return nil
-function skipped_files.mark(inventory, owner)
+function skipped_files.mark(inventory, owner, read_group)
   if not comparisons[inventory] then return end
-  if not rawget(owner, "address") then return mark_group(comparisons[inventory], owner) end
+  if not rawget(owner, "address") then return mark_group(comparisons[inventory], owner, read_group) end
   local found = skipped_files.of(inventory, owner.name)
   for name, problem in pairs(found) do
     if FIELD_OF[name] == "address" then text.fail("inventory.value", "%s: %s", owner.name, problem) end
@@ -202,7 +204,7 @@ function skipped_files.mark(inventory, owner)
   end
   local locked = locked_files(inventory, owner.name, owner.groups)
   owner.encrypted = locked[1] and text.append(locked, rawget(owner, "encrypted") or {}) or rawget(owner, "encrypted")
-  if type(rawget(owner, "via")) == "table" then skipped_files.mark(inventory, owner.via) end
+  if type(rawget(owner, "via")) == "table" then skipped_files.mark(inventory, owner.via, read_group) end
 end
 
 return skipped_files

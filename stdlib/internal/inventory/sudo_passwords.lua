@@ -2,13 +2,13 @@
 -- the password is read from the inventory when the host is connected, also in a resume.
 local native = ...
 
+local refused_variables = native.internal("inventory/refused_variables")
+
 local sudo_passwords = {}
 
 --- Ansible's variables, by priority.
 sudo_passwords.VARIABLES = { "ansible_become_password", "ansible_become_pass", "ansible_sudo_pass" }
 
--- The inventory of each host with such a password. The key is the record's `refused`, which a shallow copy shares.
-local inventories = setmetatable({}, { __mode = "k" })
 local chosen = {}
 
 ---@param host table
@@ -18,10 +18,6 @@ function sudo_passwords.is_plain(host, variable)
   local reason = host.refused and host.refused[variable]
   return reason ~= nil and reason.code == "inventory.plain_secret"
 end
-
----@param host table
----@param inventory any where the host comes from
-function sudo_passwords.remember(host, inventory) inventories[host.refused] = inventory end
 
 ---@return any? inventory that of --inventory; nil if there is none, or its file is gone or no longer valid
 local function chosen_inventory()
@@ -42,7 +38,7 @@ end
 ---@param variable string
 ---@return any? secret nil: the inventory no longer has it for this host and address
 function sudo_passwords.read(host, variable)
-  local inventory = inventories[host.refused] or chosen_inventory()
+  local inventory = refused_variables.inventory_by_refused[host.refused] or chosen_inventory()
   if not inventory then return nil end
   return native.hidden("ops.inventory")["Inventory:plain_secret"](inventory, host.name, host.address, variable)
 end

@@ -247,9 +247,10 @@ end
 ---@param host table
 ---@param name string
 ---@param mode inventory.Mode "detect" only checks that the value is available
+---@param load inventory.Loader
 ---@return any
-function variables.read(host, name, mode)
-  local inventory = inventories[host.refused] or native.internal("inventory/chosen").whole()
+function variables.read(host, name, mode, load)
+  local inventory = inventories[host.refused] or load()
   local source = inventory and source_of(inventory)
   local value, problem = nil, source and "the inventory no longer has this host"
     or "this process has no inventory file; in a fleet use a reference such as env:NAME"

@@ -503,7 +503,8 @@ function main.run(procedure, request)
   end
   if request.unsafe_texts then native.internal("inventory/ansible_templates").allow(request.unsafe_texts) end
   if native.chosen_inventory() and not request.shard then
-    native.internal("inventory/chosen")[request.params and "resume" or "packed"](request)
+    if request.params then native.internal("inputs/resumed_hosts")(request) end
+    if not request.params then native.internal("inventory/chosen").packed() end
   end
   inputs.check(definition.name, request)
   if not request.params then native.internal("procedure/start/selection")(definition, p) end

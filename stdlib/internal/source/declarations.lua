@@ -91,6 +91,10 @@ function Declarations.load(wanted)
       if own[i] == name then native.globals.require(name) end
     end
   end
+  for _, name in ipairs(native.loaded_modules()) do
+    -- Reading --inventory declares only half of it (inventory/module.lua).
+    if name == "ops.inventory" then native.globals.require(name) end
+  end
   -- Loading a module can add declarations to another one, so the tables are valid only until then.
   local names, count = native.loaded_modules(), 0
   for _ in pairs(native.globals.package.loaded) do count = count + 1 end

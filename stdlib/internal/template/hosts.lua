@@ -9,7 +9,6 @@ local chosen = native.internal("inventory/chosen")
 local inventory_host = native.internal("inventory/connect_options")
 local inventory_variables = native.internal("inventory/variables")
 local lookup = native.internal("inventory/lookup")
-local refused_variables = native.internal("inventory/refused_variables")
 local values = native.internal("template/values")
 local written_values = native.internal("inventory/written_values")
 
@@ -64,12 +63,13 @@ local function host_layer(variables, host, has_role)
   for name in pairs(refused) do
     -- A connection such as "local" is refused only for ssh.
     known[name] = name == "ansible_connection" and known[name]
-      or Variables.deferred(function() return refused_variables.check(host, name) end)
+      or Variables.deferred(function() return inventory_host.check(host, name) end)
   end
   for _, entry in ipairs(host.templates or {}) do
     if not native.is_secret_name(entry.variable) then
       known[entry.variable] = not entry.is_blanked and entry.template or Variables.deferred(function()
-        return native.internal("inventory/blanked_values").read(host.name, entry.variable, entry.template, true)
+        local blanked_values = native.internal("inventory/blanked_values")
+        return blanked_values.read(host.name, entry.variable, entry.template, chosen.whole, true)
       end)
     end
   end

@@ -20,6 +20,7 @@ local native = ...
 local credentials = native.internal("k8s/connection/credentials")
 local handles = native.internal("k8s/handles")
 local inventory_host = native.internal("inventory/connect_options")
+local jump_host = native.internal("ssh/jump_host")
 local kubeconfig = native.internal("k8s/connection/kubeconfig")
 local module = native.internal("k8s/records")
 local permissions = native.internal("k8s/connection/permissions")
@@ -280,7 +281,7 @@ module.fn { "connect",
 local connect_to = module.exports.connect
 -- The context of a host is called like the host, unless the inventory says otherwise.
 local connect_to_host = inventory_host.accepts(connect_to, "context", function(host, given)
-  local options = inventory_host.variables(host, "k8s", {}, { via = inventory_host.way_to(host, given) })
+  local options = inventory_host.variables(host, "k8s", {}, { via = jump_host(host, given) })
   options.context = options.context or host.name
   return options
 end)
