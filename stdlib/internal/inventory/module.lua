@@ -31,6 +31,9 @@ module.LOAD_RAISES = {
   "local.wrong_type", "local.system", "local.too_large", "inventory.script", "inventory.vault", "inventory.plugin",
 }
 
+---@param path string
+---@param options { format: string }
+---@return table Inventory
 local function load(path, options)
   return with_local_reads(native.internal("inventory/sources").load, path, options.format)
 end
