@@ -3,11 +3,20 @@ local native = ...
 
 local shell_words = {}
 
---- What ends plain text, as parts of patterns: outside of quotes, and in double quotes.
----@alias shell_words.Specials { bare: string, quoted: string }
+--- The first three fields are characters, as parts of patterns.
+---@class shell_words.Syntax
+---@field ends string  like a blank, they end a word
+---@field refused string  outside of quotes
+---@field refused_quoted string  in double quotes
+---@field is_guess boolean?  a quote that is not closed is text, as in a comment or a here-document
 
----@type shell_words.Specials, shell_words.Specials
-local OF_SCRIPT, OF_LINE = { bare = ";$`&|<>()", quoted = "$`" }, { bare = "", quoted = "" }
+---@type shell_words.Syntax
+local OF_SCRIPT = { ends = ";", refused = "$`&|<>()", refused_quoted = "$`" }
+---@type shell_words.Syntax
+local OF_LINE = { ends = "", refused = "", refused_quoted = "" }
+
+--- The words of a simple command. `outputs` has the paths after ">", and `others` those after ">>" or "<".
+---@alias shell_words.Command { outputs: string[]?, others: string[]?, [integer]: string }
 
 ---@param text string
 ---@param at integer
@@ -20,12 +29,12 @@ end
 --- The text in double quotes and the position after it; or nil and the problem.
 ---@param text string
 ---@param at integer
----@param specials shell_words.Specials
+---@param syntax shell_words.Syntax
 ---@return string?, any
-local function double_quoted(text, at, specials)
+local function double_quoted(text, at, syntax)
   local parts = {}
   while true do
-    local plain = text:match('^[^"\\' .. specials.quoted .. "]*", at)
+    local plain = text:match('^[^"\\' .. syntax.refused_quoted .. "]*", at)
     parts[#parts + 1], at = plain, at + #plain
     local char, escaped = text:sub(at, at), text:sub(at + 1, at + 1)
     if char == "" then return nil, "a double quote is not closed" end
@@ -39,27 +48,28 @@ end
 --- One word and the position after it; or nil and the problem.
 ---@param text string
 ---@param at integer
----@param specials shell_words.Specials
+---@param syntax shell_words.Syntax
 ---@return string?, any
-local function word_at(text, at, specials)
+local function word_at(text, at, syntax)
   local parts = {}
   while true do
-    local plain = text:match("^[^%s'\"\\" .. specials.bare .. "]*", at)
+    local plain = text:match("^[^%s'\"\\" .. syntax.ends .. syntax.refused .. "]*", at)
     parts[#parts + 1], at = plain, at + #plain
     local char = text:sub(at, at)
-    if char == "" or char:find("[%s;]") then return table.concat(parts), at end
+    if char == "" or char:find("[%s" .. syntax.ends .. "]") then return table.concat(parts), at end
     local part, after
     if char == "'" then
       part, after = text:match("^'([^']*)'()", at)
       after = after or "a single quote is not closed"
     elseif char == '"' then
-      part, after = double_quoted(text, at + 1, specials)
+      part, after = double_quoted(text, at + 1, syntax)
     elseif char == "\\" then
       local escaped = text:sub(at + 1, at + 1)
       part, after = escaped == "" and "\\" or escaped == "\n" and "" or escaped, at + 1 + #escaped
     else
       part, after = unsupported(text, at)
     end
+    if not part and syntax.is_guess then part, after = char, at + 1 end
     if not part then return nil, after end
     parts[#parts + 1], at = part, after
   end
@@ -98,5 +108,41 @@ function shell_words.of_script(script)
   commands[#commands + 1] = words[1] and words or nil
   return commands
 end
+
+--- Splits any script into its simple commands, well enough to guess what it runs.
+---@param script string
+---@param finds_redirections boolean?
+---@return shell_words.Command[]
+local function guess(script, finds_redirections)
+  local syntax = { ends = ";&|()`" .. (finds_redirections and "<>" or ""), refused = "", refused_quoted = "",
+    is_guess = true }
+  local commands, at, redirection = { { outputs = {}, others = {} } }, 1, nil
+  while at <= #script do
+    local command, operator = commands[#commands], finds_redirections and script:match("^%d?[<>][>|&]?", at)
+    local after_blank = script:match("^%s()", at) or script:match("^\\\n()", at)
+    if operator then
+      redirection, at = operator:find("^%d?>|?$") and command.outputs or command.others, at + #operator
+    elseif script:find("^[\n;&|()`]", at) then
+      commands[#commands + 1], at = { outputs = {}, others = {} }, at + 1
+    elseif after_blank then
+      at = after_blank
+    else
+      local word, after = word_at(script, at, syntax)
+      table.insert(redirection or command, word)
+      redirection, at = nil, after
+    end
+  end
+  return commands
+end
+
+--- The commands of any script. A redirection stays among the words.
+---@param script string
+---@return string[][]
+function shell_words.commands_of(script) return guess(script) end
+
+--- The same, with the paths of redirections apart.
+---@param script string
+---@return shell_words.Command[]
+function shell_words.with_redirections(script) return guess(script, true) end
 
 return shell_words

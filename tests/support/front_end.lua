@@ -4,6 +4,7 @@ local loaded, native = {}, {}
 
 local function same(text) return text end
 native.redact, native.printable, native.shell_word, native.real_path = same, same, same, same
+function native.file_effects() return {} end
 
 function native.internal(name)
   local folder = name:find("^tools/") and "/" or "/stdlib/internal/"

@@ -138,7 +138,7 @@ engines.registry_digest = with_stored_login(engines.registry_digest, false)
 
 module.method("Container", edit.declaration(module, { raises = { "docker.not_found", "docker.wrong_type" } }))
 
-if native.is_plan() then native.internal("plan/preview_methods")(containers) end
+if native.is_plan() then native.internal("plan/preview_methods")(containers, "Container") end
 
 native.internal("docker/stats")
 

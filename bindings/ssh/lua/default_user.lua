@@ -4,14 +4,14 @@ local native = ...
 
 local connections = native.internal("connections")
 local default_timeout = native.internal("default_timeout")
+local file_effects = native.internal("file_effects")
 local sudo_option = native.internal("inventory/sudo_option")
 
 local default_user = {}
 
 --- method -> the position of its options, after self
-local OPTIONS_AT = { read = 2, run = 2, read_file = 2, stat = 2, exists = 2, list = 2, checksum = 2, get = 3,
-  write_file = 3, put = 3, mkdir = 2, temp = 1, chmod = 3, delete = 2, start_job = 3, job = 2, edit = 3,
-  append_file = 3, rename = 3 }
+local OPTIONS_AT = { list = 2, temp = 1, start_job = 3, job = 2 }
+for name, declared in pairs(file_effects.of_owner("Host")) do OPTIONS_AT[name] = declared.options end
 default_user.OPTIONS_AT = OPTIONS_AT
 
 --- handle -> why it makes no change without `as_user`: see become.ignored

@@ -41,7 +41,7 @@ module.record("HostsOptions", "How to work on many hosts", {
 
 local methods = native.methods("ssh", "Host")
 default_user.accept_false(methods)
-if native.is_plan() then native.internal("plan/preview_methods")(methods) end
+if native.is_plan() then native.internal("plan/preview_methods")(methods, "Host") end
 methods.get = native.internal("plan/downloads").guarded("Host:get", methods.get)
 native.internal("ssh/directory_copy")(methods)
 

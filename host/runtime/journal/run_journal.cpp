@@ -8,6 +8,7 @@
 #include <map>
 
 #include "host/runtime/base/digest.hpp"
+#include "host/runtime/base/file_effects.hpp"
 #include "host/runtime/base/secrets/account_passwords.hpp"
 #include "host/runtime/base/secrets/command_patterns.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
@@ -223,14 +224,14 @@ namespace {
 
 /// The arguments for the journal: without the new content of files and without sensitive values.
 Value shown_arguments(const Intent& intent) {
-  const bool is_file = intent.function.ends_with("write_file");
+  const auto content_position = new_content_position(intent.function);
   ValueList shown;
   const auto arguments = intent.sensitive ? intent.arguments : without_password_input(intent.arguments);
   shown.reserve(arguments.size());
   for (std::size_t i = 0; i < arguments.size(); ++i) {
     const auto& argument = arguments[i];
     const auto* text = argument.get_if<std::string>();
-    if (intent.sensitive || (is_file && i == 1)) {
+    if (intent.sensitive || i + 1 == content_position) {
       shown.push_back(long_text(text == nullptr ? json_text(to_journal_form(argument)) : *text));
     } else {
       shown.push_back(to_journal_form(without_passwords_in_commands(argument)));

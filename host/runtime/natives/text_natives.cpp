@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "host/runtime/base/digest.hpp"
+#include "host/runtime/base/file_effects.hpp"
 #include "host/runtime/base/tar.hpp"
 #include "host/runtime/base/text/base64.hpp"
 #include "host/runtime/base/text/text_encoding.hpp"
@@ -132,6 +133,25 @@ std::string header_of_member(std::string name, const std::string& type, std::int
 
 std::string printable_text(const std::string& text) { return printable(text); }
 
+std::vector<Fields> file_effects_table() {
+  std::vector<Fields> rows;
+  for (const auto& effect : file_effects()) {
+    ValueList functions;
+    for (const auto name : effect.functions) functions.emplace_back(std::string(name));
+    Fields& row = rows.emplace_back(Fields{{"action", Value(std::string(effect.action))},
+                                           {"functions", Value(std::move(functions))},
+                                           {"is_staged", Value(effect.is_staged)}});
+    const auto add_position = [&row](const char* name, std::size_t position) {
+      if (position != 0) row.emplace(name, Value(static_cast<std::int64_t>(position)));
+    };
+    add_position("path", effect.path);
+    add_position("source", effect.source);
+    add_position("content", effect.content);
+    add_position("options", effect.options);
+  }
+  return rows;
+}
+
 // ascending(one, other) -> one < other; for table.sort. Raises the stop if the script has to end
 int ascending(lua_State* state) {
   if (interrupt_pending()) raise_interrupt(state);
@@ -160,6 +180,7 @@ void declare_text_natives(Module& natives) {
   natives.observe("from_base64", from_base64, {{"text"}}, "The bytes; nil: the text is not base64");
   natives.observe("columns_of", columns_of, {{"line"}, {"offsets"}}, "The terminal columns of these bytes of a line");
   natives.observe("table_text", table_text, {{"titles"}, {"rows"}}, "Aligned columns");
+  natives.observe("file_effects", file_effects_table, {}, "What the functions of the bindings do to files");
 }
 
 }  // namespace opshost::lua

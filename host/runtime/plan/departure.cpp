@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "host/runtime/base/command.hpp"
+#include "host/runtime/base/file_effects.hpp"
 #include "host/runtime/base/secrets/command_patterns.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
 #include "host/runtime/base/text/call_text.hpp"
@@ -121,7 +122,7 @@ std::string difference(const Value& planned, const journal::Intent& intent, cons
   }
   if (is_of_ready_step(arguments)) return of_ready_step(planned, intent, arguments, which);
   const auto at = is_same_function ? first_difference(before, arguments) : 0;
-  if (at == 1 && function.ends_with("write_file"))
+  if (is_same_function && at + 1 == new_content_position(function))
     return "the new content of " + file_on_host(intent.path, intent) + " differs from " + which;
   const auto options = at > 0 && at + 1 >= std::max(before.size(), arguments.size()) && !intent.sensitive
                            ? other_options(before, arguments)

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <unordered_set>
 
+#include "host/runtime/base/file_effects.hpp"
 #include "host/runtime/base/secrets/account_passwords.hpp"
 #include "host/runtime/base/secrets/secret_names.hpp"
 #include "host/runtime/base/text/text.hpp"
@@ -57,12 +58,13 @@ ValueList printed_arguments(const Plan::Change& change) {
   constexpr std::size_t kLongestWithoutDiff = 80;
   if (change.sensitive) return hidden_arguments(change.arguments, change.path);
   auto arguments = without_password_input(change.arguments);
-  const bool is_write = change.function.ends_with("write_file") && arguments.size() > 1;
-  const auto* text = is_write ? arguments[1].get_if<std::string>() : nullptr;
+  const auto position = new_content_position(change.function);
+  const bool is_write = position != 0 && position <= arguments.size();
+  const auto* text = is_write ? arguments[position - 1].get_if<std::string>() : nullptr;
   if (text == nullptr) return arguments;
   const bool is_shown = change.diff.empty() ? text->size() <= kLongestWithoutDiff && !mentions_secret(*text)
                                             : shows_whole(change.diff, *text);
-  if (!is_shown) arguments[1] = Opaque{"<" + std::to_string(text->size()) + " bytes>"};
+  if (!is_shown) arguments[position - 1] = Opaque{"<" + std::to_string(text->size()) + " bytes>"};
   return arguments;
 }
 

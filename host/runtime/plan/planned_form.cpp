@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "host/runtime/base/file_effects.hpp"
 #include "host/runtime/base/secrets/account_passwords.hpp"
 #include "host/runtime/base/secrets/command_patterns.hpp"
 #include "host/runtime/base/secrets/credentials.hpp"
@@ -121,7 +122,7 @@ ValueList PlannedForm::arguments(const std::string& function, const ValueList& a
   bool is_doubtful = is_sensitive_;
   const auto masked = without_password_input(given);
   for (std::size_t i = 0; i < given.size(); ++i) {
-    const bool is_content = (i == 1 && function.ends_with("write_file")) || masked[i] != given[i];
+    const bool is_content = i + 1 == new_content_position(function) || masked[i] != given[i];
     form.push_back(form_of(given[i], is_doubtful || is_content ? Shown::by_digest : Shown::careful));
     is_doubtful = is_doubtful || speaks_of_credentials(describe(given[i], std::string::npos));
   }

@@ -2,6 +2,7 @@
 local native = ...
 
 local effects = native.internal("procedure/records/effects")
+local file_effects = native.internal("file_effects")
 local places = native.internal("history/places")
 local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
@@ -133,8 +134,8 @@ local function subjects_of_call(call, is_of_ready_step)
   if place.part and method ~= "run" then return { { place = place, name = place.part } } end
   local created = call.called == "Engine:create" and (call.arguments[1] or {}).name
   if type(created) == "string" then return { { place = place, name = "container " .. created } } end
-  local found = subjects_on(call.effect.target or "", call.effect.subjects, method == "write_file")
-  for _, subject in ipairs(found) do subject.only_exists = method == "mkdir" end
+  local found = subjects_on(call.effect.target or "", call.effect.subjects, file_effects.writes_content(call.called))
+  for _, subject in ipairs(found) do subject.only_exists = file_effects.of(call.called).action == "mkdir" end
   return found
 end
 

@@ -10,6 +10,6 @@ return function()
   native.internal("plan/write_preview").add_to_module(native.globals.require("local"))
   for module, handle in pairs { ssh = "Host", docker = "Container" } do
     native.globals.require(module)
-    native.internal("plan/preview_methods")(native.methods(module, handle))
+    native.internal("plan/preview_methods")(native.methods(module, handle), handle)
   end
 end

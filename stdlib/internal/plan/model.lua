@@ -3,6 +3,7 @@ local native = ...
 
 local command_input = native.internal("plan/command_input")
 local diff_lines = native.internal("plan/diff_lines")
+local file_effects = native.internal("file_effects")
 local remarks = native.internal("plan/remarks")
 local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
@@ -40,7 +41,7 @@ local text = native.internal("front/text")
 
 local DISRUPTIVE = { "stop", "restart", "kill", "reboot", "pause", "evict", "drain" }
 local MODIFYING = { "write", "change", "set", "restore" }
-local CREATES_PATH = { "write_file", "append_file", "put", "mkdir" }
+local CREATES_PATH = { "write", "append", "upload", "mkdir" }
 local STEPS_ON_FILES = { "file", "copy", "template", "line", "block", "setting", "link", "directory", "absent",
   "archive", "tree", "download" }
 
@@ -73,7 +74,7 @@ end
 ---@param change table
 ---@return string?
 local function permissions_of(change)
-  if not text.find(CREATES_PATH, change.operation:match("[%w_]+$")) then return nil end
+  if not text.find(CREATES_PATH, file_effects.of(change.operation).action) then return nil end
   local parts = text.map({ "mode", "owner", "group" }, function(name)
     return change[name] and name .. " " .. change[name]
   end)

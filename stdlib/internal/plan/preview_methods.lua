@@ -6,8 +6,9 @@ local preview = native.internal("plan/write_preview")
 local with_local_reads = native.internal("with_local_reads")
 
 ---@param methods table
-return function(methods)
-  preview.watch_other_changes(methods)
+---@param owner string  the name of the type
+return function(methods, owner)
+  preview.watch_other_changes(methods, owner)
   local write_file, put = methods.write_file, rawget(methods, "put")
   methods.write_file = function(...)
     local arguments, count = { ... }, select("#", ...)

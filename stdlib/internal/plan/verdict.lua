@@ -2,13 +2,14 @@
 local native = ...
 
 local certain = native.internal("plan/certain")
+local file_effects = native.internal("file_effects")
 local text = native.internal("front/text")
 
 --- The changes that would fail for a missing file. `put` has raised that itself, so that the script can catch it.
 ---@return string[]
 local function missing_files()
   return text.map(native.plan_table().entries, function(change)
-    return change.missing_file and not change.unless_so and not change.operation:find(":put$")
+    return change.missing_file and not change.unless_so and file_effects.of(change.operation).action ~= "upload"
       and not certain.may_be_created(change.missing_file, change.number)
       and text.join(": ", change.at, change.operation, change.missing_file .. " is missing on this machine")
   end)

@@ -5,6 +5,7 @@ local native = ...
 local classifier = native.internal("secrets/classifier")
 local context_lines = native.internal("plan/context_lines")
 local file_diff = native.internal("secrets/file_diff")
+local file_effects = native.internal("file_effects")
 local page_diff = native.internal("plan/page_diff")
 local place = native.internal("place")
 local planned_texts = native.internal("plan/texts")
@@ -15,7 +16,8 @@ local preview = {}
 --- True from before the call of a write until its start: the caller shows a diff itself.
 preview.skips_next = false
 
-local OTHER_CHANGES = { "run", "delete", "delete_path", "append_file", "rename" }
+--- The actions that alter the text of a file, apart from an upload.
+local ALTERS_TEXT = { run = true, write = true, append = true, rename = true, delete = true }
 
 local LONGEST = 128 * 1024
 -- A plan prints an argument of this size in full.
@@ -191,14 +193,15 @@ end
 
 --- Lets the other changes of a place invalidate the planned texts of the files that they name.
 ---@param functions table
----@param module table?  nil: they are methods
-local function watch_other_changes(functions, module)
-  for _, name in ipairs(native.is_plan() and OTHER_CHANGES or {}) do
-    local change = rawget(functions, name)
+---@param owner string  "local", or the type of the handle
+local function watch_other_changes(functions, owner)
+  for name, declared in pairs(native.is_plan() and file_effects.of_owner(owner) or {}) do
+    local change = ALTERS_TEXT[declared.action] and name ~= "write_file" and rawget(functions, name)
     if change then
       functions[name] = function(...)
-        local at, first, second = module or ..., select(module and 1 or 2, ...)
-        if name == "rename" then planned_texts.forget(at, second, {}) end
+        local at, arguments = owner == "local" and functions or ..., { select(owner == "local" and 1 or 2, ...) }
+        local first = arguments[declared.path or 1]
+        if declared.source then planned_texts.forget(at, arguments[declared.source], {}) end
         -- Ready steps note their texts themselves.
         if not (type(first) == "table" and not native.is_unknown(first) and rawequal(first[4], "ops.ensure")) then
           planned_texts.forget(at, first, {})
@@ -212,7 +215,7 @@ end
 --- Adds the diff to `write_file` of the module `local`.
 ---@param machine table
 function preview.add_to_module(machine)
-  watch_other_changes(machine, machine)
+  watch_other_changes(machine, "local")
   local write_file, read_file = machine.write_file, machine.read_file
   if native.is_plan() then
     rawset(machine, "read_file", function(...)

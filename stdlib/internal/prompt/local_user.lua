@@ -2,10 +2,10 @@
 -- commands.
 local native = ...
 
+local file_effects = native.internal("file_effects")
 local text = native.internal("front/text")
 
-local FILE_FUNCTIONS = text.words("read_file stat exists list checksum write_file append_file rename mkdir temp chmod "
-  .. "delete edit")
+local FILE_FUNCTIONS = text.append({ "list", "temp" }, text.keys(file_effects.of_owner("local")))
 
 ---@param own string  the user of opshost
 ---@param user string
@@ -35,7 +35,7 @@ return function(user)
   local machine, own = native.globals.require("local"), native.surroundings(true).user
   local place = { read = commands_as(own, user, machine.read), run = commands_as(own, user, machine.run) }
   for _, name in ipairs(FILE_FUNCTIONS) do
-    place[name] = function()
+    place[name] = place[name] or function()
       text.fail("usage.command", "on this machine only commands can run as %s, and %s cannot; use a command, or start "
         .. "opshost as that user", user, name)
     end

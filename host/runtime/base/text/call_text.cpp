@@ -1,5 +1,6 @@
 #include "host/runtime/base/text/call_text.hpp"
 
+#include "host/runtime/base/file_effects.hpp"
 #include "host/runtime/base/secrets/account_passwords.hpp"
 #include "host/runtime/base/secrets/secret_names.hpp"
 
@@ -23,10 +24,11 @@ constexpr std::size_t kShort = 80;
 std::string call_text_of(const std::string& function, const ValueList& given, const std::string& subject,
                          std::size_t max_string) {
   const auto arguments = without_password_input(given);
+  const auto content_position = new_content_position(function);
   std::string text;
   for (std::size_t i = 0; i < arguments.size(); ++i) {
     // `redact` does not know the forms that passwords have in files, so such a content is shown by its size.
-    const auto* content = i == 1 && function.ends_with("write_file") ? arguments[i].get_if<std::string>() : nullptr;
+    const auto* content = i + 1 == content_position ? arguments[i].get_if<std::string>() : nullptr;
     const bool is_hidden = content != nullptr && content->size() <= max_string && mentions_secret(*content);
     text += (i == 0 ? "" : ", ") + describe(arguments[i], is_hidden ? 0 : max_string);
   }
@@ -44,7 +46,7 @@ std::string call_text(const std::string& function, const ValueList& arguments, c
 std::string whole_call_text(const std::string& function, const ValueList& arguments, const std::string& subject) {
   // For files a plan also shows the diff, which tells more than the new text.
   constexpr std::size_t kWhole = 2000;
-  return call_text_of(function, arguments, subject, function.ends_with("write_file") ? kShort : kWhole);
+  return call_text_of(function, arguments, subject, new_content_position(function) != 0 ? kShort : kWhole);
 }
 
 }  // namespace opshost

@@ -10,6 +10,7 @@
 #include <set>
 #include <unordered_map>
 
+#include "host/runtime/base/file_effects.hpp"
 #include "host/runtime/base/text/call_text.hpp"
 #include "host/runtime/journal/store/shared_files.hpp"
 
@@ -132,7 +133,7 @@ class Condenser {
     if (subject.starts_with("\"mysql ") || subject.starts_with("\"ensemble ")) return {};
     const auto call = intent.substr(intent.find(R"(,"function":)"));
     // Writes of one file differ only in the checksum of their content.
-    const bool writes_file = text_between(call, ":", ",").ends_with("write_file\"");
+    const bool writes_file = new_content_position(text_between(call, ":\"", "\"")) != 0;
     return writes_file ? call.substr(0, call.find(R"(,{"bytes":)")) : call;
   }
 

@@ -3,6 +3,7 @@ local native = ...
 
 local check = native.internal("procedure/others/check")
 local effects = native.internal("procedure/records/effects")
+local file_effects = native.internal("file_effects")
 local frames = native.internal("procedure/frame")
 local run = native.internal("procedure/run")
 local text = native.internal("front/text")
@@ -63,7 +64,8 @@ end
 local function subjects_of_call(change, arguments)
   if change:find("^Host:") then table.remove(arguments, 1) end
   -- The content of a file may be a secret, which has no fields.
-  if change:find("_file$") then arguments[2] = nil end
+  local content = file_effects.of(change).content
+  if content then arguments[content] = nil end
   local names = effects.of_change({ called = change, arguments = arguments }).subjects
   local is_trusted = names[1] and (not change:find("run$") or text.starts(names[1], "service "))
   return is_trusted and names or nil

@@ -7,6 +7,7 @@ local call_identity = native.internal("procedure/records/call_identity")
 local call_log = native.internal("procedure/records/call_log")
 local call_results = native.internal("procedure/past/call_results")
 local departures = native.internal("procedure/past/departures")
+local file_effects = native.internal("file_effects")
 local function_reads = native.internal("procedure/past/function_reads")
 local reads = native.internal("procedure/records/reads")
 local script_state = native.internal("procedure/records/script_state")
@@ -298,7 +299,9 @@ local function change(watch, called, fn, ...)
   if trial then watch:stop { text = "its earlier calls cannot be replayed" } end
   local by_hand = departures.done_by_hand(watch, record)
   if by_hand then return replay(watch, by_hand, called) end
-  if not called.name:find("delete$") then function_reads.check_temps(watch, arguments) end
+  if next(watch.temps) and file_effects.on_machine(called.name).action ~= "delete" then
+    function_reads.check_temps(watch, arguments)
+  end
   if made then check_reads(watch, watch.count) end
   before_sending(watch)
   record_call(watch, record, called, arguments)

@@ -18,8 +18,6 @@ local continuation = {}
 local journal = decision_facts.live_journal
 
 local MOST_LISTED = 20
---- The changes whose effect a read of their path can prove.
-local PROVABLE = { write_file = true, mkdir = true, delete = true }
 
 ---@param path string
 ---@return procedure.CallLog
@@ -220,7 +218,7 @@ end
 ---@return boolean
 local function is_provable(call)
   local change = call.changes[1]
-  return PROVABLE[call.called:match("^local%.(.*)") or call.called:match("^Host:(.*)") or ""]
+  return native.internal("procedure/past/function_reads").can_prove(call.called)
     and change and (not change.answered or change.error.maybe_applied)
 end
 

@@ -6,6 +6,7 @@ local native = ...
 
 local call_identity = native.internal("procedure/records/call_identity")
 local call_log = native.internal("procedure/records/call_log")
+local file_effects = native.internal("file_effects")
 local function_reads = native.internal("procedure/past/function_reads")
 local reads = native.internal("procedure/records/reads")
 
@@ -49,8 +50,6 @@ end
 ---@return any  the path or name that a call works on
 local function subject_of(arguments) return arguments[type(arguments[1]) == "userdata" and 2 or 1] end
 
---- These programs replace their last argument.
-local REPLACES = { ln = true, cp = true, mv = true, install = true }
 local MOST_AHEAD = 50
 
 --- True if this call has made the present content of a path in the arguments of a read.
@@ -59,11 +58,13 @@ local MOST_AHEAD = 50
 ---@param arguments table
 ---@return boolean
 local function has_written(call, machine, arguments)
-  local first, second = unpack(intent_of(call).arguments)
-  local is_command = type(first) == "table" and REPLACES[first[1] or ""] and call_log.has_succeeded(call)
-  local path = is_command and first[#first] or call.called:find("write_file$") and type(second) == "table" and first
+  local sent, declared = intent_of(call).arguments, file_effects.of(call.called)
+  local argv, content = sent[1], file_effects.writes_content(call.called) and sent[declared.content]
+  local program = type(argv) == "table" and file_effects.PROGRAMS[argv[1]]
+  local is_command = program and program.replaces_last and call_log.has_succeeded(call)
+  local path = is_command and argv[#argv] or type(content) == "table" and sent[declared.path]
   if type(path) ~= "string" or not function_reads.mentions(arguments, path, 0) then return false end
-  return is_command or (function_reads.probe_path(machine, "checksum", path) or {}).value == second.sha256
+  return is_command or (function_reads.probe_path(machine, "checksum", path) or {}).value == content.sha256
 end
 
 --- If a read has returned what the function itself wrote after that read, this is what it returned the first time.

@@ -4,6 +4,7 @@ local native = ...
 
 local call_identity = native.internal("procedure/records/call_identity")
 local call_log = native.internal("procedure/records/call_log")
+local file_effects = native.internal("file_effects")
 local frames = native.internal("procedure/frame")
 local place = native.internal("place")
 local reads = native.internal("procedure/records/reads")
@@ -94,18 +95,27 @@ function function_reads.check_temps(watch, arguments)
   end
 end
 
+--- True if a read of its path can prove the effect of this change.
+---@param name string
+---@return boolean
+function function_reads.can_prove(name)
+  local action = file_effects.on_machine(name).action
+  return action == "mkdir" or action == "delete" or action == "write" and file_effects.writes_content(name)
+end
+
 --- True if the file is as this change would leave it.
 ---@param name string
 ---@param arguments table
 ---@return boolean
 function function_reads.has_taken_effect(name, arguments)
-  local method = name:match("[%w_]+$")
-  local machine, path, content = unpack(arguments)
-  if name:find("^local%.") then machine, path, content = native.globals.require("local"), machine, path end
-  local found = function_reads.probe_path(machine, method == "write_file" and "read_file" or "exists", path)
+  if not function_reads.can_prove(name) then return false end
+  local declared, is_local = file_effects.of(name), name:find("^local%.")
+  local machine, offset = is_local and native.globals.require("local") or arguments[1], is_local and 0 or 1
+  local path, content = arguments[declared.path + offset], declared.content and arguments[declared.content + offset]
+  local found = function_reads.probe_path(machine, declared.content and "read_file" or "exists", path)
   if not found then return false end
-  if method == "write_file" then return found.value == (native.reveal(content) or content) end
-  return (found.value ~= nil) == (method == "mkdir")
+  if declared.content then return found.value == (native.reveal(content) or content) end
+  return (found.value ~= nil) == (declared.action == "mkdir")
 end
 
 ---@param fn function

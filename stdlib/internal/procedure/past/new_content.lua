@@ -6,6 +6,7 @@ local native = ...
 local call_identity = native.internal("procedure/records/call_identity")
 local call_log = native.internal("procedure/records/call_log")
 local call_paths = native.internal("procedure/records/call_paths")
+local file_effects = native.internal("file_effects")
 local reads = native.internal("procedure/records/reads")
 local text = native.internal("front/text")
 
@@ -74,7 +75,7 @@ end
 ---@param now procedure.MadeCall
 ---@return string?
 local function rewritten_file(before, now)
-  local is_write = before.identity.called == now.identity.called and now.identity.called:find("write_file$")
+  local is_write = before.identity.called == now.identity.called and file_effects.writes_content(now.identity.called)
   local old, new = is_write and before.access and before.access.writes[1], now.access and now.access.writes[1]
   return old and new and old.file == new.file and new.file or nil
 end
@@ -108,7 +109,7 @@ function Trial:judge_write(now)
   local is_read_again = text.map(self.stale.reads, function(read) return not read.is_read_again end)[1] == nil
   local before = self.stale.memory.made[self.stale.number]
   if not call_identity.is_same(before.identity, now.identity) or self:uses_outdated(now) then return end
-  if is_read_again and now.identity.called:find("write_file$") then return end
+  if is_read_again and file_effects.writes_content(now.identity.called) then return end
   self.problem = "it would still send the same write"
 end
 

@@ -2,6 +2,7 @@
 -- its calls name the file, so that the failure report knows this before a resume finds it out.
 local native = ...
 
+local file_effects = native.internal("file_effects")
 local function_reads = native.internal("procedure/past/function_reads")
 local source_text = native.internal("procedure/records/source_text")
 local text = native.internal("front/text")
@@ -45,7 +46,7 @@ end
 ---@param arguments table
 function temp_files.note(record, paths, arguments)
   for _, path in ipairs(paths) do
-    if not record.called:find("delete$") and function_reads.mentions(arguments, path, 0) then
+    if file_effects.on_machine(record.called).action ~= "delete" and function_reads.mentions(arguments, path, 0) then
       record.temp = path
       return
     end

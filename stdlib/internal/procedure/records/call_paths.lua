@@ -3,6 +3,7 @@ local native = ...
 
 local command_paths = native.internal("procedure/records/command_paths")
 local effects = native.internal("procedure/records/effects")
+local file_effects = native.internal("file_effects")
 local text = native.internal("front/text")
 
 -- In a plan, `type` tells the future type of an unknown value.
@@ -21,24 +22,8 @@ local call_paths = {}
 ---@field files table<string, string>  the path of each file that it may name
 ---@field writes procedure.PathWrite[]
 
-local FILES = { read_file = "content", checksum = "checksum", exists = "existence", stat = "existence",
-  read = "command", run = "command", write_file = "write", mkdir = "other", chmod = "other", edit = "other" }
-
----@param methods table<string, string>
----@return table<string, string>
-local function with_files(methods) return setmetatable(methods, { __index = FILES }) end
-
---- What each method does with its path. A pod sends all its reads as `Object:ask`.
-local METHODS = {
-  ["local"] = with_files { delete = "delete", append_file = "other", rename = "rename" },
-  Host = with_files { delete = "delete", append_file = "other", rename = "rename", put = "upload", get = "download" },
-  Container = with_files { delete_path = "delete" },
-  Pod = { run = "command", write_file = "write" },
-  Object = { ask = "command" },
-  Client = { get = "content", find_node = "content", exists = "existence", set = "write", delete = "delete",
-    transaction = "transaction", create = "create", ensure_path = "other" },
-}
-local IS_READ = { content = true, checksum = true, existence = true, download = true }
+--- action -> the field `reads`
+local READS = { read = "content", checksum = "checksum", stat = "existence", download = "download" }
 
 ---@param value any
 ---@return boolean
@@ -70,12 +55,12 @@ end
 
 --- The paths and the writes of a call, before their files are known.
 ---@param access procedure.Access
----@param action string  a value of METHODS
----@param first any
----@param second any
+---@param declared file_effects.Effect
+---@param arguments any[]  without the handle
 ---@return string[]
-local function describe(access, action, first, second)
-  if action == "command" then
+local function describe(access, declared, arguments)
+  local action, first, second = declared.action, arguments[1], arguments[2]
+  if action == "run" or action == "query" then
     local argv = argv_of(first)
     local found = command_paths.of(argv, is_table(second) and text_in(rawget(second, "stdin")) or nil)
     access.is_command, access.writes = true, found.writes
@@ -85,23 +70,21 @@ local function describe(access, action, first, second)
   if action == "transaction" then
     local paths = {}
     for _, step in ipairs(is_table(first) and first or {}) do
-      local path = is_table(step) and step.op ~= "check" and text_in(step.path)
-      text.append(paths, path and describe(access, step.op == "set" and "write" or step.op, path, step.data) or {})
+      -- Each operation is named after the method that does the same.
+      local op = is_table(step) and step.op ~= "check" and text_in(step.path) and tostring(step.op)
+      text.append(paths, op and describe(access, file_effects.of("Client:" .. op), { step.path, step.data }) or {})
     end
     return paths
   end
-  local path = text_in(action == "upload" and second or first)
-  if not path then return {} end
-  local new_path = action == "rename" and text_in(second)
-  if new_path then
-    access.writes = { { path = new_path, source = path }, { path = path, deletes = true } }
-    return { path, new_path }
+  local path, source = text_in(arguments[declared.path or 1]), declared.source and text_in(arguments[declared.source])
+  if action == "rename" then
+    access.writes = path and source and { { path = path, source = source }, { path = source, deletes = true } } or {}
+    return source and { source, path } or {}
   end
-  access.reads = IS_READ[action] and action or nil
-  if action == "write" or action == "create" then
-    table.insert(access.writes, { path = path, content = text_in(second) })
-  elseif action == "upload" then
-    table.insert(access.writes, { path = path, source = text_in(first) })
+  if not path then return {} end
+  access.reads = READS[action]
+  if action == "write" or action == "upload" or action == "set_node" then
+    table.insert(access.writes, { path = path, source = source, content = text_in(arguments[declared.content]) })
   elseif action == "delete" then
     table.insert(access.writes, { path = path, deletes = true })
   end
@@ -112,8 +95,8 @@ end
 ---@param arguments table  with the field `n`
 ---@return procedure.Access?  nil: it does not work on paths
 function call_paths.of(name, arguments)
-  local owner, method = name:match("^(%a+)[.:]([%w_]+)$")
-  local action = METHODS[owner or ""] and METHODS[owner][method]
+  local declared, owner = file_effects.of(name), name:match("^%a+")
+  local action = declared.action
   local is_local = owner == "local"
   if not action or not is_local and native.is_unknown(arguments[1]) then return nil end
   local target = is_local and "local" or tostring(arguments[1]):gsub("0x%x+", "")
@@ -126,7 +109,7 @@ function call_paths.of(name, arguments)
     access.options[option] = rawget(options, option)
   end
   local cwd = text_in(rawget(options, "cwd"))
-  for _, path in ipairs(describe(access, action, unpack(arguments, is_local and 1 or 2, arguments.n))) do
+  for _, path in ipairs(describe(access, declared, { unpack(arguments, is_local and 1 or 2, arguments.n) })) do
     if path ~= "" then access.files[call_paths.file(target, path, cwd)] = path end
   end
   access.writes = text.map(access.writes, function(write) return write.path ~= "" and write.source ~= "" and write end)

@@ -1,6 +1,8 @@
 -- The paths that a command evidently replaces or deletes. Nothing is expanded, so a path in a shell variable is missed.
 local native = ...
 
+local file_effects = native.internal("file_effects")
+local shell_words = native.internal("shell_words")
 local text = native.internal("front/text")
 
 local command_paths = {}
@@ -18,8 +20,6 @@ local SHELLS = { sh = true, bash = true, dash = true, ash = true, zsh = true, ks
 --- Words after which the program may still follow.
 local PREFIXES = { sudo = true, doas = true, env = true, nice = true, timeout = true, busybox = true, command = true,
   exec = true, ["then"] = true, ["else"] = true, ["do"] = true, ["if"] = true, ["{"] = true, ["!"] = true }
-local COPIES = { cp = true, mv = true, install = true }
-local KNOWN = { cp = true, mv = true, install = true, tee = true, rm = true, unlink = true, cat = true }
 --- The options of `install` that are followed by a value.
 local HAS_VALUE = { ["-m"] = true, ["-o"] = true, ["-g"] = true, ["-S"] = true }
 
@@ -27,43 +27,20 @@ local HAS_VALUE = { ["-m"] = true, ["-o"] = true, ["-g"] = true, ["-S"] = true }
 ---@return string
 local function base_name(path) return path:match("([^/]*)/*$") end
 
---- The word that begins at this position, without its quotes, and the position after it.
----@param script string
----@param at integer
----@return string
----@return integer
-local function word_at(script, at)
-  local parts = {}
-  while true do
-    local part, after = script:match("^([^%s'\"\\;&|<>()`]+)()", at)
-    if not part then part, after = script:match("^'([^']*)'?()", at) end
-    if not part then part, after = script:match('^"([^"]*)"?()', at) end
-    if not part then part, after = script:match("^\\(.?)()", at) end
-    if not part then return table.concat(parts), at end
-    parts[#parts + 1], at = part, after
-  end
-end
+---@param program string
+---@return string?  see file_effects.Program
+local function content_action(program) return (file_effects.PROGRAMS[program] or {}).content end
 
---- The simple commands of a shell script. `outputs` has the paths after ">", and `others` those after ">>" or "<".
+--- The simple commands of a shell script, with the values of $0, $1 and so on.
 ---@param script string
----@param parameters string[]  $0, $1 and so on
----@return { outputs: string[], others: string[], [integer]: string }[]
+---@param parameters string[]
+---@return shell_words.Command[]
 local function split(script, parameters)
-  local commands, at, redirection = { { outputs = {}, others = {} } }, 1, nil
-  while at <= #script do
-    local command, operator = commands[#commands], script:match("^%d?[<>][>|&]?", at)
-    if operator then
-      redirection, at = operator:find("^%d?>|?$") and command.outputs or command.others, at + #operator
-    elseif script:find("^[\n;&|()`]", at) then
-      commands[#commands + 1], at = { outputs = {}, others = {} }, at + 1
-    elseif script:find("^%s", at) then
-      at = at + 1
-    else
-      local word
-      word, at = word_at(script, at)
-      word = word:gsub("%${?(%d)}?", function(digit) return parameters[tonumber(digit) + 1] end)
-      table.insert(redirection or command, word)
-      redirection = nil
+  local function parameter(digit) return parameters[tonumber(digit) + 1] end
+  local commands = shell_words.with_redirections(script)
+  for _, command in ipairs(commands) do
+    for _, words in ipairs { command, command.outputs, command.others } do
+      for i, word in ipairs(words) do words[i] = word:gsub("%${?(%d)}?", parameter) end
     end
   end
   return commands
@@ -76,7 +53,7 @@ end
 local function program_of(words)
   local first = 1
   if words[1] and (PREFIXES[base_name(words[1])] or words[1]:find("^[%w_]+=")) then
-    while words[first] and not KNOWN[base_name(words[first])] and not SHELLS[base_name(words[first])] do
+    while words[first] and not content_action(base_name(words[first])) and not SHELLS[base_name(words[first])] do
       first = first + 1
     end
   end
@@ -110,17 +87,18 @@ local function add_copies(writes, program, arguments)
     -- Only the host knows whether the last argument is a directory.
     writes[#writes + 1] = not directory and { path = last, source = source } or nil
     writes[#writes + 1] = { path = last .. "/" .. base_name(source), source = source }
-    writes[#writes + 1] = program == "mv" and { path = source, deletes = true } or nil
+    writes[#writes + 1] = file_effects.PROGRAMS[program].removes and { path = source, deletes = true } or nil
   end
 end
 
 ---@param found { words: string[], writes: procedure.PathWrite[] }
----@param command { outputs: string[]?, others: string[]?, [integer]: string }
+---@param command shell_words.Command
 ---@param stdin string?
 local function add_command(found, command, stdin)
   local program, arguments = program_of(command)
+  local action = content_action(program)
   for _, path in ipairs(command.outputs or {}) do
-    table.insert(found.writes, { path = path, content = program == "cat" and not arguments[1] and stdin or nil })
+    table.insert(found.writes, { path = path, content = action == "prints" and not arguments[1] and stdin or nil })
   end
   text.append(text.append(found.words, command.outputs or {}), command.others or {})
   for i, word in ipairs(SHELLS[program] and arguments or {}) do
@@ -131,9 +109,9 @@ local function add_command(found, command, stdin)
     end
   end
   for i = 2, #command do table.insert(found.words, command[i]:match("^%-?%-?[%w-]+=(.+)") or command[i]) end
-  if COPIES[program] then add_copies(found.writes, program, arguments) end
-  local replaces = program == "tee" and not text.find(arguments, "-a") and not text.find(arguments, "--append")
-  local deletes = program == "rm" or program == "unlink"
+  if action == "copies" then add_copies(found.writes, program, arguments) end
+  local replaces = action == "stores" and not text.find(arguments, "-a") and not text.find(arguments, "--append")
+  local deletes = action == "deletes"
   for _, path in ipairs((replaces or deletes) and operands_of(program, arguments) or {}) do
     table.insert(found.writes, { path = path, deletes = deletes or nil, content = replaces and stdin or nil })
   end

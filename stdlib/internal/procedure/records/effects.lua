@@ -1,6 +1,7 @@
 -- What a recorded change has touched, as far as the journal shows it.
 local native = ...
 
+local file_effects = native.internal("file_effects")
 local text = native.internal("front/text")
 
 ---@class procedure.Effect
@@ -24,10 +25,10 @@ local text = native.internal("front/text")
 
 local effects = {}
 
---- function of `local` or of a host -> the position of the path that it changes
-local PATH_ARGUMENT = { write_file = 1, append_file = 1, delete = 1, mkdir = 1, chmod = 1, put = 2 }
---- programs that change only the paths in their arguments -> true if they delete them
-local PATH_PROGRAMS = { rm = true, rmdir = true, unlink = true, touch = false }
+local CHANGES_PATH = { write = true, upload = true, append = true, delete = true, mkdir = true, chmod = true }
+local REMOVERS = text.map(text.keys(file_effects.PROGRAMS), function(name)
+  return file_effects.PROGRAMS[name].removes and name
+end)
 
 --- A path in the form in which effects have it.
 ---@param target string
@@ -69,8 +70,9 @@ end
 local function add_command(effect, argv, options)
   local program = argv[1]:match("[^/]*$")
   local operands = text.map(argv, function(word, i) return i > 1 and not word:find("^%-") and word end)
-  if PATH_PROGRAMS[program] ~= nil and not options.cwd then
-    effect.deletes, effect.keeps_content = PATH_PROGRAMS[program], not PATH_PROGRAMS[program]
+  local known = file_effects.PROGRAMS[program]
+  if known and known.only_operands and not options.cwd then
+    effect.deletes, effect.keeps_content = known.removes == true, not known.removes
     add_paths(effect, operands)
   elseif program == "systemctl" then
     effect.subjects = text.map(operands, function(unit, i) return i > 1 and effects.service(unit) end)
@@ -111,17 +113,18 @@ function effects.of_change(change, ready, cwd)
     end
     return effect
   end
-  local name, arguments = change.called:match("^local%.(.*)") or change.called:match("^Host:(.*)"), change.arguments
+  local declared, arguments = file_effects.on_machine(change.called), change.arguments
+  local action = declared.action
   effect.target = change.called:find("^local%.") and "local" or "<" .. (change.subject or "") .. ">"
   effect.call = { change.subject or "", arguments }
-  if PATH_ARGUMENT[name] then
-    effect.deletes, effect.keeps_content = name == "delete", name == "mkdir" or name == "chmod"
-    effect.sha256 = name == "write_file" and (arguments[2] or {}).sha256 or nil
-    add_paths(effect, { arguments[PATH_ARGUMENT[name]] })
-  elseif name == "rename" then
+  if CHANGES_PATH[action] then
+    effect.deletes, effect.keeps_content = action == "delete", action == "mkdir" or action == "chmod"
+    effect.sha256 = action == "write" and (arguments[declared.content] or {}).sha256 or nil
+    add_paths(effect, { arguments[declared.path] })
+  elseif action == "rename" then
     effect.renames = true
-    add_paths(effect, { arguments[1], arguments[2] })
-  elseif name == "run" and are_texts(arguments[1]) then
+    add_paths(effect, { arguments[declared.source], arguments[declared.path] })
+  elseif action == "run" and are_texts(arguments[1]) then
     add_command(effect, arguments[1], type(arguments[2]) == "table" and arguments[2] or {})
   end
   return effect
@@ -153,9 +156,7 @@ end
 
 ---@param effect procedure.Effect
 ---@return boolean  its command has a program that removes a path
-function effects.removes(effect)
-  return effect.renames or effects.mentions(effect, { "rm", "mv", "unlink", "rmdir" })
-end
+function effects.removes(effect) return effect.renames or effects.mentions(effect, REMOVERS) end
 
 --- All logins to one address count as one machine.
 ---@param target string?

@@ -6,9 +6,6 @@ local raw_pcall, raw_error = native.pcall, error
 
 local HERE = "this machine > "
 
--- Which argument is the path on the host.
-local PATHS = { ["Host:write_file"] = 1, ["Host:put"] = 2 }
-
 local leftovers = {}
 
 local on_hosts = false
@@ -22,8 +19,10 @@ end
 --- Deletes those of this machine at once, those of other hosts when the script uses files there: only it has the login.
 function leftovers.delete()
   for _, change in ipairs(native.unanswered_changes()) do
-    local path = PATHS[change.called] and change.arguments[PATHS[change.called]]
-    if change.called == "local.write_file" and change.subject:sub(1, #HERE) == HERE and is_own(change) then
+    local called = change.called or ""
+    local declared, is_local = native.internal("file_effects").of(called), called:find("^local%.")
+    local path = declared.is_staged and not is_local and change.arguments[declared.path]
+    if declared.is_staged and is_local and change.subject:sub(1, #HERE) == HERE and is_own(change) then
       native.globals.require("local")
       local ok, failure = raw_pcall(native.hidden("local").delete_leftover, change.subject:sub(#HERE + 1), change.key)
       if not ok and native.is_stop(failure) then raw_error(failure, 0) end

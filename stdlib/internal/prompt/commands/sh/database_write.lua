@@ -2,7 +2,7 @@
 local native = ...
 
 local code_of = native.internal("prompt/sql/code_of")
-local shell_words = native.internal("prompt/commands/sh/words")
+local shell_words = native.internal("shell_words")
 local text = native.internal("front/text")
 
 local SQL_CLIENTS = text.words("psql mysql mariadb")

@@ -2,7 +2,7 @@
 -- that line. The shell first restores this state, and reports the new one if its line may have changed it.
 local native = ...
 
-local shell_words = native.internal("prompt/commands/sh/words")
+local shell_words = native.internal("shell_words")
 local text = native.internal("front/text")
 
 local quoted = native.shell_word

@@ -3,7 +3,7 @@ local native = ...
 
 local hosts = native.internal("prompt/hosts")
 local place = native.internal("place")
-local shell_words = native.internal("prompt/commands/sh/words")
+local shell_words = native.internal("shell_words")
 local text = native.internal("front/text")
 
 local require = native.globals.require
