@@ -29,7 +29,7 @@ bool fits_after_saving(const Value& planned, const Value& sent, const std::strin
   return fits(*read, sent_arguments({"path", sent}, {}));
 }
 
-const FunctionInfo kBenchWrite{.module = "bench", .name = "write_file", .says = "write it", .effect = Effect::change};
+const FunctionInfo kLocalWrite{.module = "local", .name = "write_file", .says = "write it", .effect = Effect::change};
 const FunctionInfo kBenchRun{.module = "bench", .name = "run", .says = "run it", .effect = Effect::change};
 
 journal::Intent call_of(const FunctionInfo& function, ValueList arguments, std::string step = {}) {
@@ -160,7 +160,7 @@ TEST_CASE("what may have a secret is kept as its SHA-256, and compared all the s
 TEST_CASE("a saved plan has no secret, wherever the plan has one") {
   Plan plan;
   plan.set_about({.procedure = "script.lua", .parameters = {{"argument 1", "--pass"}, {"argument 2", "hunter2"}}});
-  plan.add_change(kBenchWrite, call_of(kBenchWrite, {"/etc/redis.conf", "requirepass hunter2 <stdout of change 1>"}));
+  plan.add_change(kLocalWrite, call_of(kLocalWrite, {"/etc/redis.conf", "requirepass hunter2 <stdout of change 1>"}));
   plan.show_diff("--- a\n+++ b\n@@ -1,2 +1,2 @@\n password: hunter2\n-port 1\n+port 2\n");
   plan.add_remark("step", "value assumed: password hunter2");
   plan.add_question({.path = "q", .kind = "input", .text = "Which?", .answer = "password: hunter2"}, "");
