@@ -19,6 +19,7 @@
 #include "host/runtime/base/exit_codes.hpp"
 #include "host/runtime/base/os/terminal.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
+#include "host/runtime/base/shown_detail.hpp"
 #include "host/runtime/base/text/json_text.hpp"
 #include "host/runtime/base/text/names.hpp"
 #include "host/runtime/base/text/text.hpp"
@@ -42,14 +43,14 @@ namespace opshost::cli {
 
 namespace {
 
-/// The command line of this process, to be pasted.
-std::string own_command() {
-  std::ifstream words("/proc/self/cmdline");
-  std::string command = program_for_runs();
+/// The command line of this process, without the program.
+std::vector<std::string> own_words() {
+  std::ifstream file("/proc/self/cmdline");
+  std::vector<std::string> words;
   std::string word;
-  std::getline(words, word, '\0');
-  while (std::getline(words, word, '\0')) command += " " + shell_word(word);
-  return command;
+  std::getline(file, word, '\0');
+  while (std::getline(file, word, '\0')) words.push_back(word);
+  return words;
 }
 
 Option flag(const char* name, const char* doc, std::function<void()> set) {
@@ -81,7 +82,7 @@ Value error_document(const Outcome& outcome, const std::string& advice) {
                   {"at", outcome.at},
                   {"retryable", error.is_retryable()},
                   {"maybe_applied", error.is_maybe_applied()},
-                  {"detail", error.detail()},
+                  {"detail", shown_detail(error)},
                   {"advice", advice},
                   {"exit_code", outcome.exit_code}};
 }
@@ -129,8 +130,10 @@ std::string error_text(const Outcome& outcome, const std::string& advice, bool i
   const bool is_expected = has_no_line(outcome) || outcome.exit_code == static_cast<int>(ExitCode::refused);
   if (says_more && !is_question && (!is_expected || is_verbose)) text += outcome.traceback;
   const auto option = error.code() == "answer.needed" ? text_field(error.detail(), "option") : std::string();
-  if (!option.empty()) return text + "To answer yes: " + own_command() + " " + option + "\n";
-  return advice.empty() ? text : text + "What to do: " + advice + ".\n";
+  if (option.empty()) return advice.empty() ? text : text + "What to do: " + advice + ".\n";
+  text += "To answer yes: " + program_for_runs();
+  for (const auto& word : own_words()) text += " " + shell_word(word);
+  return text + " " + option + "\n";
 }
 
 /// Sets `native.project`.
@@ -279,7 +282,7 @@ std::optional<EndingText> ending_text(ValueMap facts, const Outcome* failure, co
   }
   facts.emplace_back("is_verbose", options.verbose);
   facts.emplace_back("is_terminal", is_terminal(STDERR_FILENO));
-  facts.emplace_back("own_command", own_command());
+  facts.emplace_back("own_words", text_list(own_words()));
   if (failure != nullptr) {
     facts.emplace_back("error", error_table(failure->error, runtime));
     facts.emplace_back("at", failure->at);

@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "host/cli/natives/front_end.hpp"
 #include "host/runtime/base/command.hpp"
 #include "host/runtime/journal/run_state.hpp"
 
@@ -30,11 +31,29 @@ const std::string& program_for_runs() {
 
 namespace {
 
-std::string skip_words(const journal::Skips& skips) {
-  std::string words;
-  for (const auto& host : skips.hosts) words += " --skip-host " + shell_word(host);
-  for (const auto& path : skips.steps) words += " --skip-step " + shell_word(path);
-  return words;
+ValueMap purpose(const char* lead, const std::string& text) { return {{"lead", lead}, {"text", text}}; }
+
+ValueMap resume(const std::string& run, const char* action, ValueMap why, bool rolls_back,
+                const journal::Skips& skips = {}) {
+  ValueList options;
+  if (rolls_back) options.emplace_back(ValueMap{{"name", "--rollback"}});
+  for (const auto& host : skips.hosts) options.emplace_back(ValueMap{{"name", "--skip-host"}, {"value", host}});
+  for (const auto& path : skips.steps) options.emplace_back(ValueMap{{"name", "--skip-step"}, {"value", path}});
+  return {{"action", action}, {"purpose", std::move(why)}, {"verb", "resume"}, {"run", run}, {"options", options}};
+}
+
+ValueMap cleanup(const std::string& run, ValueMap why) {
+  return {{"action", "cleanup"}, {"purpose", std::move(why)}, {"verb", "cleanup"}, {"run", run}};
+}
+
+std::string line_of(const Value& command) {
+  auto line = program_for_runs() + " " + text_field(command, "verb") + " " + text_field(command, "run");
+  const auto* options = command.field("options");
+  for (const auto& option : options == nullptr ? ValueList() : *options->get_if<ValueList>()) {
+    line += " " + text_field(option, "name");
+    if (option.field("value") != nullptr) line += " " + shell_word(text_field(option, "value"));
+  }
+  return line;
 }
 
 bool has_open_block(const journal::History& history) {
@@ -52,22 +71,27 @@ bool has_undo(const journal::History& history) {
 }
 
 /// Each command also repeats the skips of the last process, because a skip applies only to one process.
-void add_skips(std::vector<NextCommand>& commands, const std::string& resume, const journal::LastProcess& process,
-               bool can_roll_back) {
+void add_skips(ValueList& commands, const std::string& run, const journal::LastProcess& process, bool can_roll_back) {
   constexpr std::size_t kMostOffered = 10;
   const auto& [hosts, steps] = process.skippable;
   if (!steps.empty() && can_roll_back) {
     auto skips = process.given;
     skips.steps.insert(steps.begin(), steps.end());
-    commands.push_back({"skip", "or roll back without this step", resume + " --rollback" + skip_words(skips)});
+    auto command = resume(run, "skip", purpose("or", "roll back without this step"), true, skips);
+    command.emplace_back("skips_step", true);
+    commands.emplace_back(std::move(command));
   }
   if (hosts.empty() || hosts.size() > kMostOffered) return;
   auto skips = process.given;
   skips.hosts.insert(hosts.begin(), hosts.end());
-  const auto names = hosts.size() == 1 ? *hosts.begin() : "the failed hosts";
-  if (!process.tried_rollback) commands.push_back({"skip", "or continue without " + names, resume + skip_words(skips)});
-  if (can_roll_back)
-    commands.push_back({"skip", "or roll back without " + names, resume + " --rollback" + skip_words(skips)});
+  const auto add = [&, only = hosts.size() == 1 ? *hosts.begin() : ""](const std::string& text, bool rolls_back) {
+    auto command =
+        resume(run, "skip", purpose("or", text + (only.empty() ? "the failed hosts" : only)), rolls_back, skips);
+    if (!only.empty()) command.emplace_back("skipped_host", only);
+    commands.emplace_back(std::move(command));
+  };
+  if (!process.tried_rollback) add("continue without ", false);
+  if (can_roll_back) add("roll back without ", true);
 }
 
 }  // namespace
@@ -77,46 +101,49 @@ std::string block_of(const journal::Cleanup& cleanup) {
   return is_leave ? cleanup.path.substr(0, cleanup.path.size() - journal::kLeaveStep.size()) : std::string();
 }
 
-std::vector<NextCommand> next_commands(const journal::RunFolder& folder, const journal::History& history) {
+ValueList next_commands(const journal::RunFolder& folder, const journal::History& history) {
   using journal::Action;
-  const auto allows = [&](Action action) { return !journal::refusal_of(action, history, folder.id); };
+  const auto& run = folder.id;
+  const auto allows = [&](Action action) { return !journal::refusal_of(action, history, run); };
   const auto& process = history.last_process();
-  const auto resume = program_for_runs() + " resume " + folder.id;
   const bool can_roll_back = allows(Action::rollback) && (has_undo(history) || process.tried_rollback);
   const bool can_resume = allows(Action::resume) && history.unfinished();
-  std::vector<NextCommand> commands;
+  ValueList commands;
   if (can_roll_back && process.tried_rollback && !history.rolling_back()) {
-    commands.push_back({"rollback", "to try the rollback again", resume + " --rollback"});
-    if (can_resume) commands.push_back({"resume", "or go forward instead", resume});
+    commands.emplace_back(resume(run, "rollback", purpose("to", "try the rollback again"), true));
+    if (can_resume) commands.emplace_back(resume(run, "resume", purpose("or", "go forward instead"), false));
   } else if (can_resume) {
     // The question may be about the skipped hosts.
-    const auto skips = history.state() == "waiting for an answer" ? skip_words(process.given) : "";
-    commands.push_back({"resume", history.rolling_back() ? "to continue the rollback" : "to continue", resume + skips});
-    if (can_roll_back && !history.rolling_back())
-      commands.push_back({"rollback", "or roll back with", resume + " --rollback"});
+    const auto skips = history.state() == "waiting for an answer" ? process.given : journal::Skips();
+    const auto* text = history.rolling_back() ? "continue the rollback" : "continue";
+    commands.emplace_back(resume(run, "resume", purpose("to", text), false, skips));
+    const ValueMap instead{{"lead", "or"}, {"text", "roll back"}, {"connective", "with"}};
+    if (can_roll_back && !history.rolling_back()) commands.emplace_back(resume(run, "rollback", instead, true));
   } else if (can_roll_back && journal::has_old_rules(history) && history.unfinished()) {
-    commands.push_back({"rollback", "to roll back what its journal can undo", resume + " --rollback"});
+    commands.emplace_back(resume(run, "rollback", purpose("to", "roll back what its journal can undo"), true));
   }
-  if (allows(Action::resume) || !commands.empty()) add_skips(commands, resume, process, can_roll_back);
-  if (allows(Action::resume) && allows(Action::cleanup) && has_open_block(history)) {
-    commands.push_back(
-        {"cleanup", "or only end what is still in effect", program_for_runs() + " cleanup " + folder.id});
-  }
+  if (allows(Action::resume) || !commands.empty()) add_skips(commands, run, process, can_roll_back);
+  if (allows(Action::resume) && allows(Action::cleanup) && has_open_block(history))
+    commands.emplace_back(cleanup(run, purpose("or", "only end what is still in effect")));
   if (!allows(Action::resume) && allows(Action::cleanup))
-    commands.push_back({"cleanup", "run the pending clean-ups", program_for_runs() + " cleanup " + folder.id});
+    commands.emplace_back(cleanup(run, ValueMap{{"text", "run the pending clean-ups"}}));
   return commands;
 }
 
-ValueList command_list(const std::vector<NextCommand>& commands) {
-  ValueList list;
-  for (const auto& [action, purpose, command] : commands)
-    list.emplace_back(ValueMap{{"action", action}, {"purpose", purpose}, {"command", command}});
-  return list;
+ValueList command_list(const ValueList& commands) {
+  return list_of(commands, [](const Value& command) {
+    std::string text;
+    for (const char* name : {"lead", "text", "connective"}) {
+      const auto part = text_field(*command.field("purpose"), name);
+      text += text.empty() || part.empty() ? part : " " + part;
+    }
+    return ValueMap{{"action", text_field(command, "action")}, {"purpose", text}, {"command", line_of(command)}};
+  });
 }
 
 std::string next_command(const journal::RunFolder& folder, const journal::History& history) {
   const auto commands = next_commands(folder, history);
-  return commands.empty() || commands.front().action == "skip" ? std::string() : commands.front().command;
+  return commands.empty() || text_field(commands.front(), "action") == "skip" ? "" : line_of(commands.front());
 }
 
 }  // namespace opshost::cli

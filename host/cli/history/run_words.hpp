@@ -20,17 +20,13 @@ std::string block_of(const journal::Cleanup& cleanup);
 /// so it is put in front as an absolute path. The first call makes the variable absolute: call it before a chdir.
 const std::string& program_for_runs();
 
-struct NextCommand {
-  std::string action;   ///< resume, rollback, cleanup or skip
-  std::string purpose;  ///< "to continue", "or roll back with"
-  std::string command;  ///< a line for the shell
-};
+/// The commands that the state of the run allows and that bring it nearer to an end, the usual one first. They are
+/// records; stdlib/internal/history/command.lua describes and prints them.
+ValueList next_commands(const journal::RunFolder& folder, const journal::History& history);
 
-/// The commands that the state of the run allows and that bring it nearer to an end, the usual one first.
-std::vector<NextCommand> next_commands(const journal::RunFolder& folder, const journal::History& history);
-/// Each as {action, purpose, command}, for JSON and Lua.
-ValueList command_list(const std::vector<NextCommand>& commands);
-/// The first of them; empty: there is none.
+/// Each as {action, purpose, command}, for JSON. For a report that no Lua writes.
+ValueList command_list(const ValueList& commands);
+/// The line of the first one; empty: there is none.
 std::string next_command(const journal::RunFolder& folder, const journal::History& history);
 
 }  // namespace opshost::cli

@@ -204,14 +204,15 @@ ValueMap run_facts(const char* kind, const journal::RunFolder& folder, const His
           {"undone", undone(history)},
           {"not_undone", not_taken_back(history)},
           {"by_hand", by_hand(history)},
-          {"commands", command_list(next_commands(folder, history))}};
+          {"commands", next_commands(folder, history)}};
 }
 
 /// The last lines if ending_text has none.
 std::string plain_ending(const journal::RunFolder& folder, const History& history) {
   std::string text = "The run " + folder.id + " is " + (history.unfinished() ? "not finished" : history.state()) +
                      ". `" + program_for_runs() + " show " + folder.id + "` shows its steps.\n";
-  for (const auto& next : next_commands(folder, history)) text += "  " + next.purpose + ": " + next.command + "\n";
+  for (const auto& next : command_list(next_commands(folder, history)))
+    text += "  " + text_field(next, "purpose") + ": " + text_field(next, "command") + "\n";
   return text;
 }
 

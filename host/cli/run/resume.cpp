@@ -109,8 +109,7 @@ Value check_later_runs(journal::RunJournal& run, const std::string& mode, bool p
 bool report_idle_rollback(journal::RunJournal& run, Runtime& runtime) {
   if (run.history().rolling_back()) return false;
   return call_front_end(runtime, "history/idle_rollback",
-                        {ValueMap{{"id", run.folder().id}, {"path", run.folder().path}}, program_for_runs()}) ==
-         Value(true);
+                        {ValueMap{{"id", run.folder().id}, {"path", run.folder().path}}}) == Value(true);
 }
 
 /// Files of the run decide which steps follow, so a difference needs a confirmation. Returns the files that differ.

@@ -12,6 +12,7 @@
 #include "host/runtime/base/secrets/account_passwords.hpp"
 #include "host/runtime/base/secrets/command_patterns.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
+#include "host/runtime/base/shown_detail.hpp"
 #include "host/runtime/base/text/json_text.hpp"
 #include "host/runtime/base/time.hpp"
 #include "host/runtime/base/virtual_clock.hpp"
@@ -110,7 +111,8 @@ Value error_fields(const Error& error, std::size_t longest_detail) {
   if (!error.target().empty()) fields.emplace_back("target", error.target());
   fields.emplace_back("retryable", error.is_retryable());
   fields.emplace_back("maybe_applied", error.is_maybe_applied());
-  if (!error.detail().is_null()) fields.emplace_back("detail", shrunk(error.detail(), longest_detail));
+  if (const auto detail = shown_detail(error); !detail.is_null())
+    fields.emplace_back("detail", shrunk(detail, longest_detail));
   return fields;
 }
 

@@ -14,7 +14,8 @@ return function(arguments)
   if not run.start then
     text.fail("usage.run", "the run %s was interrupted before it started; there is nothing to report", run.id)
   end
-  local page = BEGINNING .. native.internal("history/report/page")(run)
+  local later_runs = native.internal("procedure/others/blocked_commands")(run)
+  local page = BEGINNING .. native.internal("history/report/page")(run, later_runs)
   local path = arguments[2] or ("opshost-" .. run.id .. ".html")
   -- Each text in the page is redacted. A second pass could remove markup.
   if path == "-" then return native.write_verbatim(page) end

@@ -1,8 +1,11 @@
 -- opshost show RUN: shows a run step by step. plan/review.lua shows a saved plan.
 local native = ...
 
+local blocked_commands = native.internal("procedure/others/blocked_commands")
+local command = native.internal("history/command")
 local comparison = native.internal("history/comparison")
 local last_output = native.internal("history/last_output")
+local messages = native.internal("history/messages")
 local next_commands = native.internal("history/next_commands")
 local Run = native.internal("history/run")
 local step_kind = native.internal("step_kind")
@@ -97,7 +100,7 @@ local function steps(run)
     end
     if step.error then
       add_error(lines, indent .. "  ",
-        Run.covers(shown, step) and { message = "see the error above", code = step.error.code } or step.error)
+        messages.covers(shown, step) and { message = "see the error above", code = step.error.code } or step.error)
     end
   end
   return lines
@@ -163,9 +166,9 @@ local function lines_of(run)
     lines[#lines + 1] = "The run began under older rules. Finish it with opshost 0.7.0, or abandon it."
   end
   run.commands = next_commands.for_people(run)
-  section("later runs in the way", run:check_later_runs())
+  section("later runs in the way", blocked_commands(run))
   for _, next_step in ipairs(not run.is_running and run.commands or {}) do
-    lines[#lines + 1] = next_step.purpose .. ": " .. next_step.command
+    lines[#lines + 1] = command.purpose(next_step) .. ": " .. command.line(next_step)
   end
   return lines
 end
@@ -181,8 +184,8 @@ local function json_of(folder)
   local run = Run.read(folder, 0)
   local usual, members = run.commands, ""
   run.commands = next_commands.of(run)
-  local has_later_runs = is_open and run:check_later_runs()[1]
-  if has_later_runs or run.commands ~= usual then json = native.run_json(folder, run.commands) end
+  local has_later_runs = is_open and blocked_commands(run)[1]
+  if has_later_runs or run.commands ~= usual then json = native.run_json(folder, command.documents(run.commands)) end
   local lists = run:comparison()
   lists.not_restored, lists.backups = run:not_restored(), run:backups()
   for _, name in ipairs { "backups", "differences", "not_checked", "not_restored" } do

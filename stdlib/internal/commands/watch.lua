@@ -2,6 +2,7 @@
 -- terminal the steps in progress are redrawn below those lines; elsewhere a step also gets a line when it begins.
 local native = ...
 
+local command = native.internal("history/command")
 local Run = native.internal("history/run")
 local text = native.internal("front/text")
 
@@ -59,10 +60,10 @@ end
 ---@param run history.Run
 ---@return integer exit_code
 local function report_end(run)
-  local result = run.result or {}
+  local result, first = run.result or {}, run.commands[1]
   if result.error then native.say(Run.error_text(result.error) .. "\n") end
   native.write(native.printable(("Run %s: %s%s"):format(run.id, run.state_text,
-    run.next_command and ". Continue with: " .. run.next_command or "")) .. "\n")
+    first and first.action ~= "skip" and ". Continue with: " .. command.line(first) or "")) .. "\n")
   return result.exit_code or KILLED
 end
 

@@ -2,6 +2,7 @@
 local native = ...
 
 local last_output = native.internal("history/last_output")
+local messages = native.internal("history/messages")
 local plain_calls = native.internal("front/plain_calls")
 local text = native.internal("front/text")
 
@@ -16,93 +17,29 @@ local text = native.internal("front/text")
 ---@field cause ending.Error?
 ---@field is_question boolean?  it has no code, because that follows with the answers
 
+--- The end of a question's message, which has its commands.
+---@class ending.Answers
+---@field lines string[]
+---@field count integer  of the commands
+---@field is_of_engine boolean?  the journal may show more such questions
+
 ---@class ending.Failure
 ---@field lines string[]
 ---@field error ending.Error  the one that the first line has
----@field answers string[]?  the part of a question that has its commands
+---@field answers ending.Answers?  of a question
 ---@field is_bug boolean  of the script, and not of the site
 
 local failure = {}
 
 local MOST_NAMED, MOST_CHANGES = 20, 5
 local LONGEST_CALL, KEPT_OF_CALL = 400, 80
---- The questions that say no more than the error of their change (procedure/questions/doubt.lua,
---- procedure/past/continuation.lua).
-local PLAIN_DOUBTS = { '" did not finish, and what it sent', '" has a change that is not repeatable' }
 
 ---@param whole string
 ---@param part string
 ---@return boolean
 local function has(whole, part) return whole:find(part, 1, true) ~= nil end
 
---- True if the message has a command and its last output (host/runtime/base/text/output_text.cpp).
----@param code string?
----@return boolean
-local function is_of_command(code)
-  local kind = (code or ""):match("%.(%l+)$")
-  return kind == "exit" or kind == "signal" or kind == "timeout"
-end
-
---- Splits "a | b" into its lines.
----@param quoted string
----@param whole any  the output that it is from, whose own lines may have such bars
----@return string[]
-local function output_lines(quoted, whole)
-  if quoted == "" or type(whole) ~= "string" or not has(whole, " | ") then
-    return text.words((quoted:gsub(" | ", "\n")), "[^\n]+")
-  end
-  local lines = text.words(whole:sub(-2 * #quoted), "[^\r\n]+")
-  for first = #lines, 1, -1 do
-    if table.concat(lines, " | ", first) == quoted then return { unpack(lines, first) } end
-  end
-  return { quoted }
-end
-
---- Takes the output from the first line of a message, which has it as "a | b". The message decides what is shown,
---- because it lacks secrets and the output of sensitive steps.
----@param one ending.Error
----@return string message
----@return string[] lines
-local function split_output(one)
-  local first, rest = one.message:match("^([^\n]*)(.*)$")
-  local head, stdout = first:match("^(.-); nothing on stderr; stdout: (.*)$")
-  local stderr
-  if not head then head, stderr = first:match("^(.-); stderr: (.*)$") end
-  if not head or not is_of_command(one.code) then return one.message, {} end
-  if stderr and has(stderr, "; stdout: ") then stderr, stdout = stderr:match("^(.-); stdout: (.*)$") end
-  local lines, detail = {}, type(one.detail) == "table" and one.detail or {}
-  for _, stream in ipairs { { "stdout", stdout }, { "stderr", stderr } } do
-    local name, output = stream[1], stream[2] or ""
-    for i, line in ipairs(output_lines(output, detail[name])) do
-      lines[#lines + 1] = (i == 1 and "  " .. name .. ": " or (" "):rep(10)) .. line
-    end
-  end
-  return head .. rest, lines
-end
-
---- The message with its code, and then its output.
----@param one ending.Error
----@return string[]
-local function error_lines(one)
-  local message, output = split_output(one)
-  local op = one.op or ""
-  -- These messages name the host, the command or the statement, and the call may be one inside a ready step.
-  local is_named = one.code:find("^ssh%.") and op:find("^Host:") or has(message, "; statement: ")
-    or is_of_command(one.code) and (op:find("[:.]run$") or op:find("[:.]read$"))
-  if one.code == "interrupted" or one.code == "deadline.exceeded" then
-    message = plain_calls(message:gsub(" while waiting for a group with %d+ running fibers?", ""))
-  end
-  message = text.join(": ", not is_named and op, message)
-  if one.target and not has(message, one.target) then message = ("%s (on %s)"):format(message, one.target) end
-  if one.maybe_applied and not has(message, "may have run") then message = message .. "; it may have been applied" end
-  -- At the end of a diff or of a command, the code would look like a part of it.
-  local head, rest = message:match("^([^\n]-)(:?\n.*)$")
-  if not head or not (rest:find("^:\n%-%-%- ") or type(one.detail) == "table" and one.detail.obstacles) then
-    head, rest = message, ""
-  end
-  if one.code ~= "script.error" then message = ("%s [%s]%s"):format(head, one.code, rest) end
-  return text.append(text.lines(message), output)
-end
+local error_lines = messages.error_lines
 
 --- The error of the step in which an item has failed. The error of a fan-out has only its first line.
 ---@param failed_steps table<string, table[]>  by each part of their paths
@@ -149,8 +86,7 @@ end
 local function group_lines(groups, indent)
   local lines = {}
   for _, group in ipairs(text.append({}, groups, MOST_NAMED)) do
-    local names = table.concat(group.names, ", ", 1, math.min(#group.names, MOST_NAMED))
-      .. (#group.names > MOST_NAMED and (" and %d more"):format(#group.names - MOST_NAMED) or "")
+    local names = text.named(group.names, ", ", MOST_NAMED)
     for i, line in ipairs(group.lines) do lines[#lines + 1] = indent .. (i == 1 and names .. ": " or "") .. line end
   end
   lines[#lines + 1] = #groups > MOST_NAMED and ("%sand %d more errors"):format(indent, #groups - MOST_NAMED) or nil
@@ -162,7 +98,7 @@ end
 ---@return table[]?
 local function failed_items(one)
   local items = one.code == "group.failed" and (one.detail or {}).items
-  return items and one.message:find("^%d+ items? of %d+ failed") and text.map(items, function(item)
+  return items and text.map(items, function(item)
     return type(item.error) == "string" and item.code ~= "procedure.skipped" and item
   end) or nil
 end
@@ -173,11 +109,10 @@ end
 ---@return string[]
 local function tolerated_lines(run, one)
   local lines = error_lines(one)
-  local items = text.map(lines, function(line)
-    local name, message = line:match("^  (%S+): (.*)$")
-    return name and { item = name, error = message }
+  local items = text.map(messages.internal(one).hosts or {}, function(host)
+    return not host.name:find("%s") and { item = host.name, error = native.redact(host.message) }
   end)
-  if #items ~= #lines - 2 or #items ~= tonumber(lines[1]:match("^%d+")) then return lines end
+  if #items ~= #lines - 2 then return lines end
   return text.append(text.append({ lines[1] }, group_lines(folded(run, items), "  ")), { lines[#lines] })
 end
 
@@ -217,7 +152,7 @@ local function step_lines(run, step, said, facts)
     local call = facts.is_verbose and change.call or plain_calls(change.call)
     local is_said = change == last and change.error and not change.description and not facts.is_verbose
       and (has(said, call) or has(said, "[" .. change.error.code .. "]")
-        and (is_of_command(change.error.code) or has(said, "; statement: ")))
+        and (messages.is_of_command(change.error.code) or has(said, "; statement: ")))
     if not facts.is_verbose then call = shortened(call) end
     lines[#lines + 1] = not is_said and ("  %s: %s%s"):format(state_of(change), call,
       i <= step.earlier_changes and " (in an earlier attempt)" or "") or nil
@@ -259,15 +194,16 @@ end
 --- Splits a question before the line that says how to answer it.
 ---@param one ending.Error
 ---@return ending.Error  what is asked; the error of the change, if the question adds nothing to it
----@return string[]? answers
+---@return ending.Answers?
 local function split_question(one)
-  if one.code ~= "answer.needed" then return one end
-  local head, answers = one.message:match("^(.*)\n(There is no terminal.*\n  .*)$")
-  if not head then return one end
-  local is_plain = text.map(PLAIN_DOUBTS, function(words) return has(head:match("[^\n]*"), words) end)[1]
-  local is_alone = not has(head, "does not answer this question")
-  if one.cause and is_plain and is_alone then return one.cause, text.lines(answers) end
-  return { code = "script.error", message = head, is_question = true }, text.lines(answers)
+  local question = one.code == "answer.needed" and messages.internal(one).question
+  if not question then return one end
+  local lines = text.lines(one.message)
+  local last = #lines - question.answer_lines
+  local answers = { lines = { unpack(lines, last + 1) }, count = question.commands,
+    is_of_engine = question.is_of_engine }
+  if one.cause and question.only_repeats_cause then return one.cause, answers end
+  return { code = "script.error", message = table.concat(lines, "\n", 1, last), is_question = true }, answers
 end
 
 ---@param one ending.Error
@@ -275,7 +211,7 @@ end
 ---@return boolean
 local function is_bug(one, exit_code)
   if one.code ~= "script.error" then return exit_code == 1 and one.code ~= "usage.option" end
-  return has(one.message, "attempt to ") or has(one.message, "bad argument") or has(one.message, "assertion failed")
+  return messages.is_of_lua(one)
 end
 
 --- The error without the fan-outs around it, if only one item has failed, or all have the same question.
@@ -316,23 +252,24 @@ local function head_lines(run, one, facts)
   return lines
 end
 
---- The failure of a run, and then that of its rollback (raise_both in procedure/main.lua).
+--- The failure of a run, and then that of its rollback (messages.both).
 ---@param run history.Run
 ---@param facts ending.Facts
 ---@return ending.Failure?  nil: the error is only one of them
 local function describe_both(run, facts)
   local both = facts.error --[[@as ending.Error]]
-  local first, code, second = both.message:match("^(.-) %[([%w_.]+)%]\n(The rollback [%l ,]+: .*)$")
-  if not first then return nil end
+  local parts = messages.internal(both).both
+  if not parts then return nil end
+  local code, first = parts.code, native.redact(parts.first)
   local undo = run.step[facts.step] and run.step[facts.step].is_undo and run.step[facts.step]
   local step, one = run.step[facts.first_step or not undo and facts.step], { code = code, message = first }
-  local is_single = code ~= "group.failed" or first:find("^1 item of [^\n]*\n[^\n]*$")
+  local is_single = code ~= "group.failed" or messages.has_one_item(first)
   if is_single and step and step.error and has(first, step.error.message) then one = step.error end
   local lines = error_lines(one)
   lines[1] = "opshost: " .. text.join(": ", facts.at, lines[1])
   if step then add_step(lines, run, step, facts, {}) end
   local last, answers = split_question { code = both.code, detail = both.detail, maybe_applied = both.maybe_applied,
-    advice = both.advice, message = (second:gsub(": Host:[%l_]+: ", ": ", 1)) }
+    advice = both.advice, message = messages.without_host_call(native.redact(parts.second)) }
   local of_rollback = error_lines(last)
   if undo then add_step(of_rollback, run, undo, facts, {}) end
   return { lines = text.append(lines, of_rollback), error = last, answers = answers, is_bug = false }
@@ -347,12 +284,11 @@ function failure.describe(run, facts, of_hosts)
   if both then return both end
   local inner, names = unwrapped(facts.error --[[@as ending.Error]])
   local one, answers = split_question(inner)
-  -- The fan-out of one batch knows less than the lines about all hosts (tell_progress in fan_out.lua).
-  if has_hosts then one.message = one.message:gsub("\n  [%l ]+ %(%d+%): [^\n]*", "") end
+  -- The fan-out of one batch knows less than the lines about all hosts.
+  if has_hosts then one.message = messages.without_progress(one) end
   local lines = head_lines(run, one, facts)
   local where = table.concat(text.map(names, function(name) return not has(lines[1], name) and name end), "/")
-  local has_position = (one.message or ""):find("^%S+%.lua:%d+: ")
-  lines[1] = "opshost: " .. text.join(": ", not has_position and facts.at, where, lines[1] or "")
+  lines[1] = "opshost: " .. text.join(": ", not messages.has_position(one) and facts.at, where, lines[1] or "")
   local is_of_script = not one.is_question and is_bug(failed_items(one) and one.cause or one, facts.exit_code)
   -- The traceback of a fan-out's error has only the line of the fan-out.
   if facts.traceback and facts.traceback ~= ("  %s\n"):format(facts.at)
@@ -366,7 +302,5 @@ function failure.describe(run, facts, of_hosts)
   end
   return { lines = lines, error = one, answers = answers, is_bug = is_of_script }
 end
-
-failure.error_lines = error_lines
 
 return failure

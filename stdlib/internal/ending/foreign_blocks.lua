@@ -2,6 +2,7 @@
 -- procedure/others/foreign_blocks.lua records them.
 local native = ...
 
+local command = native.internal("history/command")
 local text = native.internal("front/text")
 
 ---@param run history.Run
@@ -21,7 +22,7 @@ end
 ---@param facts ending.Facts
 ---@return string[]
 return function(run, facts)
-  local lines, options = {}, {}
+  local lines, answers = {}, {}
   for _, one in ipairs(blocks_of(run, facts.ended_as)) do
     local line = ('opshost: "%s" is still in effect: %s has entered it, and has not finished.')
       :format(native.printable(one.block), one.owner)
@@ -30,16 +31,17 @@ return function(run, facts)
         .. " that block. End it by hand; then a new run with --if-locked replace:%s forgets it.")
         :format(native.printable(one.block), one.owner, one.run)
     elseif one.can_take_over then
-      table.insert(options, " --if-locked replace:" .. one.run)
+      table.insert(answers, "replace:" .. one.run)
     else
       line = line .. " End it by hand, because its `leave` needs a value that only that run has."
     end
     table.insert(lines, line)
   end
-  if not options[1] then return lines end
+  if not answers[1] then return lines end
+  local options = command.options("--if-locked", text.unique(answers))
   -- The command of a resume would begin no new run.
-  local how = run.sessions[2] and " with a new run that has" or ": " .. facts.own_command
-  table.insert(lines, "If that run is over, take its blocks over and end them" .. how
-    .. table.concat(text.unique(options)))
+  local how = run.sessions[2] and " with a new run that has " .. command.options_text(options)
+    or ": " .. command.line(command.plus(facts.own, options))
+  table.insert(lines, "If that run is over, take its blocks over and end them" .. how)
   return lines
 end

@@ -2,8 +2,10 @@
 -- and the next commands; tests/cli/failures/messages.txt has examples. It runs outside of a fiber, so it must not wait.
 local native = ...
 
+local command = native.internal("history/command")
 local failures = native.internal("ending/failure")
 local hosts = native.internal("ending/hosts")
+local messages = native.internal("history/messages")
 local next_commands = native.internal("history/next_commands")
 local Run = native.internal("history/run")
 local shortlist = native.internal("ending/shortlist")
@@ -23,7 +25,7 @@ local text = native.internal("front/text")
 ---@field undone string[]
 ---@field not_undone string[]  steps that have sent a change, and have no undo
 ---@field by_hand string[]
----@field commands history.NextCommand[]
+---@field commands history.Command[]
 ---@field error ending.Error?
 ---@field at string?
 ---@field traceback string?
@@ -31,7 +33,8 @@ local text = native.internal("front/text")
 ---@field step string?  the path of the step at fault
 ---@field first_step string?  that of the run, if its rollback has failed, too
 ---@field continues_on string?  the machine that has taken the run over
----@field own_command string
+---@field own_words string[]  the command line of this process
+---@field own history.Command  the same as a record
 ---@field is_verbose boolean
 ---@field is_terminal boolean
 
@@ -49,26 +52,13 @@ local ADVICE = {
 local NO_ACCESS = { ["ssh.lost"] = true, ["ssh.auth"] = true, ["ssh.key"] = true, ["ssh.protocol"] = true,
   ["ssh.host_key_changed"] = true, ["ssh.host_key_unknown"] = true }
 
----@param list string[]
----@param most integer?
----@return string
-local function quoted(list, most)
-  most = math.min(most or #list, #list)
-  local more = #list > most and (" and %d more"):format(#list - most) or ""
-  return '"' .. table.concat(list, '", "', 1, most) .. '"' .. more
-end
+local quoted = text.quoted
 
 ---@param lines string[]
 ---@param title string
 ---@param list string[]
 ---@param most integer?
 local function add_list(lines, title, list, most) lines[#lines + 1] = list[1] and title .. quoted(list, most) or nil end
-
----@param commands history.NextCommand[]
----@return string[]
-local function command_lines(commands)
-  return text.map(commands, function(one) return one.purpose:gsub("^%l", string.upper) .. ": " .. one.command end)
-end
 
 ---@param facts ending.Facts
 ---@return boolean
@@ -83,20 +73,15 @@ end
 ---@param run history.Run
 ---@param facts ending.Facts
 ---@param sentence string
----@param all history.NextCommand[]
+---@param all history.Command[]
 local function add_commands(lines, run, facts, sentence, all)
   local commands, left_out = shortlist.of(all, shortlist.MOST, facts.tried_rollback or is_host_down(facts))
-  local rest = command_lines(commands)
-  local is_short = commands[1] and #commands[1].purpose <= 25 and not commands[1].purpose:find("^or ")
+  local rest = text.map(commands, command.sentence)
+  local is_short = commands[1] and #command.purpose(commands[1]) <= 25 and commands[1].purpose.lead ~= "or"
   lines[#lines + 1] = text.join(" ", sentence, is_short and table.remove(rest, 1))
   text.append(lines, rest)
   lines[#lines + 1] = shortlist.hint(run, left_out)
 end
-
----@param run history.Run
----@param verb string
----@return string
-local function command(run, verb) return ("%s %s %s"):format(native.program_for_runs(), verb, run.id) end
 
 --- The error of each pending clean-up that was tried.
 ---@param run history.Run
@@ -106,14 +91,13 @@ local function owed_errors(run, step)
   local lines = {}
   for _, cleanup in ipairs(run.owed) do
     local name = step_kind.left_block(cleanup.path) or cleanup.path
-    local is_evident = (cleanup.error or {}).code == "procedure.in_effect" and cleanup.error.message:find(" inside it")
-      and not cleanup.error.message:find(" is pending$")
-    local failure = cleanup.error and step ~= step_kind.of_block(name, "verify") and not is_evident
+    local failure = cleanup.error and step ~= step_kind.of_block(name, "verify")
+      and not messages.blames_body(cleanup.error)
       and { code = cleanup.error.code, message = cleanup.error.message or "", detail = cleanup.error.detail }
     if failure and (failure.detail or {}).has_ended then
       failure, lines[#lines + 1] = nil, ('"%s" is no longer in effect: somebody else has ended it'):format(name)
     end
-    for i, line in ipairs(failure and failures.error_lines(failure) or {}) do
+    for i, line in ipairs(failure and messages.error_lines(failure) or {}) do
       lines[#lines + 1] = "  " .. (i == 1 and name .. ": " or "") .. line
     end
   end
@@ -186,7 +170,7 @@ local function state_lines(run, facts, has_hosts)
     local block = step_kind.left_block(cleanup.path)
     if not block then
       table.insert(cleanups, cleanup.path)
-    elseif not text.find(ended, block) and not message:find(('Somebody has ended "%s"'):format(block), 1, true) then
+    elseif not text.find(ended, block) and not messages.says_block_has_ended(message, block) then
       local is_in_ended_block = text.map(ended, function(outer) return text.starts(block, outer .. "/") end)[1]
       table.insert(is_in_ended_block and unchecked or in_effect, block)
     end
@@ -210,26 +194,20 @@ local function advice_line(run, failure)
   local one = failure.error.code == "group.failed" and failure.error.cause or failure.error
   local advice = ADVICE[one.code]
   if advice == nil then advice = one.advice end
-  if not advice or one.code:find("%.exit$") and advice:find("`accept`", 1, true) then return nil end
-  if one.code == "gate.not_planned" and run.unfinished then return nil end
-  if one.code == "script.error" and advice:find("^correct the line") then return nil end
-  if one.message:lower():find(advice:lower(), 1, true) or run.rolled_back and advice:find("resume") then return nil end
-  return "What to do: " .. advice .. "."
+  if not advice or one.code == "gate.not_planned" and run.unfinished then return nil end
+  advice = messages.useful_advice(one, advice, run.rolled_back)
+  return advice and "What to do: " .. advice .. "."
 end
 
 --- A bug of the script stops each resume until it is corrected. An answer keeps its meaning in the text, because
 --- `retry` sends a change again.
----@param commands history.NextCommand[]
----@return history.NextCommand[]
+---@param commands history.Command[]
+---@return history.Command[]
 local function after_correction(commands)
   return text.map(commands, function(one, position)
     if one.action ~= "resume" or (position > 1 and not one.is_answer) then return one end
-    local purpose = one.purpose
-    if position == 1 then
-      purpose = "after you have corrected the script" .. (one.is_answer and ", " .. one.purpose or "")
-    end
-    return { action = one.action, purpose = purpose, command = one.command:gsub(" %-%-edited", "") .. " --edited",
-      is_answer = one.is_answer, is_by_hand = one.is_by_hand }
+    local corrected = "after you have corrected the script" .. (one.is_answer and ", " .. command.purpose(one) or "")
+    return command.end_with(command.but(one, { purpose = position == 1 and { text = corrected } or nil }), "--edited")
   end)
 end
 
@@ -237,7 +215,7 @@ end
 ---@param run history.Run
 ---@param facts ending.Facts
 ---@param failure ending.Failure?
----@return history.NextCommand[]
+---@return history.Command[]
 local function useful_commands(run, facts, failure)
   local commands = next_commands.for_people(run, facts.error)
   if not failure then return commands end
@@ -250,24 +228,13 @@ local function useful_commands(run, facts, failure)
     if one.action ~= "skip" then return one end
     -- The host to skip is that of an earlier failure, and not that of the obstacle.
     if (facts.error.detail or {}).obstacles then return nil end
-    if one.purpose:find("this step$") then return not is_down and one end
-    local is_only_host = #targets == 1
-      and (one.purpose .. " "):gsub(",", " "):find(" " .. targets[1] .. " ", 1, true)
+    if one.skips_step and not one.purpose.remark then return not is_down and one end
+    local is_only_host = #targets == 1 and one.skipped_host == targets[1]
     -- A host that answers can be rolled back like the others.
-    local is_needless = one.purpose:find("^or roll back") and not is_down and not facts.tried_rollback
+    local is_needless = one.purpose.lead == "or" and command.has(one, "--rollback") and not is_down
+      and not facts.tried_rollback
     return not (is_of_input or is_only_host or is_needless) and one
   end)
-end
-
---- The host in a parameter whose name cannot be resolved.
----@param run history.Run
----@param message string
----@return string?
-local function unknown_target(run, message)
-  return text.map(run.start.targets or {}, function(target)
-    local name = native.describe(target)
-    return (message:find("the name " .. name, 1, true) or message:find("the question for " .. name, 1, true)) and name
-  end)[1]
 end
 
 --- The commands that answer a question, and those that go round it. The same command without an answer would ask again.
@@ -275,25 +242,24 @@ end
 ---@param run history.Run
 ---@param facts ending.Facts
 ---@param named string
----@param answers string[]  the end of the error's message
----@param commands history.NextCommand[]
+---@param answers ending.Answers
+---@param commands history.Command[]
 local function add_answers(lines, run, facts, named, answers, commands)
-  local asked, base = next_commands.asked(run, lines[1])
-  local left_out = {}
-  if base and facts.kind ~= "refusal" and text.starts(answers[1], "There is no terminal to ask what") then
+  local asked, base = next_commands.asked(run, messages.subject_of(lines[1]))
+  local answer_lines, left_out, count = answers.lines, {}, answers.count
+  if base and facts.kind ~= "refusal" and answers.is_of_engine then
     -- After `retry` and `skip`, the rollback is needed more often than a third answer.
     local most = shortlist.MOST - (asked[1].choices[1] == "retry" and asked[1].choices[2] == "skip" and 1 or 0)
-    answers, left_out = native.internal("history/offers").lines(asked, base, most)
+    answer_lines, left_out, count = native.internal("history/offers").lines(asked, base, most)
   end
   lines[#lines + 1] = named .. " is waiting for an answer [answer.needed]."
-  text.append(lines, answers)
-  local room = shortlist.MOST - #text.map(answers, function(line) return line:find("^ .*opshost ") end)
+  text.append(lines, answer_lines)
   local kept, others = shortlist.of(text.map(commands, function(one)
-    return one.purpose:find("^or ") and not one.is_answer
+    return one.purpose.lead == "or" and not one.is_answer
       and not (facts.tried_rollback and one.action == "rollback")
-      and not (one.action == "cleanup" and facts.own_command:find(" cleanup ", 1, true)) and one
-  end), room)
-  text.append(lines, command_lines(kept))
+      and not (one.action == "cleanup" and facts.own.verb == "cleanup") and one
+  end), shortlist.MOST - count)
+  text.append(lines, text.map(kept, command.sentence))
   lines[#lines + 1] = shortlist.hint(run, text.append(left_out, others))
 end
 
@@ -304,7 +270,15 @@ end
 local function confirming_line(facts, question)
   local detail = question.detail or {}
   local purpose = detail.edited_inputs and "To continue anyway" or "To answer yes"
-  return detail.option and ("%s: %s %s"):format(purpose, facts.own_command, detail.option)
+  return detail.option and ("%s: %s %s"):format(purpose, command.line(facts.own), detail.option)
+end
+
+--- A way out that a refusal has in `detail.offers`.
+---@param base history.Command
+---@param offer { purpose: string, options: string }  the options are ready for the shell
+---@return history.Command
+local function offered(base, offer)
+  return command.but(command.with(base, offer.options, true), { action = "resume", purpose = { text = offer.purpose } })
 end
 
 --- The state of the run in one sentence, and the next commands.
@@ -318,38 +292,32 @@ local function add_ending(lines, run, facts, failure, has_hosts)
   local targets, message = run.start.targets or {}, facts.error and facts.error.message or ""
   local named = "The run " .. run.id .. ((has_hosts or not targets[1]) and ""
     or #targets > 20 and (" on %d hosts"):format(#targets) or " on " .. table.concat(targets, ", "))
-  local commands, abandon = useful_commands(run, facts, failure), command(run, "abandon") .. " --reason TEXT"
+  local commands, abandon = useful_commands(run, facts, failure), command.line(command.abandon(run.id))
   local function add(line) lines[#lines + 1] = line end
   if facts.continues_on then return add(("%s continues from its journal on %s."):format(named, facts.continues_on)) end
   if facts.rolled_back then
     return add(("%s was rolled back%s.%s"):format(named, exceptions(run, facts),
-      run.owed[1] and " Run its pending clean-ups: " .. command(run, "cleanup") or ""))
+      run.owed[1] and " Run its pending clean-ups: " .. command.plain("cleanup", run.id) or ""))
   end
   local is_untouched = facts.tried_rollback and not facts.rolling_back
-  if is_untouched and not message:find("Nothing was [cu]") then add("Nothing was undone.") end
+  if is_untouched and not messages.says_nothing_was_done(message) then add("Nothing was undone.") end
   if failure and failure.answers then return add_answers(lines, run, facts, named, failure.answers, commands) end
   local confirmation = failure and failure.error.code == "answer.needed" and confirming_line(facts, failure.error)
   if confirmation then return add(confirmation) end
   local offers = failure and failure.error.code == "procedure.refused" and (failure.error.detail or {}).offers
   if offers then
-    local base = facts.unfinished and command(run, "resume") or facts.own_command
+    local base = facts.unfinished and { verb = "resume", run = run.id } or facts.own
     local sentence = named .. (facts.unfinished and " is not finished." or " has changed nothing.")
-    return add_commands(lines, run, facts, sentence, text.map(offers, function(offer)
-      return { action = "resume", purpose = offer.purpose, command = base .. " " .. offer.options }
-    end))
+    return add_commands(lines, run, facts, sentence, text.map(offers, function(one) return offered(base, one) end))
   end
   if facts.state == "done" then return add_commands(lines, run, facts, named .. " is still done.", commands) end
   if not facts.unfinished then
     return add_commands(lines, run, facts, named .. " has changed nothing; fix the cause, then run it again.", commands)
   end
-  -- host/cli/run/advice.hpp has both texts.
-  if not run.owed[1] and facts.error and facts.error.code == "procedure.tolerated"
-    and message:find(", then start a new run$") then
+  if not run.owed[1] and messages.internal(facts.error or {}).needs_new_run then
     return add(named .. " is not finished. End it with: " .. abandon)
   end
-  if not run.owed[1] and message:find("End this run with `opshost abandon", 1, true) then
-    return add(named .. " is not finished.")
-  end
+  if not run.owed[1] and messages.advises_abandon(message) then return add(named .. " is not finished.") end
   add_commands(lines, run, facts, named .. " is not finished.", commands)
   local skipped = facts.ended_as == "partial" and text.map(run.pending, function(work) return work.host end) or {}
   if skipped[1] then add("If a skipped host is gone for good: " .. abandon) end
@@ -359,7 +327,7 @@ local function add_ending(lines, run, facts, failure, has_hosts)
   if held and held.plan and not facts.rolling_back and (facts.error or {}).code ~= "gate.not_planned" then
     add(("A resume must still match the plan %s; `plan --resume` can save a new one."):format(held.plan.name))
   end
-  local unknown = unknown_target(run, message)
+  local unknown = messages.unresolved_host(message, targets)
   if unknown then add(("A resume keeps the hosts. If %s is misspelt, abandon the run: %s"):format(unknown, abandon)) end
 end
 
@@ -400,8 +368,8 @@ LINES["end"] = function(run, facts)
     local runnable = text.map(run.owed, function(one) return not ((one.error or {}).detail or {}).is_unreached end)
     lines[#lines + 1] = ("%s is %s, but has the pending clean-up %s.%s"):format(named, facts.ended_as,
       quoted(text.map(run.owed, function(cleanup) return cleanup.path end)),
-      run.has_old_rules and " Do that by hand, then free its hosts: " .. command(run, "abandon") .. " --reason TEXT"
-        or runnable[1] and " Run it with: " .. command(run, "cleanup") or "")
+      run.has_old_rules and " Do that by hand, then free its hosts: " .. command.line(command.abandon(run.id))
+        or runnable[1] and " Run it with: " .. command.plain("cleanup", run.id) or "")
     text.append(lines, owed_errors(run))
     add_list(lines, "Possibly still in effect: ", text.map(run.owed, function(one)
       return not ((one.error or {}).detail or {}).has_ended and step_kind.left_block(one.path)
@@ -419,9 +387,9 @@ end
 function LINES.refusal(run, facts)
   local detail = facts.error.detail or {}
   for _, one in ipairs(detail.later_runs and run.commands or {}) do
-    local is_checked = one.command:find(" --rollback", 1, true) or facts.rolling_back
-      or detail.blocks_resume and one.command:find(" resume ", 1, true)
-    if is_checked then one.command = one.command .. " --ignore-later-runs" end
+    local is_checked = command.has(one, "--rollback") or facts.rolling_back
+      or detail.blocks_resume and one.verb == "resume"
+    if is_checked then command.end_with(one, "--ignore-later-runs") end
   end
   local failure = failures.describe(run, facts, {})
   local lines = failure.lines
@@ -431,20 +399,19 @@ function LINES.refusal(run, facts)
     lines[#lines + 1] = confirming_line(facts, facts.error)
   else
     lines[#lines + 1] = advice_line(run, failure)
-    local edited = detail.needs_edited and " --edited" or ""
-    local later = detail.later_runs and not facts.unfinished and facts.error.message:match("Roll back (%S+) first")
-    lines[#lines + 1] = later and ("To roll back the later run first: %s resume %s --rollback"):format(
-      native.program_for_runs(), later) or nil
+    local later = not facts.unfinished and messages.internal(facts.error).roll_back_first
+    lines[#lines + 1] = later and "To roll back the later run first: " .. command.line(command.rollback(later)) or nil
     if facts.unfinished or detail.can_keep then
       local commands = next_commands.for_people(run, facts.error)
       -- The journal does not have the edited files yet.
-      for _, one in ipairs((detail.needs_edited or facts.own_command:find(" --edited", 1, true)) and commands or {}) do
-        one.command = one.command:gsub(" %-%-edited", "") .. " --edited"
+      for _, one in ipairs((detail.needs_edited or command.has(facts.own, "--edited")) and commands or {}) do
+        command.end_with(one, "--edited")
       end
       add_commands(lines, run, facts,
         ("The run %s is %s."):format(run.id, facts.unfinished and "not finished" or "still done"), commands)
     elseif detail.later_runs then
-      lines[#lines + 1] = "To roll back anyway: " .. facts.own_command .. " --ignore-later-runs" .. edited
+      local anyway = command.with(command.with(facts.own, "--ignore-later-runs", true), "--edited", detail.needs_edited)
+      lines[#lines + 1] = "To roll back anyway: " .. command.line(anyway)
     end
   end
   return lines
@@ -455,37 +422,39 @@ end
 ---@return string[]
 function LINES.locked(run, facts)
   local detail = facts.error.detail or {}
-  local what = detail.summary or facts.error.message:match("^(.*)%. Resume it: ")
-    or facts.error.message:match("^(.*)%. Run its pending")
+  local what = detail.summary or messages.internal(facts.error).summary
   local commands = text.map(next_commands.for_people(run), function(one) return one.action ~= "skip" and one end)
   if run.owed[1] and not run.has_old_rules and not text.find(commands, "cleanup", "action") then
-    commands[#commands + 1] = { action = "cleanup", purpose = "or only run its pending clean-ups",
-      command = command(run, "cleanup") }
+    commands[#commands + 1] = { action = "cleanup", verb = "cleanup", run = run.id,
+      purpose = { lead = "or", text = "only run its pending clean-ups" } }
   end
-  commands[#commands + 1] = { action = "abandon", purpose = "or keep its changes, and free its hosts",
-    command = command(run, "abandon") .. " --reason TEXT" }
+  commands[#commands + 1] = command.but(command.abandon(run.id),
+    { purpose = { lead = "or", text = "keep its changes, and free its hosts" } })
   local offers = detail.offers or {}
   local likely = text.find(offers, true, "is_likely") or offers[1]
   local kept, left_out = shortlist.of(commands, shortlist.MOST - (likely and 1 or 0))
   -- An answer without a run's id may still be needed for another run.
-  local own = detail.has_other_holders and facts.own_command
-    or facts.own_command:gsub(" %-%-if%-locked[ =]%l+%f[ %z]", "")
-  kept[#kept + 1] = likely and { purpose = likely.purpose, command = own .. " " .. likely.options }
+  local own = command.but(facts.own, { options = text.map(facts.own.options, function(option)
+    local is_general = option.name == "--if-locked" and not option.value:find(":")
+    return (detail.has_other_holders or not is_general) and option
+  end) })
+  kept[#kept + 1] = likely and offered(own, likely)
   text.append(left_out, text.map(offers, function(offer) return offer ~= likely and offer.options end))
   local lines = text.append({ ("opshost: %s [%s]"):format(text.join(": ", facts.at, what), facts.error.code),
-    text.join("\n", detail.reason, "End that run first; `" .. command(run, "show") .. "` shows where it stopped.") },
-    command_lines(kept))
+    text.join("\n", detail.reason,
+      ("End that run first; `%s` shows where it stopped."):format(command.plain("show", run.id))) },
+    text.map(kept, command.sentence))
   lines[#lines + 1] = left_out[1] and ("Other choices: %s. See `opshost help runs`."):format(
     table.concat(text.unique(left_out), ", "))
   return lines
 end
 
 ---@param facts ending.Facts
----@return { text: string, commands: history.NextCommand[] }
+---@return { text: string, commands: table[] }
 return function(facts)
-  local run = Run.read(facts.folder or native.find_run(facts.error.message:match("^the run (%S+)")))
-  run.commands = facts.commands or run.commands
+  local run = Run.read(facts.folder or native.find_run(messages.internal(facts.error).run))
+  run.commands, facts.own = facts.commands or run.commands, command.of_words(facts.own_words)
   local lines = LINES[facts.kind](run, facts)
   lines[#lines + 1] = ""
-  return { text = table.concat(lines, "\n"), commands = next_commands.of(run, facts.error) }
+  return { text = table.concat(lines, "\n"), commands = command.documents(next_commands.of(run, facts.error)) }
 end

@@ -1,6 +1,7 @@
 -- Chooses the few commands that a stopped run prints. `opshost show` has all of them.
 local native = ...
 
+local command = native.internal("history/command")
 local text = native.internal("front/text")
 
 local shortlist = {}
@@ -8,7 +9,7 @@ local shortlist = {}
 shortlist.MOST = 3
 
 --- The lower, the sooner an operator needs it.
----@param commands history.NextCommand[]
+---@param commands history.Command[]
 ---@param position integer
 ---@param needs_skip boolean
 ---@return integer
@@ -25,20 +26,20 @@ local function rank_of(commands, position, needs_skip)
   return one.action == "cleanup" and 5 or 2
 end
 
----@param one history.NextCommand
+---@param one history.Command
 ---@return string
 local function name_of(one)
-  if one.action == "skip" then
-    return text.join(" ", one.command:match("%-%-rollback"), one.command:match("%-%-skip%-%l+"))
-  end
-  return one.is_answer and one.command:match("=([%l-]+)'?$") or one.action
+  local options = one.options or {}
+  if one.action ~= "skip" then return one.is_answer and (options[#options] or {}).answer or one.action end
+  local skip = text.find(options, "--skip-host", "name") or text.find(options, "--skip-step", "name") or {}
+  return text.join(" ", command.has(one, "--rollback") and "--rollback", skip.name)
 end
 
 --- The most needed commands in their order, and the names of the others.
----@param commands history.NextCommand[]
+---@param commands history.Command[]
 ---@param room integer
 ---@param needs_skip boolean?  a host is down, or an undo has failed, so the run may never finish without a skip
----@return history.NextCommand[] kept
+---@return history.Command[] kept
 ---@return string[] left_out
 function shortlist.of(commands, room, needs_skip)
   local order = text.map(commands, function(_, position)
@@ -58,7 +59,7 @@ end
 ---@param left_out string[]
 ---@return string?
 function shortlist.hint(run, left_out)
-  return left_out[1] and ("`%s show %s` has more commands: %s."):format(native.program_for_runs(), run.id,
+  return left_out[1] and ("`%s` has more commands: %s."):format(command.plain("show", run.id),
     table.concat(text.unique(left_out), ", "))
 end
 

@@ -70,7 +70,7 @@ local function assignment_maker(definition, p, request)
       -- Whether to roll back is decided here, for all shards.
       options = { yes = given.yes, answers = fleet.answers, on_failure = "stop",
         answer_words = given.answer_words, answers_file = given.answers_file,
-        resume_command = native.program_for_runs() .. " resume " .. native.run_folder().id,
+        resume_command = { program = native.program_for_runs(), verb = "resume", run = native.run_folder().id },
         skip_hosts = given.skip_hosts, skip_steps = given.skip_steps,
         obstacles = given.obstacles or not run.rolls_back and run.on_failure == "rollback" and "postpone" or nil,
         in_doubt = is_first and given.in_doubt or nil } } }

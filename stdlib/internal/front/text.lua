@@ -133,4 +133,44 @@ function text.fail(code, message, ...)
   error(native.new_error(code, message:format(unpack(arguments))), 0)
 end
 
+---@param value string
+---@return string
+function text.capitalized(value) return (value:gsub("^%l", string.upper)) end
+
+--- The first lines, and "and 3 more" for the others.
+---@param lines string[]
+---@param most integer
+---@return string[]
+function text.first_of(lines, most)
+  local shown = text.append({}, lines, most)
+  shown[#shown + 1] = #lines > most and ("and %d more"):format(#lines - most) or nil
+  return shown
+end
+
+--- text.first_of below a heading: each line is printable, and follows a line break and an indentation.
+---@param lines string[]
+---@param most integer
+---@return string
+function text.listing(lines, most)
+  return table.concat(text.map(text.first_of(lines, most), function(line) return "\n  " .. native.printable(line) end))
+end
+
+--- "a, b and 3 more"
+---@param names string[]
+---@param separator string
+---@param most integer?
+---@return string
+function text.named(names, separator, most)
+  most = math.min(most or #names, #names)
+  return table.concat(names, separator, 1, most) .. (#names > most and (" and %d more"):format(#names - most) or "")
+end
+
+--- '"a", "b" and 3 more'
+---@param names string[]
+---@param most integer?
+---@return string
+function text.quoted(names, most)
+  return text.named(text.map(names, function(name) return '"' .. name .. '"' end), ", ", most)
+end
+
 return text

@@ -2,6 +2,7 @@
 -- that has made the changes.
 local native = ...
 
+local command = native.internal("history/command")
 local footprint = native.internal("history/footprint")
 local index = native.internal("history/index")
 local Overlap = native.internal("history/overlap")
@@ -30,9 +31,8 @@ end
 
 --- Warns if the rollback has nothing to undo.
 ---@param folder { id: string, path: string }
----@param program string  the first words of a command
 ---@return boolean  true: it has nothing to undo
-return function(folder, program)
+return function(folder)
   local own = assert(footprint.read(folder, ""))
   if text.find(own.calls, true, "has_undo") or own.by_hand then return false end
   local steps, advice, unfinished = native.internal("history/run").read(folder).step, nil, nil
@@ -43,7 +43,7 @@ return function(folder, program)
     if other and other.id < own.id and own.summary.state == "done" and has_done_its_work(own, steps, other) then
       advice = (".\nThe changes were made by the run %s (%s)"):format(other.id, other.summary.state)
         .. (other.summary.state == "abandoned" and ", which cannot be rolled back"
-          or (". To undo them: %s resume %s --rollback"):format(program, other.id))
+          or ". To undo them: " .. command.line(command.rollback(other.id)))
       break
     end
   end

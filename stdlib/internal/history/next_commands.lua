@@ -2,22 +2,25 @@
 -- failure makes necessary.
 local native = ...
 
+local command = native.internal("history/command")
 local offers = native.internal("history/offers")
 local open_questions = native.internal("history/open_questions")
 local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
 
----@class history.NextCommand
----@field action string  resume, rollback, cleanup or skip; keep, restore and revert answer obstacles
----@field purpose string  "to continue", "or roll back with"
----@field command string
----@field is_answer boolean?  it is one of several that answer a question
----@field is_by_hand boolean?  it says that the operator has made a failed change
-
 local next_commands = {}
 
 --- The errors that another login in the inventory cures.
 local OF_LOGIN = { ["ssh.key"] = true, ["ssh.auth"] = true, ["ssh.as_user"] = true, ["mysql.auth"] = true }
+
+--- The values of --obstacles that let a rollback continue.
+local OBSTACLE_ANSWERS = {
+  { word = "keep", purpose = "keep these as they are, and roll back the rest" },
+  { word = "restore", purpose = "save what is there now, and restore the previous state" },
+  { word = "revert", purpose = "take back only this run's keys and lines" },
+}
+
+local IGNORE = "--ignore-later-runs"
 
 --- The error that has ended the last process.
 ---@param run history.Run
@@ -27,142 +30,125 @@ local function last_failure(run)
   return session and session.result and session.result.error or {}
 end
 
+---@param failure table
+---@return table
+local function detail_of(failure) return type(failure.detail) == "table" and failure.detail or {} end
+
 --- The codes of an error, or of the failed items in it.
 ---@param failure table
 ---@return string[]
 function next_commands.codes_of(failure)
-  local items = failure.code == "group.failed" and type(failure.detail) == "table" and failure.detail.items
+  local items = failure.code == "group.failed" and detail_of(failure).items
   return type(items) == "table" and text.map(items, function(item) return item.code end) or { failure.code }
 end
 
---- The options of the last process that hold for one process only.
+--- Adds the options of the last process that hold for one process only.
 ---@param run history.Run
----@return string
-local function options_again(run)
-  local first, words = run.sessions[#run.sessions].first, {}
+---@param one history.Command
+---@return history.Command
+local function with_options_again(run, one)
+  local first = run.sessions[#run.sessions].first
   local is_edited = first.edited or first.accepts_edits or first.k == "session" and first.hosts
-  words[#words + 1] = is_edited and " --edited" or nil
-  words[#words + 1] = first.ignored_runs and " --ignore-later-runs" or nil
-  for _, host in ipairs(first.skip_hosts or {}) do words[#words + 1] = " --skip-host " .. native.shell_word(host) end
-  for _, path in ipairs(first.skip_steps or {}) do words[#words + 1] = " --skip-step " .. native.shell_word(path) end
-  return table.concat(words)
+  one = command.with(command.with(one, "--edited", is_edited and true), IGNORE, first.ignored_runs and true)
+  return command.with(command.with(one, "--skip-host", first.skip_hosts), "--skip-step", first.skip_steps)
 end
 
----@param one history.NextCommand
----@return history.NextCommand
-local function as_alternative(one)
-  return { action = one.action, purpose = (one.purpose:gsub("^to ", "or ")), command = one.command }
+--- The same line for another purpose.
+---@param one history.Command
+---@param lead "to"|"or"|nil
+---@param purpose string
+---@param is_answer boolean?
+---@return history.Command
+local function meant(one, lead, purpose, is_answer)
+  return command.but(one, { purpose = { lead = lead, text = purpose }, is_answer = is_answer or false,
+    is_by_hand = false })
 end
 
 ---@param run history.Run
----@param one history.NextCommand
+---@param one history.Command
 ---@return "resume"|"rollback"|"cleanup"
-local function direction_of(run, one)
-  if one.action == "cleanup" then return "cleanup" end
-  return (run.is_bound_to_rollback or one.command:find(" --rollback", 1, true)) and "rollback" or "resume"
+function next_commands.direction_of(run, one)
+  if one.verb == "cleanup" then return "cleanup" end
+  return (run.is_bound_to_rollback or command.has(one, "--rollback")) and "rollback" or "resume"
 end
+
+local direction_of = next_commands.direction_of
 
 --- A rollback that has failed for another reason needs its --obstacles and its --edited again.
 ---@param run history.Run
----@return history.NextCommand[]
+---@return history.Command[]
 local function with_last_answer(run)
   local first = run.sessions[1] and run.sessions[#run.sessions].first or {}
-  local answer = text.find({ "keep", "restore", "revert" }, first.obstacles)
-  local options = (first.accepts_edits and " --edited" or "") .. (answer and " --obstacles " .. answer or "")
-  if options == "" then return run.commands end
+  local answer = text.find(OBSTACLE_ANSWERS, first.obstacles, "word") and first.obstacles
+  if not answer and not first.accepts_edits then return run.commands end
   return text.map(run.commands, function(one)
     if direction_of(run, one) ~= "rollback" then return one end
-    return { action = one.action, purpose = one.purpose, command = one.command .. options }
+    return command.with(command.with(one, "--edited", first.accepts_edits and true), "--obstacles", answer)
   end)
 end
 
 --- The commands for programs, too. After a rollback that has listed its obstacles, the answers come first.
 ---@param run history.Run
 ---@param failure table?  default: that of the last process
----@return history.NextCommand[]
+---@return history.Command[]
 function next_commands.of(run, failure)
-  local detail = (failure or last_failure(run)).detail
+  local detail = detail_of(failure or last_failure(run))
   if run.rolled_back or run.abandoned then return run.commands end
-  if type(detail) ~= "table" or not detail.obstacles then return with_last_answer(run) end
-  local rollback = ("%s resume %s --rollback%s --obstacles "):format(native.program_for_runs(), run.id,
-    detail.later_runs and " --ignore-later-runs" or options_again(run))
-  local commands = {}
-  if detail.can_keep == true then
-    commands[1] = { action = "keep", purpose = "to keep these as they are, and roll back the rest",
-      command = rollback .. "keep" }
-  end
-  if detail.can_restore == true then
-    commands[#commands + 1] = { action = "restore", command = rollback .. "restore",
-      purpose = (commands[1] and "or" or "to") .. " save what is there now, and restore the previous state" }
-  end
-  if detail.can_revert == true then
-    commands[#commands + 1] = { action = "revert", command = rollback .. "revert",
-      purpose = (commands[1] and "or" or "to") .. " take back only this run's keys and lines" }
+  if not detail.obstacles then return with_last_answer(run) end
+  local rollback, commands = command.rollback(run.id), {}
+  rollback = detail.later_runs and command.with(rollback, IGNORE, true) or with_options_again(run, rollback)
+  for _, answer in ipairs(OBSTACLE_ANSWERS) do
+    local one = meant(command.with(rollback, "--obstacles", answer.word), commands[1] and "or" or "to", answer.purpose)
+    one.action = answer.word
+    commands[#commands + 1] = detail["can_" .. answer.word] == true and one or nil
   end
   if not commands[1] then return run.commands end
   return text.append(commands, text.map(run.commands, function(one)
-    return one.purpose ~= "or roll back without this step" and as_alternative(one)
+    if one.purpose.lead == "to" then return meant(one, "or", one.purpose.text) end
+    return not one.skips_step and command.but(one, {})
   end))
 end
 
 ---@param run history.Run
 ---@param one history.Offer
 ---@param has_others boolean
----@return string?  nil: the answer is rarely right, and only the question offers it
+---@return history.Purpose?  nil: the answer is rarely right, and only the question offers it
 local function purpose_of(run, one, has_others)
   local question = one.questions[1]
-  if question.option ~= "in_doubt" or question.choices[1] ~= "retry" then
-    return offers.meaning(one, true):gsub('^"', 'for "'):gsub(": ", ", ") .. (" (%s)"):format(one.word)
-  end
+  if question.option ~= "in_doubt" or question.choices[1] ~= "retry" then return { text = offers.clause(one) } end
   local step = run.step[question.path]
   local noun = run.change[step.changes[#step.changes]].call:find("^[%w_]+[:.]run%(") and "command" or "change"
   local where = one.questions[2] and " of each step" or has_others and (' of "%s"'):format(question.path) or ""
   if one.word == "retry" and question.has_failed then
-    return ("to retry the failed %s%s and continue%s"):format(noun, has_others and "s" or "",
-      run.is_bound_to_rollback and " the rollback" or "")
+    return { lead = "to", text = ("retry the failed %s%s and continue%s"):format(noun, has_others and "s" or "",
+      run.is_bound_to_rollback and " the rollback" or "") }
   end
-  if one.word == "retry" then return ("if the %s%s has not taken effect, send it again"):format(noun, where) end
+  if one.word == "retry" then
+    return { text = ("if the %s%s has not taken effect, send it again"):format(noun, where) }
+  end
   if one.word ~= "skip" then return nil end
-  if not question.has_failed then return "if it has, continue after it" end
-  return ("or, if you have done %s by hand"):format(has_others and "the " .. noun .. where or "its work")
+  if not question.has_failed then return { text = "if it has, continue after it" } end
+  return { text = ("or, if you have done %s by hand"):format(has_others and "the " .. noun .. where or "its work") }
 end
 
----@param command string
----@param option string
----@param value string
----@return boolean
-local function has_option(command, option, value)
-  return (command .. " "):find((" %s %s "):format(option, native.shell_word(value)), 1, true) ~= nil
-end
-
----@param command string
+---@param one history.Command
 ---@param parts string[]  of a path
 ---@return boolean
-local function skips_host_in(command, parts)
-  return text.map(parts, function(part) return has_option(command, "--skip-host", part) end)[1] ~= nil
-end
-
----@param run history.Run
----@param command string
----@return boolean
-local function skips_changed_host(run, command)
-  return text.map(run.steps, function(step)
-    return step.changed and skips_host_in(command, step.own_parts)
-  end)[1] ~= nil
+local function skips_host_in(one, parts)
+  return text.map(parts, function(part) return command.has(one, "--skip-host", part) end)[1] ~= nil
 end
 
 --- The questions that a command will certainly have.
 ---@param run history.Run
 ---@param open table<string, procedure.OpenQuestion[]>
----@param command string
----@param direction string
+---@param one history.Command
 ---@return procedure.OpenQuestion[]
-local function questions_of(run, open, command, direction)
-  return text.map(open[direction], function(question)
+local function questions_of(run, open, one)
+  return text.map(open[direction_of(run, one)], function(question)
     local path = step_kind.forward(question.path)
-    local is_skipped = has_option(command, "--skip-step", path)
-      or has_option(command, "--skip-step", step_kind.of_block(path, "leave"))
-      or skips_host_in(command, (run.step[question.path] or {}).own_parts or text.words(path, "[^/]+"))
+    local is_skipped = command.has(one, "--skip-step", path)
+      or command.has(one, "--skip-step", step_kind.of_block(path, "leave"))
+      or skips_host_in(one, (run.step[question.path] or {}).own_parts or text.words(path, "[^/]+"))
     return not question.may_vanish and not is_skipped and question
   end)
 end
@@ -170,80 +156,89 @@ end
 --- In place of a command that would only ask.
 ---@param run history.Run
 ---@param open table<string, procedure.OpenQuestion[]>
----@param plain history.NextCommand
+---@param one history.Command
 ---@param is_first boolean  an alternative gets only its first answers
----@return history.NextCommand[]
-local function with_answers(run, open, plain, is_first)
-  local direction = direction_of(run, plain)
-  local questions, command, purpose = questions_of(run, open, plain.command, direction), plain.command, plain.purpose
+---@return history.Command[]
+local function with_answers(run, open, one, is_first)
+  local direction, questions = direction_of(run, one), questions_of(run, open, one)
   local caution = direction == "rollback" and open_questions.rollback_caution(run)
-  if caution then purpose = ("%s (%s)"):format((purpose:gsub(" with$", "")), caution) end
-  if plain.action == "skip" and direction == "resume" and skips_changed_host(run, command) then
-    command, purpose = command .. offers.option("half changed", "yes"), purpose .. ", which may stay half changed"
+  if caution then one = command.remarked(one, (" (%s)"):format(caution)) end
+  local skips_changed_host = one.action == "skip" and direction == "resume"
+    and text.map(run.steps, function(step) return step.changed and skips_host_in(one, step.own_parts) end)[1]
+  if skips_changed_host then
+    one = command.plus(one, { command.answer("half changed", "yes") })
+    one = command.remarked(one, ", which may stay half changed")
   end
   local list = offers.of(questions)
-  if list[1] and is_first and run.step[list[1].questions[1].path] then
-    return text.map(list, function(one)
-      local own = purpose_of(run, one, questions[2] ~= nil)
-      return own and { action = plain.action, purpose = own, command = command .. one.options, is_answer = true,
-        is_by_hand = one.word == "skip" and one.questions[1].has_failed }
+  local question = list[1] and list[1].questions[1]
+  if question and is_first and run.step[question.path] then
+    return text.map(list, function(offer)
+      local purpose = purpose_of(run, offer, questions[2] ~= nil)
+      return purpose and command.but(command.plus(one, offer.options), { purpose = purpose, is_answer = true,
+        is_by_hand = offer.word == "skip" and offer.questions[1].has_failed })
     end)
   end
-  local question = list[1] and list[1].questions[1]
-  if question and not run.step[question.path] then
-    purpose = ('%s, once it is safe to leave "%s"%s'):format((purpose:gsub(" with$", "")), question.path,
-      list[1].questions[2] and " and the other blocks" or "")
-  elseif question and not question.has_failed then
-    list = {}
+  local is_about_block = question and not run.step[question.path]
+  if is_about_block then
+    one = command.remarked(one, (', once it is safe to leave "%s"%s'):format(question.path,
+      list[1].questions[2] and " and the other blocks" or ""))
   end
-  return { { action = plain.action, purpose = purpose, command = command .. (list[1] and list[1].options or "") } }
+  return { command.plus(one, question and (is_about_block or question.has_failed) and list[1].options or {}) }
 end
 
 --- The questions of the last process, and the others that the journal shows.
 ---@param run history.Run
----@param shown string  the question in the report, which comes first
+---@param first_path string?  of the question that comes first
 ---@return procedure.OpenQuestion[]
----@return string?  the command that takes the answers; nil: the engine has asked nothing
-function next_commands.asked(run, shown)
+---@return history.Command?  takes the answers; nil: the engine has asked nothing
+function next_commands.asked(run, first_path)
   local asked, is_listed, questions = open_questions.asked(run), {}, {}
   if not asked[1] then return {}, nil end
-  local command = asked[#asked].command
-  local direction = direction_of(run, { action = command:match("opshost (%a+)"), command = command, purpose = "" })
-  for _, question in ipairs(text.append(asked, questions_of(run, open_questions.of(run), command, direction))) do
+  local base = command.of_stored(asked[#asked].command)
+  for _, question in ipairs(text.append(asked, questions_of(run, open_questions.of(run), base))) do
     if not is_listed[question.key] and not is_listed[question.path]
-      and not command:find(question.key .. "=", 1, true) then
-      table.insert(questions, shown:match('"([^"]*)"') == question.path and 1 or #questions + 1, question)
+      and not command.has(base, "--answer", question.key) then
+      table.insert(questions, question.path == first_path and 1 or #questions + 1, question)
     end
     is_listed[question.key], is_listed[question.option and question.path or question.step_key or false] = true, true
   end
-  return questions, questions[1] and command
+  return questions, questions[1] and base
 end
 
 --- A plain resume would miss the same finished steps again (procedure/present/unvisited.lua).
 ---@param run history.Run
----@param resume history.NextCommand
----@return history.NextCommand[]
+---@param resume history.Command
+---@return history.Command[]
 local function after_unvisited_steps(run, resume)
   local session = run.sessions[#run.sessions]
-  local options = text.map(run:records_of("mark"), function(mark)
+  local answers = text.map(run:records_of("mark"), function(mark)
     local is_open = mark.session == session and text.starts(mark.path, "unvisited: ")
-    return is_open and offers.option(mark.question, "continue")
+    return is_open and command.answer(mark.question, "continue")
   end)
-  local commands = { { action = resume.action, command = resume.command:gsub(" %-%-edited", "") .. " --edited",
-    purpose = (options[1] and "or" or "to") .. " continue after you have corrected the script" } }
-  if options[1] then
-    table.insert(commands, 1, { action = resume.action, command = resume.command .. table.concat(options),
-      purpose = "to continue without that step, if its work is complete", is_answer = true })
-  end
-  return commands
+  local corrected = meant(resume, answers[1] and "or" or "to", "continue after you have corrected the script")
+  command.end_with(corrected, "--edited")
+  if not answers[1] then return { corrected } end
+  return { meant(command.plus(resume, answers), "to", "continue without that step, if its work is complete", true),
+    corrected }
+end
+
+--- A resume would stop at the same change. The plan prints the resume that follows it.
+---@param run history.Run
+---@return history.Command[]
+local function after_unplanned_change(run)
+  local plan = with_options_again(run, command.with({ action = "resume", verb = "plan" }, "--resume", run.id))
+  local resume = with_options_again(run, { action = "resume", verb = "resume", run = run.id })
+  return { meant(command.with(plan, "--save", run.id .. ".json"), "to", "continue, first save a plan of what is left"),
+    meant(command.with(resume, "--without-plan", true), "or", "continue without a plan, and without a review") }
 end
 
 --- The commands for a person. Programs do not get the answers, because they would run them unchecked.
 ---@param run history.Run
 ---@param failure table?  default: that of the last process
----@return history.NextCommand[]
+---@return history.Command[]
 function next_commands.for_people(run, failure)
   failure = failure or last_failure(run)
+  local detail, codes = detail_of(failure), next_commands.codes_of(failure)
   -- After a point of no return, only a rollback without the hosts that have passed it may work.
   local commands = text.map(next_commands.of(run, failure), function(one)
     local is_refused = failure.code == "procedure.no_return" and one.action == "rollback"
@@ -252,42 +247,33 @@ function next_commands.for_people(run, failure)
   local first = commands[1]
   if not first then return commands end
   -- Only the process could see these runs, so the stored run's commands lack the option.
-  if type(failure.detail) == "table" and failure.detail.are_foreign then
-    commands = text.map(commands, function(one)
-      local is_checked = one.command:find(" resume ", 1, true) and not one.command:find(" --ignore-later-runs", 1, true)
-      return is_checked and { action = one.action, purpose = one.purpose:gsub(" with$", "") .. " anyway",
-        command = one.command .. " --ignore-later-runs" } or one
+  if detail.are_foreign then
+    return text.map(commands, function(one)
+      local is_checked = one.verb == "resume" and not command.has(one, IGNORE)
+      return is_checked and command.remarked(command.with(one, IGNORE, true), " anyway") or one
     end)
-    return commands
   end
   -- The resume has stopped before a subject of a later run (ensure/resume/later_work.lua).
-  if type(failure.detail) == "table" and failure.detail.blocks_resume and first.action == "resume"
-    and not first.command:find(" --ignore-later-runs", 1, true) then
-    first.command = first.command .. " --ignore-later-runs"
+  if detail.blocks_resume and first.action == "resume" and not command.has(first, IGNORE) then
+    command.end_with(first, IGNORE)
   end
-  -- A resume would stop at the same change. The plan prints the resume that follows it.
   if failure.code == "gate.not_planned" and first.action == "resume" and not run.start.fleet then
-    commands[1] = { action = first.action, purpose = "to continue, first save a plan of what is left",
-      command = ("%s plan --resume %s%s --save %s.json"):format(native.program_for_runs(), run.id, options_again(run),
-        run.id) }
-    table.insert(commands, 2, { action = first.action, purpose = "or continue without a plan, and without a review",
-      command = ("%s resume %s%s --without-plan"):format(native.program_for_runs(), run.id, options_again(run)) })
-    return commands
+    return text.append(after_unplanned_change(run), { unpack(commands, 2) })
   end
-  local open, asked, command = open_questions.of(run), next_commands.asked(run, "")
-  local leading = command and text.map(offers.of(asked), function(one)
-    return { action = first.action, purpose = ("%s (%s)"):format(offers.meaning(one, true), one.word),
-      command = command .. one.options, is_answer = true }
+  local open, asked, base = open_questions.of(run), next_commands.asked(run)
+  local leading = base and text.map(offers.of(asked), function(offer)
+    local one = command.but(command.plus(base, offer.options), { action = first.action })
+    return meant(one, nil, ("%s (%s)"):format(offers.meaning(offer, true), offer.word), true)
   end) or with_answers(run, open, first, first.action == "resume" or first.action == "rollback")
-  if first.action == "resume" and text.find(next_commands.codes_of(failure), "procedure.unvisited") then
+  if first.action == "resume" and text.find(codes, "procedure.unvisited") then
     -- These commands do not name their answers, so they must not decide about a change whose result is unknown.
-    local has_doubt = text.map(command and asked or open.resume, function(one) return not one.has_failed end)[1]
+    local has_doubt = text.map(base and asked or open.resume, function(one) return not one.has_failed end)[1]
     leading = after_unvisited_steps(run, has_doubt and first or leading[1])
   end
   local inventory = run.start.inventory and run.start.inventory.file
-  if inventory and text.map(next_commands.codes_of(failure), function(code) return OF_LOGIN[code] end)[1] then
-    table.insert(leading, { action = first.action, purpose = "or, after you have corrected the login in the inventory",
-      command = leading[1].command .. " --edited --inventory " .. native.shell_word(inventory) })
+  if inventory and text.map(codes, function(code) return OF_LOGIN[code] end)[1] then
+    local corrected = command.with(command.with(leading[1], "--edited", true), "--inventory", inventory)
+    table.insert(leading, meant(corrected, nil, "or, after you have corrected the login in the inventory"))
   end
   for i = 2, #commands do text.append(leading, with_answers(run, open, commands[i], false)) end
   return leading

@@ -2,6 +2,7 @@
 -- failed, so that it is not refused because of them. No other answer is ever given on the operator's behalf.
 local native = ...
 
+local command = native.internal("history/command")
 local text = native.internal("front/text")
 
 local offers = {}
@@ -12,17 +13,7 @@ local MOST_LISTED, MOST_NAMED = 3, 20
 ---@class history.Offer
 ---@field word string
 ---@field questions procedure.OpenQuestion[]  that get this answer
----@field options string  to add to the command
-
---- Output masks what follows "password=". A backslash before the "=" keeps the command whole.
----@param path string
----@param answer string
----@return string
-function offers.option(path, answer)
-  local word = native.shell_word(path .. "=" .. answer)
-  if native.redact(word) ~= word then word = native.shell_word(path) .. "\\=" .. native.shell_word(answer) end
-  return " --answer " .. word
-end
+---@field options history.Option[]  to add to the command
 
 ---@param all procedure.OpenQuestion[]
 ---@param chosen procedure.OpenQuestion[]
@@ -33,14 +24,14 @@ local function offer(all, chosen, word)
   for _, question in ipairs(chosen) do is_chosen[question] = true end
   for _, question in ipairs(all) do
     if question.has_failed and (word == "retry" or not is_chosen[question]) then
-      retries[#retries + 1] = offers.option(question.key, "retry")
+      retries[#retries + 1] = command.answer(question.key, "retry")
     elseif is_chosen[question] and word ~= "again" then
       local is_for_step = word == "restart" or word == "skip-rest"
-      words[#words + 1] = offers.option(is_for_step and question.step_key or question.key, word)
+      words[#words + 1] = command.answer(is_for_step and question.step_key or question.key, word)
     end
   end
-  if #retries > MOST_NAMED and #retries + #words == #all then retries = { " --in-doubt retry" } end
-  return { word = word, questions = chosen, options = table.concat(retries) .. table.concat(words) }
+  if #retries > MOST_NAMED and #retries + #words == #all then retries = command.options("--in-doubt", "retry") end
+  return { word = word, questions = chosen, options = text.append(retries, words) }
 end
 
 --- First the answers for all questions of a kind, then those for single ones.
@@ -58,13 +49,16 @@ function offers.of(questions)
   -- Changes that are known to have failed get only `retry` together.
   local most_shared = undecided[1] and 2 or 1
   local shared_answers = alike[2] and math.min(most_shared, #listed[1].choices) or 0
+  local is_offered = {}
   for position = 1, shared_answers do
     list[position] = offer(questions, alike, listed[1].choices[position])
+    is_offered[command.options_text(list[position].options)] = true
   end
   for _, question in ipairs(text.append({}, listed, MOST_LISTED)) do
     for _, word in ipairs(question.choices) do
       local one = offer(questions, { question }, word)
-      list[#list + 1] = not text.find(list, one.options, "options") and one or nil
+      local options = command.options_text(one.options)
+      list[#list + 1], is_offered[options] = not is_offered[options] and one or nil, true
     end
   end
   return list
@@ -81,13 +75,22 @@ function offers.meaning(one, has_others)
   return text.join(": ", where, first.meanings[one.word])
 end
 
---- The end of a question without a terminal. ending/failure.lua looks for its first line.
+--- The same as the purpose of a command, whose only colon is the one before that command.
+---@param one history.Offer
+---@return string
+function offers.clause(one)
+  local meaning = (one.questions[2] and "" or "for ") .. offers.meaning(one, true)
+  return ("%s (%s)"):format((meaning:gsub(": ", ", ")), one.word)
+end
+
+--- The end of a question without a terminal.
 ---@param questions procedure.OpenQuestion[]
----@param command string  that continues the run
+---@param base history.Command  that continues the run
 ---@param most integer?  commands; default: all
 ---@return string[] lines
 ---@return string[] left_out  the answers that get no command
-function offers.lines(questions, command, most)
+---@return integer count  of the commands
+function offers.lines(questions, base, most)
   local lines = { "There is no terminal to ask what to do. Check the state, then run one of these commands:" }
   local all, left_out, count = offers.of(questions), {}, 0
   for _, one in ipairs(all) do
@@ -97,7 +100,7 @@ function offers.lines(questions, command, most)
     else
       count = count + 1
       lines[#lines + 1] = ("  %-10s %s"):format(one.word, offers.meaning(one, questions[2] ~= nil))
-      lines[#lines + 1] = (" "):rep(13) .. command .. one.options
+      lines[#lines + 1] = (" "):rep(13) .. command.line(command.plus(base, one.options))
     end
   end
   local first = questions[1]
@@ -105,7 +108,7 @@ function offers.lines(questions, command, most)
     and (text.find(first.choices, "retry") or text.find(first.choices, "skip"))
   lines[#lines + 1] = text.join("; ", "--answer may be repeated",
     has_option and "--in-doubt retry or skip answers for all changes in doubt")
-  return lines, left_out
+  return lines, left_out, count
 end
 
 return offers

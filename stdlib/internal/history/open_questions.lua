@@ -100,9 +100,8 @@ function open_questions.rollback_caution(run)
   table.sort(steps, function(one, other) return one.order < other.order end)
   local paths = decision.crossed_steps(steps)
   if not paths[1] then return nil end
-  return native.printable(('"%s"%s %s'):format(table.concat(paths, '", "', 1, math.min(#paths, MOST_NAMED)),
-    #paths > MOST_NAMED and (" and %d more"):format(#paths - MOST_NAMED) or "",
-    paths[2] and "have no undo, and stay" or "has no undo, and stays"))
+  return native.printable(text.quoted(paths, MOST_NAMED)
+    .. (paths[2] and " have no undo, and stay" or " has no undo, and stays"))
 end
 
 return open_questions

@@ -1,6 +1,7 @@
 -- Refuses a new run of a saved plan that is used up: the run would repeat an unrepeatable change.
 local native = ...
 
+local command = native.internal("history/command")
 local index = native.internal("history/index")
 local Run = native.internal("history/run")
 
@@ -16,12 +17,12 @@ local function use_by(folder, checksum)
   local summary = index.summary(folder)
   local start = summary and summary.start
   if not start or not start.plan or (start.plan_checksum or start.plan.sha256) ~= checksum then return nil end
-  local old, program = Run.read(folder), native.program_for_runs()
+  local old = Run.read(folder)
   if old.is_running then return ("is in use by the run %s; wait until that has ended"):format(old.id) end
   if not old:unrepeatable_change() then return nil end
   return ("has already run: the run %s (%s) has sent an unrepeatable change. Nothing was sent. %s")
     :format(old.id, old.state_text, old.unfinished and not old.is_script
-      and ("`%s show %s` prints the commands that continue that run"):format(program, old.id)
+      and ("`%s` prints the commands that continue that run"):format(command.plain("show", old.id))
       or "To make the changes again, save a new plan")
 end
 

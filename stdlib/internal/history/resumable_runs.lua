@@ -8,18 +8,12 @@ local text = native.internal("front/text")
 local MOST_RUNS = 20
 local MOST_HOSTS = 3
 
----@param hosts string[]
----@return string
-local function hosts_text(hosts)
-  if #hosts <= MOST_HOSTS then return hosts[1] and table.concat(hosts, " ") or "-" end
-  return ("%s and %d more"):format(table.concat(hosts, " ", 1, MOST_HOSTS), #hosts - MOST_HOSTS)
-end
-
 ---@param run history.Summary
 ---@return string[]
 local function cells_of(run)
   local age = math.max(os.time() - (native.parse_timestamp(run.last_time) or 0), 1)
-  return text.map({ run.folder.id, run.start.procedure, hosts_text(native.run_hosts(run.folder)), run.state,
+  local hosts = text.named(native.run_hosts(run.folder), " ", MOST_HOSTS)
+  return text.map({ run.folder.id, run.start.procedure, hosts == "" and "-" or hosts, run.state,
     native.human_duration(math.floor(age)) .. " ago" }, function(cell) return native.printable(cell) end)
 end
 

@@ -30,8 +30,7 @@ local text = native.internal("front/text")
 ---@field machine string?
 ---@field journal_copy string?
 ---@field last_time string
----@field next_command string?
----@field commands history.NextCommand[]  those that its state allows
+---@field commands history.Command[]  those that its state allows
 ---@field pending { path: string, host: string?, by: string }[]  work that the operator has skipped
 ---@field due_handlers string[]
 ---@field is_bound_to_rollback boolean
@@ -189,23 +188,6 @@ function Run.without_checksums(call) return (call:gsub('{bytes = (%d+), sha256 =
 ---@return string  may have several lines
 function Run.error_text(failure) return ("%s [%s]"):format(failure.message or "", failure.code or "") end
 
---- True if the error of a run has the whole error of this step: as its own, or in the line of an item.
----@param shown table?
----@param step table
----@return boolean
-function Run.covers(shown, step)
-  if not shown then return false end
-  local whole, message = ("%s\n"):format(shown.message), step.error.message or ""
-  local function has(part) return whole:find(part, 1, true) ~= nil end
-  if whole == message .. "\n" then return true end
-  -- See raise_both in procedure/main.lua.
-  if has("\nThe rollback ") and (has(Run.error_text(step.error) .. "\n")
-    or step.is_undo and has(": " .. message .. "\n")) then
-    return true
-  end
-  return text.map(step.own_parts, function(item) return has(("  %s: %s\n"):format(item, message)) end)[1] ~= nil
-end
-
 ---@param run history.Run|history.Summary
 ---@return string[]
 function Run.pending_lines(run)
@@ -223,25 +205,6 @@ function Run:library_lines()
     return text.join(", ", library.name .. " " .. library.version,
       library.commit and "commit " .. library.commit:sub(1, 12), library.directory or "built in")
   end))
-end
-
---- Adds --ignore-later-runs to the commands that a later run would block.
----@return string[]  those runs, each with a change
-function Run:check_later_runs()
-  local lines, by_direction = {}, {}
-  for _, one in ipairs(not self.is_running and self.commands or {}) do
-    local rolls_back = self.is_bound_to_rollback or one.command:find(" --rollback", 1, true) ~= nil
-    if one.command:find(" resume ", 1, true) or one.command:find(" --rollback", 1, true) then
-      by_direction[rolls_back] = by_direction[rolls_back] or text.map(native.internal("procedure/others/stored_runs")(
-        { id = self.id, path = self.path }, { rolls_back = rolls_back }), function(other)
-        return other.blocks and other.text
-      end)
-      local is_missing = by_direction[rolls_back][1] and not one.command:find(" --ignore-later-runs", 1, true)
-      if is_missing then one.command = one.command .. " --ignore-later-runs" end
-      text.append(lines, by_direction[rolls_back])
-    end
-  end
-  return text.unique(lines)
 end
 
 --- The result of the last comparison; empty if the run has been continued since, and has not ended again.

@@ -121,12 +121,7 @@ end
 ---@param heading string
 ---@param lines string[]
 ---@return string?
-local function listing(heading, lines)
-  if not lines[1] then return nil end
-  return heading .. "\n  " .. table.concat(text.map(text.append({}, lines, MOST_LISTED), function(line)
-    return native.printable(line)
-  end), "\n  ") .. (#lines > MOST_LISTED and ("\n  and %d more"):format(#lines - MOST_LISTED) or "")
-end
+local function listing(heading, lines) return lines[1] and heading .. text.listing(lines, MOST_LISTED) end
 
 --- A later step or an undo with a relative path would take the checkout's file for the one that the run has changed.
 ---@param move inputs.Move

@@ -47,8 +47,7 @@ function departed_hosts.confirm(names, are_items)
   if run.accepts_edits then
     native.warn("the run continues on these hosts, which have left the inventory: " .. hosts)
   else
-    local skips = text.map(departed, function(name) return "--skip-host " .. native.shell_word(name) end)
-    local leave_out = ("To leave them out: %s %s\n"):format((answers.resume_command()), table.concat(skips, " "))
+    local leave_out = ("To leave them out: %s\n"):format(answers.line_without(departed))
     doubt.halt { path = departed[1], key = ("%s (inventory)@%s"):format(departed[1], native.sha256(hosts):sub(1, 4)),
       text = ("These hosts have left the inventory since the run began, and the run has work left there: %s\n%s")
         :format(hosts, are_items and not frames.current().forbid_skips and leave_out or ""),

@@ -44,13 +44,19 @@ local MEANINGS = {
 }
 decision.MEANINGS = MEANINGS
 
+local CUT_OFF = "did not finish, and what it sent may have been applied"
+local UNFINISHED = "has a change that is not repeatable, and that has failed or may have been applied"
+
+--- True if the question says no more than the error of its change.
+---@param question procedure.OpenQuestion
+---@return boolean
+function decision.is_plain(question) return question.state == CUT_OFF or question.state == UNFINISHED end
+
 --- The questions about a whole function. --in-doubt answers only the first two, so that "send it again" for a change
 --- in doubt never repeats a finished step.
 local WHOLE = {
-  ["cut off"] = { option = "in_doubt", skip = "treat it as done",
-    state = "did not finish, and what it sent may have been applied" },
-  vanished = { option = "in_doubt", skip = "treat that object as created",
-    state = "did not finish, and what it sent may have been applied" },
+  ["cut off"] = { option = "in_doubt", skip = "treat it as done", state = CUT_OFF },
+  vanished = { option = "in_doubt", skip = "treat that object as created", state = CUT_OFF },
   reopened = { option = "reopened", skip = "it is still done",
     state = "was done, but a clean-up ran since and may have undone it. It sent" },
   reverted = { option = "reopened", skip = "leave the target as it is",
@@ -149,9 +155,7 @@ local function state_of_function(step, other_rules)
   local barrier, risks = other_rules or barrier_of(log), risks_of(step, log)
   if barrier then return decision.cannot_continue(barrier), {} end
   if risks then return decision.cannot_continue(risks), { "continue", skip } end
-  if log.unfinished then
-    return "has a change that is not repeatable, and that has failed or may have been applied", { "retry", skip }
-  end
+  if log.unfinished then return UNFINISHED, { "retry", skip } end
   if step.last_result == "rejected" then return "has rejected the exit code of its last command", { "retry" } end
   return nil, {}
 end

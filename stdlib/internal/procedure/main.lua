@@ -175,33 +175,18 @@ local function roll_back(definition, p)
   if advice then native.warn(tostring(advice)) end
 end
 
---- What an error says, with its operation and its place.
-local function said_by(failure)
-  local op, target = failure.op or "", failure.target or ""
-  local text = (op ~= "" and op .. ": " or "") .. failure.message
-  return target ~= "" and not text:find(target, 1, true) and text .. " (on " .. target .. ")" or text
-end
-local function text_of(failure) return said_by(failure) .. " [" .. failure.code .. "]" end
-
--- The rollback after a failure failed, too. The error has the code of the second one, and both texts.
+-- The rollback after a failure failed, too.
 local function raise_both(first, second)
+  local messages = native.internal("history/messages")
   first = native.to_error(first)
   if native.is_stop(second) then
-    native.log("error", "the run failed before it was rolled back: " .. text_of(first))
+    native.log("error",
+      ("the run failed before it was rolled back: %s [%s]"):format(messages.said_by(first), first.code))
     raw_error(second, 0)
   end
   second = native.to_error(second)
-  -- The error of a fleet has that of its shards as its cause, which decides the exit code.
-  local cause = run.fleet and second.cause or nil
-  local code = (cause or second).code
-  local both = native.new_error(second.code, text_of(first)
-    .. (code == "procedure.refused" and "\nThe rollback was refused: "
-      or (code == "answer.needed" or (second.detail or {}).obstacles) and "\nThe rollback needs a decision: "
-      or "\nThe rollback failed, too: ")
-    .. (second.at and second.at .. ": " or "") .. said_by(second),
-    { detail = second.detail, maybe_applied = second.maybe_applied, target = second.target, cause = cause })
-  both.at = first.at
-  raw_error(both, 0)
+  -- The error of a fleet has that of its shards as its cause.
+  raw_error(messages.both(first, second, run.fleet and second.cause or nil), 0)
 end
 
 local function report_unmatched_hooks()
@@ -373,7 +358,7 @@ local function begin(definition, p, request, fleet_options)
   run.is_edited = request.edited ~= nil or run.options.edited
   run.records_inputs = request.mode ~= "plan"
   if request.mode == "cleanup" and not run.shard then
-    run.options.resume_command = native.program_for_runs() .. " cleanup " .. native.run_folder().id
+    run.options.resume_command = { verb = "cleanup", run = native.run_folder().id }
   end
   for _, name in ipairs(main.targets(definition, p)) do run.targets[name] = true end
   if request.mode ~= "run" and request.mode ~= "plan" then

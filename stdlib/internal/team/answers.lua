@@ -2,6 +2,7 @@
 local native = ...
 
 local index = native.internal("history/index")
+local messages = native.internal("history/messages")
 local text = native.internal("front/text")
 
 local answers = {}
@@ -11,7 +12,7 @@ local answers = {}
 ---@return string?
 function answers.find(given)
   local ok, folder = native.pcall(native.find_run, given.name)
-  if not ok and not folder.message:find("^there is no run") then error(folder, 0) end
+  if not ok and not messages.internal(folder).is_unknown then error(folder, 0) end
   return ok and folder.id or nil
 end
 

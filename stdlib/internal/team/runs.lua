@@ -3,6 +3,7 @@ local native = ...
 
 local index = native.internal("history/index")
 local machine = native.internal("team/machine")
+local messages = native.internal("history/messages")
 local text = native.internal("front/text")
 
 ---@class team.CopyState
@@ -33,7 +34,7 @@ function runs.find(name, given)
   local folder, failure = runs.find_here(name)
   if folder then return folder.id, folder, machine.use_of_run(folder, given) end
   assert(failure)
-  if name == "last" or not failure.message:find("^there is no run") or not machine.use_of_team(given) then
+  if name == "last" or not messages.internal(failure).is_unknown or not machine.use_of_team(given) then
     error(failure, 0)
   end
   local id = machine.ask("find", { name = name })

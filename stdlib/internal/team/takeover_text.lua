@@ -7,11 +7,7 @@ local MOST_LISTED = 20
 
 ---@param list string[]
 ---@return string[]
-local function shortened(list)
-  local shown = text.append({}, list, MOST_LISTED)
-  shown[#shown + 1] = #list > MOST_LISTED and ("and %d more"):format(#list - MOST_LISTED) or nil
-  return shown
-end
+local function shortened(list) return text.first_of(list, MOST_LISTED) end
 
 ---@param folder history.Folder
 ---@return string

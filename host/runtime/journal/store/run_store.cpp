@@ -207,12 +207,14 @@ std::vector<RunFolder> list_runs() {
 
 RunFolder find_run(const std::string& name) {
   if (const auto run = run_with_id(name)) return *run;
+  const ValueMap unknown{{"internal", ValueMap{{"is_unknown", true}}}};
   if (name == "last") {
     if (const auto last = find_runs({.without = trait::kPrompt, .most = 1}); !last.empty()) return last[0].folder;
     if (const auto any = find_runs({.most = 1}); !any.empty()) {
       throw Error("usage.run",
                   "there is no run \"last\", because prompts and `eval` do not count; the latest of them is " +
-                      any[0].folder.id);
+                      any[0].folder.id)
+          .with(unknown);
     }
   }
   const auto fits = find_runs({.part_of_id = name});
@@ -224,7 +226,8 @@ RunFolder find_run(const std::string& name) {
   std::vector<std::string> ids;
   for (auto& run : list_runs()) ids.push_back(std::move(run.id));
   throw Error("usage.run", "there is no run \"" + name + "\"" + did_you_mean(name, ids) +
-                               "; `opshost runs` lists those in " + wanted_state_folder());
+                               "; `opshost runs` lists those in " + wanted_state_folder())
+      .with(unknown);
 }
 
 namespace {

@@ -124,10 +124,11 @@ std::string owed_text(const std::vector<const Cleanup*>& owed) {
                                               : "is not finished (" + state + ") and has the pending clean-up ") +
                                        owed_text(owed);
   const auto resume = only_owed ? ". Run" : ". Resume it: `opshost resume " + id + "`; run only";
-  throw Error("procedure.unfinished", "the run " + id + " of " + name_of(history) + " on " + target + " " + what +
-                                          resume + " its pending clean-ups: `opshost cleanup " + id +
+  const auto summary = "the run " + id + " of " + name_of(history) + " on " + target + " " + what;
+  throw Error("procedure.unfinished", summary + resume + " its pending clean-ups: `opshost cleanup " + id +
                                           "`; or abandon it: `opshost abandon " + id + " --reason TEXT`")
-      .on(target);
+      .on(target)
+      .with(ValueMap{{"internal", ValueMap{{"run", id}, {"summary", summary}}}});
 }
 
 /// Empty for a deleted run, which holds no lock.

@@ -22,10 +22,7 @@ local latch
 ---@param most integer
 ---@return string
 local function listing(entries, most)
-  local lines = text.map(text.append({}, entries, most), function(entry)
-    return "\n  " .. native.printable(native.internal("history/comparison").line(entry))
-  end)
-  return table.concat(lines) .. (#entries > most and ("\n  and %d more"):format(#entries - most) or "")
+  return text.listing(text.map(entries, native.internal("history/comparison").line), most)
 end
 
 --- Ends this process. host/cli/run/procedure_run.cpp starts the resume again, which then reaches the steps.

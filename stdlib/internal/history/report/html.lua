@@ -1,10 +1,12 @@
 -- An HTML page in which no text of a server can become markup: markup is a literal format, and text is its argument.
 local native = ...
 
+local messages = native.internal("history/messages")
 local Run = native.internal("history/run")
 
 ---@class report.Html
 ---@field run history.Run
+---@field later_runs string[]  those in the way of its next commands
 ---@field longest integer  bytes of one text; a run with many changes gets less, so that browsers can open the page
 ---@field shown_errors table<string, table>  the errors at the top of the page, by their texts
 local Html = {}
@@ -66,7 +68,7 @@ end
 ---@param step table
 function Html:step_error(step)
   for message, shown in pairs(self.shown_errors) do
-    if #message <= self.longest and Run.covers(shown, step) then
+    if #message <= self.longest and messages.covers(shown, step) then
       self:add('<p class="note">Its error is at the top of the page [%s]</p>\n', step.error.code or "")
       return
     end

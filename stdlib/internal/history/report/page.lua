@@ -1,6 +1,7 @@
 -- The HTML report of a run: its summary, what failed, and the other sections in their order.
 local native = ...
 
+local command = native.internal("history/command")
 local Html = native.internal("history/report/html")
 local next_commands = native.internal("history/next_commands")
 local Run = native.internal("history/run")
@@ -99,10 +100,10 @@ local function add_pending(page, open)
     for _, line in ipairs(run:pending_lines()) do page:add("<li>%s</li>\n", line) end
     page:add("</ul>\n")
   end
-  for _, line in ipairs(run:check_later_runs()) do page:add("<p>In the way: %s</p>\n", line) end
+  for _, line in ipairs(page.later_runs) do page:add("<p>In the way: %s</p>\n", line) end
   for _, next_step in ipairs(not run.is_running and next_commands.for_people(run) or {}) do
-    page:add('<p>%s:</p>\n<code class="command">%s</code>\n', next_step.purpose:gsub("^%l", string.upper),
-      next_step.command)
+    page:add('<p>%s:</p>\n<code class="command">%s</code>\n', text.capitalized(command.purpose(next_step)),
+      command.line(next_step))
   end
 end
 
@@ -174,9 +175,11 @@ local function add_trouble(page)
 end
 
 ---@param run history.Run
+---@param later_runs string[]  those in the way of its next commands
 ---@return string
-return function(run)
+return function(run, later_runs)
   local page = Html.new(run)
+  page.later_runs = later_runs
   add_head(page)
   add_trouble(page)
   native.internal("history/report/time_line")(page)

@@ -33,11 +33,10 @@ local function how_to_begin_with(loop, host)
   for _, name in ipairs(loop.batch.all) do
     is_ahead = is_ahead or name == loop.batch.names[1]
     if name == host then break end
-    skips[#skips + 1] = is_ahead and " --skip-host " .. native.shell_word(name) or nil
+    skips[#skips + 1] = is_ahead and name or nil
   end
   if not skips[1] or loop.forbid_skips then return "" end
-  return ("To finish %s first, and the others with a further resume: %s%s\n"):format(host,
-    (answers.resume_command()), table.concat(skips))
+  return ("To finish %s first, and the others with a further resume: %s\n"):format(host, answers.line_without(skips))
 end
 
 --- Call it before a block is entered. Asks if more hosts would be out than `serial` allows.

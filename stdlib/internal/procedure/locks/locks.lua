@@ -74,9 +74,10 @@ function locks.report_unreached()
   for _, mark in ipairs(locks.inherited()) do
     local path = step_kind.of_block(mark.block, "leave")
     if not run.claimed["cleanup:" .. path] then
+      local command = native.internal("history/command")
       local failure = native.new_error("procedure.in_effect", ('"%s" stays in effect: it is inherited from the run %s,'
-        .. " and this run has not reached it. End it by hand, then free its host: %s abandon %s --reason TEXT")
-        :format(mark.block, mark.from, native.program_for_runs(), run.id), { detail = { is_unreached = true } })
+        .. " and this run has not reached it. End it by hand, then free its host: %s")
+        :format(mark.block, mark.from, command.line(command.abandon(run.id))), { detail = { is_unreached = true } })
       native.record("cleanup", { path = path, group = path, state = "failed", error = failure }, true)
     end
   end

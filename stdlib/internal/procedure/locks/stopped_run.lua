@@ -4,6 +4,7 @@
 -- The mark "replaces RUN" keeps the old run from continuing, and makes a resume of the new one finish the replacement.
 local native = ...
 
+local command = native.internal("history/command")
 local footprint = native.internal("history/footprint")
 local inherited = native.internal("procedure/locks/inherited")
 local lock_answer = native.internal("procedure/others/answer")
@@ -34,9 +35,7 @@ end
 ---@return history.Run
 local function read(id) return Run.read(native.find_run(id)) end
 
----@param list string[]
----@return string
-local function quoted(list) return '"' .. table.concat(list, '", "') .. '"' end
+local quoted = text.quoted
 
 ---@param old history.Run
 ---@return boolean
@@ -125,18 +124,19 @@ local function refuse(holder, open, reason, answers)
     return #words == #open and { purpose = "or " .. meaning_of(answer, holder.old), options = table.concat(words, " "),
       is_likely = answer == likely }
   end)
-  local program, summary = native.program_for_runs(), table.concat(text.map(open, describe), "; ")
+  local summary = table.concat(text.map(open, describe), "; ")
   reason = reason or not holder.target and ('A new run would repeat the change of "%s".')
     :format(holder.old:unrepeatable_change().step) or nil
-  local lines = { ("%s. End that run first; `%s show %s` lists its commands"):format(summary, program, holder.run) }
-  lines[2] = reason
+  local show = command.plain("show", holder.run)
+  local lines = { ("%s. End that run first; `%s` lists its commands"):format(summary, show), reason }
   for _, offer in ipairs(run.id and offers or {}) do
-    local command = run.options.resume_command
-      or ("%s resume %s%s"):format(program, run.id, run.rolls_back and " --rollback" or "")
-    lines[#lines + 1] = ("%s: %s %s"):format(offer.purpose:gsub("^o", "O"), command, offer.options)
+    local own = run.options.resume_command or run.rolls_back and command.rollback(run.id)
+      or { verb = "resume", run = run.id }
+    lines[#lines + 1] = ("%s: %s %s"):format(text.capitalized(offer.purpose), command.line(own), offer.options)
   end
   if not run.id then native.internal("history/refusals").add(holder.old, run.procedure) end
-  local detail = { summary = summary, reason = reason, offers = offers, has_other_holders = holder.has_others }
+  local detail = { summary = summary, reason = reason, offers = offers, has_other_holders = holder.has_others,
+    internal = { run = open[1].run } }
   error(native.new_error("procedure.unfinished", table.concat(lines, "\n"),
     { target = holder.target, detail = detail }), 0)
 end
@@ -160,8 +160,8 @@ end
 ---@return string? work
 ---@return string[] answers
 local function open_work(holder)
-  local command = text.find(holder.old.changes, true, "may_be_running")
-  if command then return ('The command of "%s" may still be running.'):format(command.step), {} end
+  local running = text.find(holder.old.changes, true, "may_be_running")
+  if running then return ('The command of "%s" may still be running.'):format(running.step), {} end
   local owed = text.map(holder.old.owed, function(cleanup) return not cleanup.block and cleanup end)[1]
   if holder.answer == "beside" or not owed then return nil, {} end
   return ('Its clean-up "%s" has not succeeded%s.'):format(owed.path, owed.error and ": " .. owed.error.message or ""),

@@ -8,11 +8,7 @@ local MOST_NAMED = 10
 
 ---@param list history.Obstacle[]
 ---@return string
-local function lines_of(list)
-  return table.concat(text.map(text.append({}, list, MOST_NAMED), function(one)
-    return "\n  " .. native.printable(one.text)
-  end)) .. (#list > MOST_NAMED and ("\n  and %d more"):format(#list - MOST_NAMED) or "")
-end
+local function lines_of(list) return text.listing(text.map(list, function(one) return one.text end), MOST_NAMED) end
 
 --- For the commands that a refusal offers.
 ---@param folder { id: string, path: string }
@@ -50,6 +46,7 @@ return function(folder, options)
       lines_of(blocking), options.has_changed and "" or "Nothing was changed. ", advice,
       options.rolls_back and "" or other_way),
       { detail = { later_runs = ids, are_foreign = options.obstacles and true,
+        internal = { roll_back_first = can_roll_back and blocking[1].id or nil },
         blocks_resume = options.obstacles ~= nil or blocks_resume(folder, options) or nil } }), 0)
   end
   native.warn(risk .. lines_of(found))

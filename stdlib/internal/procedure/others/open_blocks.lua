@@ -10,7 +10,7 @@ local unfinished = native.internal("procedure/others/unfinished")
 ---@return string
 local function advice(other)
   if unfinished.local_folder(other.id) and not other.ending then
-    return ("`%s show %s` lists the commands that end it"):format(native.program_for_runs(), other.id)
+    return ("`%s` lists the commands that end it"):format(native.internal("history/command").plain("show", other.id))
   end
   return not other.ending and unfinished.takeover(other)
     or ("if that run is over, a new one with --if-locked replace:%s ends the block"):format(other.id)

@@ -47,8 +47,8 @@ end
 ---@param other others.RecordedRun
 ---@return string?  nil: only its own machine has its journal
 function unfinished.takeover(other)
-  return other.last.copy and ("Its journal has a copy on %s. To take that run over: %s resume %s"):format(
-    other.last.copy, native.program_for_runs(), other.id)
+  return other.last.copy and ("Its journal has a copy on %s. To take that run over: %s"):format(
+    other.last.copy, native.internal("history/command").plain("resume", other.id))
 end
 
 ---@param id string  of a run that is over

@@ -13,8 +13,8 @@ local function warn_of_stored(told)
   for _, holder in ipairs(ok and holders or {}) do
     if not told[holder.run] and not holder.is_shared then
       told[holder.run] = true
-      native.warn(("the run %s is not finished, and locks %s; `%s show %s` shows it"):format(holder.run, holder.target,
-        native.program_for_runs(), holder.run))
+      native.warn(("the run %s is not finished, and locks %s; `%s` shows it"):format(holder.run, holder.target,
+        native.internal("history/command").plain("show", holder.run)))
     end
   end
 end

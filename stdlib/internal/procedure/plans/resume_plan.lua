@@ -10,6 +10,7 @@ local planned = native.internal("procedure/plans/planned")
 local run = native.internal("procedure/run")
 local skips = native.internal("procedure/questions/skips")
 local steps = native.internal("procedure/steps/step")
+local text = native.internal("front/text")
 
 local raw_pcall, raw_error = native.pcall, error
 
@@ -151,18 +152,13 @@ end
 ---@return string[]?
 local function option_words(request)
   local options, words = run.options, {}
-  local function add(name, value)
-    if value then words[#words + 1] = name end
-    if type(value) == "string" then words[#words + 1] = value end
+  local kept = native.internal("history/command").kept_options(options, "plan",
+    { edited = (run.is_edited or has_accepted_edits) and true or false,
+      inventory = request.corrects_hosts and native.chosen_inventory() })
+  for _, option in ipairs(kept) do text.append(words, { option.name, option.value }) end
+  for _, word in ipairs(options.answer_words or {}) do
+    text.append(words, { "--answer", native.redact_as_stored(word) })
   end
-  add("--edited", run.is_edited or has_accepted_edits)
-  add("--inventory", request.corrects_hosts and native.chosen_inventory())
-  for _, host in ipairs(options.skip_hosts or {}) do add("--skip-host", host) end
-  for _, name in ipairs { "in_doubt", "ignore_later_runs", "yes" } do
-    add("--" .. name:gsub("_", "-"), options[name])
-  end
-  add("--answers", options.answers_file)
-  for _, word in ipairs(options.answer_words or {}) do add("--answer", native.redact_as_stored(word)) end
   return words[1] and words or nil
 end
 

@@ -3,10 +3,10 @@
 local native = ...
 
 local answers = native.internal("procedure/questions/answers")
+local command = native.internal("history/command")
 local dropped = native.internal("procedure/present/dropped_steps")
 local frames = native.internal("procedure/frame")
 local late_work = native.internal("procedure/present/late_work")
-local offers = native.internal("history/offers")
 local run = native.internal("procedure/run")
 local skips = native.internal("procedure/questions/skips")
 local text = native.internal("front/text")
@@ -56,27 +56,13 @@ local function needs_confirmation(step)
     and not native.recorded("fact", confirmed_fact(step))
 end
 
----@param lines string[]
----@return string
-local function listing(lines)
-  local shown = text.map(text.append({}, lines, MOST_NAMED), function(line) return native.printable(line) end)
-  shown[#shown + 1] = #lines > MOST_NAMED and ("and %d more"):format(#lines - MOST_NAMED) or nil
-  return "\n  " .. table.concat(shown, "\n  ")
-end
-
---- The command of this resume, with the answers that it has not used yet.
----@return string
-local function resume_command()
-  return text.join(" ", (answers.resume_command()), run.options.in_doubt and "--in-doubt " .. run.options.in_doubt)
-end
-
 --- Returns the error that ends the resume; nil: the operator has confirmed.
 ---@param steps procedure.RecordedStep[]
 ---@param frame table
 ---@return table?
 local function ask(steps, frame)
   local message = "these steps have made changes, but the edited script has not reached them:"
-    .. listing(text.map(steps, function(step) return step.path end))
+    .. text.listing(text.map(steps, function(step) return step.path end), MOST_NAMED)
     .. "\nIf you have renamed such a step, restore its name: under a new name it runs again."
   if frame.forbid_skips then
     return native.new_error("procedure.refused", ("%s\nThe procedure allows no skips: %s. Restore the steps, and resume"
@@ -84,17 +70,17 @@ local function ask(steps, frame)
       .. " afterwards"):format(message, frame.forbid_skips, native.run_folder().id))
   end
   -- One answer covers the step of that name on all hosts.
-  local missing_options = text.unique(text.map(steps, function(step)
-    local key = step.name .. " (dropped)"
-    return answers.given(key) ~= "continue" and offers.option(key, "continue")
-  end))
+  local keys = text.unique(text.map(steps, function(step) return step.name .. " (dropped)" end))
+  local missing_options = text.map(keys, function(key)
+    return answers.given(key) ~= "continue" and command.answer(key, "continue")
+  end)
   if is_confirmed or not missing_options[1] then return nil end
   if not native.has_terminal() then
     return native.new_error("answer.needed", ("%s\nThere is no terminal to confirm this. If you do, the run continues"
       .. " without them on all hosts, and their changes stay"):format(message),
-      { detail = { option = table.concat(missing_options):sub(2) } })
+      { detail = { option = command.options_text(missing_options) } })
   end
-  is_confirmed = native.internal("procedure/questions/question").choose_at_terminal(message:gsub("^t", "T")
+  is_confirmed = native.internal("procedure/questions/question").choose_at_terminal(text.capitalized(message)
     .. "\nContinue without them, on all hosts? Their changes stay.", { "continue", "stop" }) == "continue"
   return not is_confirmed and native.new_error("procedure.refused", "not resumed without the steps that the edited"
     .. " script no longer reaches") or nil
@@ -219,20 +205,22 @@ local function ask_about_second_host(block, item, other)
   if is_given and not accepts_second_host then native.warn(message .. "; it now holds for both") end
   accepts_second_host = accepts_second_host or is_given
   if accepts_second_host then return nil end
-  local command, prefix = resume_command(), item.path:match("^(.-)[^/]*$")
-  local options = table.concat(text.map(dropped.finished_items, function(path)
-    local host = text.starts(path, prefix) and path:sub(#prefix + 1):match("^[^/]+$")
-    return host and " --skip-host " .. native.shell_word(host)
-  end))
-  local first = (block.frame.forbid_skips or options == "") and ""
-    or ("To finish %s first, and the finished hosts in a further resume:\n  %s%s\n"):format(other, command, options)
+  local resume = command.with(answers.resume_command(), "--in-doubt", run.options.in_doubt)
+  local prefix = item.path:match("^(.-)[^/]*$")
+  local finished = text.map(dropped.finished_items, function(path)
+    return text.starts(path, prefix) and path:sub(#prefix + 1):match("^[^/]+$")
+  end)
+  local first = (block.frame.forbid_skips or not finished[1]) and ""
+    or ("To finish %s first, and the finished hosts in a further resume:\n  %s\n"):format(other,
+      command.line(command.with(resume, "--skip-host", finished)))
   if not native.has_terminal() then
-    return native.new_error("answer.needed", ("%s.\n%sTo continue with both hosts in the block:\n  %s%s\nThere is"
-      .. " no terminal to confirm this"):format(message, first, command, offers.option(key, "continue")))
+    local both = command.plus(resume, { command.answer(key, "continue") })
+    return native.new_error("answer.needed", ("%s.\n%sTo continue with both hosts in the block:\n  %s\nThere is"
+      .. " no terminal to confirm this"):format(message, first, command.line(both)))
   end
   local question = native.internal("procedure/questions/question")
   accepts_second_host = question.choose_at_terminal(("%s.\n%sContinue with both hosts in"
-    .. " the block?"):format(message:gsub("^t", "T"), first), { "continue", "stop" }) == "continue"
+    .. " the block?"):format(text.capitalized(message), first), { "continue", "stop" }) == "continue"
   return not accepts_second_host and native.new_error("procedure.refused", message) or nil
 end
 
@@ -278,7 +266,8 @@ function check.report()
       successor and ('; the script now has "%s" for it'):format(successor) or "")
   end)
   left = {}
-  native.warn("the edited script no longer reaches these steps, and what they left stays as it is:" .. listing(lines))
+  native.warn("the edited script no longer reaches these steps, and what they left stays as it is:"
+    .. text.listing(lines, MOST_NAMED))
 end
 
 return check

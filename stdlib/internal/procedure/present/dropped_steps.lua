@@ -109,10 +109,11 @@ end
 --- What to do if a rollback refuses because of a step that it has not reached.
 ---@return string
 function dropped.advice()
-  local program, id = native.program_for_runs(), native.run_folder().id
+  local command, id = native.internal("history/command"), native.run_folder().id
   if not run.dropped and not run.forbid_skips then
     return ("No file was edited, so a value that decides which steps follow was probably not read with ctx:fact. To"
-      .. " undo what the journal can undo, run `%s resume %s --rollback --edited`"):format(program, id)
+      .. " undo what the journal can undo, run `%s`")
+      :format(command.line(command.with(command.rollback(id), "--edited", true)))
   end
   return ("Use the files with which the run began, or undo the changes by hand. End this run with `opshost abandon %s"
     .. " --reason TEXT` afterwards"):format(id)

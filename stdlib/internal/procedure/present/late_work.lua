@@ -123,9 +123,7 @@ end
 ---@param heading string
 ---@param lines string[]
 local function warn(heading, lines)
-  if not lines[1] then return end
-  native.warn(heading .. "\n  " .. table.concat(lines, "\n  ", 1, math.min(#lines, MOST_NAMED))
-    .. (#lines > MOST_NAMED and ("\n  and %d more"):format(#lines - MOST_NAMED) or ""))
+  if lines[1] then native.warn(heading .. "\n  " .. table.concat(text.first_of(lines, MOST_NAMED), "\n  ")) end
 end
 
 function late_work.report()

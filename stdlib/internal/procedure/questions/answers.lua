@@ -1,7 +1,7 @@
 -- Answers on the command line: reads --answer and --answers, and prints the command that gives a missing one.
 local native = ...
 
-local option = native.internal("history/offers").option
+local command = native.internal("history/command")
 local run = native.internal("procedure/run")
 local text = native.internal("front/text")
 
@@ -81,39 +81,38 @@ end
 ---@return string
 function answers.valid_text(asked)
   if not asked.choices then return "Valid answers: any text that is not empty" end
-  return (asked.choices[2] and "Valid answers: " or "Valid answer: ") .. table.concat(text.map(asked.choices,
-    function(choice) return '"' .. choice .. '"' end), ", ")
+  return (asked.choices[2] and "Valid answers: " or "Valid answer: ") .. text.quoted(asked.choices)
 end
 
 ---@param word string  of --answer
 function answers.note_recorded(word) is_used[word] = true end
 
---- The command that continues this process, with all of its options that the next one needs again. It has no --yes,
---- which would also answer questions that nobody has seen.
+--- The command that continues this process, with all of its options that the next one needs again.
 ---@param except string?  the path of a question whose answer is left out
----@return string
+---@return history.Command
 ---@return string[]  the paths of the questions that are answered a second time
 function answers.resume_command(except)
-  local options, repeated = run.options, {}
-  local words = { options.resume_command or native.program_for_runs() .. " resume " .. native.run_folder().id }
-  local function add(name, value) words[#words + 1] = value and " " .. name .. " " .. native.shell_word(value) end
-  words[#words + 1] = (run.rolls_back or run.mode == "rollback") and " --rollback" or nil
-  for _, host in ipairs(options.skip_hosts or {}) do add("--skip-host", host) end
-  for _, path in ipairs(options.skip_steps or {}) do add("--skip-step", path) end
-  add("--obstacles", options.obstacles ~= "postpone" and options.obstacles or nil)
-  words[#words + 1] = options.ignore_later_runs and " --ignore-later-runs" or nil
-  add("--until", options["until"])
-  add("--answers", options.answers_file)
+  local options, repeated = command.options("--rollback", run.rolls_back or run.mode == "rollback"), {}
+  local obstacles = run.options.obstacles ~= "postpone" and run.options.obstacles
+  text.append(options, command.kept_options(run.options, "process", { obstacles = obstacles }))
   for _, given in ipairs(run.mode == "run" and perishable or {}) do
     if not native.answer(given.path, given.scope).acted_upon then
-      words[#words + 1], repeated[#repeated + 1] = option(given.path, given.answer), '"' .. given.path .. '"'
+      options[#options + 1], repeated[#repeated + 1] = command.answer(given.path, given.answer), given.path
     end
   end
-  for _, word in ipairs(options.answer_words or {}) do
+  for _, word in ipairs(run.options.answer_words or {}) do
     local is_needed = not is_used[word] and not (except and text.starts(word, except .. "="))
-    words[#words + 1] = is_needed and option(word:match("^(.-)=(.*)$")) or nil
+    options[#options + 1] = is_needed and command.answer(word:match("^(.-)=(.*)$")) or nil
   end
-  return table.concat(words), repeated
+  local base = run.options.resume_command or { verb = "resume", run = native.run_folder().id }
+  return command.plus(base, options), repeated
+end
+
+--- The line that continues this process without these hosts.
+---@param hosts string[]
+---@return string
+function answers.line_without(hosts)
+  return command.line(command.with(answers.resume_command(), "--skip-host", hosts))
 end
 
 --- One line for each of these answers: the command that gives it.
@@ -121,10 +120,11 @@ end
 ---@param choices string[]
 ---@return string
 function answers.commands(path, choices)
-  local command, repeated = answers.resume_command(path)
-  return table.concat(text.map(choices, function(choice) return "  " .. command .. option(path, choice) .. "\n" end))
-    .. (repeated[1] and ("A resume asks %s again, so the command repeats what you answered. Check that it still"
-      .. " holds.\n"):format(table.concat(repeated, ", ")) or "")
+  local base, repeated = answers.resume_command(path)
+  return table.concat(text.map(choices, function(choice)
+    return "  " .. command.line(command.plus(base, { command.answer(path, choice) })) .. "\n"
+  end)) .. (repeated[1] and ("A resume asks %s again, so the command repeats what you answered. Check that it still"
+    .. " holds.\n"):format(text.quoted(repeated)) or "")
 end
 
 --- Raises the error of a question without a terminal. Its last line is no command, because the error code follows it.
@@ -132,11 +132,13 @@ end
 function answers.refuse(asked)
   local choices = asked.kind == "confirm" and { "yes" } or asked.choices or {}
   local has_placeholder = not choices[1] or #choices > MOST_COMMANDS
-  fail("answer.needed", ('the question "%s" needs an answer: %s\nThere is no terminal. %s. %s:\n%s'):format(asked.path,
-    asked.shown or asked.text, answers.valid_text(asked),
-    has_placeholder and "Put yours in place of ANSWER" or "Answer with",
-    answers.commands(asked.path, has_placeholder and { "ANSWER" } or choices))
-    .. "`opshost run` takes --answer, too, or a JSON file with --answers")
+  if has_placeholder then choices = { "ANSWER" } end
+  local ending = ("There is no terminal. %s. %s:\n%s`opshost run` takes --answer, too, or a JSON file with --answers")
+    :format(answers.valid_text(asked), has_placeholder and "Put yours in place of ANSWER" or "Answer with",
+      answers.commands(asked.path, choices))
+  local message = ('the question "%s" needs an answer: %s\n%s'):format(asked.path, asked.shown or asked.text, ending)
+  local question = { answer_lines = #text.lines(ending), commands = #choices }
+  error(native.new_error("answer.needed", message, { detail = { internal = { question = question } } }), 0)
 end
 
 return answers

@@ -104,13 +104,12 @@ end
 
 -- The command that continues the run without the answers that it still needs.
 local function next_command()
-  local words = { (answers().resume_command()), run.is_edited and " --edited" or nil }
-  for _, one in ipairs(of_options) do
-    local record = native.step_state(one.path) or {}
-    local is_needed = not record.settled and record.sent == one.sent
-    words[#words + 1] = is_needed and native.internal("history/offers").option(one.key, one.answer) or nil
-  end
-  return table.concat(words)
+  local command = native.internal("history/command")
+  return command.plus(command.with(answers().resume_command(), "--edited", run.is_edited and true),
+    text.map(of_options, function(one)
+      local record = native.step_state(one.path) or {}
+      return not record.settled and record.sent == one.sent and command.answer(one.key, one.answer)
+    end))
 end
 
 local ASKED = "asked about: "
@@ -123,10 +122,11 @@ function doubt.was_asked(path)
   return asked ~= nil and asked.record > ((native.step_state(path) or {}).attempted or 0)
 end
 
-local function refuse_without_terminal(step, question, shown)
+local function refuse_without_terminal(step, question, shown, has_unused_answer)
   if question.option == "reopened" then run.awaits_reopened = true end
   if question.option ~= "reopened" then native.append("fact", { path = ASKED .. step.path, value = true }, true) end
-  local stored = { command = next_command() }
+  local base = next_command()
+  local stored = { command = native.internal("history/command").line(base) }
   for _, name in ipairs { "path", "key", "step_key", "option", "choices", "meanings", "has_failed" } do
     stored[name] = question[name]
   end
@@ -134,8 +134,12 @@ local function refuse_without_terminal(step, question, shown)
     in_doubt = run.options.in_doubt }, true)
   -- The error stops the parallel hosts, whose questions belong in the same report.
   if run.has_lanes and run.resuming then native.internal("procedure/lanes").await_questions() end
-  local lines = native.internal("history/offers").lines({ question }, stored.command)
-  raw_error(native.new_error("answer.needed", shown .. table.concat(lines, "\n"), { cause = question.failure }), 0)
+  local lines, _, count = native.internal("history/offers").lines({ question }, base)
+  local ending = table.concat(lines, "\n")
+  local internal = { question = { answer_lines = #text.lines(ending), commands = count, is_of_engine = true,
+    only_repeats_cause = decision.is_plain(question) and not has_unused_answer } }
+  raw_error(native.new_error("answer.needed", shown .. ending,
+    { cause = question.failure, detail = { internal = internal } }), 0)
 end
 
 local function text_of(step, question, unused)
@@ -214,7 +218,7 @@ local function choose(step, question)
     local shown = text_of(step, question, given and ('"%s" does not answer this question'):format(given)
       or word and ("--in-doubt %s does not answer this question%s"):format(word,
         valid(word) and ": it was given for another doubt" or ""))
-    if not native.has_terminal() then refuse_without_terminal(step, question, shown) end
+    if not native.has_terminal() then refuse_without_terminal(step, question, shown, given or word) end
     answer, by = native.internal("procedure/questions/menu").ask(step, question, shown), "terminal"
   end
   is_used[key] = step.options and true

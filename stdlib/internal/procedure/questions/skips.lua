@@ -57,8 +57,8 @@ local function confirm_next_loop(hosts)
   native.internal("procedure/questions/doubt").halt { path = path,
     key = ("%s (next loop)@%s"):format(path, native.sha256(names):sub(1, 4)),
     text = ('%sThe next loop would leave out "%s" too, and the other hosts may then no longer work with %s. The safe'
-      .. " way is to repair %s, and then: %s resume %s\n"):format(table.concat(lines), path, names, names,
-      native.program_for_runs(), run.id),
+      .. " way is to repair %s, and then: %s\n"):format(table.concat(lines), path, names, names,
+      native.internal("history/command").plain("resume", run.id)),
     choices = { "continue" }, in_tests = "continue",
     meanings = { continue = ("the other hosts may be two loops ahead of %s"):format(names) } }
 end
@@ -122,10 +122,10 @@ function skips.rollback_question(entries)
   end
   if not hosts[1] then return nil end
   local names, path = table.concat(hosts, ", "), latest[hosts[1]] .. " (earlier loop)"
+  local command = native.internal("history/command")
   return { path = path, key = ("%s@%s"):format(path, native.sha256(names):sub(1, 4)),
     text = ("%sAfter their rollback, the other hosts may no longer work with %s. The safe way is to repair %s, and"
-      .. " then: %s resume %s --rollback\n")
-      :format(table.concat(lines), names, names, native.program_for_runs(), run.id),
+      .. " then: %s\n"):format(table.concat(lines), names, names, command.line(command.rollback(run.id))),
     choices = { "continue" }, in_tests = "continue",
     meanings = { continue = ("the other hosts may be two loops behind %s"):format(names) } }
 end

@@ -119,10 +119,11 @@ function found_state.plan(block)
   if not block.is_found_in_effect then return false end
   local answer = known_answer(block)
   if answer == "end" then return true end
-  local option = native.internal("history/offers").option(question_of(block).key, "end")
+  local command = native.internal("history/command")
+  local option = command.options_text { command.answer(question_of(block).key, "end") }
   native.internal("procedure/plans/planned").describe_step(block.path, block.name, block.frame, false)
   native.plan_remark(block.path, "is in effect again, although the run had left it\n" .. (answer and "It stays"
-    or ("The rollback asks, and%s ends the state. With `keep` it stays"):format(option))
+    or ("The rollback asks, and %s ends the state. With `keep` it stays"):format(option))
     .. ", and the rollback ends with exit code 7"
     .. (found_state.may_be_own(block) and ". A block that is still in effect may have the same state, and end it"
       or ""))

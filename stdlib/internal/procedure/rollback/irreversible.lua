@@ -46,14 +46,12 @@ function irreversible.question(entries)
   end)
   table.sort(paths, function(a, b) return native.step_state(a).last_change > native.step_state(b).last_change end)
   if not paths[1] then return nil end
-  local lines = text.map(text.append({}, paths, MOST_NAMED), function(path)
-    return native.printable(('  "%s": %s'):format(path, loss_of(path))) .. "\n"
-  end)
-  lines[#lines + 1] = #paths > MOST_NAMED and ("  and %d more\n"):format(#paths - MOST_NAMED) or nil
+  local lines = text.map(paths, function(path) return ('"%s": %s'):format(path, loss_of(path)) end)
   local name = paths[1] .. " (irreversible)"
   return { path = name, key = ("%s@%d"):format(name, native.step_state(paths[1]).last_change),
-    text = ('The rollback would undo earlier steps, such as "%s", but cannot undo:\n%s'):format(
-      native.internal("step_kind").forward(assert(undo_before(paths[1], entries)).path), table.concat(lines)),
+    text = ('The rollback would undo earlier steps, such as "%s", but cannot undo:%s\n'):format(
+      native.internal("step_kind").forward(assert(undo_before(paths[1], entries)).path),
+      text.listing(lines, MOST_NAMED)),
     choices = { "continue" }, in_tests = "continue",
     meanings = { continue = "you have checked that this does no harm: roll back the other steps" } }
 end

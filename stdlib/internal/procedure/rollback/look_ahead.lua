@@ -140,15 +140,15 @@ local function text_of(list)
   local ending = table.concat(text.append({ "" }, text.unique(notes), MOST_NAMED), "\n")
   if not list[2] then return list[1].error.message .. ending end
   local can_restore = choices.restore
-  local lines = text.map(text.append({}, list, MOST_NAMED), function(obstacle)
-    return native.printable(("%s: %s%s%s"):format(obstacle.what, obstacle.reason,
+  local lines = text.map(list, function(obstacle)
+    return ("%s: %s%s%s"):format(obstacle.what, obstacle.reason,
       obstacle.is_uncertain and " (an earlier undo may correct that)" or "",
-      can_restore and not obstacle.can_restore and "; it can only be kept" or ""))
+      can_restore and not obstacle.can_restore and "; it can only be kept" or "")
   end)
-  lines[#lines + 1] = #list > MOST_NAMED and ("and %d more"):format(#list - MOST_NAMED) or nil
-  return ("the rollback has %d obstacles:\n  %s"):format(#list, table.concat(lines, "\n  ")) .. ending
-    .. (native.is_plan() and ""
-      or ("\nFor the details: %s plan --rollback %s"):format(native.program_for_runs(), native.run_folder().id))
+  local command = native.internal("history/command")
+  local plan = command.with({ verb = "plan" }, "--rollback", native.run_folder().id)
+  return ("the rollback has %d obstacles:"):format(#list) .. text.listing(lines, MOST_NAMED) .. ending
+    .. (native.is_plan() and "" or "\nFor the details: " .. command.line(plan))
 end
 
 --- It has the code of the first obstacle, as the undo itself would have.

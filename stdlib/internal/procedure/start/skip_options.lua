@@ -87,8 +87,9 @@ local function confirm_half_done(history)
   if native.internal("procedure/questions/answers").given("half changed") == "yes" then return end
   local question = table.concat(lines, "\n") .. "\nA skipped host may stay half changed while the run continues."
   if not native.has_terminal() then
+    local command = native.internal("history/command")
     error(native.new_error("answer.needed", question .. "\nThere is no terminal to confirm that it is skipped anyway",
-      { detail = { option = native.internal("history/offers").option("half changed", "yes"):sub(2) } }), 0)
+      { detail = { option = command.options_text { command.answer("half changed", "yes") } } }), 0)
   end
   if native.internal("procedure/questions/question").choose_at_terminal(question, { "skip", "stop" }) == "stop" then
     frames.fail("procedure.refused", "nothing was skipped, and the run was not resumed")

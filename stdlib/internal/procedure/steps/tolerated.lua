@@ -77,9 +77,10 @@ end
 --- The error for the end of the run; nil: no host has failed.
 function tolerated.error()
   if #hosts == 0 then return nil end
-  local lines, final = {}, {}
+  local lines, final, listed = {}, {}, {}
   for _, host in ipairs(hosts) do
     lines[#lines + 1] = "  " .. host.name .. ": " .. host.message:gsub("\n", "\n  ")
+    listed[#listed + 1] = { name = host.name, message = host.message }
     if host.is_final then final[#final + 1] = host.name end
   end
   local way_on = "; a resume runs " .. (#lines == 1 and "it" or "these") .. " again"
@@ -89,7 +90,8 @@ function tolerated.error()
       .. table.concat(final, ", ") .. ". Repair them, abandon this run, then start a new run"
   end
   return native.new_error("procedure.tolerated", (#lines == 1 and "1 host" or #lines .. " hosts")
-    .. " failed, which max_fail allows:\n" .. table.concat(lines, "\n") .. "\nThe others are done" .. way_on)
+    .. " failed, which max_fail allows:\n" .. table.concat(lines, "\n") .. "\nThe others are done" .. way_on,
+    { detail = { internal = { hosts = listed, needs_new_run = #final > 0 } } })
 end
 
 return tolerated
