@@ -163,7 +163,7 @@ local function serve_all(numbers, mode_of, stops_others)
     raw_error(stop, 0)
   end, {})
   if ended then return end
-  if native.is_stop(failure) then failure.message = failure.message:gsub("a group with .*", "the shards") end
+  if native.is_stop(failure) then native.internal("history/messages").name_group(failure, "the shards") end
   raw_error(failure, 0)
 end
 

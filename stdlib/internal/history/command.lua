@@ -212,7 +212,7 @@ function command.of_words(words)
   return { verb = words[1], options = options }
 end
 
---- A journal has the command of an open question as a line (docs/internals/formats.md).
+--- A journal has the command of an open question as a line.
 ---@param line string
 ---@return history.Command
 function command.of_stored(line)

@@ -203,6 +203,16 @@ function messages.without_progress(one) return (one.message:gsub("\n  [%l ]+ %(%
 ---@return string
 function messages.without_host_call(message) return (message:gsub(": Host:[%l_]+: ", ": ", 1)) end
 
+--- Names what a stop has waited for.
+---@param stop table
+---@param name string
+function messages.name_group(stop, name) stop.message = stop.message:gsub("a group with .*", name) end
+
+--- Of a command in a pod.
+---@param one table
+---@return boolean
+function messages.lacks_file(one) return has(one.message, "No such file") end
+
 ---@param line string
 ---@return string?  the first name in quotes
 function messages.subject_of(line) return line:match('"([^"]*)"') end

@@ -127,7 +127,8 @@ local function present_state(access, file)
       options)
   end
   local state, failure = state_of(kind, outcome)
-  if failure and failure.code == "k8s.file" and failure.message:find("No such file") then return ABSENT end
+  local is_of_pod = failure and failure.code == "k8s.file"
+  if is_of_pod and native.internal("history/messages").lacks_file(failure) then return ABSENT end
   return not failure and state or nil, failure
 end
 
