@@ -91,11 +91,6 @@ end
 ---@return string?  nil: it is a clean-up of the script
 function step_kind.left_block(path) return path:match("^(.*) %(leave%)$") end
 
---- The fact that says how far the body of a block has come.
----@param block string
----@return string
-function step_kind.phase_of(block) return block .. " (phase)" end
-
 --- The undo that stops a service which did not run before its handler.
 ---@param handler string  its path or its name
 ---@return string

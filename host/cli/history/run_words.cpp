@@ -6,6 +6,7 @@
 
 #include "host/cli/natives/front_end.hpp"
 #include "host/runtime/base/command.hpp"
+#include "host/runtime/journal/notes.hpp"
 #include "host/runtime/journal/run_state.hpp"
 
 namespace opshost::cli {
@@ -64,7 +65,7 @@ bool has_undo(const journal::History& history) {
   const auto of_step = [&history](const auto& step) { return step.second.has_undo && history.changed(step.second); };
   // stdlib/internal/procedure/questions/manual.lua writes this fact.
   const auto of_task = [&history](const std::string& path) {
-    return history.recorded("fact", "manual task with an undo: " + path) != nullptr;
+    return journal::notes::find(history, journal::notes::kOrderedTask, path) != nullptr;
   };
   return std::ranges::any_of(history.steps(), of_step) || std::ranges::any_of(history.done_by_hand(), of_task) ||
          has_open_block(history);

@@ -12,6 +12,7 @@
 #include "host/runtime/journal/doubt.hpp"
 #include "host/runtime/journal/fleet/shard_journal.hpp"
 #include "host/runtime/journal/identity.hpp"
+#include "host/runtime/journal/notes.hpp"
 #include "host/runtime/journal/run_state.hpp"
 #include "host/runtime/journal/store/condensed.hpp"
 #include "host/runtime/journal/store/last_run.hpp"
@@ -223,7 +224,7 @@ ValueList ready_steps(const journal::History& history) {
   ValueList steps;
   for (const auto& [path, step] : history.steps()) {
     if (step.subjects.empty()) continue;
-    const auto* fact = history.recorded("fact", "state left by " + path);
+    const auto* fact = journal::notes::find(history, journal::notes::kStateLeft, path);
     const auto* left = fact == nullptr ? nullptr : fact->field("value");
     steps.push_back(present_fields({{"path", path},
                                     {"subjects", text_list(step.subjects)},

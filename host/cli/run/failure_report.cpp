@@ -10,6 +10,7 @@
 #include "host/runtime/base/text/json_text.hpp"
 #include "host/runtime/journal/change_text.hpp"
 #include "host/runtime/journal/fleet/shard_journal.hpp"
+#include "host/runtime/journal/notes.hpp"
 #include "host/runtime/journal/store/run_summary.hpp"
 #include "host/runtime/terminal/output.hpp"
 
@@ -17,6 +18,7 @@ namespace opshost::cli {
 
 namespace {
 
+namespace notes = journal::notes;
 using journal::Change;
 using journal::History;
 using journal::RunJournal;
@@ -112,8 +114,7 @@ ValueList not_taken_back(const History& history) {
     const bool is_pending = std::ranges::any_of(history.pending(), [&undo_path](const journal::Pending& work) {
       return journal::is_within(undo_path, work.path);
     });
-    // See stdlib/internal/procedure/rollback/irreversible.lua.
-    const bool is_settled = undone || is_pending || history.recorded("mark", "needs no undo: " + path) != nullptr;
+    const bool is_settled = undone || is_pending || notes::find(history, notes::kNeedsNoUndo, path) != nullptr;
     if (is_own && !step.is_of_block && !is_settled && history.changed(step)) paths.emplace_back(path);
   }
   return paths;
@@ -121,18 +122,16 @@ ValueList not_taken_back(const History& history) {
 
 /// The steps that have used an input before it was edited (stdlib/internal/inputs/old_content.lua).
 Value old_content(RunJournal& run) {
-  const auto* fact = run.history().rolled_back() ? nullptr : run.history().recorded("fact", "steps with old content");
+  const auto* fact = run.history().rolled_back() ? nullptr : notes::find(run.history(), notes::kOldContent);
   auto steps = fact == nullptr || fact->field("value") == nullptr ? Value() : run.value_of(*fact->field("value"));
   return steps.get_if<ValueList>() == nullptr ? Value(ValueList()) : steps;
 }
 
-/// Joins the lists in the facts that begin with `prefix`; a fleet has one fact for each shard. `field`: of the value.
-ValueList joined_facts(RunJournal& run, const std::string& prefix, std::string_view field = {}) {
+/// Joins the lists in the records of a note; a fleet has one for each shard. `field`: of the value.
+ValueList joined_facts(RunJournal& run, const notes::Note& note, std::string_view field = {}) {
   ValueList all;
-  const auto& facts = run.history().recorded();
-  const auto key = "fact:" + prefix;
-  for (auto at = facts.lower_bound(key); at != facts.end() && at->first.starts_with(key); ++at) {
-    const auto* stored = at->second.field("value");
+  for (const auto* fact : notes::find_all(run.history(), note)) {
+    const auto* stored = fact->field("value");
     const auto value = stored == nullptr ? Value() : run.value_of(*stored);
     const auto* part = field.empty() ? &value : value.field(field);
     if (const auto* list = part == nullptr ? nullptr : part->get_if<ValueList>())
@@ -145,11 +144,11 @@ ValueList joined_facts(RunJournal& run, const std::string& prefix, std::string_v
 ValueList compared(RunJournal& run, std::string_view list) {
   const auto state = run.history().state();
   const bool has_ended = state == "done" || state == "rolled_back" || state == "partial";
-  return has_ended ? joined_facts(run, "result of the last comparison", list) : ValueList();
+  return has_ended ? joined_facts(run, notes::kComparison, list) : ValueList();
 }
 
 ValueList handlers_left_due(RunJournal& run) {
-  return run.history().is_bound_to_rollback() ? ValueList() : joined_facts(run, "handlers left due");
+  return run.history().is_bound_to_rollback() ? ValueList() : joined_facts(run, notes::kHandlersLeftDue);
 }
 
 /// The manual tasks in their order, without those that a rollback has undone, and without these undos.
@@ -165,7 +164,7 @@ ValueList by_hand(const History& history) {
 
 /// What a finished rollback has left as it is (stdlib/internal/procedure/rollback/obstacles.lua): {what, reason, step}.
 ValueList not_restored(RunJournal& run) {
-  return has_ended_rollback(run.history()) ? joined_facts(run, "not restored: ") : ValueList();
+  return has_ended_rollback(run.history()) ? joined_facts(run, notes::kNotRestored) : ValueList();
 }
 
 /// True if a person has changed something at the prompt of a failed step. No rollback takes that back.
@@ -271,7 +270,7 @@ void report_end(RunJournal& run, const std::string& state, const Value& value, c
   const auto list = owed(history);
   // The usual end has no text, and should not cost a second read of the journal.
   const bool is_silent =
-      state == "done" && !history.unfinished() && history.recorded("fact", "blocks of foreign runs") == nullptr;
+      state == "done" && !history.unfinished() && notes::find(history, notes::kForeignBlocks) == nullptr;
   auto facts = run_facts("end", run.folder(), history);
   facts.emplace_back("ended_as", state);
   const auto ending = is_silent ? std::nullopt : ending_text(std::move(facts), nullptr, session, runtime);

@@ -111,7 +111,9 @@ void History::apply(const Record& record) {
     return;
   }
   if (kind == "fact" || kind == "try" || kind == "require" || kind == "mark") {
-    recorded_[kind + ":" + record.text("path")] = record;
+    // Each owner has its own paths (notes.hpp).
+    const auto owner = record.text("owner");
+    recorded_[kind + (owner.empty() ? "" : " " + owner) + ":" + record.text("path")] = record;
     if (kind == "try") apply_try(record);
     return;
   }

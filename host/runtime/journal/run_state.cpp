@@ -6,6 +6,7 @@
 #include "host/runtime/base/exit_codes.hpp"
 #include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/journal/fleet/shard_journal.hpp"
+#include "host/runtime/journal/notes.hpp"
 
 namespace opshost::journal {
 
@@ -47,7 +48,7 @@ std::string passed_point(const History& history) {
   for (const auto& [path, step] : history.steps()) {
     if (step.no_return.empty()) continue;
     // See stdlib/internal/procedure/records/rejected.lua.
-    const auto* rejection = history.recorded("fact", "no change by " + path);
+    const auto* rejection = notes::find(history, notes::kNoChange, path);
     const bool has_changed = history.last_sent(step) > (rejection == nullptr ? 0 : rejection->number);
     if (has_changed || step.state == "skipped") return step.no_return;
   }

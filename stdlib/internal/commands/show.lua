@@ -7,6 +7,7 @@ local comparison = native.internal("history/comparison")
 local last_output = native.internal("history/last_output")
 local messages = native.internal("history/messages")
 local next_commands = native.internal("history/next_commands")
+local notes = native.internal("procedure/records/notes")
 local Run = native.internal("history/run")
 local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
@@ -180,7 +181,9 @@ local function json_of(folder)
   local json = native.run_json(folder)
   local function has(part) return json:find(part, 1, true) ~= nil end
   local is_open = (native.run_summary(folder) or {}).unfinished or has('"obstacles"')
-  if not (is_open or has(comparison.FACT) or has("not restored: ") or has("backup")) then return json end
+  if not (is_open or has(notes.comparison:start()) or has(notes.not_restored:start()) or has("backup")) then
+    return json
+  end
   local run = Run.read(folder, 0)
   local usual, members = run.commands, ""
   run.commands = next_commands.of(run)

@@ -3,17 +3,14 @@
 local native = ...
 
 local command = native.internal("history/command")
+local notes = native.internal("procedure/records/notes")
 local text = native.internal("front/text")
 
 ---@param run history.Run
 ---@param ended_as string?
 ---@return procedure.ForeignBlock[]
 local function blocks_of(run, ended_as)
-  local latest
-  for _, fact in ipairs(run:records_of("fact")) do
-    if fact.path == "blocks of foreign runs" then latest = fact end
-  end
-  return text.map(latest and native.stored_value(run.path, latest.value) or {}, function(one)
+  return text.map(notes.foreign_blocks:values_in(run)[1] or {}, function(one)
     return ended_as == (one.is_of_rollback and "rolled_back" or "done") and one
   end)
 end

@@ -2,6 +2,7 @@
 local native = ...
 
 local facts = native.internal("procedure/steps/step_facts")
+local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 
 ---@class ensure.Step
@@ -22,7 +23,7 @@ end
 ---@return any
 function Step:remember(name, value)
   if native.is_plan() then return run.resume_plan and self:recall(name) or value end
-  return self:recall(name) or native.record_value("fact", { path = facts.path(self.path, name) }, value)
+  return self:recall(name) or notes.step_memory(self.path, name):record_value(value)
 end
 
 return Step

@@ -2,10 +2,10 @@
 -- a round, and a rollback one more: new pods for the shards that have work left. What is left stands in their journals.
 local native = ...
 
+local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local cleanup = native.internal("procedure/steps/cleanup")
-local shard_notes = native.internal("procedure/records/shard_notes")
 local shardable = native.internal("procedure/steps/shardable")
 local skips = native.internal("procedure/questions/skips")
 local fan_out = native.internal("fan_out")
@@ -24,12 +24,19 @@ local coordinator = { uses = { k8s = "destroy" } }
 -- is_stopping; failed_hosts
 local fleet = { serving = 0, shards = {} }
 
-local function fact(name)
-  local record = native.recorded("fact", OWN .. name)
-  return record and record.value
+--- What a shard has last told the coordinator beside its result.
+---@param number integer
+---@param note notes.Note
+---@param of_last_process boolean?  ignores its earlier processes
+---@return any
+local function note_of_shard(number, note, of_last_process)
+  local state, value = native.shard_state(number), nil
+  for _, record in ipairs(state.records > 0 and native.read_run({ id = state.id, path = state.path }).records or {}) do
+    if of_last_process and record.k == "session" then value = nil end
+    if note:key_of(record) then value = record.note end
+  end
+  return value
 end
-
-local function note(name, value) native.record_value("fact", { path = OWN .. name }, value) end
 
 -- Before the run ------------------------------------------------------------------------------------------------------
 
@@ -83,10 +90,10 @@ end
 --- Checks all that can be known before the run begins or goes on. Returns the options for its first record.
 function coordinator.prepare(definition, p, request)
   local known = native.fleet_of_run()
-  local options = fleet_options.of(definition, p, request, known and (fact("options") or known.options))
+  local options = fleet_options.of(definition, p, request, known and (notes.fleet_options():value() or known.options))
   local folders
   fleet.options, fleet.answers = options, request.options.answers
-  fleet.hosts = known and fact("hosts of the shards")
+  fleet.hosts = known and notes.fleet_hosts():value()
     or fleet_options.divide(p[shardable.parameter(definition)], options.shards)
   fleet.supplies, folders = supplies.collect(definition, p, fleet.hosts, options.with or {})
   native.globals.require("k8s")
@@ -190,9 +197,9 @@ local function make_round(mode_of, stops_others)
   fleet.id, fleet.shards, fleet.failed_hosts, fleet.is_stopping = native.fleet_of_run().id, {}, {}, false
   fleet.is_over_limit = false
   native.visit_within("")
-  if not fact("hosts of the shards") then note("hosts of the shards", fleet.hosts) end
-  if not fleet.has_made_round then note("options", fleet.options) end
-  local numbers, round = {}, (fact("round") or 0) + 1
+  if not notes.fleet_hosts():value() then notes.fleet_hosts():record_value(fleet.hosts) end
+  if not fleet.has_made_round then notes.fleet_options():record_value(fleet.options) end
+  local numbers, round = {}, (notes.fleet_round():value() or 0) + 1
   for number = 1, #fleet.hosts do
     if mode_of(native.shard_state(number)) then
       numbers[#numbers + 1], fleet.shards[number] = number, native.internal("fleet/shard").new(fleet, number)
@@ -203,7 +210,7 @@ local function make_round(mode_of, stops_others)
   fleet.has_made_round = true
   local ok, failure = true, nil
   if #numbers > 0 then
-    note("round", round)
+    notes.fleet_round():record_value(round)
     ok, failure = raw_pcall(frames.within, OWN .. "round " .. round, function()
       delete_pods_at_end()
       step("start the pods", function() fleet.pods:start(fleet.id, round, numbers) end)
@@ -255,7 +262,7 @@ end
 --- True if the engine has stopped a shard of this round for a decision.
 function coordinator.awaits_decision()
   for number, shard in pairs(fleet.shards) do
-    if shard.error and shard_notes.read(number, "decision", true) then return true end
+    if shard.error and note_of_shard(number, notes.shard_decision, true) then return true end
   end
   return false
 end
@@ -264,7 +271,7 @@ end
 function coordinator.hook_matches()
   local all = {}
   for number = 1, #fleet.hosts do
-    local matches = shard_notes.read(number, "hooks")
+    local matches = note_of_shard(number, notes.shard_hooks)
     if not matches then return nil end
     native.internal("front/text").append(all, matches)
   end

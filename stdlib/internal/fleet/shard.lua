@@ -5,6 +5,7 @@
 -- process starts only when that pod has no shard any more.
 local native = ...
 
+local notes = native.internal("procedure/records/notes")
 local pods = native.internal("fleet/pods")
 
 local raw_pcall, raw_error = native.pcall, error
@@ -25,7 +26,7 @@ local shard = {}
 --- `fleet`: the state in coordinator.lua.
 function shard.new(fleet, number)
   return setmetatable({ fleet = fleet, number = number, name = "shard " .. number, done = {}, done_count = 0,
-    last_word = native.now(), pod_fact = native.fleet_terms().own_steps .. "the pod of shard " .. number }, Shard)
+    last_word = native.now(), pod_fact = notes.shard_pod(number) }, Shard)
 end
 
 function Shard:see(text) if self.step then native.see_step(self.step, text) end end
@@ -57,11 +58,11 @@ function Shard:await(code, look)
   end
 end
 
-function Shard:note_pod(pod) native.record_value("fact", { path = self.pod_fact }, pod or false, true) end
+function Shard:note_pod(pod) self.pod_fact:record_value(pod or false, true) end
 
 --- True if no process of the shard is left, also none of an earlier coordinator; else false, and what is seen.
 function Shard:has_no_process()
-  local record = native.recorded("fact", self.pod_fact)
+  local record = self.pod_fact:read()
   if not (record and record.value) then return true end
   local has_ended, seen = self.fleet.pods:has_ended(self.fleet.id, record.value, self.last_word)
   if has_ended then self:note_pod(nil) end

@@ -1,6 +1,7 @@
 -- The recorded result of the last comparison (ensure/resume/comparison.lua).
 local native = ...
 
+local notes = native.internal("procedure/records/notes")
 local text = native.internal("front/text")
 
 ---@class history.ComparedSubject
@@ -18,22 +19,11 @@ local text = native.internal("front/text")
 
 local comparison = {}
 
---- host/cli/run/failure_report.cpp reads the facts that begin so.
-comparison.FACT = "result of the last comparison"
-
----@param shard string?  each has a result of its own
----@return string
-function comparison.fact_path(shard) return text.join(" in ", comparison.FACT, shard) end
-
 ---@param run history.Run
 ---@return history.Comparison
 function comparison.of(run)
-  local latest, all = {}, { differences = {}, not_checked = {} }
-  for _, fact in ipairs(run:records_of("fact")) do
-    if text.starts(fact.path, comparison.FACT) then latest[fact.path] = fact.value end
-  end
-  for _, path in ipairs(text.keys(latest)) do
-    local value = native.stored_value(run.path, latest[path])
+  local all = { differences = {}, not_checked = {} }
+  for _, value in ipairs(notes.comparison:values_in(run)) do
     for name, list in pairs(all) do text.append(list, value[name]) end
   end
   return all

@@ -3,6 +3,7 @@
 local native = ...
 
 local command = native.internal("history/command")
+local notes = native.internal("procedure/records/notes")
 local offers = native.internal("history/offers")
 local open_questions = native.internal("history/open_questions")
 local step_kind = native.internal("step_kind")
@@ -211,9 +212,8 @@ end
 ---@return history.Command[]
 local function after_unvisited_steps(run, resume)
   local session = run.sessions[#run.sessions]
-  local answers = text.map(run:records_of("mark"), function(mark)
-    local is_open = mark.session == session and text.starts(mark.path, "unvisited: ")
-    return is_open and command.answer(mark.question, "continue")
+  local answers = notes.unvisited:map(run, function(_, mark)
+    return mark.session == session and command.answer(mark.question, "continue")
   end)
   local corrected = meant(resume, answers[1] and "or" or "to", "continue after you have corrected the script")
   command.end_with(corrected, "--edited")

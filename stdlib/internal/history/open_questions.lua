@@ -3,6 +3,7 @@ local native = ...
 
 local decision = native.internal("procedure/decision")
 local decision_facts = native.internal("procedure/records/decision_facts")
+local notes = native.internal("procedure/records/notes")
 local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
 
@@ -13,10 +14,9 @@ local MOST_NAMED = 3
 ---@param run history.Run
 ---@return procedure.JournalView
 local function view_of(run)
-  local calls, last = {}, {}
+  local calls = {}
   for _, record in ipairs(run.records) do
     if record.k == "attempt" and not record.continues then calls[record.path] = {} end
-    if record.k == "fact" or record.k == "mark" then last[record.path] = record end
     if (record.k == "call" or record.k == "return") and calls[record.path] then
       record.kind, record.record = record.k, record.n
       table.insert(calls[record.path], record)
@@ -34,7 +34,7 @@ local function view_of(run)
     step = function(path) return run.step[path] end,
     changes = changes_of,
     calls = function(path) return calls[path] or {} end,
-    note = function(path) return last[path] end,
+    note = function(note) return note:last_in(run) end,
     has_inputs = function(_, call) return call.read_count ~= nil and call.inputs ~= false end,
   }
 end
@@ -58,24 +58,19 @@ function open_questions.of(run)
   end)
   for _, action in ipairs { "resume", "rollback", "cleanup" } do
     by_action[action] = text.map(decision.open_questions(facts, action), function(question)
-      local recorded = journal.note(open_questions.answer_mark(question.key)) or {}
+      local recorded = journal.note(notes.answer(question.key)) or {}
       return not text.find(question.choices, recorded.answer or "") and question
     end)
   end
   return by_action
 end
 
---- The journal would mask a key that looks like a password.
----@param key string
----@return string
-function open_questions.answer_mark(key) return "answer " .. native.sha256(key):sub(1, 16) end
-
 --- What the last process has asked without a terminal. Each question also has the `command` that continues the run.
 ---@param run history.Run
 ---@return (procedure.OpenQuestion|{ command: string })[]
 function open_questions.asked(run)
   local began = run.sessions[#run.sessions].first
-  return text.map(run:records_of("mark"), function(mark)
+  return notes.unanswered:map(run, function(_, mark)
     local is_of_last_process = mark.n > began.n and mark.t >= began.t
     return is_of_last_process and mark.question and mark.question.key and mark.question
   end)

@@ -1,8 +1,8 @@
 -- A run that has moved to another checkout, which host/cli/run/checkout.cpp has chosen. It is `run.checkout`.
 local native = ...
 
-local effects = native.internal("procedure/records/effects")
 local facts = native.internal("procedure/steps/step_facts")
+local notes = native.internal("procedure/records/notes")
 local text = native.internal("front/text")
 
 ---@alias inputs.Move { from: string, to: string }
@@ -76,7 +76,7 @@ end
 ---@return string[]?
 ---@return boolean? is_of_ready_step
 local function written_paths(history, change)
-  local ready = native.recorded("fact", effects.outcome_fact(change.step))
+  local ready = notes.state_left(change.step):read()
   local before = facts.read(change.step, "before")
   if ready and ready.value.subjects then
     return text.map(ready.value.subjects, function(subject) return subject.is_path and subject.names[1] end), true

@@ -2,12 +2,13 @@
 -- It does not load the inventory for that, which may be a slow script or need a password.
 local native = ...
 
+local notes = native.internal("procedure/records/notes")
 local text = native.internal("front/text")
 local with_local_reads = native.internal("with_local_reads")
 
 local edited_inventory = {}
 
-local MARK, MOST_NAMED = "files of the inventory", 10
+local MOST_NAMED = 10
 
 --- nil: the path cannot be read, as on another machine.
 ---@param method string  of the module `local`
@@ -38,11 +39,11 @@ function edited_inventory.record()
       check = (source.sha256 or checksum_of(source)):sub(1, 4) }
     return not native.blanked_place(entry) and entry
   end)
-  native.record_value("mark", { path = MARK }, listed)
+  notes.inventory_files():record_value(listed)
 end
 
 function edited_inventory.warn()
-  local edited = text.map((native.recorded("mark", MARK) or {}).value or {}, function(source)
+  local edited = text.map(notes.inventory_files():value() or {}, function(source)
     local checksum = native.path_exists(source.file) and checksum_of(source)
     return checksum and not text.starts(checksum, source.check) and native.printable(source.file)
   end)

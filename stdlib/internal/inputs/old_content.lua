@@ -2,6 +2,7 @@
 -- those that keep the old content.
 local native = ...
 
+local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local text = native.internal("front/text")
 
@@ -14,8 +15,6 @@ local text = native.internal("front/text")
 local old_content = {}
 
 local MOST_LISTED = 20
---- host/cli/run/failure_report.cpp reads this fact for --json.
-local FACT = "steps with old content"
 local OTHER_INPUTS = "a value of the script, of its settings or of its environment"
 
 ---@type ensure.Ready[]
@@ -65,8 +64,8 @@ end
 local function entry_of(ready) return { path = ready.step.path, host = ready.target.name } end
 
 ---@param ready ensure.Ready
----@return string
-local function acceptance(ready) return ("accepted %s for %s"):format(ready.outdated_by, ready.step.path) end
+---@return notes.Entry
+local function acceptance(ready) return notes.accepted_edit(ready.outdated_by, ready.step.path) end
 
 --- Notes a finished step that wants another state now. The question waits until a step is to begin, so that it can name
 --- all such steps before that one.
@@ -77,7 +76,7 @@ function old_content.add(ready, is_repeated)
   table.insert(outdated, ready)
   -- A step after a fan-out may use its results, which the resume itself has just completed.
   if run.has_begun and not ready.frame.item and not is_repeated then
-    native.append("fact", { path = acceptance(ready), value = true })
+    acceptance(ready):set()
   end
   if run.accepts_edits then old_content.confirm() else run.confirm_edits = old_content.confirm end
 end
@@ -93,7 +92,7 @@ end
 function old_content.confirm()
   while open_question do native.wait_latch(open_question, "the answer about edited inputs") end
   local new = text.map(table.move(outdated, accepted_count + 1, #outdated, 1, {}), function(ready)
-    return not native.recorded("fact", acceptance(ready)) and ready
+    return not acceptance(ready):read() and ready
   end)
   if new[1] and not run.accepts_edits and not run.aborted then
     local latch = native.latch()
@@ -108,7 +107,7 @@ function old_content.confirm()
     end
   end
   if new[1] and run.aborted then error(run.aborted, 0) end
-  for i = accepted_count + 1, #outdated do native.append("fact", { path = acceptance(outdated[i]), value = true }) end
+  for i = accepted_count + 1, #outdated do acceptance(outdated[i]):set() end
   accepted_count, run.confirm_edits = #outdated, nil
 end
 
@@ -123,7 +122,7 @@ end
 ---@param of_sources inputs.OldStep[]
 ---@return table<string, true?>  their paths
 function old_content.report(of_sources)
-  local earlier, steps, paths = native.recorded("fact", FACT), {}, {}
+  local earlier, steps, paths = notes.old_content():read(), {}, {}
   for _, step in ipairs(of_sources) do steps[#steps + 1], paths[step.path] = step, true end
   local others = text.map(outdated, function(ready) return keeps_old(ready) and entry_of(ready) end)
   -- This process may have ended before it reached them.
@@ -135,7 +134,7 @@ function old_content.report(of_sources)
   end
   -- The coordinator names those of all shards.
   if run.shard or not steps[1] and not earlier then return paths end
-  native.record_value("fact", { path = FACT }, text.map(steps, function(step)
+  notes.old_content():record_value(text.map(steps, function(step)
     return { path = step.path, host = step.host, source = step.source }
   end), true)
   if steps[1] then

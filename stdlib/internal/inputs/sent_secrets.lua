@@ -2,6 +2,7 @@
 -- a fact with the keyed digest of the value, and a resume asks before another step stores a different one.
 local native = ...
 
+local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local text = native.internal("front/text")
 
@@ -37,15 +38,10 @@ local function add_new_sources()
 end
 
 ---@param source inputs.SecretSource
----@param number integer
----@return string
-local function fact_path(source, number) return ("stored value %d of %s"):format(number, source.name) end
-
----@param source inputs.SecretSource
 local function read_facts(source)
   source.stored = {}
   for number = 1, math.huge do
-    local fact = native.recorded("fact", fact_path(source, number))
+    local fact = notes.used_secret(number, source.name):read()
     if not fact then return end
     source.stored[number] = fact.value
   end
@@ -92,8 +88,8 @@ end
 ---@param digest string
 local function confirm(source, step, digest)
   while source.latch do native.wait_latch(source.latch, "the answer about a changed secret", true) end
-  local accepted = ("accepted %s of %s"):format(digest, source.name)
-  if source.is_accepted or native.recorded("fact", accepted) then return end
+  local accepted = notes.accepted_secret(digest, source.name)
+  if source.is_accepted or accepted:read() then return end
   local earlier = steps_with_old_value(source, step)
   if not earlier[1] then return end
   local latch = native.latch()
@@ -102,7 +98,7 @@ local function confirm(source, step, digest)
   source.latch, source.is_accepted = nil, ok
   native.open_latch(latch)
   if not ok then error(failure, 0) end
-  native.append("fact", { path = accepted, value = true })
+  accepted:set()
 end
 
 --- The fact becomes durable with the intent of the change.
@@ -118,7 +114,7 @@ local function before_storing(source, step, value)
   local fact = { step = step, digest = digest, key_id = digests.key_id() }
   table.insert(source.stored, fact)
   source.is_noted[step .. digest] = true
-  native.append("fact", { path = fact_path(source, #source.stored), value = fact })
+  notes.used_secret(#source.stored, source.name):append { value = fact }
 end
 
 --- prelude.lua calls it with the arguments of each change, before the gate sees them.

@@ -1,6 +1,7 @@
 -- Finds the finished steps of the current run that have used another version of a source than the present one.
 local native = ...
 
+local notes = native.internal("procedure/records/notes")
 local sources = native.internal("inputs/sources")
 local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
@@ -15,15 +16,13 @@ local text = native.internal("front/text")
 
 local source_history = {}
 
-local GENERATED = "generated file "
-
 --- Notes that the run itself writes a file that its own steps send. Such a change is no edit.
 ---@param file string  absolute
-function source_history.mark_generated(file) native.append("mark", { path = GENERATED .. file }) end
+function source_history.mark_generated(file) notes.generated_file(file):set() end
 
 ---@param file string  absolute
 ---@return boolean
-function source_history.is_generated(file) return native.recorded("mark", GENERATED .. file) ~= nil end
+function source_history.is_generated(file) return notes.generated_file(file):read() ~= nil end
 
 --- The version that the file has now; nil: it has that of the record, or cannot be read.
 ---@param use inputs.Use

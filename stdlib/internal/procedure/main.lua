@@ -1,6 +1,7 @@
 -- Runs a procedure: parameters, journal, the run itself, clean-ups, rollback.
 local native = ...
 
+local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local tolerated = native.internal("procedure/steps/tolerated")
@@ -192,7 +193,7 @@ end
 local function report_unmatched_hooks()
   if not run.site.steps or skips.items[1] then return end
   local step_hooks = native.internal("procedure/steps/step_hooks")
-  if run.shard then return native.internal("procedure/records/shard_notes").add("hooks", step_hooks.matches()) end
+  if run.shard then return notes.shard_hooks():append { note = step_hooks.matches() } end
   local of_shards = {}
   if run.fleet and run.mode ~= "plan" then of_shards = run.fleet.hook_matches() end
   if of_shards then step_hooks.report_unmatched(of_shards) end
@@ -240,7 +241,7 @@ local function after(definition, p, ok, value)
   end
   if run.aborted then ok, value = false, run.aborted.failure end
   if not ok and run.hook_errors then run.hook_errors.warn(value) end
-  if run.shard and awaits_decision() then native.internal("procedure/records/shard_notes").add("decision", true) end
+  if run.shard and awaits_decision() then notes.shard_decision():append { note = true } end
   if not ok and wants_rollback(value) then
     local undone, second = raw_pcall(roll_back, definition, p)
     if not undone then raise_both(value, second) end

@@ -37,10 +37,10 @@ local function may_vanish(kind)
   return kind.name == "jobs" or kind.name == "pods" or not kinds.is_own_group(kind.group)
 end
 
---- True if an earlier attempt of the step has created it: {name, mark}, as noted at `path`.
-local function is_made(item, begun, path)
+--- True if an earlier attempt of the step has created it: {name, mark}, as noted in `note`.
+local function is_made(item, begun, note)
   local object = handles.state_of(item.handle)
-  handles.identify(item.handle, noted.result(path))
+  handles.identify(item.handle, noted.result(note))
   if object.uid then return true end
   local there = preview.current(item.handle)
   if there then
@@ -95,7 +95,7 @@ local function create(self, manifest, options)
   local document, is_saved = saved.detached(list[1]), list[1].metadata.uid ~= nil
   if native.is_plan() then return plan(cluster, document, is_saved, options) end
   local metadata = document.metadata
-  local begun, is_old, path = noted.value(("the new %s %s in %s"):format(document.kind:lower(),
+  local begun, is_old, note = noted.value(("the new %s %s in %s"):format(document.kind:lower(),
     metadata.name or metadata.generateName .. "*", cluster.name), function()
     return { name = metadata.name or name_from(metadata.generateName), mark = random_text(20, LETTERS) }
   end)
@@ -105,12 +105,12 @@ local function create(self, manifest, options)
   local item = manifests.prepare(cluster, document, options, {})
   local object = handles.state_of(item.handle)
   change.admit(object)
-  if is_old and is_made(item, begun, path) then return item.handle end
+  if is_old and is_made(item, begun, note) then return item.handle end
   if is_saved and item.handle then saved.check_owners(item, false) end
   local written, failure = waiting.try(function() return send(item, object, item.name) end, { "k8s.invalid" })
   if failure then raise_refusal(item, failure) end
   handles.identify(item.handle, written.uid)
-  noted.finish(path, object.uid)
+  noted.finish(note, object.uid)
   return item.handle
 end
 

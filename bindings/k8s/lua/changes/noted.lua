@@ -3,6 +3,7 @@
 local native = ...
 
 local documents = native.internal("k8s/documents")
+local notes = native.internal("procedure/records/notes")
 local step_kind = native.internal("step_kind")
 
 local noted = {}
@@ -11,13 +12,11 @@ local noted = {}
 local counts = {}
 
 --- Where the value is that a step notes under a name for the count-th time.
-local function path_of(step, what, count)
-  return ("%s/%s%s"):format(step, what, count > 1 and " (" .. count .. ")" or "")
-end
+local function note_of(step, what, count) return notes.k8s_begun(step, step_kind.round_of(what, count)) end
 
 --- The fact of an earlier attempt; nil: there is none, or a clean-up may have undone what followed from it.
-local function valid(path, state)
-  local record = native.recorded("fact", path)
+local function valid(note, state)
+  local record = note:read()
   return record and not (state.reopened and record.record < state.ended) and record or nil
 end
 
@@ -30,10 +29,10 @@ function noted.value(what, make)
   local state = native.step_state(step)
   local attempt = ("%s/%d/%s"):format(step, state.attempts, what)
   counts[attempt] = (counts[attempt] or 0) + 1
-  local path = path_of(step, what, counts[attempt])
-  local record = valid(path, state)
-  if record then return record.value, true, path end
-  return native.record_value("fact", { path = path }, make()), false, path
+  local note = note_of(step, what, counts[attempt])
+  local record = valid(note, state)
+  if record then return record.value, true, note end
+  return note:record_value(make()), false, note
 end
 
 --- Adds a value after those that all attempts of the step have noted under this name. A value that equals the last one
@@ -41,21 +40,21 @@ end
 function noted.append(what, value)
   local step, count = native.step_path(), 1
   local state = native.step_state(step)
-  while valid(path_of(step, what, count), state) do count = count + 1 end
-  local last = count > 1 and path_of(step, what, count - 1)
+  while valid(note_of(step, what, count), state) do count = count + 1 end
+  local last = count > 1 and note_of(step, what, count - 1)
   if last and not noted.result(last) and documents.same(valid(last, state).value, value) then return last end
-  native.record_value("fact", { path = path_of(step, what, count) }, value)
-  return path_of(step, what, count)
+  note_of(step, what, count):record_value(value)
+  return note_of(step, what, count)
 end
 
 --- Notes what came of it.
-function noted.finish(path, value)
-  if path and value ~= nil then native.record_value("fact", { path = path .. ": done" }, value) end
+function noted.finish(note, value)
+  if note and value ~= nil then notes.k8s_result(note.path):record_value(value) end
 end
 
 --- What noted.finish was told; nil: nothing yet.
-function noted.result(path)
-  local record = valid(path .. ": done", native.step_state(native.step_path()))
+function noted.result(note)
+  local record = valid(notes.k8s_result(note.path), native.step_state(native.step_path()))
   return record and record.value
 end
 
@@ -68,8 +67,8 @@ function noted.of_undone(what, step)
   end
   local values = {}
   while true do
-    local path = path_of(step, what, #values + 1)
-    local record, done = native.recorded("fact", path), native.recorded("fact", path .. ": done")
+    local note = note_of(step, what, #values + 1)
+    local record, done = note:read(), notes.k8s_result(note.path):read()
     if not record then return values end
     values[#values + 1] = { value = record.value, result = done and done.value }
   end

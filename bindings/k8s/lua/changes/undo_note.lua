@@ -173,10 +173,10 @@ function undo_note.add(item, manager, states)
 end
 
 --- Call it after the change.
----@param path string?
+---@param note notes.Entry?
 ---@param written table
-function undo_note.finish(path, written)
-  if written.created then noted.finish(path, written.uid) end
+function undo_note.finish(note, written)
+  if written.created then noted.finish(note, written.uid) end
 end
 
 return undo_note

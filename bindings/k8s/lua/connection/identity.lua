@@ -2,6 +2,7 @@
 -- not read that, clusters are told apart by their authority and the server's path, else by the server's address.
 local native = ...
 
+local notes = native.internal("procedure/records/notes")
 local requests = native.internal("k8s/connection/requests")
 local waiting = native.internal("waiting")
 
@@ -68,12 +69,12 @@ end
 -- Before changes ------------------------------------------------------------------------------------------------------
 
 --- In a procedure the journal has the cluster: whoever resumes, cleans up or rolls back must not meet another one.
---- Returns the path of the fact that is to be written; nil: none.
+--- Returns the note that is to be written; nil: none.
 local function compare_with_journal(cluster)
   if native.frame() == 0 or native.is_plan() then return nil end
-  local path = "k8s: " .. cluster.name_in_run
-  local record = native.recorded("fact", path)
-  if not record then return path end
+  local note = notes.k8s_cluster(cluster.name_in_run)
+  local record = note:read()
+  if not record then return note end
   if not is_same(record.value, cluster.identity) then
     refuse(cluster, text_of(record.value), "this run began with")
   end
@@ -109,7 +110,7 @@ function identity.confirm(cluster)
   identity.of(cluster)
   local fact = compare_with_journal(cluster)
   compare_with_known(cluster)
-  if fact then native.record_value("fact", { path = fact }, cluster.identity) end
+  if fact then fact:record_value(cluster.identity) end
   cluster.is_confirmed = true
   local about = ("%s, %s"):format(cluster.server, cluster.identity.uid or "whose uid the user may not read")
   if native.is_plan() then

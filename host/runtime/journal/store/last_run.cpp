@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "host/runtime/journal/fleet/shard_journal.hpp"
+#include "host/runtime/journal/notes.hpp"
 #include "host/runtime/journal/store/run_index.hpp"
 #include "host/runtime/journal/store/run_summary.hpp"
 
@@ -33,9 +34,9 @@ bool has_changed_hosts(const History& history) {
 
 Value document_of(const RunFolder& folder, const History& history) {
   ValueMap facts;
-  for (const auto& [key, record] : history.recorded()) {
-    if (record.kind == "fact" && record.field("value") != nullptr)
-      facts.emplace_back(record.text("path"), whole_value(folder.path, *record.field("value")));
+  for (const auto* fact : notes::find_all(history, notes::kScriptFact)) {
+    if (const auto* value = fact->field("value"))
+      facts.emplace_back(fact->text("path"), whole_value(folder.path, *value));
   }
   ValueMap document{{"run", folder.id}, {"state", history.state()}};
   const auto* result = history.result();

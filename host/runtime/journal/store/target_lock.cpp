@@ -15,6 +15,7 @@
 
 #include "host/runtime/base/os/signals_held.hpp"
 #include "host/runtime/base/os/write_all.hpp"
+#include "host/runtime/journal/notes.hpp"
 #include "host/runtime/journal/run_state.hpp"
 #include "host/runtime/journal/store/file_lock.hpp"
 #include "host/runtime/journal/store/run_index.hpp"
@@ -138,7 +139,7 @@ History history_of_holder(const std::string& holder) {
 }
 
 bool excludes_run(const History& holder, const std::string& id) {
-  return holder.recorded("mark", "replaces " + id) != nullptr ||
+  return notes::find(holder, notes::kReplaces, id) != nullptr ||
          std::ranges::any_of(holder.changes(), [](const auto& entry) { return blocks_other_runs(entry.second); });
 }
 

@@ -3,6 +3,7 @@
 
 #include "host/runtime/journal/doubt.hpp"
 #include "host/runtime/journal/fleet/shard_journal.hpp"
+#include "host/runtime/journal/notes.hpp"
 #include "host/runtime/journal/run_journal.hpp"
 #include "host/runtime/journal/run_state.hpp"
 #include "host/runtime/natives/declared.hpp"
@@ -157,8 +158,10 @@ std::vector<Fields> unanswered_changes(const Context* context) {
   return changes;
 }
 
-std::optional<Fields> recorded(const std::string& kind, const std::string& path, const Context* context) {
-  const auto* record = history_of(context).recorded(kind, path);
+std::optional<Fields> recorded(const std::string& kind, const std::string& path,
+                               const std::optional<std::string>& owner, const Context* context) {
+  const auto& history = history_of(context);
+  const auto* record = owner ? journal::notes::find(history, {kind, *owner, ""}, path) : history.recorded(kind, path);
   if (record == nullptr) return std::nullopt;
   Fields fields{{"record", record->number}};
   for (const auto& [name, value] : record->fields) fields.emplace(name, whole(value, context));
@@ -251,7 +254,8 @@ void declare_history_natives(Module& natives) {
                   "The successful changes of all attempts of a step since it last ended or failed");
   natives.observe("unanswered_changes", unanswered_changes, {},
                   "Changes in flight when a process of the run was killed, of steps that have not finished since");
-  natives.observe("recorded", recorded, {{"kind"}, {"path"}}, "The record of a fact, try, require or mark");
+  natives.observe("recorded", recorded, {{"kind"}, {"path"}, {"owner"}},
+                  "The record of a try or require, or of a fact or mark with this owner");
   natives.observe("answer", answer, {{"path"}, {"scope"}}, "The recorded answer of a person");
   natives.observe("cleanup_state", cleanup_state, {{"path"}}, "registered, failed or ran; nil: not registered");
   natives.observe("group_ended", group_ended, {{"path"}}, "True if the group has ended");

@@ -60,7 +60,8 @@ ValueMap read_fields(lua_State* state, int index) {
     const std::string name = lua_type(state, value - 1) == LUA_TSTRING ? lua_tostring(state, value - 1) : "";
     const auto read =
         is_error(state, value) ? journal::error_fields(to_error(state, value)) : value_from_lua(state, value);
-    fields.emplace_back(name, journal::shrunk(journal::to_journal_form(read), kLongestField));
+    // The name of a note must survive a password such as "script" (journal/notes.hpp).
+    fields.emplace_back(name, name == "owner" ? read : journal::shrunk(journal::to_journal_form(read), kLongestField));
   }
   // Sort by name, with the path first, because Lua's order is not stable.
   std::sort(fields.begin(), fields.end(), [](const auto& one, const auto& other) {

@@ -5,6 +5,7 @@ local native = ...
 local facts = native.internal("procedure/steps/step_facts")
 local health = native.internal("ensure/containers/container_health")
 local model = native.internal("ensure/model")
+local notes = native.internal("procedure/records/notes")
 local replacement = native.internal("docker/replacement")
 local resource_obstacles = native.internal("ensure/resource_obstacles")
 local text = native.internal("front/text")
@@ -81,7 +82,7 @@ function dependents.defer(step, provider, id)
   if native.is_plan() then
     model.of(step.target).resources["dependents of " .. provider] = text.append(ids, { id })
   else
-    native.record_value("fact", { path = facts.path("container " .. provider, "dependent " .. #ids + 1) }, id)
+    notes.step_memory("container " .. provider, "dependent " .. #ids + 1):record_value(id)
   end
 end
 

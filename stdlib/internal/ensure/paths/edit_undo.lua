@@ -3,8 +3,8 @@
 local native = ...
 
 local backups = native.internal("ensure/paths/backups")
-local facts = native.internal("procedure/steps/step_facts")
 local model = native.internal("ensure/model")
+local notes = native.internal("procedure/records/notes")
 local obstacles = native.internal("procedure/rollback/obstacles")
 local path_obstacles = native.internal("ensure/paths/path_obstacles")
 local probe = native.internal("ensure/paths/probe")
@@ -32,14 +32,10 @@ local PROBLEMS = { changed = "somebody else has changed %s too", ambiguous = "%s
   moved = "lines were reordered, so %s would not get its old position among them" }
 local ATTRIBUTES = { { "mode", "mode" }, { "uid", "owner" }, { "gid", "group" } }
 
----@param step ensure.Step
----@return string
-local function fact_path(step) return facts.path(step.path, "reverted") end
-
 --- True once the operator has chosen `revert`. From then on, only the step's own keys show whether it is undone.
 ---@param step ensure.Step
 ---@return boolean
-local function is_chosen(step) return native.recorded("fact", fact_path(step)) ~= nil end
+local function is_chosen(step) return notes.step_memory(step.path, "reverted"):read() ~= nil end
 
 --- Calls fn(...). The edits and the editors raise for a text that they cannot handle; the result is then nil.
 ---@param fn function
@@ -147,7 +143,7 @@ end
 ---@param timeout number
 function edit_undo.send(target, step, path, edit, now, wanted, timeout)
   local current = now.found.state
-  if not native.is_plan() and not is_chosen(step) then native.record_value("fact", { path = fact_path(step) }, true) end
+  if not native.is_plan() and not is_chosen(step) then notes.step_memory(step.path, "reverted"):record_value(true) end
   if states.line(wanted) == states.line(current) and not now.is_staged then return end
   local saved_in = path_obstacles.directory_for_found(step.path, now.backup)
   local stage = backups.stage(now.fact.top, now.backup)

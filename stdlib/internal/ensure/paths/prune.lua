@@ -3,6 +3,7 @@ local native = ...
 
 local fan_out = native.internal("fan_out")
 local index = native.internal("history/index")
+local notes = native.internal("procedure/records/notes")
 local text = native.internal("front/text")
 
 -- $1 is the directory of the run, and $2 its nonce: another run with the same id may have backups there too.
@@ -85,7 +86,7 @@ function leftovers.of_run(run)
   local is_fetched = native.fetched_records(run.path) > 0
   for _, change in ipairs(run.changes) do subjects[change.step or ""] = change.subject end
   for _, record in ipairs(run.records) do
-    local step, name = (record.k == "fact" and not record.shard and record.path or ""):match("^(.*)/([^/]*)$")
+    local step, name = notes.step_memory:key_of(record.shard and {} or record)
     local fact = (name == "ops.ensure backup" or name == "container") and native.stored_value(run.path, record.value)
     local one = name == "ops.ensure backup" and backup_of(fact) or name == "image 1" and replaced[step]
     -- The step records "image 1" only if it makes a new container.

@@ -6,6 +6,7 @@ local difference = native.internal("ensure/resume/difference")
 local explain = native.internal("ensure/resume/explanation")
 local fan_out = native.internal("fan_out")
 local frames = native.internal("procedure/frame")
+local notes = native.internal("procedure/records/notes")
 local records = native.internal("ensure/resume/record")
 local results = native.internal("history/comparison")
 local run = native.internal("procedure/run")
@@ -215,9 +216,9 @@ end
 ---@param with_old_content table<string, true?>  the paths of the steps that are already named for it
 function comparison.at_end(with_old_content)
   local all = comparison.of(run.ready_steps, with_old_content)
-  local fact = results.fact_path(run.shard and native.run_folder().id)
-  if all.differences[1] or all.not_checked[1] or native.recorded("fact", fact) then
-    native.record_value("fact", { path = fact }, all, true)
+  local fact = notes.comparison(run.shard and native.run_folder().id)
+  if all.differences[1] or all.not_checked[1] or fact:read() then
+    fact:record_value(all, true)
   end
   report(all)
 end

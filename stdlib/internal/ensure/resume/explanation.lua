@@ -5,6 +5,7 @@ local cleanup = native.internal("procedure/steps/cleanup")
 local difference = native.internal("ensure/resume/difference")
 local effects = native.internal("procedure/records/effects")
 local later_changes = native.internal("ensure/resume/later_changes")
+local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local step_kind = native.internal("step_kind")
 local subjects = native.internal("procedure/records/subjects")
@@ -85,7 +86,7 @@ end
 ---@return boolean
 local function is_reverted(one, commands)
   -- The operator has decided that with the answer `skip` (recheck.lua).
-  if native.recorded("fact", "stays reverted: " .. one.path) then return false end
+  if notes.stays_reverted(one.path):read() then return false end
   return run.mode ~= "rollback" and one.state.changed and not one.goal.is_transient
     and not text.map(commands, function(command) return may_revert(one, command) end)[1]
     and difference.is_none(difference.from_start(one.ready, one.position))

@@ -8,6 +8,7 @@ local effects = native.internal("procedure/records/effects")
 local frames = native.internal("procedure/frame")
 local handlers = native.internal("procedure/steps/handler")
 local later_changes = native.internal("ensure/resume/later_changes")
+local notes = native.internal("procedure/records/notes")
 local old_content = native.internal("inputs/old_content")
 local records = native.internal("ensure/resume/record")
 local run = native.internal("procedure/run")
@@ -193,10 +194,10 @@ end
 --- Asks whether the step runs again, whose target is back in the state before it.
 ---@return boolean
 function Finished:is_wanted_again()
-  local fact = "stays reverted: " .. self.path
-  if native.recorded("fact", fact) then return false end
+  local fact = notes.stays_reverted(self.path)
+  if fact:read() then return false end
   if doubt.repeats_finished(self.path, "reverted") then return true end
-  native.append("fact", { path = fact, value = true })
+  fact:set()
   return false
 end
 
@@ -245,7 +246,7 @@ return function(ready)
     handler = handler,
     -- The hooks of the site have run, and a replay begins no step.
     may_repeat = is_innermost and (run.outdated[path] or not run.rewritten[path])
-      and not frames.replaying_for_cleanup() and not native.recorded("fact", path .. "/site hooks apply") }, Finished)
+      and not frames.replaying_for_cleanup() and not notes.hooks_apply(path):read() }, Finished)
   local source, recorded = run.outdated[path], self.recorded
   if source or not run.rewritten[path] and records.is_outdated(ready, recorded) then
     -- Of the steps with an edited source, only a template also has values of the script in its content.

@@ -4,6 +4,7 @@ local native = ...
 local digest = native.internal("inputs/digest")
 local effects = native.internal("procedure/records/effects")
 local frames = native.internal("procedure/frame")
+local notes = native.internal("procedure/records/notes")
 local script_reads = native.internal("inputs/script_reads")
 local text = native.internal("front/text")
 
@@ -87,7 +88,7 @@ end
 ---@param path string  of a step
 ---@return ensure.Record?  nil: an older opshost has run the step
 function record.read(path)
-  local fact = native.recorded("fact", effects.outcome_fact(path))
+  local fact = notes.state_left(path):read()
   local value = fact and fact.value
   if not (value and value.subjects and value.subjects[1]) then return nil end
   value.record = fact.record
@@ -141,9 +142,9 @@ function record.write(ready)
     local outcome = goal.outcome and goal.outcome()
     subjects[i], outcomes[i] = subject_of(ready.target, goal, outcome), frames.has_cleanups() and outcome or nil
   end
-  native.append("fact", { path = effects.outcome_fact(ready.step.path), value = { target = ready.target.id,
+  notes.state_left(ready.step.path):append { value = { target = ready.target.id,
     kind = ready.kind, outcomes = outcomes, subjects = subjects, key = digest.key_id(),
-    wanted = record.wanted(ready), reads = script_reads.digest() } })
+    wanted = record.wanted(ready), reads = script_reads.digest() } }
 end
 
 return record

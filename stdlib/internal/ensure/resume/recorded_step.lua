@@ -2,8 +2,8 @@
 local native = ...
 
 local backups = native.internal("ensure/paths/backups")
-local effects = native.internal("procedure/records/effects")
 local facts = native.internal("procedure/steps/step_facts")
+local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local text = native.internal("front/text")
 
@@ -62,7 +62,7 @@ local function read(step)
   local backup = not step.subjects[2] and backups.fact(step.path)
   local fact = backup and (facts.read(step.path, "before") or facts.read(step.path, "tree"))
   if not backup or type(fact) ~= "table" or not fact.top then return nil end
-  local record = (native.recorded("fact", effects.outcome_fact(step.path)) or {}).value or {}
+  local record = notes.state_left(step.path):value() or {}
   local kind = record.kind or kind_by_scripts(step, fact)
   if not ON_PATHS[kind] then return nil end
   local both = step.subjects[1] or ""

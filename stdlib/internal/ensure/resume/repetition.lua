@@ -9,6 +9,7 @@ local digest = native.internal("inputs/digest")
 local facts = native.internal("procedure/steps/step_facts")
 local frames = native.internal("procedure/frame")
 local lanes = native.internal("procedure/lanes")
+local notes = native.internal("procedure/records/notes")
 local records = native.internal("ensure/resume/record")
 local run = native.internal("procedure/run")
 local subjects = native.internal("procedure/records/subjects")
@@ -21,18 +22,12 @@ local repetition = {
   reached = {},
 }
 
-local LAST = "last repetition of a ready step"
-
 --- These steps also create files that they do not name.
 local CREATES_FILES = { package = true, user = true }
 
----@param path string  of a step
----@return string
-local function offer_path(path) return facts.path(path, "offered again") end
-
 --- A text that changes with each repetition, so that an answer does not hold for the next question.
 ---@return string
-function repetition.round() return tostring((native.recorded("fact", LAST) or {}).record or "") end
+function repetition.round() return tostring((notes.last_repetition():read() or {}).record or "") end
 
 --- Why the step cannot be applied again, as a predicate; nil: it can.
 ---@param ready ensure.Ready
@@ -42,7 +37,7 @@ function repetition.problem(ready)
   if not recorded then return "was run by an older opshost" end
   if ready.frame.settled then return "is inside a ctx:try that has ended" end
   if native.step_state(path).state == "skipped" then return "was skipped" end
-  if native.recorded("fact", path .. "/site hooks apply") then return "has hooks of the site" end
+  if notes.hooks_apply(path):read() then return "has hooks of the site" end
   if run.outdated[path] or run.rewritten[path] or records.is_outdated(ready, recorded) then
     return "has another source or other arguments now"
   end
@@ -84,7 +79,7 @@ end
 ---@param key string
 function repetition.offer(steps, key)
   for _, ready in ipairs(steps) do
-    native.append("fact", { path = offer_path(ready.step.path), value = { question = key, found = state_of(ready) } })
+    notes.step_memory(ready.step.path, "offered again"):append { value = { question = key, found = state_of(ready) } }
   end
 end
 
@@ -120,7 +115,7 @@ local function reopen(ready, state)
   check_again(path)
   -- A step that had nothing to do has no position among the undos yet.
   undo_order.keep(path, { last_change = state.changed and state.last_change or state.ended })
-  native.append("fact", { path = facts.path(path, "repeated"), value = true })
+  notes.step_memory(path, "repeated"):set()
   native.append("step", { path = path, subjects = ready.subjects, handlers = frames.handler_paths(),
     undo = ready.goals[1].undo and true })
   ready.is_repeated = true
@@ -129,7 +124,7 @@ end
 ---@param key string  of the question
 ---@return boolean
 local function is_answered(key)
-  local mark = native.recorded("mark", native.internal("history/open_questions").answer_mark(key)) or {}
+  local mark = notes.answer(key):read() or {}
   -- A plan does not record its options.
   local given = native.is_plan() and native.internal("procedure/questions/answers").given(key)
   return (given or mark.answer) == "repeat"
@@ -139,7 +134,7 @@ end
 ---@param state table  native.step_state
 local function follow_answer(ready, state)
   local path = ready.step.path
-  local fact = native.recorded("fact", offer_path(path)) or {}
+  local fact = notes.step_memory(path, "offered again"):read() or {}
   if not fact.value or not is_answered(fact.value.question) then return end
   if state.finished then
     local problem = repetition.problem(ready)
@@ -147,8 +142,8 @@ local function follow_answer(ready, state)
     if problem then native.warn(('the step "%s" is not repeated, because it %s'):format(path, problem)) end
     if not problem then reopen(ready, state) end
   end
-  native.append("fact", { path = LAST, value = true })
-  native.append("fact", { path = offer_path(path), value = false })
+  notes.last_repetition():set()
+  notes.step_memory(path, "offered again"):append { value = false }
 end
 
 --- Call it when a resume reaches a ready step.

@@ -3,6 +3,7 @@ local native = ...
 
 local during = native.internal("procedure/steps/during")
 local frames = native.internal("procedure/frame")
+local notes = native.internal("procedure/records/notes")
 local other_units = native.internal("ensure/other_units")
 local resource = native.internal("ensure/resource")
 local run = native.internal("procedure/run")
@@ -58,7 +59,7 @@ function Service:stop()
   local earlier = self.dependents
   self.dependents = text.unique(text.append(earlier[1] and self:is_stopped() and earlier or {}, others))
   if (others[1] or earlier[1]) and not native.is_plan() then
-    native.record_value("fact", { path = step_facts.path(self.path, "other units") }, self.dependents)
+    notes.step_memory(self.path, "other units"):record_value(self.dependents)
   end
   if others[1] and not native.is_plan() then
     self.target:warn(("stopping the service %s also stops %s; the end of the block starts that again"):format(self.name,
@@ -99,7 +100,7 @@ function Service:is_idle(body)
   if run.rolls_back or run.resume_plan or native.step_path() or native.is_read_only() then return false end
   if run.mode == "plan" then
     if native.planned_changes() > 0 then return false end
-  elseif run.mode ~= "run" or native.recorded("fact", step_kind.phase_of(self.path)) then
+  elseif run.mode ~= "run" or notes.phase(self.path):read() then
     return false
   else
     has_run_changed = has_run_changed or native.sent_changes(0)[1] ~= nil
@@ -126,7 +127,7 @@ return function(target, name, options, body)
   if unit:is_idle(body) then
     if run.mode == "plan" then return frames.within(label, body) end
     -- In this phase the block is entered only if one of its steps has to run after all.
-    native.append("fact", { path = step_kind.phase_of(path), value = "ended" }, true)
+    notes.phase(path):append({ value = "ended" }, true)
   end
   return during(label, {
     active = function() return (unit:is_stopped()) end,

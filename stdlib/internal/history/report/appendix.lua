@@ -1,6 +1,7 @@
 -- The end of a report: questions, facts, who worked on the run, and what was run.
 local native = ...
 
+local notes = native.internal("procedure/records/notes")
 local Run = native.internal("history/run")
 local text = native.internal("front/text")
 
@@ -43,9 +44,9 @@ end
 ---@param steps table<string, true>
 ---@return boolean
 local function is_for_undo(record, steps)
-  local step, name = (record.path or ""):match("^(.*)/(%l+)$")
-  return record.k == "fact" and (steps[step] == true and (name == "before" or name == "backup")
-    or steps[record.path:match("^state left by (.*)")] == true)
+  local step, name = notes.step_memory:key_of(record)
+  return steps[step] == true and (name == "before" or name == "backup")
+    or steps[notes.state_left:key_of(record)] == true
 end
 
 ---@param page report.Html

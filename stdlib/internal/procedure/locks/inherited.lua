@@ -2,10 +2,9 @@
 -- handlers. steps/block.lua and steps/handler.lua then treat them as in a resume.
 local native = ...
 
-local decision_facts = native.internal("procedure/records/decision_facts")
+local notes = native.internal("procedure/records/notes")
 local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
-local variables = native.internal("procedure/past/variables")
 
 local inherited = {}
 
@@ -28,13 +27,10 @@ end
 ---@param block string
 ---@return string?
 function inherited.lost_variable(old, block)
-  for _, mark in ipairs(old:records_of("mark")) do
-    local names = mark.names or mark.lost
-    local forward_path = mark.path:gsub(step_kind.UNDO, "")
-    if names and text.starts(forward_path, variables.mark_path(step_kind.of_block(block, "enter"))) then
-      return names[1]
-    end
-  end
+  return notes.variables:map(old, function(path, mark)
+    local is_of_enter = text.starts(path:gsub(step_kind.UNDO, ""), step_kind.of_block(block, "enter"))
+    return is_of_enter and (mark.names or mark.lost or {})[1]
+  end)[1]
 end
 
 --- Returns the paths of the copied steps.
@@ -72,32 +68,28 @@ end
 function inherited.copy(old, is_same_procedure)
   for _, block in ipairs(inherited.blocks(old)) do
     local path = step_kind.of_block(block, "leave")
-    local is_own = native.cleanup_state(path) and not native.recorded("mark", "inherited " .. path)
+    local is_own = native.cleanup_state(path) and not notes.inherited_block(path):read()
     -- An equal name does not show that it is the same state.
     local name = (is_own or not is_same_procedure) and ("%s of %s"):format(block, old.id) or block
     path = step_kind.of_block(name, "leave")
     if not native.cleanup_state(path) then
       local steps = name == block and copy_rounds(old, block) or {}
-      local marks = old:records_of("mark")
-      local known = text.find(marks, decision_facts.block_mark(block), "path")
-        or text.find(marks, "inherited " .. step_kind.of_block(block, "leave"), "path") or {}
-      native.append("mark", { path = "inherited " .. path, block = name, from = old.id, steps = steps,
-        is_left_on_failure = known.is_left_on_failure })
-      native.append("fact", { path = step_kind.phase_of(name), value = "working" })
+      local known = notes.block(block):all_in(old)[1]
+        or notes.inherited_block(step_kind.of_block(block, "leave")):all_in(old)[1] or {}
+      notes.inherited_block(path):append { block = name, from = old.id, steps = steps,
+        is_left_on_failure = known.is_left_on_failure }
+      notes.phase(name):append { value = "working" }
       native.record("cleanup", { path = path, group = path, state = "registered" })
     end
   end
 end
 
-local HANDLER = "inherited handler "
-
 --- Those that follow its own changes, and those that it has inherited itself and not run.
 ---@param old history.Run
 ---@return string[]  their paths
 function inherited.due_handlers(old)
-  return text.unique(text.append(text.map(old:records_of("mark"), function(mark)
-    local path = text.starts(mark.path, HANDLER) and mark.path:sub(#HANDLER + 1)
-    return path and not (old.step[path] or {}).finished and path
+  return text.unique(text.append(notes.inherited_handler:map(old, function(path)
+    return not (old.step[path] or {}).finished and path
   end), old.due_handlers))
 end
 
@@ -110,7 +102,7 @@ local function has_begun(old, path)
     local change = old.change[id]
     if change.sent and not change.repeatable and (not change.error or change.error.maybe_applied) then return true end
   end
-  return (text.find(old:records_of("mark"), HANDLER .. path, "path") or {}).has_begun == true
+  return (notes.inherited_handler(path):last_in(old) or {}).has_begun == true
 end
 
 --- Makes the due handlers of a run of the same procedure due in this one.
@@ -120,12 +112,12 @@ function inherited.copy_handlers(old, may_run)
   local paths = inherited.due_handlers(old)
   if not paths[1] then return end
   for _, path in ipairs(paths) do
-    if not native.recorded("mark", HANDLER .. path) then
-      native.append("mark", { path = HANDLER .. path, may_run = may_run, has_begun = has_begun(old, path) or nil })
+    if not notes.inherited_handler(path):read() then
+      notes.inherited_handler(path):append { may_run = may_run, has_begun = has_begun(old, path) or nil }
     end
   end
   local earlier = native.internal("procedure/locks/locks").inherited_handlers()
-  native.record("mark", { path = "inherited handlers", paths = text.unique(text.append(paths, earlier)) })
+  notes.inherited_handlers():record { paths = text.unique(text.append(paths, earlier)) }
 end
 
 return inherited

@@ -1,6 +1,7 @@
 -- Takes the locks of hosts. If a stopped run has one, this run stops, runs beside it, or replaces it.
 local native = ...
 
+local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local step_kind = native.internal("step_kind")
 
@@ -44,7 +45,7 @@ end
 function locks.allow_beside(procedures)
   if run.mode ~= "run" or native.is_plan() or run.shard then return end
   for _, name in ipairs(procedures) do
-    if not native.recorded("mark", "allows " .. name) then native.record("mark", { path = "allows " .. name }) end
+    if not notes.allows(name):read() then notes.allows(name):record() end
   end
   native.close_locks()
 end
@@ -53,13 +54,13 @@ end
 ---@return { block: string, from: string, steps: string[], is_left_on_failure: boolean? }[]
 function locks.inherited()
   local marks = {}
-  for _, path in ipairs(native.owed_cleanups()) do marks[#marks + 1] = native.recorded("mark", "inherited " .. path) end
+  for _, path in ipairs(native.owed_cleanups()) do marks[#marks + 1] = notes.inherited_block(path):read() end
   return marks
 end
 
---- The paths of the handlers that were due in replaced runs. Each has the mark "inherited handler PATH".
+--- The paths of the handlers that were due in replaced runs. Each has `notes.inherited_handler`.
 ---@return string[]
-function locks.inherited_handlers() return (native.recorded("mark", "inherited handlers") or { paths = {} }).paths end
+function locks.inherited_handlers() return (notes.inherited_handlers():read() or { paths = {} }).paths end
 
 --- A resume need not reach the steps of an inherited block.
 function locks.visit_inherited()

@@ -8,6 +8,7 @@ local command = native.internal("history/command")
 local footprint = native.internal("history/footprint")
 local inherited = native.internal("procedure/locks/inherited")
 local lock_answer = native.internal("procedure/others/answer")
+local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local Run = native.internal("history/run")
 local text = native.internal("front/text")
@@ -54,7 +55,7 @@ end
 ---@return string?  see others.Run
 local function activity(old)
   if old.is_running then return "a process works on it" end
-  if run.id and text.find(old:records_of("mark"), "replaces " .. run.id, "path") then return "it replaces this run" end
+  if run.id and notes.replaces(run.id):last_in(old) then return "it replaces this run" end
   if old.start.fleet and (not old.result or old.owed[1] or text.find(old.changes, true, "may_be_running")) then
     return "its pods or their commands may still be running"
   end
@@ -146,10 +147,9 @@ end
 ---@return string? reason  why there is none
 local function decide(holder)
   if holder.has_allowed then return "beside", nil end
-  if holder.is_shared and native.recorded("mark", "replaces " .. holder.run) then return "replace", nil end
+  if holder.is_shared and notes.replaces(holder.run):read() then return "replace", nil end
   local old = holder.old
-  local has_answered = run.id and (native.recorded("mark", "beside " .. holder.run)
-    or text.find(old:records_of("mark"), "beside " .. run.id, "path"))
+  local has_answered = run.id and (notes.beside(holder.run):read() or notes.beside(run.id):last_in(old))
   return lock_answer.about(facts_of(old), has_answered and "beside" or nil, { situation = describe(holder),
     meanings = { beside = meaning_of("beside", old), replace = meaning_of("replace", old),
       stop = "change nothing, and show how to continue that run" } })
@@ -184,7 +184,7 @@ local function replace(holder, ids)
   if not old.unfinished then return end
   local blocks = inherited.blocks(old)
   for _, block in ipairs(blocks) do native.lock_targets(inherited.hosts(old, block), ids) end
-  native.record("mark", { path = "replaces " .. old.id })
+  notes.replaces(old.id):record()
   run.has_replaced = true
   local is_same, handlers = is_same_procedure(old), inherited.due_handlers(old)
   inherited.copy(old, is_same)
@@ -207,7 +207,7 @@ return function(found, take)
   local holders = text.map(ids, function(id) return text.find(found, id, "run") end)
   for _, holder in ipairs(holders) do
     holder.old, holder.has_others = read(holder.run), holders[2] and true
-    local allowed = text.map(holder.old:records_of("mark"), function(mark) return mark.path:match("^allows (.*)") end)
+    local allowed = notes.allows:keys_in(holder.old)
     holder.has_allowed = text.map(allowed, is_this_procedure)[1] ~= nil
     if holder.old.is_running and not holder.has_allowed then
       -- Its process holds the lock files, unless it has allowed some other procedure.
@@ -237,8 +237,8 @@ return function(found, take)
   for _, holder in ipairs(holders) do
     if holder.answer == "replace" then
       replace(holder, ids)
-    elseif not native.recorded("mark", "beside " .. holder.run) then
-      native.append("mark", { path = "beside " .. holder.run })
+    elseif not notes.beside(holder.run):read() then
+      notes.beside(holder.run):set()
       native.warn(describe(holder) .. "; this run works beside it")
     end
   end

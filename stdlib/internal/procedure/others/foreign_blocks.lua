@@ -3,10 +3,10 @@
 local native = ...
 
 local answer = native.internal("procedure/others/answer")
-local decision_facts = native.internal("procedure/records/decision_facts")
 local foreign_runs = native.internal("procedure/others/foreign_runs")
 local host_records = native.internal("procedure/others/host_records")
 local logins = native.internal("ssh/logins")
+local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local text = native.internal("front/text")
 local unfinished = native.internal("procedure/others/unfinished")
@@ -20,9 +20,6 @@ local foreign_blocks = {}
 ---@field can_take_over boolean
 ---@field is_of_rollback boolean?  the rollback has found it in effect
 ---@field is_unreached boolean?  the run has not come to it, and cannot tell whether it is in effect
-
---- ending/foreign_blocks.lua and host/cli/run/failure_report.cpp read this fact.
-local FACT = "blocks of foreign runs"
 
 --- A block without a host may be in the record of any connected host.
 ---@param block procedure.Block
@@ -71,7 +68,7 @@ local function can_take_over(block) return not block:takes_value() or block.opti
 --- The blocks that stay in effect after this run, or after its rollback.
 ---@return procedure.ForeignBlock[]
 function foreign_blocks.left_in_effect()
-  return text.map((native.recorded("fact", FACT) or { value = {} }).value, function(one)
+  return text.map(notes.foreign_blocks():value() or {}, function(one)
     return (one.is_of_rollback or run.mode ~= "rollback") and one
   end)
 end
@@ -82,11 +79,8 @@ local function note(path, entry)
   local before = foreign_blocks.left_in_effect()
   local left = text.map(before, function(one) return one.block ~= path and one end)
   left[#left + 1] = entry
-  if entry or #left < #before then native.record_value("fact", { path = FACT }, left) end
+  if entry or #left < #before then notes.foreign_blocks():record_value(left) end
 end
-
---- The mark of a block that this run has taken over.
-local TAKEN = "takes over "
 
 --- Takes over a block that is in effect, if the operator replaces the run that has entered it. Call it before the body,
 --- and again after it: the changes of the body may have read the record of another account.
@@ -102,7 +96,7 @@ function foreign_blocks.check(block, has_body_ended)
   if goes_forward and not foreign_runs.allow(record) then return foreign_blocks.check(block, has_body_ended) end
   if foreign_runs.replaces(record, other) and can_take_over(block) then
     local name = host_records.block_name(block, record)
-    native.append("mark", { path = TAKEN .. block.path })
+    notes.taken_block(block.path):set()
     block:adopt()
     -- The record has an owner for the block at each moment.
     host_records.claim_block(record, name)
@@ -121,7 +115,7 @@ end
 ---@return integer?  the journal record since which it is due
 function foreign_blocks.due_since(handler)
   for slash in handler.path:gmatch("()/") do
-    local mark = native.recorded("mark", TAKEN .. handler.path:sub(1, slash - 1))
+    local mark = notes.taken_block(handler.path:sub(1, slash - 1)):read()
     if mark and handler.options.repeatable then return mark.record end
     if mark and run.mode == "run" then
       native.warn(('the replaced run may have stopped before the handler "%s". It is not repeatable, so this run leaves'
@@ -141,7 +135,7 @@ local function settle(record, other, name)
   local noted = text.find(foreign_blocks.left_in_effect(), path, "block")
   if noted and not noted.is_unreached then return end
   local is_named = answer.given(other.id) == "replace" and foreign_runs.replaces(record, other)
-  if not native.recorded("mark", decision_facts.block_mark(path)) then
+  if not notes.block(path):read() then
     if not is_named then
       return note(path, { block = path, run = other.id, owner = unfinished.name(other), can_take_over = false,
         is_unreached = true })

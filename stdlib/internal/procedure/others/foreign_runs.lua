@@ -3,6 +3,7 @@ local native = ...
 
 local answer = native.internal("procedure/others/answer")
 local check = native.internal("procedure/others/check")
+local notes = native.internal("procedure/records/notes")
 local own_work = native.internal("procedure/others/own_work")
 local recorded_runs = native.internal("procedure/others/recorded_runs")
 local run = native.internal("procedure/run")
@@ -121,8 +122,8 @@ end
 
 --- An override holds until that run is continued.
 ---@param other others.RecordedRun
----@return string
-local function ignoring_mark(other) return ("ignores %s %s"):format(other.id, other.last_begin.process) end
+---@return notes.Entry
+local function ignoring_mark(other) return notes.ignores(other.id, other.last_begin.process) end
 
 ---@class others.LaterRun: history.Obstacle
 ---@field mark string  that overrides it
@@ -164,10 +165,10 @@ local function later_runs(records)
       is_arriving = not before.state }
     local here = text.map(record.runs.list, function(other) return later_run(record, other, place) end)
     if recorded_runs.lacks_later_run(record.runs, place) then
-      table.insert(here, { id = "deleted runs", blocks = true, mark = "ignores deleted runs", host = record.host,
+      table.insert(here, { id = "deleted runs", blocks = true, mark = notes.ignores_deleted(), host = record.host,
         text = "further runs have worked on", detail = "(the record no longer has them)" })
     end
-    here = text.map(here, function(one) return not native.recorded("mark", one.mark) and one end)
+    here = text.map(here, function(one) return not one.mark:read() and one end)
     for _, one in ipairs(here) do
       found[#found + 1] = not hosts[one.id] and one or nil
       hosts[one.id] = text.unique(text.append(hosts[one.id] or {}, { one.host }))
@@ -192,7 +193,7 @@ function foreign_runs.refusal(records)
     rolls_back = run.rolls_back or run.mode == "rollback", ignore = run.options.ignore_later_runs,
     is_new = not run.resuming, has_changed = run.has_claimed_host })
   if not ok then return failure end
-  for _, one in ipairs(later) do native.append("mark", { path = one.mark }) end
+  for _, one in ipairs(later) do one.mark:set() end
   return nil
 end
 
@@ -200,7 +201,7 @@ end
 
 ---@param other others.RecordedRun
 ---@return string?
-local function recorded_answer(other) return (native.recorded("mark", "meets " .. other.id) or {}).answer end
+local function recorded_answer(other) return (notes.meets(other.id):read() or {}).answer end
 
 --- True if the operator has said that this run takes the place of the other one.
 ---@param record others.HostRecord
@@ -225,7 +226,7 @@ local function needs_answer(record, other)
     or general == "stop" and other.is_unfinished
   -- --ignore-later-runs has answered for a later run.
   return is_stopped and not answer.about(facts, recorded_answer(other))
-    and not native.recorded("mark", ignoring_mark(other))
+    and not ignoring_mark(other):read()
 end
 
 --- The answers of a resume about further runs, which the journal lacks: it has one only once the run has passed a host.
@@ -235,7 +236,7 @@ end
 local function unused_answers(other)
   return text.map(run.resuming and run.options.if_locked or {}, function(word)
     local id = word:match("^%a+:([%w-]+)$")
-    return id and id ~= other.id and not native.recorded("mark", "meets " .. id) and word
+    return id and id ~= other.id and not notes.meets(id):read() and word
   end)
 end
 
@@ -246,7 +247,7 @@ local function ask(record, other)
   local facts, situation = facts_of(record, other), unfinished.describe(other, record.host)
   local choice, reason = answer.about(facts, recorded_answer(other), { situation = situation, meanings = MEANINGS })
   if choice then
-    native.append("mark", { path = "meets " .. other.id, answer = choice })
+    notes.meets(other.id):append { answer = choice }
     return
   end
   local offers = not facts.no_replacement and text.map(answer.valid(facts), function(valid)
@@ -267,12 +268,12 @@ function foreign_runs.pass(record)
   for _, other in ipairs(record.runs.list) do
     if other.is_unfinished and foreign_runs.is_foreign(other) then
       local choice = answer.about(facts_of(record, other), recorded_answer(other))
-      local replaces, mark = choice == "replace", "passes " .. other.id
+      local replaces, mark = choice == "replace", notes.passes(other.id)
       if choice ~= recorded_answer(other) and choice then
-        native.append("mark", { path = "meets " .. other.id, answer = choice })
+        notes.meets(other.id):append { answer = choice }
       end
-      if not native.recorded("mark", mark) then
-        native.append("mark", { path = mark })
+      if not mark:read() then
+        mark:set()
         native.warn(("%s; this run %s it"):format(unfinished.describe(other, record.host),
           replaces and "replaces" or "works beside"))
       end

@@ -4,6 +4,7 @@ local native = ...
 native.globals.require("ssh")
 local HostRecord = native.internal("procedure/others/host_record")
 local index = native.internal("history/index")
+local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local Run = native.internal("history/run")
 local text = native.internal("front/text")
@@ -36,8 +37,8 @@ end
 function given_up.replaced_records(history)
   local records, waiting, is_seen = {}, { history }, { [history.id] = true }
   for _, one in ipairs(waiting) do
-    for _, mark in ipairs(one:records_of("mark")) do
-      local folder = unfinished.local_folder(mark.path:match("^replaces ([%w-]+)$") or history.id)
+    for _, id in ipairs(notes.replaces:keys_in(one)) do
+      local folder = unfinished.local_folder(id:match("^[%w-]+$") or history.id)
       if folder and not is_seen[folder.id] and index.summary(folder) then
         is_seen[folder.id], waiting[#waiting + 1] = true, Run.read(folder, 0)
         text.append(records, HostRecord.of_journal(waiting[#waiting]))

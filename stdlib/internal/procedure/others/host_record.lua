@@ -1,8 +1,9 @@
--- This run's record on one host, for one account. The journal has a copy in the mark "record on KEY", so that a later
+-- This run's record on one host, for one account. The journal has a copy in `notes.host_record`, so that a later
 -- process knows the host, and can correct its record.
 local native = ...
 
 local logins = native.internal("ssh/logins")
+local notes = native.internal("procedure/records/notes")
 local record_file = native.internal("procedure/others/record_file")
 local recorded_runs = native.internal("procedure/others/recorded_runs")
 local run = native.internal("procedure/run")
@@ -40,7 +41,6 @@ local handles = setmetatable({}, { __mode = "v" })
 ---@type table<integer, any>
 local held, held_count = {}, 0
 
-local MARK, SUBJECT_MARK = "record on ", "subject on "
 --- An entry with more subjects would push other runs out of the part of the file that is read.
 local MOST_SUBJECTS = 100
 
@@ -58,12 +58,10 @@ end
 ---@return others.HostRecord[]
 function HostRecord.of_journal(history)
   local latest, subjects = {}, {}
-  for _, mark in ipairs(history:records_of("mark")) do
-    if text.starts(mark.path, MARK) then latest[mark.key] = mark end
-    if text.starts(mark.path, SUBJECT_MARK) then
-      subjects[mark.key] = text.append(subjects[mark.key] or {}, { mark.subject })
-    end
-  end
+  notes.host_record:map(history, function(_, mark) latest[mark.key] = mark end)
+  notes.host_subject:map(history, function(_, mark)
+    subjects[mark.key] = text.append(subjects[mark.key] or {}, { mark.subject })
+  end)
   return text.map(text.keys(latest), function(key)
     local record = HostRecord.new(latest[key], (record_file.key_of(history.start.procedure)))
     record.subjects, record.locks = subjects[key] or {}, latest[key].locks
@@ -128,8 +126,7 @@ function HostRecord:read(timeout) return self:exchange { reads = true, timeout =
 function HostRecord:add_subject(subject)
   if #self.subjects > MOST_SUBJECTS or text.find(self.subjects, subject) then return end
   table.insert(self.subjects, subject)
-  native.append("mark", { path = ("%s%s %d"):format(SUBJECT_MARK, self.key, #self.subjects), key = self.key,
-    subject = subject })
+  notes.host_subject(self.key, #self.subjects):append { key = self.key, subject = subject }
 end
 
 ---@return boolean
@@ -145,8 +142,8 @@ function HostRecord:entry(fields)
   fields.state, fields.blocks = fields.state or self.state, self.blocks[1] and self.blocks
   fields.subjects = self.subjects[1] and (fields.has_all_subjects and self.subjects or { self.subjects[1] })
   self.is_outdated = nil
-  native.append("mark", { path = MARK .. self.key, key = self.key, host = self.host, account = self.account,
-    login = self.login, state = self.state, blocks = fields.blocks, locks = self.locks })
+  notes.host_record(self.key):append { key = self.key, host = self.host, account = self.account,
+    login = self.login, state = self.state, blocks = fields.blocks, locks = self.locks }
   return fields
 end
 

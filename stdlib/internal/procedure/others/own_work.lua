@@ -5,14 +5,12 @@ local check = native.internal("procedure/others/check")
 local effects = native.internal("procedure/records/effects")
 local file_effects = native.internal("file_effects")
 local frames = native.internal("procedure/frame")
+local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local text = native.internal("front/text")
 local tracked = native.internal("procedure/past/tracked")
 
 local own_work = {}
-
---- A run of 0.7.0 lacks the first mark, and has not noted its subjects.
-local START_MARK, UNKNOWN_MARK = "start by uptime", "has unknown subjects"
 
 --- Unlike the clock, the uptime is never set; unlike native.now(), it goes on while a laptop sleeps.
 ---@return string? boot
@@ -25,20 +23,20 @@ end
 --- Call it at the start of a new run.
 function own_work.begin()
   local boot, uptime = now()
-  native.append("mark", { path = START_MARK, boot = boot, uptime = uptime })
+  notes.start_by_uptime():append { boot = boot, uptime = uptime }
 end
 
 --- Seconds since the start of the run; nil: this is another machine, or it has been restarted.
 ---@return number?
 function own_work.age()
-  local start, boot, uptime = native.recorded("mark", START_MARK) or {}, now()
+  local start, boot, uptime = notes.start_by_uptime():read() or {}, now()
   if not (uptime and start.uptime) or boot ~= start.boot or uptime < start.uptime then return nil end
   return math.floor((uptime - start.uptime) * 100 + 0.5) / 100
 end
 
 ---@return boolean
 function own_work.has_known_subjects()
-  return native.recorded("mark", START_MARK) ~= nil and not native.recorded("mark", UNKNOWN_MARK)
+  return notes.start_by_uptime():read() ~= nil and not notes.unknown_subjects():read()
     and not native.manual_tasks()[1]
 end
 
@@ -50,7 +48,7 @@ end
 ---@param path string  of a ready step
 ---@return string[]?  nil: it works neither on an ssh host nor on this machine, or its record is too large
 local function subjects_of_ready_step(path)
-  local recorded = (native.recorded("fact", effects.outcome_fact(path)) or {}).value or {}
+  local recorded = notes.state_left(path):value() or {}
   local _, is_on_host = effects.machine_of(recorded.target)
   if not recorded.subjects or not is_on_host and recorded.target ~= "local" then return nil end
   local names = {}
@@ -87,7 +85,7 @@ function own_work.note(path, change, ...)
   local names
   if options.is_ready_step then names = subjects_of_ready_step(path) else names = subjects_of_call(change, { ... }) end
   local hides = check.hides_subjects { is_command = not names, needs_no_undo = options.needs_no_undo }
-  if hides and not native.recorded("mark", UNKNOWN_MARK) then native.append("mark", { path = UNKNOWN_MARK }) end
+  if hides and not notes.unknown_subjects():read() then notes.unknown_subjects():set() end
   found.subjects = text.map(names or {}, function(name) return native.redact(name) end)
   return found
 end

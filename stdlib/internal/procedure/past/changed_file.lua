@@ -5,18 +5,15 @@ local call_log = native.internal("procedure/records/call_log")
 local call_paths = native.internal("procedure/records/call_paths")
 local decision = native.internal("procedure/decision")
 local digest = native.internal("inputs/digest")
+local notes = native.internal("procedure/records/notes")
 local text = native.internal("front/text")
 local Trial = native.internal("procedure/past/new_content")
 
 local changed_file = {}
 
----@param path string  of the step
----@return string  the mark that counts its overwrites, so that an answer holds for one of them
-local function mark_of(path) return "overwrites " .. native.sha256(path):sub(1, 16) end
-
 ---@param path string
 ---@return integer
-local function overwrites_of(path) return (native.recorded("mark", mark_of(path)) or {}).count or 0 end
+local function overwrites_of(path) return (notes.overwrites(path):read() or {}).count or 0 end
 
 ---@param stale procedure.StaleWrite
 ---@return string  "/etc/shop.conf on host web1"
@@ -116,7 +113,7 @@ end
 function changed_file.allow(step, stale)
   step.overwrites = step.overwrites or {}
   step.overwrites[stale.file] = function()
-    native.append("mark", { path = mark_of(step.path), count = overwrites_of(step.path) + 1 })
+    notes.overwrites(step.path):append { count = overwrites_of(step.path) + 1 }
   end
 end
 

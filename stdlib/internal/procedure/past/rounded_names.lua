@@ -2,6 +2,8 @@
 -- digits. Under its exact name the step would seem new, and run again.
 local native = ...
 
+local notes = native.internal("procedure/records/notes")
+
 --- A recorded path -> the exact name that has it. Several integers have the same rounded text.
 ---@type table<string, string?>
 local owners = {}
@@ -25,8 +27,8 @@ end
 ---@param path string
 ---@return boolean
 local function is_recorded(path)
-  for _, kind in ipairs { "fact", "try", "require" } do
-    if native.recorded(kind, path) then return true end
+  if notes.script_fact(path):read() or native.recorded("try", path) or native.recorded("require", path) then
+    return true
   end
   return (native.recorded_steps(path)[1] or native.group_ended(path) or native.cleanup_state(path)
     or native.answer(path)) and true or false

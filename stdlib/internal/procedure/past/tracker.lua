@@ -4,6 +4,7 @@ local native = ...
 
 local frames = native.internal("procedure/frame")
 local lanes = native.internal("procedure/lanes")
+local notes = native.internal("procedure/records/notes")
 local script_state = native.internal("procedure/records/script_state")
 local source_text = native.internal("procedure/records/source_text")
 local text = native.internal("front/text")
@@ -143,7 +144,7 @@ function Tracker:store(is_durable)
     mark.is_unstored = not mark.entry or nil
   end
   self.batches, self.is_dirty = {}, nil
-  native.append("mark", mark, true)
+  notes.variables(self.path):append(mark, true)
 end
 
 --- An undo may need what the function had set when its process was killed.
@@ -152,7 +153,7 @@ function Tracker:before_change()
   self:store()
   self.compared = self.compared + math.max(self.snapshot.size - SMALL, 0)
   if self.compared <= MOST_COMPARED then return end
-  native.append("mark", { path = self.mark.path, lost = { UNKNOWN } })
+  notes.variables(self.path):append { lost = { UNKNOWN } }
   self.is_dirty = true
 end
 
@@ -160,7 +161,7 @@ end
 ---@param has_lost_past boolean?
 function Tracker:rewind(has_lost_past)
   local old, restoration = self.mark, self.restoration
-  self.rewound, self.mark = { made = self.made, mark = old }, { path = old.path }
+  self.rewound, self.mark = { made = self.made, mark = old }, {}
   local is_readable = not restoration or restoration.stored and restoration.position > #restoration.stored
   if is_readable and old.entry then
     self.mark.entry, self.mark.names, self.batches = old.entry, old.names, { writes().REWIND }
@@ -205,8 +206,8 @@ end
 ---@return procedure.Tracker
 local function new_tracker(path, roots, is_sensitive)
   local restoration = variables.begin_restoration(path, roots)
-  local mark = restoration and native.recorded("mark", variables.mark_path(path)) or {}
-  mark.path, mark.record = variables.mark_path(path), nil
+  local mark = restoration and notes.variables(path):read() or {}
+  mark.record = nil
   return setmetatable({ path = path, roots = roots, is_sensitive = is_sensitive, most = SMALL, compared = 0,
     batches = {}, made = restoration and restoration.made or {}, conflicts = {}, restoration = restoration,
     mark = mark }, Tracker)

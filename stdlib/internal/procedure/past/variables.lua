@@ -1,14 +1,10 @@
 -- A resume does not call the functions of finished steps, so it restores what they have put in the variables of the
--- script. tracker.lua stores the values in a private file. The journal has the mark "variables of PATH":
---
---   entry    the last of a chain of entries, each with the reference of the one before it, and with batches of writes
---   names    of the variables in them; lost: of those that could not be stored; skipped: of those that the step
---            would have set, if the operator had not skipped it
---   earlier  the `entry` of an attempt that has changed something, if the function has then started afresh
+-- script. tracker.lua stores the values in a private file. The journal has `notes.variables`.
 local native = ...
 
 local doubt = native.internal("procedure/questions/doubt")
 local lanes = native.internal("procedure/lanes")
+local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local text = native.internal("front/text")
 
@@ -17,10 +13,6 @@ local variables = { FILE = "variables" }
 -- Most steps set no variable, and need neither of these.
 local function private_file() return native.internal("procedure/records/private_file") end
 local function writes() return native.internal("procedure/records/writes") end
-
----@param path string
----@return string
-function variables.mark_path(path) return "variables of " .. path end
 
 local has_warned = false
 
@@ -98,7 +90,7 @@ end
 ---@param roots table<string, function>
 ---@return procedure.Restoration?
 function variables.begin_restoration(path, roots)
-  local mark = native.recorded("mark", variables.mark_path(path))
+  local mark = notes.variables(path):read()
   if not mark then return nil end
   local self = { path = path, mark = mark, roots = roots, position = 1, made = {}, conflicts = {},
     stored = not mark.is_unstored and read_chain(mark.entry) or nil }
@@ -212,7 +204,7 @@ end
 ---@param path string
 ---@param roots table<string, function>
 function variables.reconcile_attempts(path, roots)
-  local mark = native.recorded("mark", variables.mark_path(path))
+  local mark = notes.variables(path):read()
   local differing = mark and mark.earlier and unrepeated_writes(mark, roots) or {}
   if not differing[1] then return end
   local names = text.unique(text.map(differing, function(write) return write.name end))

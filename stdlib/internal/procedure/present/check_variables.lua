@@ -3,10 +3,10 @@
 local native = ...
 
 local frames = native.internal("procedure/frame")
+local notes = native.internal("procedure/records/notes")
 local script_state = native.internal("procedure/records/script_state")
 local source_text = native.internal("procedure/records/source_text")
 local text = native.internal("front/text")
-local variables = native.internal("procedure/past/variables")
 
 local MOST_VALUES = 20000
 
@@ -24,7 +24,7 @@ return function(path, options, ask, has_run)
   if not own_view then return ask end
   own_view.tables = {}
   local restored = script_state.writes(own_view)
-  local sets_variables = native.recorded("mark", variables.mark_path(path)) ~= nil
+  local sets_variables = notes.variables(path):read() ~= nil
   --- What the earlier polls have written, such as the time since which a server is quiet.
   local of_polls = {}
   return function()

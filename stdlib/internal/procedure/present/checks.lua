@@ -7,6 +7,7 @@ local as_then = native.internal("procedure/present/check_variables")
 local doubt = native.internal("procedure/questions/doubt")
 local frames = native.internal("procedure/frame")
 local lanes = native.internal("procedure/lanes")
+local notes = native.internal("procedure/records/notes")
 local planned = native.internal("procedure/plans/planned")
 local run = native.internal("procedure/run")
 local step_kind = native.internal("step_kind")
@@ -170,7 +171,7 @@ local check_once
 local function add(check)
   if frames.collects_checks(check.frame) then table.insert(lanes.current().latest_checks, check) end
   if check.is_current or not frames.rechecks(check.frame) then return end
-  local mark = native.recorded("mark", "checked again: " .. check.path)
+  local mark = notes.checked_again(check.path):read()
   check.passed = math.max(check.passed, mark and mark.record or 0)
   table.insert(lanes.current().checks, check)
   local block = check.frame.block
@@ -286,7 +287,7 @@ local function check_now(check, occasion)
   repeat
     local holds, seen = checks.look(check.path, frames.scoped, { uses = check.frame.uses },
       occasion.repairs and check.ask or poll, check)
-    if holds then native.append("mark", { path = "checked again: " .. check.path }) end
+    if holds then notes.checked_again(check.path):set() end
   until holds or checks.ask(check, seen, reason,
     occasion.is_in_doubt or occasion.repairs ~= nil or has_unapplied_change)
 end

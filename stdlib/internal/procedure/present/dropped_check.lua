@@ -7,6 +7,7 @@ local command = native.internal("history/command")
 local dropped = native.internal("procedure/present/dropped_steps")
 local frames = native.internal("procedure/frame")
 local late_work = native.internal("procedure/present/late_work")
+local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local skips = native.internal("procedure/questions/skips")
 local text = native.internal("front/text")
@@ -32,10 +33,6 @@ local is_confirmed = false
 local open_question
 
 ---@param step procedure.RecordedStep
----@return string
-local function confirmed_fact(step) return "confirmed without the step " .. step.path end
-
----@param step procedure.RecordedStep
 ---@return boolean
 local function is_explained(step) return skips.steps_of_items[step.path] or late_work.follows_skip(step.path) end
 
@@ -53,7 +50,7 @@ end
 ---@return boolean
 local function needs_confirmation(step)
   return (step.finished and not recorded_step.read(step) or has_lost_handler(step))
-    and not native.recorded("fact", confirmed_fact(step))
+    and not notes.dropped_step(step.path):read()
 end
 
 --- Returns the error that ends the resume; nil: the operator has confirmed.
@@ -109,7 +106,7 @@ end
 ---@param frame table
 local function confirm(steps, frame)
   if steps[1] then abort_unless_confirmed(ask, steps, frame) end
-  for _, step in ipairs(steps) do native.append("fact", { path = confirmed_fact(step), value = true }) end
+  for _, step in ipairs(steps) do notes.dropped_step(step.path):set() end
 end
 
 ---@type table<string, string?>
@@ -186,7 +183,7 @@ end
 ---@param frame table
 function check.before_repetition(steps, frame)
   confirm(text.map(steps, function(step)
-    return not is_explained(step) and not native.recorded("fact", confirmed_fact(step)) and step
+    return not is_explained(step) and not notes.dropped_step(step.path):read() and step
   end), frame)
 end
 

@@ -3,6 +3,7 @@
 -- edit, or in a rollback. dropped_check.lua decides for a resume, and dropped_undos.lua for a rollback.
 local native = ...
 
+local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
@@ -33,8 +34,6 @@ local dropped = {
   finished_items = {},
 }
 
---- A later resume needs no --edited for the same edit.
-local EDITED = "the script was edited"
 --- The first format in which every journal shows which steps have an undo.
 local FORMAT_WITH_UNDOS = 5
 
@@ -85,7 +84,7 @@ end
 
 --- Sets `run.dropped`, if the run has been edited or rolls back. Call it before a resume or a replay runs the script.
 function dropped.begin()
-  dropped.is_edited = run.is_edited or native.recorded("fact", EDITED) ~= nil
+  dropped.is_edited = run.is_edited or notes.script_edited():read() ~= nil
   -- The half-made change of a failed step can lead the replay past that step, and the rollback has to work then, too.
   if not dropped.is_edited and not run.rolls_back then return end
   local records = native.read_run(native.run_folder()).records
@@ -97,8 +96,8 @@ function dropped.begin()
   -- Without an edited file, a step that a resume misses shows that the script has taken another branch. A rollback only
   -- restores, so --edited is enough for it. A plan writes no session record.
   if not dropped.files[1] and not run.rolls_back and not native.is_plan() then return end
-  if dropped.files[1] and not native.recorded("fact", EDITED) then
-    native.append("fact", { path = EDITED, value = true })
+  if dropped.files[1] and not notes.script_edited():read() then
+    notes.script_edited():set()
   end
   read_steps(records)
   -- The undo of a dropped step wants the script's connection, to which nothing else may refer any more.

@@ -2,6 +2,7 @@
 -- are finished and do not run again, so the last lines name the ones that this can leave outdated.
 local native = ...
 
+local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local skips = native.internal("procedure/questions/skips")
 local subjects = native.internal("procedure/records/subjects")
@@ -20,21 +21,17 @@ local ready_steps = {}
 ---@type table<string, true>
 local followers = {}
 
----@param path string
----@return string
-local function fact_path(path) return "began after a skip: " .. path end
-
 --- True if the step began when the result of a fan-out lacked a skipped host. The script may reach it only then.
 ---@param path string
 ---@return boolean
-function late_work.follows_skip(path) return native.recorded("fact", fact_path(path)) ~= nil end
+function late_work.follows_skip(path) return notes.began_after_skip(path):read() ~= nil end
 
 --- Call it for each step that a resume reaches.
 ---@param step table
 ---@param record table?  native.step_state
 function late_work.note_step(step, record)
   local is_finished = record and record.ever_finished
-  if not record and run.follows_skip then native.append("fact", { path = fact_path(step.path), value = true }) end
+  if not record and run.follows_skip then notes.began_after_skip(step.path):set() end
   if is_finished and not (step.frame.item_host or step.options.is_handler) and late_work.follows_skip(step.path) then
     followers[step.path] = true
   end

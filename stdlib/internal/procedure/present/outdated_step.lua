@@ -5,6 +5,7 @@ local native = ...
 local checks = native.internal("procedure/present/checks")
 local doubt = native.internal("procedure/questions/doubt")
 local expiry = native.internal("procedure/steps/expiry")
+local notes = native.internal("procedure/records/notes")
 local step_kind = native.internal("step_kind")
 local frames = native.internal("procedure/frame")
 local run = native.internal("procedure/run")
@@ -99,11 +100,6 @@ local function reopen(step, record, block)
   return true
 end
 
---- The mark of a step that has finished after the block was entered again, but has done its work before.
----@param path string
----@return string
-local function late_end_mark(path) return "finished late: " .. path end
-
 --- Call it when a resume has finished an interrupted step inside a block. Its last command may have ended long ago.
 ---@param step table
 ---@return boolean  it has to run again
@@ -113,7 +109,7 @@ function outdated_step.after_continuing(step)
   local is_old = block and is_unchecked and record.changed and record.last_change < gap
   -- If its second run has found nothing to change, its last change is still the old one.
   if not is_old or step.runs_again or doubt.is_decided(step.path) then return false end
-  native.append("mark", { path = late_end_mark(step.path) })
+  notes.finished_late(step.path):set()
   return reopen(step, record, block)
 end
 
@@ -124,7 +120,7 @@ end
 function outdated_step.check(step, record)
   local options, gap, block = step.options, step.frame.block:last_gap()
   local last = record.finished and record.ended or record.attempted
-  local late_end = native.recorded("mark", late_end_mark(step.path))
+  local late_end = notes.finished_late(step.path):read()
   if late_end and late_end.record > last then last = record.last_change end
   -- A state that has expired may have reverted what the handler has loaded.
   local counts = steps.is_own(options) or options.is_handler and expiry.repeated_at(step.frame.block) > last

@@ -6,6 +6,7 @@ local checks = native.internal("procedure/present/checks")
 local doubt = native.internal("procedure/questions/doubt")
 local frames = native.internal("procedure/frame")
 local lanes = native.internal("procedure/lanes")
+local notes = native.internal("procedure/records/notes")
 local text = native.internal("front/text")
 local waiting = native.internal("waiting")
 
@@ -66,16 +67,15 @@ end
 
 --- Counts the answers, because one about the role of a server must not hold for a later attempt.
 ---@param found procedure.FalseCheck
----@return { path: string, count: integer }  the mark that ends the present answer
-local function next_mark(found)
-  local path = ("answers about %s (%s)"):format(found.name, found.process)
-  return { path = path, count = ((native.recorded("mark", path) or {}).count or 0) + 1 }
+---@return integer  the number of the present answer
+local function next_count(found)
+  return ((notes.accepted_check(found.name, found.process):read() or {}).count or 0) + 1
 end
 
 ---@param found procedure.FalseCheck
 ---@return procedure.Asked
 local function question_of(found)
-  return { path = found.name, key = ("%s (%s)@%d"):format(found.name, found.process, next_mark(found).count),
+  return { path = found.name, key = ("%s (%s)@%d"):format(found.name, found.process, next_count(found)),
     text = protecting.text_of(found):gsub("^t", "T") .. ".\n", frame = found.check.frame,
     choices = { "again", "continue" }, in_tests = "continue",
     meanings = { again = "you have made it true: check again", continue = "continue although it does not hold" } }
@@ -91,7 +91,7 @@ local timed_out_at = {}
 ---@param found procedure.FalseCheck
 local function accept(found)
   is_accepted[found.name] = true
-  native.append("mark", next_mark(found))
+  notes.accepted_check(found.name, found.process):append { count = next_count(found) }
 end
 
 --- Evaluates a check with its timeout. nil: it holds, or the operator has accepted that it does not.

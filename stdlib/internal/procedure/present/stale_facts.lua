@@ -1,20 +1,15 @@
 -- A fact is stale once an earlier step is repeated, or its block is entered again: the position of a primary that has
--- run in between, for example. A resume reads such a fact again. The journal has:
---
---   fact "PATH"                the value for undos. It is replaced only while no later change was sent
---   fact "PATH (read again)"   the value with which the operator has continued after a later change
---   mark "read again: PATH"    the last read that has kept the value
---   mark "new value: PATH"     the last one that has not. The checks after the fact are outdated
+-- run in between, for example. A resume reads such a fact again.
 local native = ...
 
 local checks = native.internal("procedure/present/checks")
 local doubt = native.internal("procedure/questions/doubt")
 local frames = native.internal("procedure/frame")
+local notes = native.internal("procedure/records/notes")
 local planned = native.internal("procedure/plans/planned")
 local run = native.internal("procedure/run")
 local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
-local variables = native.internal("procedure/past/variables")
 
 local stale_facts = {}
 
@@ -31,8 +26,8 @@ local stale_facts = {}
 ---@param fn function
 ---@return procedure.Fact
 local function recorded_fact(path, fn)
-  local first, followed = native.recorded("fact", path), native.recorded("fact", path .. " (read again)")
-  local current, kept = followed or first, native.recorded("mark", "read again: " .. path)
+  local first, followed = notes.script_fact(path):read(), notes.followed_fact(path):read()
+  local current, kept = followed or first, notes.kept_fact(path):read()
   return { path = path, fn = fn, frame = frames.current(), value = current.value, value_read = current.record,
     last_read = math.max(current.record, kept and kept.record or 0), is_followed = followed ~= nil }
 end
@@ -92,7 +87,7 @@ local function variables_path(fact) return fact.path .. " (fact)" end
 ---@return { value: any }? new  nil: it is not known
 local function compare(fact)
   local old = "  recorded: " .. native.seen_in_error(fact.value)
-  local mark = native.recorded("mark", variables.mark_path(variables_path(fact))) or {}
+  local mark = notes.variables(variables_path(fact)):read() or {}
   if mark.names or mark.lost then return old .. "\n  now:      not read, because its function sets variables", nil end
   local new
   local ok, failure = checks.look(fact.path, frames.inside, fact.frame, frames.scoped, { uses = fact.frame.uses },
@@ -122,7 +117,7 @@ local function asks_to_follow(fact, cause, difference, use)
 end
 
 ---@param fact procedure.Fact
-local function note_kept(fact) native.append("mark", { path = "read again: " .. fact.path }) end
+local function note_kept(fact) notes.kept_fact(fact.path):set() end
 
 --- A finished block is entered again only when one of its steps has to run, so the script has passed the fact by then.
 ---@param fact procedure.Fact
@@ -139,19 +134,19 @@ local function check_passed(fact)
 end
 
 ---@param fact procedure.Fact
----@param read fun(record_path: string): any
----@param record_path string
+---@param read fun(entry: notes.Entry): any
+---@param entry notes.Entry
 ---@return any
-local function read_afresh(fact, read, record_path)
-  local mark_path = variables.mark_path(variables_path(fact))
-  if native.recorded("mark", mark_path) then native.append("mark", { path = mark_path }) end
-  return read(record_path)
+local function read_afresh(fact, read, entry)
+  local mark = notes.variables(variables_path(fact))
+  if mark:read() then mark:set() end
+  return read(entry)
 end
 
 --- True if the fact gets a new value; the second result is that value.
 ---@param fact procedure.Fact
 ---@param cause string
----@param read fun(record_path: string): any
+---@param read fun(entry: notes.Entry): any
 ---@return boolean
 ---@return any
 local function renew(fact, cause, read)
@@ -172,17 +167,17 @@ local function renew(fact, cause, read)
   local use = later and ('The later step "%s" has sent a change, perhaps with the recorded value'):format(later)
     or fact.frame.settled and "The ctx:try around it has ended with the recorded value"
   if use and not asks_to_follow(fact, cause, difference, use) then return false, nil end
-  local record_path = (use or fact.is_followed) and fact.path .. " (read again)" or fact.path
+  local entry = (use or fact.is_followed) and notes.followed_fact(fact.path) or notes.script_fact(fact.path)
   native.log("info", ('the fact "%s" has a new value, because %s'):format(fact.path, cause))
-  native.append("mark", { path = "new value: " .. fact.path })
-  if not new then return true, read_afresh(fact, read, record_path) end
-  return true, native.record_value("fact", { path = record_path }, new.value)
+  notes.renewed_fact(fact.path):set()
+  if not new then return true, read_afresh(fact, read, entry) end
+  return true, entry:record_value(new.value)
 end
 
 --- The value of a recorded fact in a forward resume.
 ---@param path string
 ---@param fn function  of the script
----@param read fun(record_path: string): any  calls it as for a new fact, and records its value
+---@param read fun(entry: notes.Entry): any  calls it as for a new fact, and records its value
 ---@return any
 function stale_facts.value(path, fn, read)
   local fact = recorded_fact(path, fn)
@@ -193,7 +188,7 @@ function stale_facts.value(path, fn, read)
   local current, block = recorded_fact(path, fn), fact.frame.block
   -- The undos of this process would get the new value, so only a later process may roll back.
   if current.is_followed then run.forbids_own_rollback = true end
-  local renewal = native.recorded("mark", "new value: " .. path)
+  local renewal = notes.renewed_fact(path):read()
   if renewal then checks.note_fact(path, renewal.record) end
   if block and not block.has_worked then table.insert(block.passed_facts, function() check_passed(current) end) end
   if is_new then return value end

@@ -6,6 +6,7 @@ local decision = native.internal("procedure/decision")
 local doubt = native.internal("procedure/questions/doubt")
 local frames = native.internal("procedure/frame")
 local lanes = native.internal("procedure/lanes")
+local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local skips = native.internal("procedure/questions/skips")
 local step_kind = native.internal("step_kind")
@@ -25,7 +26,7 @@ local has_late_work = next(skips.pending_before) ~= nil
 ---@param path string
 ---@return table?
 local function handling_of(path)
-  local mark = native.recorded("mark", "handled: " .. path)
+  local mark = notes.handled(path):read()
   return mark and mark.group and mark
 end
 
@@ -45,7 +46,7 @@ end
 function unreached.fail_frame(failure)
   local path = failed_steps[failure or false]
   if not path or not handling_of(path) or text.find(lanes.current().failures, path) then return end
-  native.append("mark", { path = "handled: " .. path }, true)
+  notes.handled(path):set(true)
   table.insert(lanes.current().failures, path)
 end
 
@@ -54,7 +55,7 @@ end
 ---@param group string
 local function note_handled(lane, group)
   if not lane then return end
-  for _, path in ipairs(lane.failures) do native.append("mark", { path = "handled: " .. path, group = group }) end
+  for _, path in ipairs(lane.failures) do notes.handled(path):append { group = group } end
   lane.failures = {}
   note_handled(lane.parent, lane.parent and lane.parent.scope or group)
 end
@@ -81,7 +82,7 @@ local function ask(path, group, next_step)
   if answer ~= "skip-rest" then return end
   -- The branch that the script no longer takes may have finished steps, too.
   for _, missed in ipairs(text.append(native.unvisited(group), { path })) do
-    native.append("mark", { path = "not reached: " .. missed })
+    notes.not_reached(missed):set()
   end
   native.record("end", { path = path, state = "skipped", by = native.person() }, true)
 end
@@ -94,7 +95,7 @@ local function check(group, next_step)
   if not unfinished[1] or run.dropped or native.is_plan() and native.planned_changes() > 0 then return end
   unfinished = text.map(unfinished, function(path)
     local is_settled = run.claimed["step:" .. path] or skips.steps_of_items[path]
-    return not is_settled and not native.recorded("mark", "not reached: " .. path) and path
+    return not is_settled and not notes.not_reached(path):read() and path
   end)
   for _, path in ipairs(unfinished) do
     local handling = handling_of(path)

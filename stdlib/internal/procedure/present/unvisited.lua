@@ -5,6 +5,7 @@ local native = ...
 local answers = native.internal("procedure/questions/answers")
 local frames = native.internal("procedure/frame")
 local late_work = native.internal("procedure/present/late_work")
+local notes = native.internal("procedure/records/notes")
 local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
 
@@ -14,7 +15,7 @@ local text = native.internal("front/text")
 local function leaves_work(path)
   local step = text.find(native.recorded_steps(path), path, "path")
   local block = step.is_of_block and step_kind.block_of(path, "enter")
-  if block then return not native.recorded("fact", block .. " (ended)") end
+  if block then return not notes.block_ended(block):read() end
   return text.map(step.changed and step.handlers or {}, function(handler)
     local round = native.internal("procedure/steps/handler").last_round(handler) or {}
     return not (round.finished and round.attempted > step.attempted)
@@ -25,19 +26,19 @@ end
 ---@param frame table
 return function(frame)
   local missing = text.map(native.unvisited(frame.path), function(path)
-    local is_explained = late_work.note_missed(path) or native.recorded("mark", "not reached: " .. path)
+    local is_explained = late_work.note_missed(path) or notes.not_reached(path):read()
     return not is_explained and path
   end)
   if not missing[1] then return end
   local key = missing[1] .. " (not reached)"
   local may_continue = not frame.forbid_skips and not text.map(missing, leaves_work)[1]
   if may_continue and answers.given(key) == "continue" then
-    for _, path in ipairs(missing) do native.append("mark", { path = "not reached: " .. path }) end
+    for _, path in ipairs(missing) do notes.not_reached(path):set() end
     native.warn(('the run continues without the finished step "%s"; its changes stay'):format(missing[1]))
     return
   end
   -- For history/next_commands.lua.
-  if may_continue then native.append("mark", { path = "unvisited: " .. missing[1], question = key }) end
+  if may_continue then notes.unvisited(missing[1]):append { question = key } end
   local others = missing[2] and (" (nor %d more)"):format(#missing - 1) or ""
   frames.fail("procedure.unvisited", ('the step "%s" is done, but the resumed procedure did not reach it%s; values that'
     .. " decide which steps follow must be read with ctx:fact. Correct the script, then resume")

@@ -5,6 +5,7 @@ local native = ...
 local continuation = native.internal("procedure/past/continuation")
 local doubt = native.internal("procedure/questions/doubt")
 local frames = native.internal("procedure/frame")
+local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local skips = native.internal("procedure/questions/skips")
 local step_kind = native.internal("step_kind")
@@ -132,9 +133,9 @@ end
 --- The script's own questions. An edit may have removed them.
 ---@param block procedure.Block
 local function ask_those_of_script(block)
-  for _, mark in ipairs(run.dropped and {} or earlier_processes():records_of("mark")) do
-    local is_inside = text.starts(mark.path, "asked in a block: " .. block.path .. "/")
-    if is_inside then native.internal("procedure/questions/question").ask_early(native.recorded("mark", mark.path)) end
+  for _, path in ipairs(run.dropped and {} or notes.asked_in_block:keys_in(earlier_processes())) do
+    local is_inside = text.starts(path, block.path .. "/")
+    if is_inside then native.internal("procedure/questions/question").ask_early(notes.asked_in_block(path):read()) end
   end
 end
 

@@ -3,6 +3,7 @@
 local native = ...
 
 local decision = native.internal("procedure/decision")
+local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local text = native.internal("front/text")
 
@@ -18,7 +19,6 @@ local doubt = {}
 
 -- Most runs ask nothing.
 local function answers() return native.internal("procedure/questions/answers") end
-local function answer_mark(key) return native.internal("history/open_questions").answer_mark(key) end
 
 local WORDS = { retry = true, skip = true, continue = true, restart = true, ["skip-rest"] = true, resend = true,
   keep = true, ["end"] = true, start = true, ["repeat"] = true, follow = true, overwrite = true, same = true }
@@ -46,7 +46,7 @@ local about_cleanups = {}
 
 --- Call it before a function runs. The next clean-up may undo more, so those answers end here.
 function doubt.forget_about_cleanups()
-  while about_cleanups[1] do native.append("mark", { path = answer_mark(table.remove(about_cleanups)) }) end
+  while about_cleanups[1] do notes.answer(table.remove(about_cleanups)):set() end
 end
 
 --- Call it when the journal is open. Another step may end the process before these answers are needed.
@@ -54,13 +54,13 @@ function doubt.record_given()
   for _, word in ipairs(run.options.answer_words or {}) do
     local key, answer = word:match("^(.+@%x+)=([%l-]+)$")
     if WORDS[answer or ""] then
-      native.append("mark", { path = answer_mark(key), answer = answer })
+      notes.answer(key):append { answer = answer }
       answers().note_recorded(word)
     end
   end
 end
 
-local function recorded_answer(key) return (native.recorded("mark", answer_mark(key)) or {}).answer end
+local function recorded_answer(key) return (notes.answer(key):read() or {}).answer end
 
 -- The path alone answers for the attempt that an earlier process has left. It does not in a shard, which may be started
 -- again with the same answers, or if a question of the procedure has that path, too.
@@ -112,25 +112,23 @@ local function next_command()
     end))
 end
 
-local ASKED = "asked about: "
-
 --- True if an earlier process has asked about the step's last attempt.
 ---@param path string
 ---@return boolean
 function doubt.was_asked(path)
-  local asked = native.recorded("fact", ASKED .. path)
+  local asked = notes.asked_about(path):read()
   return asked ~= nil and asked.record > ((native.step_state(path) or {}).attempted or 0)
 end
 
 local function refuse_without_terminal(step, question, shown, has_unused_answer)
   if question.option == "reopened" then run.awaits_reopened = true end
-  if question.option ~= "reopened" then native.append("fact", { path = ASKED .. step.path, value = true }, true) end
+  if question.option ~= "reopened" then notes.asked_about(step.path):set(true) end
   local base = next_command()
   local stored = { command = native.internal("history/command").line(base) }
   for _, name in ipairs { "path", "key", "step_key", "option", "choices", "meanings", "has_failed" } do
     stored[name] = question[name]
   end
-  native.append("mark", { path = "no " .. answer_mark(question.key), question = stored,
+  notes.unanswered(question.key):append({ question = stored,
     in_doubt = run.options.in_doubt }, true)
   -- The error stops the parallel hosts, whose questions belong in the same report.
   if run.has_lanes and run.resuming then native.internal("procedure/lanes").await_questions() end
@@ -182,7 +180,7 @@ local function answer_of_option(step, question)
   if word == "stop" then return word end
   if not question.option then
     -- The option was meant for a change in doubt, unless the operator has added it after seeing this question.
-    local asked = native.recorded("mark", "no " .. answer_mark(question.key))
+    local asked = notes.unanswered(question.key):read()
     return asked and asked.in_doubt ~= word and word or nil
   end
   -- The operator has not seen a doubt that arises in a resume, and an answer must not repeat a change without end.
@@ -224,7 +222,7 @@ local function choose(step, question)
   is_used[key] = step.options and true
   if question.is_whole and question.option ~= "in_doubt" then table.insert(about_cleanups, key) end
   if WORDS[answer] and (by == "terminal" or not question.option) then
-    native.append("mark", { path = answer_mark(key), answer = answer })
+    notes.answer(key):append { answer = answer }
   end
   return record_answer(step, answer, by)
 end
@@ -308,7 +306,7 @@ function doubt.check_unused_skip(step)
     local key, answer = word:match("^(.*)=([%l-]+)$")
     local is_skip = (answer == "skip" or answer == "skip-rest") and not run.claimed["question:" .. key]
     if is_skip and key:gsub("@%d+$", "") == step.path then
-      native.append("mark", { path = answer_mark(key) })
+      notes.answer(key):set()
       run.abort(native.new_error("procedure.refused", ('the step "%s" has no open question that "%s" answers, so it has'
         .. " sent nothing. Without that answer, it continues by itself"):format(step.path, word)))
     end

@@ -1,6 +1,7 @@
 -- ctx:manual: a task for a person. A confirmed task is never ordered again.
 local native = ...
 
+local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local planned = native.internal("procedure/plans/planned")
@@ -9,9 +10,6 @@ local step_kind = native.internal("step_kind")
 local steps = native.internal("procedure/steps/step")
 
 local fail = frames.fail
-
--- The fact that such a task was ordered. host/cli/history/run_words.cpp reads it, to offer a rollback.
-local ORDERED = "manual task with an undo: "
 
 --- True if a resume asks whether the result still holds. The default recognises a fence by its words, or by an
 --- answer that names a state, such as "fenced" or "out".
@@ -126,7 +124,7 @@ end
 ---@param options table
 ---@param is_reached boolean  the result of `done`
 local function settle_unconfirmed(path, options, is_reached)
-  if native.answer(path) or not native.recorded("fact", ORDERED .. path) or frames.current().is_left_out then return end
+  if native.answer(path) or not notes.ordered_task(path):read() or frames.current().is_left_out then return end
   if is_reached and not native.is_plan() then
     native.record_value("answer", { path = path, kind = "manual", text = options.text, by = "its `done`",
       no_return = frames.no_return() }, options.answer)
@@ -157,8 +155,8 @@ local function ask(path, name, options)
     if outdated then
       asked.shown = ("This task was already confirmed %s. Do not repeat it, but check that its result still holds.\n"
         .. "The task was: %s\nIf the result holds, type: %s"):format(confirmed_text(path), options.text, options.answer)
-    elseif options.undo and not native.recorded("fact", ORDERED .. path) then
-      native.record("fact", { path = ORDERED .. path, value = true })
+    elseif options.undo and not notes.ordered_task(path):read() then
+      notes.ordered_task(path):record { value = true }
     end
   end
   frames.claim("question", path)

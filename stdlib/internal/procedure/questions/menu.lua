@@ -2,6 +2,7 @@
 -- Those need the run from its start again, so this process ends, and `opshost resume` takes its place.
 local native = ...
 
+local notes = native.internal("procedure/records/notes")
 local open_questions = native.internal("history/open_questions")
 local questions = native.internal("procedure/questions/question")
 local run = native.internal("procedure/run")
@@ -29,7 +30,7 @@ end
 ---@return history.Run
 local function read_history()
   -- The history is read from the file, which this record brings up to date.
-  native.record("mark", { path = "menu" }, true)
+  notes.menu():record(nil, true)
   return native.internal("history/run").read(native.run_folder())
 end
 

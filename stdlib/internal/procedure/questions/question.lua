@@ -2,6 +2,7 @@
 local native = ...
 
 local answers = native.internal("procedure/questions/answers")
+local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local person = native.internal("procedure/questions/person")
@@ -149,8 +150,8 @@ function question.answer_of(asked)
   early_answers[path] = nil
   if answer == nil then
     if frames.current().block and kind ~= "manual" and not asked.default then
-      native.append("mark", { path = "asked in a block: " .. path, question = path, kind = kind, text = asked.text,
-        choices = asked.choices })
+      notes.asked_in_block(path):append { question = path, kind = kind, text = asked.text,
+        choices = asked.choices }
     end
     if not native.has_terminal() then answers.refuse(asked) end
     answer, by = ask_until(asked), "terminal"

@@ -1,6 +1,7 @@
 -- --skip-host and --skip-step: work that the operator leaves out. It stays pending, and the run ends as partial.
 local native = ...
 
+local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local replay = native.internal("procedure/past/replay")
@@ -130,18 +131,16 @@ function skips.rollback_question(entries)
     meanings = { continue = ("the other hosts may be two loops behind %s"):format(names) } }
 end
 
-local UNDOS_SKIPPED = "undos were skipped"
-
 --- True if undos of this run may run, or have run, in another order than that of their steps.
 ---@return boolean
 function skips.has_skipped_undos()
-  return (next(skips.hosts) or next(skips.steps) or native.recorded("fact", UNDOS_SKIPPED)) ~= nil
+  return (next(skips.hosts) or next(skips.steps) or notes.undos_skipped():read()) ~= nil
 end
 
 --- Call it when a rollback continues without an undo, which may then run later.
 function skips.note_changed_order()
-  if native.recorded("fact", UNDOS_SKIPPED) then return end
-  native.append("fact", { path = UNDOS_SKIPPED, value = true }, true)
+  if notes.undos_skipped():read() then return end
+  notes.undos_skipped():set(true)
 end
 
 ---@param path string  of an item, or "undo: " and the path of an item or step
@@ -152,15 +151,11 @@ function skips.add_pending(path, host)
   native.append("skip", { path = path, host = host, by = native.person() }, true)
 end
 
----@param path string  of an item
----@return string
-local function fact_path(path) return path .. "/skipped by the operator" end
-
 --- What the script sees of an item that a process has skipped on its way forward; nil: none has.
 ---@param path string
 ---@return table?
 function skips.error_of(path)
-  return native.recorded("fact", fact_path(path)) and native.new_error("procedure.skipped", "skipped with --skip-host")
+  return notes.skipped_item(path):read() and native.new_error("procedure.skipped", "skipped with --skip-host")
 end
 
 --- A replay does not need an item that was skipped before its first step, and its host may still be down.
@@ -214,7 +209,7 @@ function skips.leave_out_item(host, fn)
   if frames.replaying_for_cleanup() then frames.unwind(frame.path) end
   skips.add_pending(frame.path, host)
   if not skips.finished_items[frame.path] then lags_since[host] = lags_since[host] or frame.path end
-  native.record_value("fact", { path = fact_path(frame.path) }, true)
+  notes.skipped_item(frame.path):record_value(true)
   error(skips.error_of(frame.path), 0)
 end
 

@@ -3,6 +3,7 @@
 local native = ...
 
 local call_log = native.internal("procedure/records/call_log")
+local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local step_kind = native.internal("step_kind")
 
@@ -13,7 +14,7 @@ local decision_facts = {}
 ---@field step fun(path: string): table?  nil: it has never begun
 ---@field changes fun(path: string): table[]  of a step
 ---@field calls fun(path: string): table[]  the `call` and `return` records of its current attempt
----@field note fun(path: string): table?  the last fact or mark with that path
+---@field note fun(note: notes.Entry): notes.Record?  its last record
 ---@field has_inputs fun(path: string, call: procedure.Call): boolean  the reads before that call are stored
 ---@field rechecks (fun(block: string): boolean?)?  the block's option in the script; nil: the journal has to tell
 
@@ -22,7 +23,7 @@ decision_facts.live_journal = {
   step = native.step_state,
   changes = native.attempt_changes,
   calls = native.attempt_calls,
-  note = function(path) return native.recorded("mark", path) or native.recorded("fact", path) end,
+  note = function(note) return note:read() end,
   has_inputs = function(path, call) return native.internal("procedure/records/reads").are_stored(path, call) end,
   rechecks = function(path)
     for _, block in ipairs(run.blocks) do
@@ -30,17 +31,6 @@ decision_facts.live_journal = {
     end
   end,
 }
-
---- The mark with the options of a block.
----@param block string
----@return string
-function decision_facts.block_mark(block) return "block " .. block end
-
---- The mark of a round that a process has left because it stopped before any work in it.
----@param block string
----@param round integer
----@return string
-function decision_facts.unused_round_mark(block, round) return "unused " .. step_kind.round_of(block, round) end
 
 --- The last `leave` of a block that has sent a change, unless its round was unused.
 ---@param journal procedure.JournalView
@@ -54,7 +44,7 @@ local function last_leave(journal, block)
   local last, round = nil, 1
   while find("enter", round) do
     local leave = find("leave", round)
-    local counts = leave and leave.changed and not journal.note(decision_facts.unused_round_mark(block, round))
+    local counts = leave and leave.changed and not journal.note(notes.unused_round(step_kind.round_of(block, round)))
     if leave and counts and (not last or leave.attempted > last.attempted) then last = leave end
     round = round + 1
   end
@@ -67,7 +57,7 @@ end
 local function rechecks(journal, block)
   local of_script = journal.rechecks and journal.rechecks(block)
   if of_script ~= nil then return of_script end
-  return (journal.note(decision_facts.block_mark(block)) or {}).recheck ~= false
+  return (journal.note(notes.block(block)) or {}).recheck ~= false
 end
 
 --- What has run since the step's last attempt, and may have reverted its finished changes.
@@ -143,8 +133,8 @@ end
 ---@param steps { path: string, attempted: integer }[]  at least those of its body
 ---@return procedure.UnverifiedBlock?  nil: it can be left without a question
 function decision_facts.of_unverified_block(journal, block, steps)
-  local mark, leave = journal.note(decision_facts.block_mark(block)) or {}, last_leave(journal, block)
-  local has_failed = (journal.note(step_kind.phase_of(block)) or {}).value == "working"
+  local mark, leave = journal.note(notes.block(block)) or {}, last_leave(journal, block)
+  local has_failed = (journal.note(notes.phase(block)) or {}).value == "working"
   -- A `leave` that has begun had this answer, and has a question of its own.
   if not mark.asks or not has_failed or leave and not leave.finished then return nil end
   return { path = block, attempted = decision_facts.last_attempt_in(block, steps, false),

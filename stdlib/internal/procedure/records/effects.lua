@@ -81,11 +81,6 @@ local function add_command(effect, argv, options)
   end
 end
 
---- The fact in which a ready step records what it leaves. A suffix would be masked after a name like "PASSWORD=".
----@param step string
----@return string
-function effects.outcome_fact(step) return "state left by " .. step end
-
 ---@param effect procedure.Effect
 ---@param recorded ensure.Record
 local function add_ready(effect, recorded)

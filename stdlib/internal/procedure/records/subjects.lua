@@ -3,6 +3,7 @@
 local native = ...
 
 local effects = native.internal("procedure/records/effects")
+local notes = native.internal("procedure/records/notes")
 local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
 
@@ -96,7 +97,7 @@ local function read_new_changes()
   local changes = native.sent_changes(all[1] and all[#all].record or 0)
   table.sort(changes, function(one, other) return one.record < other.record end)
   for _, change in ipairs(changes) do
-    local ready = native.recorded("fact", effects.outcome_fact(step_kind.forward(change.step)))
+    local ready = notes.state_left(step_kind.forward(change.step)):read()
     local effect = effects.of_change(change, ready and ready.value)
     local machine, is_remote = effects.machine_of(effect.target)
     last_cleanup = step_kind.is_cleanup(change.step) and change.record or last_cleanup
@@ -147,7 +148,7 @@ function subjects.step(path)
   if steps then return steps[path] end
   steps = {}
   for _, step in ipairs(native.recorded_steps("")) do
-    local fact = (step.ever_finished or step.changed) and native.recorded("fact", effects.outcome_fact(step.path))
+    local fact = (step.ever_finished or step.changed) and notes.state_left(step.path):read()
     steps[step.path], step.outcomes = step, fact and fact.value.outcomes or {}
     step.is_undone = step.subjects[1] and (native.step_state(step_kind.undo_of(step.path)) or {}).finished
     for _, subject in ipairs(step_kind.is_undo(step.path) and {} or step.subjects) do

@@ -2,15 +2,13 @@
 -- its position: the steps after it may depend on it, so their undos still come first.
 local native = ...
 
-local undo_order = {}
+local notes = native.internal("procedure/records/notes")
 
----@param path string
----@return string
-local function fact_path(path) return "undo order of " .. path end
+local undo_order = {}
 
 ---@param path string  of a step
 ---@return integer|false|nil
-local function kept(path) return (native.recorded("fact", fact_path(path)) or {}).value end
+local function kept(path) return notes.undo_order(path):value() end
 
 ---@param path string
 ---@return boolean
@@ -20,13 +18,13 @@ function undo_order.is_kept(path) return kept(path) and true or false end
 ---@param path string
 ---@param record table  native.step_state
 function undo_order.keep(path, record)
-  if not kept(path) then native.append("fact", { path = fact_path(path), value = record.last_change }) end
+  if not kept(path) then notes.undo_order(path):append { value = record.last_change } end
 end
 
 --- Call it before a step is repeated after a clean-up, because the steps around it are repeated, too.
 ---@param path string
 function undo_order.release(path)
-  if kept(path) then native.append("fact", { path = fact_path(path), value = false }) end
+  if kept(path) then notes.undo_order(path):append { value = false } end
 end
 
 ---@param path string

@@ -3,12 +3,12 @@
 local native = ...
 
 local dropped = native.internal("procedure/present/dropped_steps")
+local notes = native.internal("procedure/records/notes")
 local obstacles = native.internal("procedure/rollback/obstacles")
 local planned = native.internal("procedure/plans/planned")
 local replay = native.internal("procedure/past/replay")
 local run = native.internal("procedure/run")
 local skips = native.internal("procedure/questions/skips")
-local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
 
 local recorded_step = run.load_path_steps()
@@ -37,7 +37,7 @@ end
 ---@return string?
 local function missing_context(step, handlers)
   for _, path in ipairs(select(2, dropped.frame_of(step))) do
-    if native.recorded("fact", step_kind.phase_of(path)) then return ('the block "%s" around it'):format(path) end
+    if notes.phase(path):read() then return ('the block "%s" around it'):format(path) end
     if skips.hosts[path:match("[^/]*$")] then return "its host, which is skipped" end
   end
   if step.is_guarded and not select(2, enclosure_of(step)) then return "the lock or guard around it" end

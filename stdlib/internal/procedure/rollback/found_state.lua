@@ -5,6 +5,7 @@ local native = ...
 
 local doubt = native.internal("procedure/questions/doubt")
 local frames = native.internal("procedure/frame")
+local notes = native.internal("procedure/records/notes")
 local obstacles = native.internal("procedure/rollback/obstacles")
 local run = native.internal("procedure/run")
 
@@ -23,7 +24,7 @@ end
 ---@param block procedure.Block
 local function forget_kept(block)
   if not obstacles.not_restored(block.leave_path)[1] then return end
-  native.record_value("fact", { path = "not restored: " .. block.leave_path }, {})
+  notes.not_restored(block.leave_path):record_value({})
 end
 
 --- Compares the state with the journal. A host that cannot be checked now is checked when its block is entered.

@@ -2,6 +2,7 @@
 -- writable again, while the new one stays promoted.
 local native = ...
 
+local notes = native.internal("procedure/records/notes")
 local rejected = native.internal("procedure/records/rejected")
 local run = native.internal("procedure/run")
 local skips = native.internal("procedure/questions/skips")
@@ -20,7 +21,7 @@ local function loss_of(path)
   if run.undos[path] then return nil end
   local options = run.without_undo[path]
   if options then return not options.needs_no_undo and options.irreversible or nil end
-  return (native.recorded("mark", "irreversible: " .. path) or {}).what
+  return (notes.irreversible(path):read() or {}).what
 end
 
 ---@param path string
@@ -68,9 +69,9 @@ end
 ---@param paths string[]  of steps whose changes remain
 function irreversible.record_unlisted(paths)
   for _, path in ipairs(paths) do
-    local mark = "needs no undo: " .. path
-    local is_new = irreversible.is_unlisted(path) and not native.recorded("mark", mark)
-    if is_new then native.append("mark", { path = mark }) end
+    local mark = notes.needs_no_undo(path)
+    local is_new = irreversible.is_unlisted(path) and not mark:read()
+    if is_new then mark:set() end
   end
 end
 

@@ -2,6 +2,7 @@
 -- here, in a plan and in a rollback. look_ahead.lua collects the obstacles before a rollback's first change, and asks.
 local native = ...
 
+local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
@@ -80,12 +81,8 @@ local kept_links = {}
 local reverts = {}
 
 ---@param step string
----@return string
-local function fact_path(step) return "not restored: " .. step end
-
----@param step string
 ---@return procedure.NotRestored[]  what a rollback has left for good
-function obstacles.not_restored(step) return (native.recorded("fact", fact_path(step)) or { value = {} }).value end
+function obstacles.not_restored(step) return notes.not_restored(step):value() or {} end
 
 ---@return procedure.NotRestored[]  of all steps
 function obstacles.all_not_restored()
@@ -103,7 +100,7 @@ local function record(step, entry)
   if text.find(list, what, "what") then return end
   list[#list + 1] = { what = what, reason = native.redact_as_stored(entry.reason), step = step, target = entry.target,
     needs = entry.needs }
-  native.record_value("fact", { path = fact_path(step) }, list)
+  notes.not_restored(step):record_value(list)
 end
 obstacles.record = record
 

@@ -1,6 +1,7 @@
 -- Finds what a rollback has to do, and refuses before the first undo if it cannot know that.
 local native = ...
 
+local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local no_return = native.internal("procedure/steps/no_return")
@@ -160,8 +161,6 @@ local function all_undos()
   return list
 end
 
-local WITHOUT_HOSTS = "the rollback leaves out hosts that have passed a point of no return"
-
 --- True if each point of no return that the run has passed is inside the item of a skipped host.
 ---@return boolean
 local function are_points_skipped()
@@ -178,7 +177,7 @@ end
 --- Raises if the run has passed a point of no return. Returns that error instead, if only skipped hosts have.
 ---@return table?
 local function check_point_of_no_return()
-  if native.rolling_back() and not native.recorded("fact", WITHOUT_HOSTS) then return nil end
+  if native.rolling_back() and not notes.rollback_without_hosts():read() then return nil end
   if no_return.passed then
     frames.fail("procedure.no_return", "the run cannot be rolled back, because it has passed the point of no return "
       .. no_return.passed)
@@ -209,7 +208,7 @@ local function keep_other_hosts(list, refusal)
   list.without_undo = text.map(native.steps_to_undo(), function(path)
     return not (run.undos[path] and run.undos[path].frame.item_host and not skips.steps[path]) and path
   end)
-  native.append("fact", { path = WITHOUT_HOSTS, value = true })
+  notes.rollback_without_hosts():set()
 end
 
 ---@param after_failure boolean  the procedure has run in this process, and was not replayed

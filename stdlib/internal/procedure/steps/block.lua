@@ -7,6 +7,7 @@
 --   "NAME (phase)"                  a fact: how far the body has come
 local native = ...
 
+local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local decision = native.internal("procedure/decision")
@@ -171,11 +172,11 @@ function Block:restore_variables(kind)
 end
 
 ---@return procedure.Phase?
-function Block:phase() return (native.recorded("fact", step_kind.phase_of(self.path)) or {}).value end
+function Block:phase() return notes.phase(self.path):value() end
 
 ---@param phase procedure.Phase
 function Block:set_phase(phase)
-  if self:phase() ~= phase then native.append("fact", { path = step_kind.phase_of(self.path), value = phase }, true) end
+  if self:phase() ~= phase then notes.phase(self.path):append({ value = phase }, true) end
 end
 
 --- True from just before `enter` until after the last `leave`.
@@ -389,9 +390,9 @@ end
 
 --- Makes the state hold, unless it does.
 function Block:enter()
-  native.append("mark", { path = decision_facts.block_mark(self.path), recheck = self.options.recheck,
+  notes.block(self.path):append { recheck = self.options.recheck,
     is_left_on_failure = self.options.on_failure == "leave" or nil,
-    asks = self:needs_person(), is_verified_in_rollback = self:needs_person() and not self:needs_person(true) or nil })
+    asks = self:needs_person(), is_verified_in_rollback = self:needs_person() and not self:needs_person(true) or nil }
   for _, round in ipairs(self:rounds()) do
     if round.leave then tracked.await_step(round.leave_prefix .. self:step_path("leave", round.number)) end
   end
@@ -536,7 +537,7 @@ function Block:question_before_leaving(has_failed)
   -- A `leave` that has begun had this answer, and has a question of its own.
   local is_rollback = run.mode == "rollback" or run.mode == "plan"
   -- The undos of a replaced run never run.
-  local is_undone = is_rollback and not native.recorded("mark", "inherited " .. self.leave_path)
+  local is_undone = is_rollback and not notes.inherited_block(self.leave_path):read()
   if not has_failed or not self:needs_person(is_undone) or self:half_left_round() then return nil end
   local recorded = text.append(native.recorded_steps(self.path .. "/"),
     native.recorded_steps(step_kind.undo_of(self.path .. "/")))

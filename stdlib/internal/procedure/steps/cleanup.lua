@@ -1,6 +1,7 @@
 -- ctx:cleanup: runs at the end of its group, also after a failure; owed until it succeeds.
 local native = ...
 
+local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local no_return = native.internal("procedure/steps/no_return")
@@ -67,11 +68,6 @@ local function add(frame, entry, is_new)
   table.insert(frame.cleanups, entry)
 end
 
---- The mark of a clean-up that has run after a failure behind a point of no return.
----@param path string
----@return string
-local function after_point_mark(path) return "run behind a point: " .. path end
-
 function cleanup.register(name, fn, options)
   local frame = frames.current()
   local path = frames.path(name)
@@ -88,7 +84,7 @@ function cleanup.register(name, fn, options)
   local has_ended = run.mode ~= "run" or frame.settled and not frame.settled.is_reopened
   local entry = { path = path, name = name, fn = fn, timeout = options.timeout, title = options.title,
     no_return = no_return.before() }
-  if run.rolls_back then no_return.note_cleanup(path, (native.recorded("mark", after_point_mark(path)) or {}).point) end
+  if run.rolls_back then no_return.note_cleanup(path, (notes.cleanup_after_point(path):read() or {}).point) end
   if state == "ran" and (has_ended or native.group_ended(frame.path) and not frame.has_repeated_step) then
     frame.finished_cleanups = frame.finished_cleanups or {}
     return table.insert(frame.finished_cleanups, entry)
@@ -108,11 +104,6 @@ function cleanup.renew(frame)
   end
 end
 
---- A rollback must not be refused because of a clean-up that it has run itself.
----@param entry { path: string }
----@return string
-local function by_rollback_mark(entry) return "run by a rollback: " .. entry.path end
-
 local function after_deadline(id, ok, failure)
   native.deadline_end()
   if not ok and native.is_stop(failure) and native.stop_scope(failure) == id then failure = native.as_error(failure) end
@@ -124,7 +115,7 @@ end
 function cleanup.note_finished(frame)
   if not native.group_ended(frame.path) then return end
   for _, entry in ipairs(frame.finished_cleanups) do
-    local is_of_rollback = native.recorded("mark", by_rollback_mark(entry))
+    local is_of_rollback = notes.cleanup_by_rollback(entry.path):read()
     if not is_of_rollback then no_return.note_step(step_kind.cleanup_of(entry.path), no_return.before()) end
   end
 end
@@ -133,9 +124,9 @@ local function run_one(frame, entry, has_ended)
   local step = step_kind.cleanup_of(entry.path)
   local point = has_ended and no_return.before()
   if not has_ended and not run.rolls_back and no_return.before() then
-    native.append("mark", { path = after_point_mark(entry.path), point = no_return.before() })
+    notes.cleanup_after_point(entry.path):append { point = no_return.before() }
   end
-  if point and run.rolls_back then native.append("mark", { path = by_rollback_mark(entry) }) end
+  if point and run.rolls_back then notes.cleanup_by_rollback(entry.path):set() end
   native.append("step", { path = step, parts = frames.parts(frame, entry.path),
     no_return = entry.no_return or not run.rolls_back and point or nil })
   native.append("attempt", { path = step })

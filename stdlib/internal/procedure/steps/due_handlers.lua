@@ -3,13 +3,12 @@
 local native = ...
 
 local handlers = native.internal("procedure/steps/handler")
+local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local text = native.internal("front/text")
 
 local due_handlers = {}
 
---- history/run.lua and host/cli/run/failure_report.cpp read the facts that begin so. Each shard has its own.
-local FACT = "handlers left due"
 --- This file in a run's folder spares later runs from reading the journals of all finished runs.
 local MARKER = "/due-handlers"
 
@@ -35,9 +34,9 @@ end
 function due_handlers.report()
   local folder, due = native.run_folder(), find()
   if not due[1] then return end
-  native.record_value("fact", { path = text.join(" in ", FACT, run.shard and folder.id) }, due, true)
+  notes.handlers_left_due(run.shard and folder.id):record_value(due, true)
   local failure = native.put_file(folder.path .. MARKER, "", tonumber("644", 8), true)
-  local is_inherited = native.recorded("mark", "inherited handler " .. due[1])
+  local is_inherited = notes.inherited_handler(due[1]):read()
   native.warn(("these handlers are still due, because %s. Do their work by hand: %s%s"):format(is_inherited
     and "a replaced run has left them, and this run has not reached them, or may not repeat them"
     or "the script has continued after a failure in them or in their bodies", table.concat(due, ", "),

@@ -1,6 +1,7 @@
 -- ctx:during: a state that holds while a block of steps runs. block.lua has the state, block_undos.lua the rollback.
 local native = ...
 
+local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local Block = native.internal("procedure/steps/block")
@@ -48,11 +49,6 @@ local function plan(block, body)
   return value
 end
 
---- The fact that the run has continued after the block.
----@param block procedure.Block
----@return string
-local function ended_fact(block) return block.path .. " (ended)" end
-
 --- For a rollback, which leaves its blocks later, and for `opshost cleanup`.
 ---@param block procedure.Block
 ---@param body function
@@ -69,7 +65,7 @@ local function replay_block(block, body)
     run.unleft = run.unleft or not is_left and failure or nil
   end
   if not ok then raw_error(value, 0) end
-  if not native.recorded("fact", ended_fact(block)) then replay.skips(block.path) end
+  if not notes.block_ended(block.path):read() then replay.skips(block.path) end
   return value
 end
 
@@ -182,8 +178,8 @@ local function run_block(block, body)
   if not has_ended and is_open then fail(block, value, "body") end
   if has_ended and is_open then finish(block) end
   if not ok then raw_error(value, 0) end
-  if not native.recorded("fact", ended_fact(block)) then
-    native.append("fact", { path = ended_fact(block), value = true }, true)
+  if not notes.block_ended(block.path):read() then
+    notes.block_ended(block.path):set(true)
   end
   return value
 end

@@ -1,12 +1,10 @@
 -- The `verify` of a block counts only if `active` still holds afterwards. A revert timer that has restored the old
--- firewall rules lets a login pass, and says nothing about the new ones. The journal has the marks:
---
---   "expired: PATH"         a process has found that
---   "repeated body: PATH"   the operator has chosen to repeat the body
+-- firewall rules lets a login pass, and says nothing about the new ones.
 local native = ...
 
 local doubt = native.internal("procedure/questions/doubt")
 local frames = native.internal("procedure/frame")
+local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 
 local expiry = {}
@@ -19,10 +17,10 @@ local function applies(block)
   return has_check and options.active and options.recheck and not options.verify_after_leave or false
 end
 
----@param name string
+---@param note notes.Note
 ---@param block procedure.Block
 ---@return integer  its record; 0: there is none
-local function mark_of(name, block) return (native.recorded("mark", name .. ": " .. block.path) or {}).record or 0 end
+local function mark_of(note, block) return (note(block.path):read() or {}).record or 0 end
 
 --- The record at which the block was last entered; 0: somebody else has set its state.
 ---@param block procedure.Block
@@ -59,7 +57,7 @@ end
 --- True if `verify` has passed without the state, since the block was last entered.
 ---@param block procedure.Block
 ---@return boolean
-function expiry.is_recorded(block) return mark_of("expired", block) > last_entry(block) end
+function expiry.is_recorded(block) return mark_of(notes.expired, block) > last_entry(block) end
 
 --- Returns the function that a `verify` step polls.
 ---@param block procedure.Block
@@ -70,7 +68,7 @@ function expiry.checked(block, check)
   return function(s)
     local holds, seen, value = check(s)
     if holds ~= true or not has_ended(block) then return holds, seen, value end
-    native.append("mark", { path = "expired: " .. block.path })
+    notes.expired(block.path):set()
     -- A clean-up or a rollback has no state left to keep. expiry.confirm_undos and the next resume ask.
     if run.mode ~= "run" then return holds, seen, value end
     block.is_found_ended = true
@@ -107,7 +105,7 @@ function expiry.asks_to_repeat(block)
       continue = "you have checked that its work still holds: verify without the state" } }
   block.needs_no_state = answer == "continue"
   if block.needs_no_state then return false end
-  native.append("mark", { path = "repeated body: " .. block.path })
+  notes.repeated_body(block.path):set()
   block:set_phase("working")
   return true
 end
@@ -116,7 +114,7 @@ end
 ---@param block procedure.Block?
 ---@return integer
 function expiry.repeated_at(block)
-  return block and math.max(mark_of("repeated body", block), expiry.repeated_at(block.outer)) or 0
+  return block and math.max(mark_of(notes.repeated_body, block), expiry.repeated_at(block.outer)) or 0
 end
 
 return expiry

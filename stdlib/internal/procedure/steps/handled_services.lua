@@ -3,6 +3,7 @@
 local native = ...
 
 local connections = native.internal("connections")
+local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local step_kind = native.internal("step_kind")
 local waiting = native.internal("waiting")
@@ -35,7 +36,7 @@ local function name_of(place) return type(place) == "table" and "local" or nativ
 local function recorded(handler)
   local list = {}
   while true do
-    local fact = native.recorded("fact", ("%s/service %d"):format(handler.path, #list + 1))
+    local fact = notes.handled_service(handler.path, #list + 1):read()
     if not fact then return list end
     list[#list + 1] = fact.value
   end
@@ -60,7 +61,7 @@ end
 function services.record(handler, place, name, as_user, state)
   if not handler or native.is_plan() then return end
   if not state_before(handler, place, name) then
-    native.record_value("fact", { path = ("%s/service %d"):format(handler.path, #recorded(handler) + 1) },
+    notes.handled_service(handler.path, #recorded(handler) + 1):record_value(
       { place = name_of(place), name = name, state = state,
         as_user = as_user == nil and (connections[place] or {}).as_user or as_user })
   end
@@ -69,10 +70,8 @@ end
 
 ---@param place any
 ---@param name string
----@return string
-local function removal_fact(place, name)
-  return ("removed service %s on %s"):format(name:gsub("%.service$", ""), name_of(place))
-end
+---@return notes.Entry
+local function removal_of(place, name) return notes.removed_service(name:gsub("%.service$", ""), name_of(place)) end
 
 ---@type table<string, true?>
 local planned_removals = {}
@@ -85,8 +84,8 @@ function services.forget_plan() planned_removals, tolerant = {}, {} end
 ---@param place any
 ---@param name string
 function services.uninstall(place, name)
-  local path = removal_fact(place, name)
-  if native.is_plan() then planned_removals[path] = true else native.record_value("fact", { path = path }, true) end
+  local removal = removal_of(place, name)
+  if native.is_plan() then planned_removals[removal.path] = true else removal:record_value(true) end
 end
 
 --- name of a place -> the finished ready steps that may have started a service there
@@ -128,10 +127,10 @@ local function is_started_by_run(handler, place, name)
 end
 
 ---@param handler procedure.Handler
----@param what string
+---@param what notes.Note
 ---@param name string
 local function note(handler, what, name)
-  if not native.is_plan() then native.record_value("fact", { path = handler.path .. "/" .. what }, name) end
+  if not native.is_plan() then what(handler.path):record_value(name) end
 end
 
 --- True if the health check cannot succeed after the handler's undo: a service stays stopped, or has only the
@@ -139,8 +138,8 @@ end
 ---@param handler procedure.Handler
 ---@return boolean
 function services.skips_health_check(handler)
-  return native.recorded("fact", handler.path .. "/left stopped") ~= nil
-    or not handler.options.verify_undo and native.recorded("fact", handler.path .. "/new service") ~= nil
+  return notes.left_stopped(handler.path):read() ~= nil
+    or not handler.options.verify_undo and notes.new_service(handler.path):read() ~= nil
 end
 
 --- True in the undo of a handler that found the service running.
@@ -167,18 +166,18 @@ function services.before_change(place, name, options, read_status)
   elseif not handler then
     read_status()
   elseif step_kind.is_undo(path) then
-    local removal = removal_fact(place, name)
-    local is_removed = planned_removals[removal] or native.recorded("fact", removal)
+    local removal = removal_of(place, name)
+    local is_removed = planned_removals[removal.path] or removal:read()
     local status = not is_removed and waiting.try(read_status, { "service.not_found" }) or NOT_INSTALLED
     services.record(handler, place, name, options.as_user, status.state)
     local before = state_before(handler, place, name) or status.state
     if before ~= "stopped" and status ~= NOT_INSTALLED then
       if not is_started_by_run(handler, place, name) then return nil end
-      note(handler, "new service", name)
+      note(handler, notes.new_service, name)
       -- The undos of earlier steps may need the service, such as one that drops a database.
       if before ~= "failed" and before ~= "changing" then return nil end
     end
-    note(handler, "left stopped", name)
+    note(handler, notes.left_stopped, name)
     return status
   elseif native.is_plan() then
     waiting.try(read_status, { "service.not_found" })  -- the body may install it

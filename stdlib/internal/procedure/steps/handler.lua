@@ -1,6 +1,7 @@
 -- ctx:handler: a step that follows the changes of its body, in a run and also in a rollback.
 local native = ...
 
+local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local planned = native.internal("procedure/plans/planned")
@@ -42,11 +43,6 @@ local function change_range(paths)
   return first, last
 end
 
---- The fact of a handler that has ended without a step: it had nothing to do, or a hook has replaced it.
----@param path string
----@return string
-local function ended_fact(path) return "end of the handler " .. path end
-
 ---@param path string  of a handler
 ---@return table?  the native.step_state of its latest step
 function handlers.last_round(path)
@@ -71,7 +67,7 @@ function handlers.unfinished_round(path)
   while native.step_state(step_kind.round_of(path, number + 1)) do number = number + 1 end
   local round_path = step_kind.round_of(path, number)
   local record = native.step_state(round_path)
-  if record and record.ever_finished or not record and native.recorded("fact", ended_fact(path)) then return nil end
+  if record and record.ever_finished or not record and notes.handler_ended(path):read() then return nil end
   local is_known_failure = false
   for _, change in ipairs(record and native.attempt_changes(round_path) or {}) do
     local has_result = change.answered and not (change.error or {}).maybe_applied
@@ -140,7 +136,7 @@ end
 ---@param handler procedure.Handler
 ---@return integer?
 local function inherited_at(handler)
-  local mark = native.recorded("mark", "inherited handler " .. handler.path)
+  local mark = notes.inherited_handler(handler.path):read()
   if not mark and run.host_records then return native.internal("procedure/others/foreign_blocks").due_since(handler) end
   if not mark or not mark.may_run then return nil end
   return (handler.options.repeatable or not mark.has_begun) and mark.record or nil
@@ -241,8 +237,8 @@ function handlers.run(name, options, body)
   if run.dropped then run.dropped.add_to(handler) end
   local result = (run.mode == "plan" and plan or run.resume_plan and plan_resume or follow_changes)(handler, name)
   handler.has_ended = true
-  if run.mode == "run" and not native.step_state(path) and not native.recorded("fact", ended_fact(path)) then
-    native.append("fact", { path = ended_fact(path), value = true })
+  if run.mode == "run" and not native.step_state(path) and not notes.handler_ended(path):read() then
+    notes.handler_ended(path):set()
   end
   if not result then table.insert(run.skipped_handlers, handler) end
   return result or steps.new_result(path, false)

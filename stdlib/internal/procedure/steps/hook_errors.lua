@@ -5,6 +5,7 @@ local native = ...
 
 local doubt = native.internal("procedure/questions/doubt")
 local frames = native.internal("procedure/frame")
+local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local text = native.internal("front/text")
 
@@ -18,10 +19,6 @@ local hook_errors = {}
 --- Those that no ctx:try has caught, and those that wait to be raised again.
 ---@type procedure.HookError[], procedure.HookError[]
 local raised, caught = {}, {}
-
----@param path string  of a ctx:try
----@return string
-local function fact_path(path) return "errors of hooks in " .. path end
 
 ---@param path string  of the hook's group
 ---@param failure any
@@ -38,7 +35,7 @@ function hook_errors.catch(path)
   if not inside[1] then return end
   raised = text.map(raised, function(one) return not text.find(inside, one) and one end)
   text.append(caught, inside)
-  native.record_value("fact", { path = fact_path(path) }, text.map(inside, function(one)
+  notes.hook_errors(path):record_value(text.map(inside, function(one)
     return { path = one.path, message = native.redact_as_stored(one.message) }
   end), true)
 end
@@ -46,16 +43,12 @@ end
 --- Call it for a ctx:try whose outcome an earlier process has recorded.
 ---@param path string
 function hook_errors.replay(path)
-  text.append(caught, (native.recorded("fact", fact_path(path)) or { value = {} }).value)
+  text.append(caught, notes.hook_errors(path):value() or {})
 end
-
----@param one procedure.HookError
----@return string
-local function accepted_mark(one) return "accepted error of " .. one.path end
 
 ---@return procedure.HookError[]
 local function open_errors()
-  return text.map(caught, function(one) return not native.recorded("mark", accepted_mark(one)) and one end)
+  return text.map(caught, function(one) return not notes.accepted_hook_error(one.path):read() and one end)
 end
 
 --- The library has gone past the hook's step, so the hook cannot run again.
@@ -64,7 +57,7 @@ local function ask(one)
   doubt.halt { path = one.path, key = one.path .. " (hook)@1", choices = { "continue" }, in_tests = "continue",
     text = ('The hook "%s" has failed, and does not run again: %s\n'):format(one.path, one.message),
     meanings = { continue = "you have checked or done by hand what the hook was for" } }
-  native.append("mark", { path = accepted_mark(one) })
+  notes.accepted_hook_error(one.path):set()
 end
 
 --- Raises a caught error again. In a resume, the operator decides. Inside a ctx:try it would be caught once more.

@@ -2,6 +2,7 @@
 -- each time. Also reads the errors of other records back.
 local native = ...
 
+local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local planned = native.internal("procedure/plans/planned")
@@ -61,14 +62,14 @@ function recorded.fact(name, fn, options)
     if not in_step then frames.claim("fact", path) end
     return planned_fact(path, fn, options.assume)
   end
-  local record = native.recorded("fact", path)
+  local record = notes.script_fact(path):read()
   -- Inside a step, a second attempt reaches the same facts again.
   if not in_step then frames.claim("fact", path) end
   local frame = frames.current()
-  local function read(record_path)
+  local function read(entry)
     if run.resume_plan then return planned_fact(path, fn, options.assume) end
     local value = frames.tracked(path .. " (fact)", { done = fn }, function() return (frames.reading(fn)) end)
-    return native.record_value("fact", { path = record_path }, value)
+    return entry:record_value(value)
   end
   local may_be_stale = can_be_stale(frame, fn, options)
   if record and may_be_stale then
@@ -81,8 +82,8 @@ function recorded.fact(name, fn, options)
   if options.if_unrecorded ~= nil and replay.skips(path) then return options.if_unrecorded end
   if frames.replaying_for_cleanup() then frames.unwind(path) end
   if may_be_stale then native.internal("procedure/present/checks").compare_before_read() end
-  if run.resume_plan then return read(path) end
-  return native.guard_cut_stdout(read(path))
+  if run.resume_plan then return read(notes.script_fact(path)) end
+  return native.guard_cut_stdout(read(notes.script_fact(path)))
 end
 
 local function boolean_answer(what, name, reached, seen)

@@ -4,6 +4,7 @@ local native = ...
 
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
+local notes = native.internal("procedure/records/notes")
 local check_pause = native.internal("procedure/steps/pause")
 local continuation = native.internal("procedure/past/continuation")
 local doubt = native.internal("procedure/questions/doubt")
@@ -424,8 +425,8 @@ local function try_to_run(step, record)
     harmless = steps.is_harmless(step.options) or native.internal("procedure/steps/cleanup").before(step.path)
       and true })
   if step.options.irreversible and (step.options.undo or not step.options.needs_no_undo) then
-    local mark = step.options.undo and "partly irreversible: " or "irreversible: "
-    native.append("mark", { path = mark .. step.path, what = step.options.irreversible })
+    local mark = step.options.undo and notes.partly_irreversible or notes.irreversible
+    mark(step.path):append { what = step.options.irreversible }
   end
   local function work(tracker)
     step.tracker = tracker

@@ -1,6 +1,7 @@
--- The facts of a ready step are recorded as STEP/NAME. The journal masks what follows a text such as "password=", also
--- in a path. So a step such as `line login ^password=` gets the checksum of its path in place of STEP.
+-- Reads what a ready step has remembered (notes.step_memory).
 local native = ...
+
+local notes = native.internal("procedure/records/notes")
 
 local facts = {}
 
@@ -9,24 +10,16 @@ local facts = {}
 ---@return string
 function facts.step_id(step_path) return native.sha256(step_path):sub(1, 16) end
 
----@param step_path string
----@param name string
----@return string
-function facts.path(step_path, name)
-  local path = step_path .. "/" .. name
-  return native.redact_as_stored(path) == path and path or ("step %s/%s"):format(facts.step_id(step_path), name)
-end
-
 --- Older journals have the masked path, which a step's backup may share with its other facts.
 ---@param step_path string
 ---@param name string
 ---@return any
 local function read_masked(step_path, name)
-  local masked = native.redact_as_stored(step_path .. "/" .. name)
-  if not native.recorded("fact", masked) then return nil end
+  local memory, masked = notes.step_memory, native.redact_as_stored(step_path .. "/" .. name)
+  if not native.recorded(memory.kind, masked, memory.name) then return nil end
   local folder = native.run_folder()
   for _, record in ipairs(native.read_run(folder).records) do
-    local value = record.k == "fact" and record.path == masked and native.stored_value(folder.path, record.value)
+    local value = memory:owns(record) and record.path == masked and native.stored_value(folder.path, record.value)
     if type(value) == "table" then
       local is_backup = tostring(value.path):sub(-16) == facts.step_id(step_path)
       if is_backup and name:find("backup$") or value.digest and name == "before" then return value end
@@ -38,7 +31,7 @@ end
 ---@param name string
 ---@return any  nil: not recorded
 function facts.read(step_path, name)
-  local record = native.recorded("fact", facts.path(step_path, name))
+  local record = notes.step_memory(step_path, name):read()
   local fetched = native.internal("procedure/run").fetched
   if fetched and fetched.hides(step_path, record) then return nil end
   if record then return record.value end

@@ -7,6 +7,7 @@ local file = native.internal("site/file")
 local frames = native.internal("procedure/frame")
 local hook_actions = native.internal("procedure/steps/hook_actions")
 local names = native.internal("names")
+local notes = native.internal("procedure/records/notes")
 local planned = native.internal("procedure/plans/planned")
 local run = native.internal("procedure/run")
 local steps = native.internal("procedure/steps/step")
@@ -101,8 +102,8 @@ end
 ---@param step procedure.HookedStep
 ---@return boolean
 local function has_work(step)
-  local decision = step.path .. "/site hooks apply"
-  if native.recorded("fact", decision) then return true end
+  local decision = notes.hooks_apply(step.path)
+  if decision:read() then return true end
   local record = native.step_state(step.path)
   if run.mode ~= "run" or record and record.settled or native.answer(step.path) then return false end
   if record and record.changed then
@@ -113,7 +114,7 @@ local function has_work(step)
   local is_replay = frames.replaying_for_cleanup()
   if is_replay and not (record and record.reopened and not record.given_up) then return false end
   if run.resume_plan and not is_replay then return has_planned_work(step) end
-  if step.is_check and not is_replay then return native.record_value("fact", { path = decision }, true) end
+  if step.is_check and not is_replay then return decision:record_value(true) end
   local reached, seen, value = ask_goal(step)
   if reached then
     step.is_idle = true
@@ -124,7 +125,7 @@ local function has_work(step)
     frames.fail("procedure.refused", ("the step %q has to run now, but its hooks in %s cannot run inside a finished "
       .. "ctx:try; do the step's work by hand, then resume"):format(step.path, file.path))
   end
-  return native.record_value("fact", { path = decision }, true)
+  return decision:record_value(true)
 end
 
 ---@param step procedure.HookedStep
@@ -143,9 +144,9 @@ local function drop_late_hooks(step)
   local is_late = run.mode ~= "run" or record.settled or record.changed or native.answer(step.path)
     or native.group_ended(frames.path(group_name(step, "replace", 1)))
   for _, kind in ipairs { "before", "replace", "after" } do
-    local fact = ("%s/site hook %s"):format(step.path, kind)
-    if step.hooks[kind][1] and not native.recorded("fact", fact) then
-      if is_late then step.hooks[kind] = {} else native.record_value("fact", { path = fact }, true) end
+    local fact = notes.has_hook(step.path, kind)
+    if step.hooks[kind][1] and not fact:read() then
+      if is_late then step.hooks[kind] = {} else fact:record_value(true) end
       if is_late and run.mode == "run" then
         native.warn(("the step %q ran before %s had `%s` for it, so that hook is skipped")
           :format(step.path, file.path, kind))

@@ -1,6 +1,7 @@
 -- Hosts of ctx:rolling that fail within max_fail: the run continues, and ends as failed with their names.
 local native = ...
 
+local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local recorded = native.internal("procedure/steps/recorded")
@@ -11,9 +12,6 @@ local tolerated = {}
 --   around    path -> true for the frames around the host. Its own path does not tell them: a name may have a "/"
 --   is_final  a `try` around it has its outcome, so no resume runs it again
 local hosts = {}
-
-local function fact_path(name) return frames.path(name) .. "/failed within max_fail" end
-local function final_fact_path(try_path, number) return try_path .. "/host that stays failed " .. number end
 
 local function frames_around()
   local paths, frame = {}, frames.current()
@@ -29,12 +27,12 @@ function tolerated.add(name, failure)
     native.internal("plan/certain").note_tolerated(frames.path(name), failure)
   end
   if run.mode == "plan" or frames.replaying_for_cleanup() then return end
-  native.record_failure("fact", { path = fact_path(name) }, failure, true)
+  notes.tolerated_failure(frames.path(name)):record_failure(failure, true)
 end
 
 --- The error with which the run went on behind this host of the current frame, or nil.
 function tolerated.recorded_error(name)
-  local record = native.recorded("fact", fact_path(name))
+  local record = notes.tolerated_failure(frames.path(name)):read()
   return record and recorded.error(record.value)
 end
 
@@ -45,8 +43,8 @@ function tolerated.record_final(path)
   for _, host in ipairs(hosts) do
     if host.around[path] then
       count = count + 1
-      native.append("fact", { path = final_fact_path(path, count),
-        value = { path = host.path, name = host.name, message = host.message } })
+      notes.final_failure(path, count):append {
+        value = { path = host.path, name = host.name, message = host.message } }
     end
   end
   return count > 0 and count or nil
@@ -58,7 +56,7 @@ function tolerated.add_final(path, count)
   around[path] = true
   for _, host in ipairs(hosts) do known[host.path] = true end
   for number = 1, count do
-    local host = native.recorded("fact", final_fact_path(path, number)).value
+    local host = notes.final_failure(path, number):read().value
     if not known[host.path] then
       hosts[#hosts + 1] = { path = host.path, name = host.name, message = recorded.message(host), around = around }
     end

@@ -2,6 +2,7 @@
 -- its body.
 local native = ...
 
+local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local doubt = native.internal("procedure/questions/doubt")
@@ -69,7 +70,7 @@ end
 -- that an outer clean-up reopened.
 local function replay_try(record, name, path, body, codes)
   if native.has_steps_within(path) then replay_frame(name, path, body, codes) end
-  if native.recorded("fact", "errors of hooks in " .. path) then
+  if notes.hook_errors(path):read() then
     run.hook_errors = native.internal("procedure/steps/hook_errors")
     run.hook_errors.replay(path)
   end

@@ -2,7 +2,7 @@
 -- then leaves the block, so that the service runs as the process has found it.
 local native = ...
 
-local decision_facts = native.internal("procedure/records/decision_facts")
+local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
@@ -43,7 +43,7 @@ end
 ---@param block procedure.Block
 function unused_round.record(block)
   for _, round in ipairs(block:open_rounds()) do
-    native.append("mark", { path = decision_facts.unused_round_mark(block.path, round.number) }, true)
+    notes.unused_round(step_kind.round_of(block.path, round.number)):set(true)
     local outer = block.outer
     while outer do
       for _, part in ipairs { "enter", "leave" } do

@@ -3,6 +3,7 @@
 local native = ...
 
 local doubt = native.internal("procedure/questions/doubt")
+local notes = native.internal("procedure/records/notes")
 
 local unused_secret = {}
 
@@ -33,8 +34,8 @@ end
 ---@param arguments table  of the change
 function unused_secret.before_change(step, arguments)
   for secret, entry in pairs(generated) do
-    local mark = "sent: " .. entry.path
-    if not native.recorded("mark", mark)
+    local mark = notes.sent_secret(entry.path)
+    if not mark:read()
       and native.internal("inputs/secret_use").contains(arguments, native.reveal(secret)) then
       if entry.skipped_by then
         doubt.halt { path = step, key = step .. " (new value)@0", choices = { "continue" },
@@ -42,7 +43,7 @@ function unused_secret.before_change(step, arguments)
             :format(step, entry.path, entry.skipped_by),
           meanings = { continue = "the two values may differ" } }
       end
-      native.append("mark", { path = mark })
+      mark:set()
     end
   end
 end
