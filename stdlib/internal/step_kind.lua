@@ -91,6 +91,11 @@ end
 ---@return string?  nil: it is a clean-up of the script
 function step_kind.left_block(path) return path:match("^(.*) %(leave%)$") end
 
+--- Names the step where its path might be masked, and names its backup. The path is already without secrets.
+---@param path string
+---@return string
+function step_kind.id_of(path) return native.sha256(path):sub(1, 16) end
+
 --- The undo that stops a service which did not run before its handler.
 ---@param handler string  its path or its name
 ---@return string

@@ -1,7 +1,6 @@
 -- The recorded result of the last comparison (ensure/resume/comparison.lua).
 local native = ...
 
-local notes = native.internal("procedure/records/notes")
 local text = native.internal("front/text")
 
 ---@class history.ComparedSubject
@@ -18,16 +17,6 @@ local text = native.internal("front/text")
 ---@field not_checked history.ComparedSubject[]
 
 local comparison = {}
-
----@param run history.Run
----@return history.Comparison
-function comparison.of(run)
-  local all = { differences = {}, not_checked = {} }
-  for _, value in ipairs(notes.comparison:values_in(run)) do
-    for name, list in pairs(all) do text.append(list, value[name]) end
-  end
-  return all
-end
 
 ---@param entry history.ComparedSubject
 ---@return string

@@ -17,6 +17,10 @@ local text = native.internal("front/text")
 ---@field change_count integer
 ---@field step table<string, table>  by path
 ---@field change table<integer, table>  by id
+---@field first_record table<string, table?>  by path: the first `step` record
+---@field last_record table<string, table?>  by path: the last one
+---@field first_end table<string, integer?>  by path: the record with which the step first finished
+---@field last_end table<string, integer?>  and last
 ---@field sessions history.Session[]
 ---@field owed table[]  clean-ups: path, error
 ---@field files table[]
@@ -57,11 +61,10 @@ local function split_path(path)
 end
 
 ---@param run history.Run
----@param described table<string, table>  path -> its `step` record
-local function describe_steps(run, described)
+local function describe_steps(run)
   for _, step in ipairs(run.steps) do
     local prefix, path = step_kind.split(step.path)
-    local record, undo = described[step_kind.forward(step.path)] or {}, run.step[step_kind.undo_of(step.path)]
+    local record, undo = run.last_record[step_kind.forward(step.path)] or {}, run.step[step_kind.undo_of(step.path)]
     step.own_parts, step.title = record.parts or split_path(path), prefix == "" and record.title or nil
     step.parts = text.append({}, step.own_parts)
     step.parts[1] = prefix .. step.parts[1]
@@ -80,9 +83,10 @@ end
 function Run.read(folder, last_of_script)
   local run = setmetatable(native.read_run(folder, last_of_script), Run)
   run.step, run.change, run.sessions = {}, {}, {}
+  run.first_record, run.last_record, run.first_end, run.last_end = {}, {}, {}, {}
   for _, step in ipairs(run.steps) do run.step[step.path] = step end
   for _, change in ipairs(run.changes) do run.change[change.id] = change end
-  local described, session, last_fetched = {}, nil, native.fetched_records(folder.path)
+  local session, last_fetched = nil, native.fetched_records(folder.path)
   for _, record in ipairs(run.records) do
     if record.k == "start" or record.k == "session" then
       session = { first = record, ended = record.t }
@@ -95,9 +99,14 @@ function Run.read(folder, last_of_script)
     if session and record.k == "result" then session.result = record end
     -- A fetched journal chooses no login (team/fetched.lua), so the host of a record is reached by its name.
     if record.login and record.n <= last_fetched then record.login = { host = tostring(record.login.host) } end
-    if record.k == "step" then described[record.path] = record end
+    local path = record.path
+    if record.k == "step" then
+      run.first_record[path], run.last_record[path] = run.first_record[path] or record, record
+    elseif record.k == "end" and record.state ~= "failed" then
+      run.first_end[path], run.last_end[path] = run.first_end[path] or record.n, record.n
+    end
   end
-  describe_steps(run, described)
+  describe_steps(run)
   run.is_script = run.start ~= nil and run.start.script == true
   run.is_prompt = run.is_script and run.start.prompt == true
   run.is_running = not (run.result or run.abandoned or run.rolled_back or run.state_text:find("^killed"))
@@ -212,7 +221,11 @@ end
 ---@return history.Comparison
 function Run:comparison()
   local has_ended = self.state == "done" or self.state == "rolled_back" or self.state == "partial"
-  return has_ended and native.internal("history/comparison").of(self) or { differences = {}, not_checked = {} }
+  local all = { differences = {}, not_checked = {} }
+  for _, value in ipairs(has_ended and notes.comparison:values_in(self) or {}) do
+    for name, list in pairs(all) do text.append(list, value[name]) end
+  end
+  return all
 end
 
 --- The handlers that a caught failure has left out of a run that is done (procedure/steps/due_handlers.lua).
@@ -238,8 +251,8 @@ end
 --- The directories in which ready steps have kept what they replaced (ensure/paths/backups.lua).
 ---@return { step: string, host: string, path: string }[]
 function Run:backups()
-  local step_id, by_id, is_listed = native.internal("procedure/steps/step_facts").step_id, {}, {}
-  for _, step in ipairs(self.steps) do by_id[step_id(step.path)] = step.path end
+  local by_id, is_listed = {}, {}
+  for _, step in ipairs(self.steps) do by_id[step_kind.id_of(step.path)] = step.path end
   return text.map(self:records_of("fact"), function(fact)
     -- The name of a fact may be masked, so the directory's name identifies the step.
     local is_candidate = fact.path:find("backup$") or fact.path:find("***", 1, true)

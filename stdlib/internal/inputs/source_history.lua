@@ -10,10 +10,6 @@ local text = native.internal("front/text")
 ---@field path string
 ---@field present string  the version that the file has now
 
----@class inputs.History: history.Run
----@field first table<string, table>  path -> the first `step` record
----@field finished_at table<string, integer?>  path -> the record with which the step last finished
-
 local source_history = {}
 
 --- Notes that the run itself writes a file that its own steps send. Such a change is no edit.
@@ -34,18 +30,14 @@ function source_history.other_version(use)
 end
 
 --- Reads the journal, and the last version of each file that each step has used.
----@return inputs.History
+---@return history.Run
 ---@return table<string, table>  by step and file
 local function read()
   local history = native.internal("history/run").read(native.run_folder(), 0)
   local uses, rendered = {}, {}
-  history.first, history.finished_at = {}, {}
   for _, record in ipairs(history.records) do
     if record.k == "source" then record.file = sources.here(record.file) end
-    if record.k == "end" and record.state ~= "failed" then history.finished_at[record.path] = record.n end
-    if record.k == "step" then
-      history.first[record.path] = history.first[record.path] or record
-    elseif record.k == "source" and record.path then
+    if record.k == "source" and record.path then
       uses[record.path .. "\n" .. record.file] = record
     elseif record.k == "source" and record.group then
       rendered[record.group] = rendered[record.group] or {}
@@ -74,14 +66,14 @@ local function names_file(call, file)
 end
 
 --- The record that ended the last step which has written the source itself; 0: none. Such a change is no edit.
----@param history inputs.History
+---@param history history.Run
 ---@param file string
 ---@return number
 local function last_own_write(history, file)
   local last = 0
   for _, change in ipairs(history.changes) do
     local step = history.step[change.step]
-    local subjects = step and history.first[step.path].subjects
+    local subjects = step and history.first_record[step.path].subjects
     local writes = false
     for _, subject in ipairs(subjects or {}) do
       writes = writes or text.starts(subject, "local ") and native.absolute_path(subject:sub(#"local " + 1)) == file
@@ -98,7 +90,7 @@ local function last_own_write(history, file)
 end
 
 --- True if a resume would not read the source for this step again.
----@param history inputs.History
+---@param history history.Run
 ---@param use table
 ---@return boolean
 local function has_used(history, use)
@@ -106,8 +98,8 @@ local function has_used(history, use)
   if not step then return false end
   if step.finished then return step.state ~= "skipped" end
   -- Unlike a ready step, another one whose `run` has returned may only wait for its goal.
-  return step.reopened and (history.finished_at[use.path] or 0) > use.n
-    or step.acted and not history.first[use.path].subjects and step.state == "begun"
+  return step.reopened and (history.last_end[use.path] or 0) > use.n
+    or step.acted and not history.first_record[use.path].subjects and step.state == "begun"
 end
 
 --- Compares the journal with sources.latest.
@@ -120,7 +112,7 @@ function source_history.outdated()
     local use = uses[key]
     use.present = source_history.other_version(use)
     if not use.present or not has_used(history, use) then return nil end
-    if source_history.is_generated(use.file) and not (history.first[use.path] or {}).subjects then return nil end
+    if source_history.is_generated(use.file) and not (history.first_record[use.path] or {}).subjects then return nil end
     -- The files of a test's model have no lasting time.
     if history.start.mock and text.starts(use.version, "modified ") then return nil end
     own_writes[use.file] = own_writes[use.file] or last_own_write(history, use.file)

@@ -79,7 +79,7 @@ function backups.recorded(step) return (backups.fact(step.path) or {}).path end
 function backups.choose(target, step, uid)
   if native.is_plan() then return tostring(native.unknown("backup")) end
   local run, options = native.run_folder(), target.options
-  local own = "/" .. run.id:gsub("[^%w.-]", "_") .. "/" .. run.nonce .. facts.step_id(step.path)
+  local own = "/" .. run.id:gsub("[^%w.-]", "_") .. "/" .. run.nonce .. native.internal("step_kind").id_of(step.path)
   if target.kind == "local" and not options.as_user and not options.backups then
     return step:remember(WITH_JOURNAL, { path = native.absolute_path(run.path) .. "/backups-" .. uid .. own }).path
   end

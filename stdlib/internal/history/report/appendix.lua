@@ -41,12 +41,12 @@ end
 
 --- True for the checksums and the backup path that a ready step records for its undo.
 ---@param record table
----@param steps table<string, true>
+---@param steps table<string, table?>
 ---@return boolean
 local function is_for_undo(record, steps)
   local step, name = notes.step_memory:key_of(record)
-  return steps[step] == true and (name == "before" or name == "backup")
-    or steps[notes.state_left:key_of(record)] == true
+  return steps[step] ~= nil and (name == "before" or name == "backup")
+    or steps[notes.state_left:key_of(record)] ~= nil
 end
 
 ---@param page report.Html
@@ -84,8 +84,6 @@ end
 
 ---@param page report.Html
 return function(page)
-  local steps = {}
-  for _, record in ipairs(page.run:records_of("step")) do steps[record.path] = true end
   local function section(title, entries, add)
     if #entries == 0 then return end
     page:add("<section><h2>%s</h2>\n<dl>\n", title)
@@ -94,7 +92,7 @@ return function(page)
   end
   section("Questions", page.run:records_of("answer", "decided"), add_answer)
   section("Facts and checks", text.map(page.run:records_of("fact", "try", "require", "log"), function(record)
-    return not is_for_undo(record, steps) and record
+    return not is_for_undo(record, page.run.first_record) and record
   end), add_fact)
   section("Who worked on it", page.run.sessions, add_session)
   add_origin(page)

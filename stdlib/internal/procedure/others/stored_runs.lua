@@ -59,10 +59,7 @@ end
 ---@return boolean
 local function has_known_subjects(run, folder)
   if run.by_hand then return false end
-  local steps = {}
-  for _, record in ipairs(native.internal("history/run").read(folder, 0):records_of("step")) do
-    steps[record.path] = record
-  end
+  local steps = native.internal("history/run").read(folder, 0).last_record
   return not text.map(run.calls, function(call)
     local step = steps[step_kind.forward(call.step or "")] or {}
     return check.hides_subjects { is_command = call.is_command, is_of_handler = call.is_of_handler,

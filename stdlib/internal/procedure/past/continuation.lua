@@ -15,7 +15,19 @@ local raw_pcall, raw_error = native.pcall, error
 
 local continuation = {}
 
-local journal = decision_facts.live_journal
+---@type procedure.JournalView
+local journal = {
+  step = native.step_state,
+  changes = native.attempt_changes,
+  calls = native.attempt_calls,
+  note = function(note) return note:read() end,
+  has_inputs = function(path, call) return native.internal("procedure/records/reads").are_stored(path, call) end,
+  rechecks = function(path)
+    local block = text.find(run.blocks, path, "path")
+    return block and block.options.recheck
+  end,
+  is_edited = function() return run.is_edited end,
+}
 
 local MOST_LISTED = 20
 

@@ -50,22 +50,13 @@ function late_work.note_missed(path)
   return followers[path] == true
 end
 
----@type { resumes: integer[], first_end: table<string, integer?> }?
-local known_timeline
+---@type history.Run?
+local history
 
---- The journal records at which each resume began, and at which each step first finished.
----@return { resumes: integer[], first_end: table<string, integer?> }
+---@return history.Run
 local function timeline()
-  if known_timeline then return known_timeline end
-  local resumes, first_end = {}, {}
-  for _, record in ipairs(native.read_run(native.run_folder()).records) do
-    if record.k == "session" then table.insert(resumes, record.n) end
-    if record.k == "end" and record.state ~= "failed" and not first_end[record.path] then
-      first_end[record.path] = record.n
-    end
-  end
-  known_timeline = { resumes = resumes, first_end = first_end }
-  return known_timeline
+  history = history or native.internal("history/run").read(native.run_folder(), 0)
+  return history
 end
 
 --- The record at which the step first finished, if an earlier process has finished it.
@@ -78,7 +69,9 @@ function late_work.first_end(path) return timeline().first_end[path] end
 ---@param early integer
 ---@return boolean
 local function is_of_later_process(late, early)
-  return late > early and text.map(timeline().resumes, function(at) return early < at and at < late end)[1] ~= nil
+  return late > early and text.map(timeline().sessions, function(session)
+    return early < session.first.n and session.first.n < late
+  end)[1] ~= nil
 end
 
 --- The earlier steps of the procedure that have written or read a subject of this one.

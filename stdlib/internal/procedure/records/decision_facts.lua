@@ -4,7 +4,6 @@ local native = ...
 
 local call_log = native.internal("procedure/records/call_log")
 local notes = native.internal("procedure/records/notes")
-local run = native.internal("procedure/run")
 local step_kind = native.internal("step_kind")
 
 local decision_facts = {}
@@ -17,20 +16,7 @@ local decision_facts = {}
 ---@field note fun(note: notes.Entry): notes.Record?  its last record
 ---@field has_inputs fun(path: string, call: procedure.Call): boolean  the reads before that call are stored
 ---@field rechecks (fun(block: string): boolean?)?  the block's option in the script; nil: the journal has to tell
-
----@type procedure.JournalView
-decision_facts.live_journal = {
-  step = native.step_state,
-  changes = native.attempt_changes,
-  calls = native.attempt_calls,
-  note = function(note) return note:read() end,
-  has_inputs = function(path, call) return native.internal("procedure/records/reads").are_stored(path, call) end,
-  rechecks = function(path)
-    for _, block in ipairs(run.blocks) do
-      if block.path == path then return block.options.recheck end
-    end
-  end,
-}
+---@field is_edited (fun(): boolean?)?  the script has been edited; nil: it is not loaded
 
 --- The last `leave` of a block that has sent a change, unless its round was unused.
 ---@param journal procedure.JournalView
@@ -96,10 +82,10 @@ end
 ---@param log procedure.CallLog
 ---@return { path: string, is_certain: boolean }?
 local function lost_temp(journal, step, log)
-  local call, is_live = log.calls[log.expected], journal == decision_facts.live_journal
+  local call, is_live = log.calls[log.expected], journal.is_edited ~= nil
   local path = call and not call_log.has_succeeded(call) and (call.temp or call.later_temp)
   -- An edited script may do without the file.
-  if not path or is_live and run.is_edited then return nil end
+  if not path or is_live and journal.is_edited() then return nil end
   -- The process that reports a failure has yet to delete its files. A killed one has left them.
   local is_lost = not native.real_path(path) or not is_live and step.state == "failed"
   return is_lost and { path = path, is_certain = call.temp ~= nil } or nil

@@ -11,6 +11,7 @@
 local native = ...
 
 local Note = native.internal("procedure/records/note")
+local step_kind = native.internal("step_kind")
 
 ---@param kind "fact"|"mark"
 ---@return fun(template: string, encode: function?): notes.Note
@@ -94,7 +95,7 @@ notes.handled = mark "handled: <step>"
 --- also in a path. So a step such as `line login ^password=` gets its checksum in place of its path.
 notes.step_memory = fact("<step>/<name>", function(step, name)
   local path = step .. "/" .. name
-  return native.redact_as_stored(path) == path and step or "step " .. checksum(step), name
+  return native.redact_as_stored(path) == path and step or "step " .. step_kind.id_of(step), name
 end)
 --- { target, kind, outcomes, subjects, key, ... }: what a ready step manages, and hashes of the state that it has left
 --- (ensure/resume/record.lua). The step comes last, because a suffix would be masked after a name like "PASSWORD=".

@@ -178,9 +178,7 @@ local function run_block(block, body)
   if not has_ended and is_open then fail(block, value, "body") end
   if has_ended and is_open then finish(block) end
   if not ok then raw_error(value, 0) end
-  if not notes.block_ended(block.path):read() then
-    notes.block_ended(block.path):set(true)
-  end
+  if not notes.block_ended(block.path):read() then notes.block_ended(block.path):set(true) end
   return value
 end
 

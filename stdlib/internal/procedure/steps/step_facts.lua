@@ -2,13 +2,9 @@
 local native = ...
 
 local notes = native.internal("procedure/records/notes")
+local step_kind = native.internal("step_kind")
 
 local facts = {}
-
---- Also the name of the step's backup. The path of a step is already without secrets.
----@param step_path string
----@return string
-function facts.step_id(step_path) return native.sha256(step_path):sub(1, 16) end
 
 --- Older journals have the masked path, which a step's backup may share with its other facts.
 ---@param step_path string
@@ -21,7 +17,7 @@ local function read_masked(step_path, name)
   for _, record in ipairs(native.read_run(folder).records) do
     local value = memory:owns(record) and record.path == masked and native.stored_value(folder.path, record.value)
     if type(value) == "table" then
-      local is_backup = tostring(value.path):sub(-16) == facts.step_id(step_path)
+      local is_backup = tostring(value.path):sub(-16) == step_kind.id_of(step_path)
       if is_backup and name:find("backup$") or value.digest and name == "before" then return value end
     end
   end
