@@ -271,7 +271,7 @@ module.record("TargetOptions", "How ready steps work on a target", {
 ---@param ctx any
 ---@param caller string
 local function check_context(ctx, caller)
-  if ctx and rawequal(ctx, native.internal("procedure/main").context) then return end
+  if ctx and rawequal(ctx, native.internal("procedure/definitions").context) then return end
   frames.fail("usage.argument", caller .. ": the first argument must be the `ctx` of a procedure's `run`")
 end
 

@@ -2,11 +2,13 @@
 local native = ...
 
 local declare = native.internal("declare")
+local definitions = native.internal("procedure/definitions")
+local hooked = native.internal("procedure/steps/hooked")
 local main = native.internal("procedure/main")
 local params = native.internal("library/params")
 local recorded = native.internal("procedure/steps/recorded")
+local run = native.internal("procedure/run")
 local try = native.internal("procedure/steps/try")
-local steps = native.internal("procedure/steps/step")
 local group = native.internal("procedure/steps/group")
 local cleanup = native.internal("procedure/steps/cleanup")
 local frames = native.internal("procedure/frame")
@@ -14,9 +16,8 @@ local frames = native.internal("procedure/frame")
 -- Already now, because a script may read at its top level.
 native.internal("inputs/script_reads").watch()
 
--- Fleets and ready steps are layers above procedures.
+-- Fleets are a layer above procedures.
 function main.load_fleet() return native.internal("fleet/coordinator") end
-native.internal("procedure/run").load_path_steps = function() return native.internal("ensure/resume/recorded_step") end
 
 local module = declare.module("ops.procedure", "Runbooks that can be planned, resumed and rolled back", {
   doc = [[
@@ -236,7 +237,7 @@ module.fn { "define",
   doc = "Define a procedure; its name is the path of its file",
   run = function(definition)
     local procedure = native.mark_procedure({})
-    main.keep(procedure, check_definition(definition))
+    definitions.keep(procedure, check_definition(definition))
     return procedure
   end,
 }
@@ -294,7 +295,7 @@ module.fn { "run_id",
   doc = "Return the id of the current run, for a message that advises a command. `last` may be another run by then",
   example = [[
 print("continue with: opshost resume " .. require("ops.procedure").run_id())]],
-  run = function() return native.internal("procedure/run").id or "RUN" end,
+  run = function() return run.id or "RUN" end,
 }
 module.record("LastOptions", "Which runs count", { { "target", "string", "only runs on this host" } })
 module.fn { "last",
@@ -488,7 +489,7 @@ module.record("RollingOptions", "How to process hosts in batches", {
 
 local method, context = module.object("Context", "The first argument of a procedure's `run`: its methods record their"
   .. " results in the journal. The field `ctx.planning` is true in a plan")
-main.context = context
+definitions.context = context
 
 --- Only a `timeout` that the script has given applies to commands.
 local function with_timeout(options)
@@ -516,7 +517,10 @@ method { "require",
     { "options", "RequireOptions?", "whether a resume checks it again" } },
   waits = true, raises = { "procedure.require", "procedure.not_boolean" },
   doc = "Check a precondition. A resume checks it again until a later change has taken effect",
-  run = recorded.require }
+  run = function(name, fn, options)
+    if not native.step_path() or run.mode == "plan" then return recorded.require(name, fn, options) end
+    native.internal("procedure/present/in_step").require(name, fn)
+  end }
 method { "guard",
   params = { { "name", "string", "the condition" }, { "fn", "function", "returns a boolean and the observed state" },
     { "body", "function", "the changes that it protects" },
@@ -534,7 +538,7 @@ method { "step",
   doc = "Make changes as one recorded step; skipped if its goal is already reached",
   run = function(name, options)
     if type(options) == "function" then options = { run = options, every = 1 } end
-    return steps.step(name, with_timeout(options))
+    return hooked.step(name, with_timeout(options))
   end }
 method { "wait",
   params = { { "name", "string", "its name" },
@@ -555,7 +559,7 @@ method { "wait",
       error(reached, 0)
     end
     if native.step_path() then return native.internal("procedure/present/in_step").wait(name, options) end
-    return steps.step(name, options)
+    return hooked.step(name, options)
   end }
 method { "handler",
   params = { { "name", "string", "its name" }, { "step", "HandlerOptions", "what to do after a change" },
@@ -626,8 +630,9 @@ method { "last",
   returns = "any", returns_doc = "{state, result, facts}, or nil",
   doc = "The state of the latest run that sent a change",
   run = function(name, options)
-    local shardable = native.internal("procedure/run").shardable
-    if shardable then shardable.refuse_method("last", "a pod has no run history") end
+    if run.definition.shardable then
+      native.internal("procedure/steps/shardable").refuse_method("last", "a pod has no run history")
+    end
     return native.last_run(name, options.target)
   end }
 method { "log",
@@ -659,10 +664,7 @@ method { "raise_hook_errors",
     .. " short has ended, such as a switch. ctx:call and ctx:rolling do the same after their work",
   example = [[
 ctx:raise_hook_errors()]],
-  run = function()
-    local hook_errors = native.internal("procedure/run").hook_errors
-    if hook_errors then hook_errors.raise() end
-  end }
+  run = function() native.internal("procedure/steps/hook_errors").raise() end }
 method { "fail",
   params = { { "text", "string", "the problem" }, { "seen", "any", "the observed state" } },
   raises = { "procedure.failed" },

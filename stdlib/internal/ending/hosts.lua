@@ -54,7 +54,7 @@ end
 ---@param run history.Run
 ---@return { path: string?, names: string[], done: table<string, true?>, are_hosts: boolean? }?
 local function last_loop(run)
-  if not run.start.fleet then return native.internal("procedure/run").loop end
+  if not run.start.fleet then return native.internal("procedure/frame").last_loop end
   local done = {}
   for _, item in ipairs(run:records_of("item")) do done[item.path:match("[^/]*$")] = true end
   return { names = run.start.targets or {}, done = done, are_hosts = true }

@@ -24,7 +24,8 @@ function model.of(target)
   return known
 end
 
-native.internal("procedure/run").forget_model = function() by_target, modelled_changes = {}, 0 end
+--- Ends the plan with which a rollback looks ahead.
+function model.forget() by_target, modelled_changes = {}, 0 end
 
 function model.count_change() modelled_changes = modelled_changes + 1 end
 

@@ -3,6 +3,8 @@
 local native = ...
 
 local frames = native.internal("procedure/frame")
+local hooked = native.internal("procedure/steps/hooked")
+local ready_steps = native.internal("procedure/ready_steps")
 local records = native.internal("ensure/resume/record")
 local run = native.internal("procedure/run")
 local Step = native.internal("ensure/step_memory")
@@ -47,10 +49,6 @@ local steps = native.internal("procedure/steps/step")
 ---@field is_repeated boolean?  recheck.lua or repetition.lua has made it unfinished again
 ---@field has_unsure_value boolean?  it wants another state now, perhaps only because of the run's own changes
 ---@field outdated_by string?  the digest of its new wanted state
-
---- The last comparison. Most runs end without it, so it is loaded on first use.
----@param with_old_content table<string, true?>
-local function compare(with_old_content) native.internal("ensure/resume/comparison").at_end(with_old_content) end
 
 --- target and subject -> the latch of the step that works on it
 local busy = {}
@@ -137,7 +135,8 @@ return function(target, default_name, given, ...)
   local key = target:step_key(default_name, given)
   local trial = records.trials[native.fiber()]
   if trial then return trial(key, goals) end
-  if given.name and run.dropped and run.dropped.is_edited and goals[1].is_path and not goals[2] then
+  local dropped = given.name and run.id and run.resuming and native.internal("procedure/present/dropped_steps")
+  if dropped and dropped.is_active and dropped.is_edited and goals[1].is_path and not goals[2] then
     key = native.internal("ensure/resume/corrected_path")(key, goals[1].subject)
   end
   local step = setmetatable({ path = frames.path(key) }, Step)
@@ -146,17 +145,16 @@ return function(target, default_name, given, ...)
   for i, goal in ipairs(goals) do ready.subjects[i] = target.id .. " " .. goal.subject end
   function ready.wanted_now() return records.wanted(ready) end
   function ready.wanted_before() return records.read(step.path).wanted end
-  run.compare = compare
   if run.resuming and run.mode == "run" then native.internal("ensure/resume/recheck")(ready) end
   if frames.rechecks(ready.frame) then native.internal("ensure/resume/first_comparison")(ready) end
-  if not native.is_plan() and not ready.frame.is_left_out then table.insert(run.ready_steps, ready) end
+  if not native.is_plan() and not ready.frame.is_left_out then table.insert(ready_steps.all, ready) end
   local options = options_of(ready)
   options.key, options.sensitive, options.kind = key, given.sensitive, ready.kind
   options.host, options.subject = target.name, goals[#goals].subject
   options.source_subject = goals[#goals].source_subject
   local name = given.name or options.kind
   -- The hooks are outside, because their steps may have the same subject.
-  return steps.hooked(name, options, function(own)
+  return hooked.around(name, options, function(own)
     return exclusively(target.id .. " " .. goals[#goals].subject, function() return steps.without_hooks(name, own) end)
   end)
 end

@@ -64,10 +64,10 @@ function Target.new(at, options)
   if connection then
     self.name = connection.name or connection.host .. (connection.port and ":" .. connection.port or "")
     if options.as_user == nil then options.as_user = connection.as_user end
-    native.internal("procedure/run").accounts[connection.name or connection.host] = options.as_user or nil
+    native.internal("procedure/ready_steps").accounts[connection.name or connection.host] = options.as_user or nil
   elseif self.kind == "Container" or self.kind == "Pod" then
     self.name = self.id:match("([^ ]+)>$")
-    if native.internal("procedure/run").dropped then table.insert(Target.opened, self) end
+    if native.internal("procedure/present/dropped_steps").is_active then table.insert(Target.opened, self) end
   else
     frames.fail("usage.argument", "ops.ensure.on: expected the module `local`, a host from ssh.connect, a container or"
       .. " a pod, got " .. native.describe(at))

@@ -6,6 +6,7 @@ local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local cleanup = native.internal("procedure/steps/cleanup")
+local record_setup = native.internal("procedure/others/record_setup")
 local shardable = native.internal("procedure/steps/shardable")
 local skips = native.internal("procedure/questions/skips")
 local fan_out = native.internal("fan_out")
@@ -73,7 +74,7 @@ local function assignment_maker(definition, p, request)
     work.request = { mode = mode, name = definition.name, script = work.script, params = own, shard = {
       parallel = fleet.options.parallel, hosts = hosts,
       inventory = chosen and { file = work.inventory, limit = work.limit, outside = chosen.outside_record() },
-      host_records = run.record_setup,
+      host_records = record_setup.own,
       -- Whether to roll back is decided here, for all shards.
       options = { yes = given.yes, answers = fleet.answers, on_failure = "stop",
         answer_words = given.answer_words, answers_file = given.answers_file,

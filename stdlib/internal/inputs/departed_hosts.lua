@@ -5,8 +5,10 @@ local native = ...
 local answers = native.internal("procedure/questions/answers")
 local chosen = native.internal("inventory/chosen")
 local doubt = native.internal("procedure/questions/doubt")
+local edits = native.internal("inputs/edits")
 local frames = native.internal("procedure/frame")
 local run = native.internal("procedure/run")
+local points = native.internal("procedure/points")
 local text = native.internal("front/text")
 local with_local_reads = native.internal("with_local_reads")
 
@@ -18,20 +20,18 @@ local is_departed = {}
 ---@type table<string, true?>
 local has_ended = {}
 
---- Reads the inventory as it is now. Returns false if it has all hosts of the run, or cannot be read.
----@return boolean
+--- Reads the inventory as it is now. If it cannot be read, no host counts as departed.
 function departed_hosts.find()
   local ok, inventory = native.pcall(with_local_reads, chosen.whole)
   if not ok and native.is_stop(inventory) then error(inventory, 0) end
-  if not ok or not inventory then return false end
+  if not ok or not inventory then return end
   local is_listed = {}
   for _, name in ipairs(inventory:names()) do is_listed[name] = true end
   for _, host in ipairs(chosen.outline()) do is_departed[host.name] = not is_listed[host.name] or nil end
-  if not next(is_departed) then return false end
+  if not next(is_departed) then return end
   for _, item in ipairs(native.internal("history/run").read(native.run_folder(), 0):records_of("item")) do
     has_ended[item.path] = true
   end
-  return true
 end
 
 --- Ends the run unless the operator accepts the departed hosts among these.
@@ -44,7 +44,7 @@ function departed_hosts.confirm(names, are_items)
   end)
   if not departed[1] then return end
   local hosts = table.concat(departed, ", ")
-  if run.accepts_edits then
+  if edits.are_accepted then
     native.warn("the run continues on these hosts, which have left the inventory: " .. hosts)
   else
     local leave_out = ("To leave them out: %s\n"):format(answers.line_without(departed))
@@ -55,5 +55,11 @@ function departed_hosts.confirm(names, are_items)
   end
   for _, name in ipairs(departed) do is_departed[name] = nil end
 end
+
+points.plug("inputs/departed_hosts", {
+  loop_begins = function(names)
+    if not frames.replaying_for_cleanup() then departed_hosts.confirm(names, true) end
+  end,
+})
 
 return departed_hosts

@@ -2,6 +2,7 @@
 -- about each step when the resume reaches it.
 local native = ...
 
+local edits = native.internal("inputs/edits")
 local old_content = native.internal("inputs/old_content")
 local run = native.internal("procedure/run")
 local source_history = native.internal("inputs/source_history")
@@ -14,7 +15,7 @@ local edited_sources = {}
 ---@return inputs.OldStep
 local function as_step(use) return { path = use.path, host = use.host, source = use.file, group = use.group } end
 
---- Raises unless the operator accepts the edits. Sets run.outdated and run.rewritten, and writes nothing.
+--- Raises unless the operator accepts the edits. Sets edits.outdated and edits.rewritten, and writes nothing.
 ---@param records inputs.Use[]  all of the run
 ---@return inputs.Use[]  the records that spare the next resume this question
 function edited_sources.check(records)
@@ -30,12 +31,12 @@ function edited_sources.check(records)
     if not record.path and not record.group then accepted[record.file] = not differs end
   end
   local outdated = {}
-  if sources.may_differ then outdated, run.rewritten = source_history.outdated() end
+  if sources.may_differ then outdated, edits.rewritten = source_history.outdated() end
   local unconfirmed = text.map(outdated, function(use)
-    if not use.group then run.outdated[use.path] = use end
+    if not use.group then edits.outdated[use.path] = use end
     return not accepted[use.file] and use
   end)
-  local refusal = unconfirmed[1] and not run.accepts_edits
+  local refusal = unconfirmed[1] and not edits.are_accepted
     and old_content.ask(text.map(unconfirmed, as_step), native.ask_yes_or_no)
   if refusal then error(refusal, 0) end
   return text.map(unconfirmed, function(use)

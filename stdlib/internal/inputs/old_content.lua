@@ -2,8 +2,10 @@
 -- those that keep the old content.
 local native = ...
 
+local edits = native.internal("inputs/edits")
 local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
+local points = native.internal("procedure/points")
 local text = native.internal("front/text")
 
 ---@class inputs.OldStep
@@ -55,7 +57,7 @@ function old_content.ask(steps, ask)
     return native.new_error("answer.needed", message
       .. "\nThere is no terminal to confirm this; restore the inputs, or resume with --edited", fields)
   end
-  run.accepts_edits = answer
+  edits.are_accepted = answer
   return not answer and native.new_error("procedure.refused", "not resumed with edited inputs", fields) or nil
 end
 
@@ -75,10 +77,10 @@ function old_content.add(ready, is_repeated)
   ready.outdated_by = ready.wanted_now()
   table.insert(outdated, ready)
   -- A step after a fan-out may use its results, which the resume itself has just completed.
-  if run.has_begun and not ready.frame.item and not is_repeated then
+  if native.internal("procedure/steps/step").has_begun and not ready.frame.item and not is_repeated then
     acceptance(ready):set()
   end
-  if run.accepts_edits then old_content.confirm() else run.confirm_edits = old_content.confirm end
+  if edits.are_accepted then old_content.confirm() end
 end
 
 ---@param question string
@@ -90,25 +92,23 @@ end
 
 --- Ends the whole run, unless the operator accepts the edits. An error would count as the failure of one item.
 function old_content.confirm()
+  if accepted_count == #outdated then return end
   while open_question do native.wait_latch(open_question, "the answer about edited inputs") end
   local new = text.map(table.move(outdated, accepted_count + 1, #outdated, 1, {}), function(ready)
     return not acceptance(ready):read() and ready
   end)
-  if new[1] and not run.accepts_edits and not run.aborted then
+  if new[1] and not edits.are_accepted and not run.aborted then
     local latch = native.latch()
     open_question = latch
     local _, failure = native.pcall(old_content.ask, text.map(new, entry_of), ask_in_run)
     open_question = nil
     native.open_latch(latch)
     if native.is_stop(failure) then error(failure, 0) end
-    if failure then
-      run.aborted = native.new_stop("procedure.aborted", "the inputs of the run have changed")
-      run.aborted.failure, run.aborted.is_refusal = failure, true
-    end
+    if failure then run.refuse("the inputs of the run have changed", failure) end
   end
   if new[1] and run.aborted then error(run.aborted, 0) end
   for i = accepted_count + 1, #outdated do acceptance(outdated[i]):set() end
-  accepted_count, run.confirm_edits = #outdated, nil
+  accepted_count = #outdated
 end
 
 --- True if the step was finished with other inputs, and has not run since.
@@ -143,5 +143,7 @@ function old_content.report(of_sources)
   end
   return paths
 end
+
+points.plug("inputs/old_content", { before_work = old_content.confirm })
 
 return old_content

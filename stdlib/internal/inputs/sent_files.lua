@@ -15,7 +15,7 @@ local function is_regular_file(path)
   return ok and info.type == "file"
 end
 
---- prelude.lua calls it with the arguments of each change.
+--- Gets the arguments of each change.
 ---@param change string
 ---@param ... any
 return function(change, ...)

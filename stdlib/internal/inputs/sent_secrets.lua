@@ -4,9 +4,8 @@ local native = ...
 
 local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
+local points = native.internal("procedure/points")
 local text = native.internal("front/text")
-
-local sent_secrets = {}
 
 local MOST_NAMED = 3
 
@@ -21,8 +20,6 @@ local MOST_NAMED = 3
 ---@type inputs.SecretSource[]
 local sources = {}
 local values_read = 0
----@type table<string, string>  a placeholder -> why no change may contain it
-local forbidden = {}
 
 local function add_new_sources()
   for _, read in ipairs(native.secrets_read_after(values_read)) do
@@ -117,22 +114,15 @@ local function before_storing(source, step, value)
   notes.used_secret(#source.stored, source.name):append { value = fact }
 end
 
---- prelude.lua calls it with the arguments of each change, before the gate sees them.
 ---@param change string
 ---@param ... any
 local function before_change(change, ...)
   add_new_sources()
-  local step = (sources[1] or next(forbidden) or run.unused_secret) and native.step_path()
+  local step = sources[1] and native.step_path()
   if not step then return end
   local use, arguments = native.internal("inputs/secret_use"), { n = select("#", ...), ... }
-  for placeholder, reason in pairs(forbidden) do
-    if use.contains(arguments, placeholder) then
-      error(native.new_error("procedure.refused", change .. " was not sent, because " .. reason), 0)
-    end
-  end
-  if run.unused_secret and run.mode == "run" then run.unused_secret.before_change(step, arguments) end
   -- Storing the key takes two syncs. They come before the first change, because a later one may be within an outage.
-  if sources[1] and run.mode == "run" then native.internal("inputs/digest").key_id() end
+  if run.mode == "run" then native.internal("inputs/digest").key_id() end
   for _, source in ipairs(sources) do
     for _, value in ipairs(source.values) do
       if use.is_stored(change, arguments, value, source.name) then before_storing(source, step, value) end
@@ -140,12 +130,6 @@ local function before_change(change, ...)
   end
 end
 
---- Call it when the journal is open.
-function sent_secrets.watch() run.before_each_change(before_change) end
+points.plug("inputs/sent_secrets", { before_change = before_change })
 
---- Refuses each change that contains this text.
----@param placeholder string
----@param reason string
-function sent_secrets.forbid(placeholder, reason) forbidden[placeholder] = reason end
-
-return sent_secrets
+return {}

@@ -1,6 +1,7 @@
 -- Records the sources of steps: the local files behind templates, copies and archives.
 local native = ...
 
+local edits = native.internal("inputs/edits")
 local frames = native.internal("procedure/frame")
 local run = native.internal("procedure/run")
 local step_kind = native.internal("step_kind")
@@ -87,7 +88,7 @@ function sources.note(file, use)
   if run.mode == "plan" and file.modified and not by_time then sources.planned[file.path] = file.sha256 end
   -- The files of a pod are copies with a time of their own.
   if run.mode ~= "run" or by_time and run.shard then return end
-  run.has_sources = true
+  edits.has_sources = true
   local earlier = sources.latest[file.path]
   sources.may_differ = sources.may_differ or earlier ~= nil and earlier.sha256 ~= file.sha256
   sources.latest[file.path] = { sha256 = file.sha256, modified = file.modified }

@@ -3,15 +3,19 @@
 local native = ...
 
 local run = native.internal("procedure/run")
+local points = native.internal("procedure/points")
 local step_kind = native.internal("step_kind")
 
 local raw_pcall, raw_error = native.pcall, error
 
 local LONG_INTEGER = ("%d"):rep(15)
 
-local frames = {}
+local frames = {
+  --- The last outermost loop of a forward run (steps/group.lua).
+  ---@type { path: string, names: string[], done: table<string, true>, are_hosts: boolean }?
+  last_loop = nil,
+}
 local by_id, last_id = {}, 0
-local has_begun = false
 
 local function fail(code, message)
   raw_error(native.new_error(code, message), 0)
@@ -53,74 +57,22 @@ end
 ---@return boolean
 function frames.rechecks(frame) return run.resuming and run.mode == "run" and not frame.is_left_out end
 
---- True if a handler or a block there may run again later, so that it needs to know the checks before it.
+--- True if this process may run a handler or a block again that the script has passed.
+---@return boolean
+function frames.may_run_again()
+  return run.rolls_back or run.mode == "run" and (run.resuming or run.on_failure ~= "stop")
+end
+
+--- True if a handler or a block there needs to know the checks before it.
 ---@param frame table
 ---@return boolean
-function frames.collects_checks(frame)
-  local may_run_again = run.rolls_back or run.mode == "run" and (run.resuming or run.on_failure ~= "stop")
-  return may_run_again and not frame.is_left_out
-end
+function frames.collects_checks(frame) return frames.may_run_again() and not frame.is_left_out end
 
 --- The `command_timeout` of the procedure, for a step in this frame. It does not apply to a function of the site.
 ---@param frame table
 ---@param options table  of the step
 ---@return number?  nil: one hour
 function frames.default_timeout(frame, options) return not options.is_of_site and frame.default_timeout or nil end
-
---- The functions of a step that the site has written; nil: it has none.
----@param options table  with `roots`, if the engine has wrapped them
----@return table<string, function>?
-local function roots_of(options)
-  local roots, own = nil, options.roots or options
-  for _, name in ipairs { "run", "done", "verify" } do
-    if own[name] and native.internal("procedure/records/source_text").is_of_site(own[name]) then
-      roots = roots or {}
-      roots[name] = own[name]
-    end
-  end
-  return roots
-end
-
---- Calls fn(tracker), and stores what the functions in `options` write to variables meanwhile.
----@param path string
----@param options table
----@param fn fun(tracker: procedure.Tracker?): any ...
----@return any ...
-function frames.tracked(path, options, fn)
-  local roots = run.records_inputs and not native.step_path() and not native.is_read_only() and roots_of(options)
-  if not roots then return fn(nil) end
-  return native.internal("procedure/past/tracker")(path, roots, options.sensitive, fn)
-end
-
---- Restores those writes, in place of a call of these functions.
----@param path string
----@param options table
-function frames.restore_variables(path, options)
-  if run.has_lanes and not options.is_ready_step then
-    native.internal("procedure/past/variables").restore(path, roots_of(options) or {})
-  end
-end
-
---- Calls the body of a frame in the lane of its fiber.
----@param frame table
----@param body function
----@param ... any
----@return any ...
-local function run_in_lane(frame, body, ...)
-  local lanes = native.internal("procedure/lanes")
-  if not run.has_lanes then lanes.begin() end
-  local lane = lanes.current()
-  local outer = lane.scope
-  run.has_lanes, lane.scope = true, outer or frame.path
-  return (function(ok, ...)
-    lane.scope = outer
-    if not ok and not native.is_stop((...)) then native.internal("procedure/present/unreached").fail_frame((...)) end
-    if not ok then raw_error((...), 0) end
-    if run.confirm_variables and not lane.parent then run.confirm_variables() end
-    if run.mode == "run" then native.internal("procedure/present/unreached").end_frame(frame) end
-    return ...
-  end)(raw_pcall(body, ...))
-end
 
 --- True inside the item of a skipped host, which may use only the journal (skips.lua).
 ---@return boolean
@@ -205,7 +157,7 @@ function frames.with_view(fields, fn, ...)
   frame.views = frame.views or {}
   table.insert(frame.views, last_id)
   by_id[last_id] = setmetatable(fields, { __index = frame, __newindex = frame })
-  if run.dropped then run.dropped.note_position(fields) end
+  points.call("frame_begins", fields, true)
   return frames.scoped({ frame = last_id }, fn, ...)
 end
 
@@ -241,15 +193,6 @@ function frames.handler_paths()
   return paths[1] and paths
 end
 
---- The value of `field` in the nearest frame that has it.
----@param field string
----@return any
-local function nearest(field)
-  local frame = frames.current()
-  while frame and not frame[field] do frame = frame.parent end
-  return frame and frame[field]
-end
-
 --- True if the path belongs to another item of a loop around the frame.
 ---@param frame table
 ---@param path string
@@ -268,7 +211,11 @@ end
 
 --- True if a clean-up is registered around the caller.
 ---@return boolean
-function frames.has_cleanups() return nearest("cleanups") ~= nil end
+function frames.has_cleanups()
+  local frame = frames.current()
+  while frame and not frame.cleanups do frame = frame.parent end
+  return frame ~= nil
+end
 
 --- The point of no return that the caller has passed, with its reason. That of a parallel item counts once the item has
 --- ended.
@@ -284,6 +231,28 @@ function frames.no_return(frame)
   return frame and frame.no_return
 end
 
+--- True if the error has one of the codes; "mysql.*" stands for all of mysql.
+function frames.has_code(failure, codes)
+  for _, pattern in ipairs(codes) do
+    if failure.code == pattern then return true end
+    if pattern:sub(-2) == ".*" and failure.code:sub(1, #pattern - 1) == pattern:sub(1, -2) then return true end
+  end
+  return false
+end
+
+--- True if a `try` around the caller lists the error's code. `replayed`: only one with a recorded outcome counts; else
+--- only one without.
+function frames.is_caught(failure, replayed)
+  if native.is_stop(failure) then return false end
+  local frame, object = frames.current(), native.to_error(failure)
+  while frame do
+    local counts = frame.caught and (frame.settled ~= nil) == replayed
+    if counts and frames.has_code(object, frame.caught) then return true end
+    frame = frame.parent
+  end
+  return false
+end
+
 --- Runs `fn` in read-only mode: changes, steps and clean-ups in it are refused.
 function frames.reading(fn, ...)
   return frames.scoped({ step = false, read_only = true }, fn, ...)
@@ -297,31 +266,15 @@ function frames.refuse_in_read_only(what, path)
     .. "or after that function")
 end
 
-local function check_visited(frame)
-  if run.dropped then return native.internal("procedure/present/dropped_check").end_frame(frame) end
-  if native.unvisited(frame.path)[1] then native.internal("procedure/present/unvisited")(frame) end
-end
-
--- Ends a frame after its body returned or raised; its clean-ups run in both cases.
+-- Ends a frame after its body returned or raised.
 local function finish(frame, ok, ...)
   local failure = not ok and (...) or nil
+  if frame.own_lane then frame.own_lane.scope = nil end
+  local is_accepted, objection = raw_pcall(points.call, "after_body", frame, ok, failure)
+  if not is_accepted then ok, failure = false, objection end
   -- A block that stays in effect fails its host, also if the script has caught the error.
   if ok and frame.block_failure then ok, failure = false, frame.block_failure end
-  if ok and run.mode == "run" and run.resuming and not frame.settled then
-    local fine, problem = raw_pcall(check_visited, frame)
-    if not fine then ok, failure = false, problem end
-  end
-  local has_ended = ok and not frame.incomplete
-  if frame.finished_cleanups and has_ended then native.internal("procedure/steps/cleanup").note_finished(frame) end
-  if frame.cleanups and native.is_plan() then
-    native.internal("procedure/steps/cleanup").plan_all(frame)
-  elseif frame.cleanups and not native.internal("procedure/steps/cleanup").has_to_wait(frame) then
-    -- Record the end first: clean-ups after it do not reopen steps.
-    if has_ended and not native.group_ended(frame.path) then
-      native.record("group", { path = frame.path }, true)
-    end
-    native.internal("procedure/steps/cleanup").run_all(frame, has_ended)
-  end
+  points.call("frame_ends", frame, ok and not frame.incomplete)
   if not ok and frame.parent and frames.is_unwinding(failure) then frame.parent.unwound = true end
   -- A reopened step can fail before steps that are done. If that failure is tolerated, it explains why they are missed.
   if not ok and frame.is_item and run.resuming and run.mode == "run" then native.visit_within(frame.path) end
@@ -332,11 +285,19 @@ local function finish(frame, ok, ...)
     frame.parent.no_return = frame.parent.no_return or frame.no_return
     native.end_part(frame.path)
     native.end_group(frame.path, failure)
-  elseif run.dropped and run.mode == "run" then
-    frames.shielded(native.internal("procedure/present/dropped_check").report)
   end
   if not ok then raw_error(failure, 0) end
   return ...
+end
+
+local function run_body(frame, scope, body, ...)
+  last_id = last_id + 1
+  frame.id, scope.frame, by_id[last_id] = last_id, last_id, frame
+  points.call("frame_begins", frame)
+  native.push_scope(scope)
+  -- The plan of a new run needs no lanes.
+  if run.mode ~= "plan" or run.rolls_back then frame.own_lane = native.internal("procedure/lanes").enter(frame.path) end
+  return finish(frame, raw_pcall(body, ...))
 end
 
 --- Runs `body` in a new frame. `scope` has further changes of the scope. Its `settled` is the state of the replay of a
@@ -349,9 +310,8 @@ function frames.within(segment, body, scope, ...)
   end
   local path = frames.path(segment)
   frames.claim("group", path)
-  last_id = last_id + 1
   scope = scope or {}
-  local frame = { id = last_id, path = path, parent = parent, settled = parent.settled or scope.settled,
+  local frame = { path = path, parent = parent, settled = parent.settled or scope.settled,
     caught = scope.caught, host = parent.host or scope.host, is_item = scope.is_item, enclosure = parent.enclosure,
     handler = parent.handler, procedure = scope.procedure or parent.procedure, is_procedure = scope.procedure ~= nil,
     uses = scope.uses or parent.uses, in_batch = scope.in_batch or parent.in_batch, hook = scope.hook,
@@ -360,30 +320,16 @@ function frames.within(segment, body, scope, ...)
     is_left_out = parent.is_left_out, block = scope.block or parent.block }
   -- A called procedure and a hook have their own default.
   frame.default_timeout = ((scope.procedure or scope.hook) and scope or parent).default_timeout
-  by_id[frame.id] = frame
-  if run.dropped then run.dropped.note_frame(frame) end
-  scope.frame = frame.id
   native.begin_group(path)
   native.begin_part(path)
-  native.push_scope(scope)
-  if run.records_inputs then return finish(frame, raw_pcall(run_in_lane, frame, body, ...)) end
-  return finish(frame, raw_pcall(body, ...))
+  return run_body(frame, scope, body, ...)
 end
 
 --- The frame of the run itself.
 function frames.root(uses, body, ...)
-  last_id = last_id + 1
-  local frame = { id = last_id, path = "", procedure = run.procedure, is_procedure = true, uses = uses,
-    forbid_skips = run.forbid_skips, default_timeout = run.default_timeout }
-  by_id[frame.id] = frame
-  if not has_begun and not run.fleet and (run.mode == "settle" or run.mode == "run" and run.resuming) then
-    native.internal("procedure/present/dropped_steps").begin()
-  end
-  has_begun = true
-  if run.dropped then run.dropped.note_frame(frame) end
-  native.push_scope { frame = frame.id, uses = uses }
-  if run.records_inputs and not run.fleet then return finish(frame, raw_pcall(run_in_lane, frame, body, ...)) end
-  return finish(frame, raw_pcall(body, ...))
+  local definition = run.definition
+  return run_body({ path = "", procedure = definition.name, is_procedure = true, uses = uses,
+    forbid_skips = definition.forbid_skips, default_timeout = definition.command_timeout }, { uses = uses }, body, ...)
 end
 
 --- Ends the current fiber when the replay reaches a part that was not done.

@@ -68,7 +68,16 @@ local function in_new_lane(fn)
   end
 end
 
-function lanes.begin() native.around_fiber = in_new_lane end
+--- Call it when a frame begins. From then on, each new fiber gets a lane.
+---@param path string  of the frame
+---@return procedure.Lane?  the lane, if this is its outermost frame. The frame's end has to clear its `scope`
+function lanes.enter(path)
+  native.around_fiber = in_new_lane
+  local lane = lanes.current()
+  if lane.scope then return nil end
+  lane.scope = path
+  return lane
+end
 
 ---@param field string
 ---@return boolean

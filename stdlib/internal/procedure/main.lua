@@ -1,10 +1,16 @@
 -- Runs a procedure: parameters, journal, the run itself, clean-ups, rollback.
 local native = ...
 
+local definitions = native.internal("procedure/definitions")
+local doubt = native.internal("procedure/questions/doubt")
+local held = native.internal("procedure/locks/held")
+local hook_errors = native.internal("procedure/steps/hook_errors")
 local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
-local tolerated = native.internal("procedure/steps/tolerated")
+local pause = native.internal("procedure/steps/pause")
+local points = native.internal("procedure/points")
+local rules = native.internal("procedure/rules")
 local inputs = native.internal("procedure/start/inputs")
 local locks = native.internal("procedure/locks/locks")
 local params = native.internal("library/params")
@@ -24,71 +30,10 @@ end
 
 -- nil: the site wants none
 local notifications
+-- nil: the run keeps no records on its hosts
+local record_key, host_records
 -- the result of a run that is done
 local returned
-
--- procedure value -> its definition
-local definitions = setmetatable({}, { __mode = "k" })
-
-function main.keep(procedure, definition)
-  definitions[procedure] = definition
-end
-
---- The definition of the procedure that a file returned; sets its name.
-function main.definition_of(procedure, name)
-  if not native.is_procedure(procedure) then
-    frames.fail("usage.procedure", '"' .. tostring(name) .. '" is not a procedure: its file returns '
-      .. (procedure == true and "nothing" or type(procedure)) .. ", not procedure.define{...}")
-  end
-  local definition = definitions[procedure]
-  definition.name = definition.name or name
-  return definition
-end
-
--- Hosts ---------------------------------------------------------------------------------------------------------------
-
-local function only_observes(definition)
-  for _, effect in pairs(definition.uses) do
-    if effect ~= "observe" then return false end
-  end
-  return true
-end
-
---- The hosts that a run locks. With `as_locks`, the names of their locks.
-function main.targets(definition, p, as_locks)
-  if definition.recorded_targets then return definition.recorded_targets end
-  local targets = {}
-  if only_observes(definition) then return targets end
-  for _, name in ipairs(params.names(definition)) do
-    local kind = definition.params[name].lock ~= false and definition.params[name].kind
-    if kind == "host" and p[name] then
-      local lock_as = as_locks and definition.params[name].lock_as
-      local word = lock_as and lock_as(p)
-      targets[#targets + 1] = word and ("%s on %s"):format(word, p[name]) or p[name]
-    end
-    if kind == "hosts" then
-      for _, host in ipairs(p[name] or {}) do targets[#targets + 1] = host end
-    end
-  end
-  table.sort(targets)
-  -- Two parameters may name the same host.
-  local distinct = {}
-  for i, host in ipairs(targets) do
-    if host ~= targets[i - 1] then distinct[#distinct + 1] = host end
-  end
-  return distinct
-end
-
---- The hosts of the parameters that take one. A loop works on those of a list.
-function main.single_hosts(definition, p)
-  local hosts = {}
-  for _, name in ipairs(params.names(definition)) do
-    if definition.params[name].kind == "host" then hosts[#hosts + 1] = p[name] end
-  end
-  return hosts
-end
-
--- Running -------------------------------------------------------------------------------------------------------------
 
 -- The result for the journal. The run is done, so a value that cannot be recorded is dropped.
 local function data_or_nil(value)
@@ -96,21 +41,25 @@ local function data_or_nil(value)
   return native.plain_data(value)
 end
 
--- Runs the body, with the deadline of --until if given.
 local function body(definition, p)
-  if run.departed_hosts then run.departed_hosts.confirm(main.single_hosts(definition, p), false) end
-  p = params.strict(definition, p)
-  if not run.options["until"] then return definition.run(main.context, p) end
-  local seconds = native.seconds_until(run.options["until"])
-  if not seconds then
-    frames.fail("usage.option", '--until takes a time of day ("05:00"), got "' .. run.options["until"] .. '"')
-  end
-  run.until_at = native.now() + seconds
-  native.deadline_begin(seconds)
-  local ok, value = raw_pcall(definition.run, main.context, p)
-  native.deadline_end()
-  if not ok then raw_error(value, 0) end
-  return value
+  inputs.confirm_hosts(definition, p)
+  return pause.until_deadline(definition.run, definitions.context, params.strict(definition, p))
+end
+
+-- Calls fn(...) in the frame of the whole run, under the rules of the present mode.
+local function in_root(uses, fn, ...)
+  rules.choose()
+  return frames.root(uses, fn, ...)
+end
+
+local function run_script(definition, p)
+  if run.resuming then native.internal("procedure/present/dropped_steps").begin() end
+  return in_root(definition.uses, body, definition, p)
+end
+
+local function report_done(with_old_content)
+  rules.choose()
+  points.call("run_done", with_old_content)
 end
 
 -- The checks that `opshost resume --rollback` makes before it loads the procedure.
@@ -123,7 +72,7 @@ local function check_rollback_allowed()
 end
 
 local function may_roll_back()
-  if run.forbids_own_rollback then
+  if run.resuming and native.internal("procedure/present/stale_facts").forbids_own_rollback then
     native.warn("the run stops instead of rolling back: only `resume --rollback` gives the undos the recorded facts")
     return false
   end
@@ -146,7 +95,7 @@ end
 
 -- True if the engine has stopped the run for a decision, which a rollback must not take for the operator.
 local function awaits_decision()
-  return run.aborted and run.aborted.is_refusal or run.awaits_reopened or run.fleet and run.fleet.awaits_decision()
+  return run.aborted and run.aborted.is_refusal or doubt.awaits_reopened or run.fleet and run.fleet.awaits_decision()
 end
 
 local function wants_rollback(failure)
@@ -159,7 +108,7 @@ end
 
 -- The coordinator of a fleet runs `fn` in place of the procedure.
 local function coordinate(fn)
-  return frames.root(run.fleet.uses, body, { params = {}, run = fn }, {})
+  return in_root(run.fleet.uses, body, { params = {}, run = fn }, {})
 end
 
 local function roll_back(definition, p)
@@ -168,8 +117,7 @@ local function roll_back(definition, p)
   run.mode = native.is_plan() and "plan" or "rollback"
   local uses = site_file.uses_with(definition.uses)  -- the site's steps are undone too
   native.push_scope { uses = uses, step = false }
-  local ok, failure = raw_pcall(frames.root, uses, native.is_plan() and rollback.plan or rollback.run,
-    after_failure)
+  local ok, failure = raw_pcall(in_root, uses, native.is_plan() and rollback.plan or rollback.run, after_failure)
   native.pop_scope()
   if not ok then raw_error(rawequal(failure, run.aborted) and failure.is_question and failure.failure or failure, 0) end
   local advice = definition.after_rollback and not run.shard and definition.after_rollback(p)
@@ -190,21 +138,6 @@ local function raise_both(first, second)
   raw_error(messages.both(first, second, run.fleet and second.cause or nil), 0)
 end
 
-local function report_unmatched_hooks()
-  if not run.site.steps or skips.items[1] then return end
-  local step_hooks = native.internal("procedure/steps/step_hooks")
-  if run.shard then return notes.shard_hooks():append { note = step_hooks.matches() } end
-  local of_shards = {}
-  if run.fleet and run.mode ~= "plan" then of_shards = run.fleet.hook_matches() end
-  if of_shards then step_hooks.report_unmatched(of_shards) end
-end
-
-local function check_earlier_run()
-  if not run.shard and (run.skipped_handlers[1] or run.is_unlocked and run.skipped_verify[1]) then
-    native.internal("procedure/start/earlier_run")()
-  end
-end
-
 -- True if the rollback has left something that it had to restore. The coordinator of a fleet tells for its shards.
 local function is_incomplete()
   if run.shard then return false end
@@ -215,7 +148,7 @@ end
 local function result_of(state, value)
   skips.report_unused()
   if skips.has_pending then return { state = "partial" } end
-  local foreign_block = run.host_records and state ~= "settled"
+  local foreign_block = host_records and state ~= "settled"
     and native.internal("procedure/others/foreign_blocks").left_in_effect()[1]
   return { state = state, value = data_or_nil(value), has_foreign_blocks = foreign_block and true or nil,
     is_incomplete = state == "rolled_back" and is_incomplete() or nil }
@@ -229,18 +162,18 @@ local function is_of_precondition(failure)
 end
 
 local function after(definition, p, ok, value)
-  if not ok and run.record_key and is_of_precondition(value) then
+  if not ok and record_key and is_of_precondition(value) then
     native.internal("procedure/others/warn_of_unfinished")()
   end
-  if ok and run.confirm_edits then
-    local is_accepted, failure = raw_pcall(run.confirm_edits)
+  if ok and run.resuming then
+    local is_accepted, failure = raw_pcall(native.internal("inputs/old_content").confirm)
     if not is_accepted then ok, value = false, failure end
   end
   if not ok and native.is_stop(value) and value.code == "interrupted" then
     frames.shielded(native.internal("procedure/past/tracked").warn_of_running)
   end
   if run.aborted then ok, value = false, run.aborted.failure end
-  if not ok and run.hook_errors then run.hook_errors.warn(value) end
+  if not ok then hook_errors.warn(value) end
   if run.shard and awaits_decision() then notes.shard_decision():append { note = true } end
   if not ok and wants_rollback(value) then
     local undone, second = raw_pcall(roll_back, definition, p)
@@ -252,21 +185,9 @@ local function after(definition, p, ok, value)
   local with_old_content = inputs.report(not ok and value)
   if run.resuming then native.internal("procedure/present/late_work").report() end
   if not ok then raw_error(value, 0) end
-  if run.hook_errors then run.hook_errors.report() end
-  report_unmatched_hooks()
-  check_earlier_run()
-  if not skips.has_pending then locks.report_unreached() end
-  local failed_hosts = tolerated.error()
-  if failed_hosts then raw_error(failed_hosts, 0) end
-  if (run.handlers[1] or locks.inherited_handlers()[1]) and not skips.has_pending then
-    native.internal("procedure/steps/due_handlers").report()
-  end
-  if run.resuming and run.ready_steps[1] then
-    frames.root(definition.uses, run.compare, with_old_content)
-  end
-  if run.host_records and not skips.has_pending then native.internal("procedure/others/foreign_blocks").finish() end
+  report_done(with_old_content)
   local result = result_of("done", value)
-  if run.host_records and result.state == "done" then run.host_records.finish "ended" end
+  if host_records and result.state == "done" then host_records.finish "ended" end
   returned = result.value
   return result
 end
@@ -274,7 +195,7 @@ end
 local function settle(definition, p, rolls_back)
   run.mode = "settle"
   replay.begin(rolls_back)
-  local ok, failure = raw_pcall(frames.root, definition.uses, body, definition, p)
+  local ok, failure = raw_pcall(run_script, definition, p)
   if run.aborted then raw_error(run.aborted.failure, 0) end
   if not ok and not frames.is_unwinding(failure) then
     -- An interrupt or a deadline is not the end of the replay.
@@ -286,7 +207,7 @@ local function settle(definition, p, rolls_back)
     if command.is_running then raw_error(command.failure, 0) end
   end
   if run.options.hand_over then return native.internal("procedure/locks/hand_over")(definition.uses) end
-  if run.unleft then raw_error(run.unleft, 0) end
+  if replay.unleft then raw_error(replay.unleft, 0) end
   if rolls_back then roll_back(definition, p) end
   for _, path in ipairs(not skips.has_pending and native.owed_cleanups() or {}) do
     local cause = not run.claimed["cleanup:" .. path] and replay.failure_before(path)
@@ -301,10 +222,9 @@ local function plan(definition, p)
     if not run.fleet then return body(definition, p) end
     run.fleet.plan(definition, p, function(own) body(definition, own) end)
   end
-  local ok, value = raw_pcall(frames.root, definition.uses, plan_all)
+  local ok, value = raw_pcall(in_root, definition.uses, plan_all)
   if not ok then raw_error(planned.passing(value, native.change_behind()) or value, 0) end
-  report_unmatched_hooks()
-  check_earlier_run()
+  report_done()
   return { state = "planned" }
 end
 
@@ -319,17 +239,17 @@ local function plan_rollback(definition, p, refusal)
 end
 
 local function read_site(definition, request)
-  run.site = site_file.read()
-  run.hooks = run.site.hooks or {}
+  local site = site_file.read()
+  site_file.in_use = site
   if request.shard then return end
-  if (run.site.on_start or run.site.on_finish) and not native.is_plan() then
+  if (site.on_start or site.on_finish) and not native.is_plan() then
     notifications = native.internal("procedure/start/notifications")
     notifications.prepare(definition, request.mode)
   end
-  if run.has_old_rules then return end
+  if definition.has_old_rules then return end
   -- A procedure's file need not require any module of its library.
   if not definition.name:find("/", 1, true) then registry.use(definition.name) end
-  native.internal("site/validation").before_run(run.site, request.mode, definition.name)
+  native.internal("site/validation").before_run(site, request.mode, definition.name)
   local copy = not definition.name:find("/", 1, true) and native.find_script(definition.name)
   if copy and not copy.is_built_in then
     native.internal("library/overrides").warn_if_outdated(definition.name, copy.file)
@@ -339,7 +259,7 @@ end
 --- The machine for the copy of a new run's journal; nil: it has none.
 local function new_copy(definition)
   local is_test = native.seam and not native.is_recording
-  local may_have_copy = run.changes and not (run.options.without_copy or run.fleet or run.shard or is_test
+  local may_have_copy = definition.makes_changes and not (run.options.without_copy or run.fleet or run.shard or is_test
     or native.is_observe_only())
   local target = run.options.journal_copy or may_have_copy and (native.project or {}).journal_copy
   return target and native.internal("team/start").connect(definition, target) or nil
@@ -349,19 +269,16 @@ local function begin(definition, p, request, fleet_options)
   run.options = request.options or {}
   run.resuming = request.mode ~= "run"
   run.options.answers = run.options.answers
-    and native.internal("procedure/questions/question").parse_answers(run.options.answers)
+    and native.internal("procedure/questions/answers").parse(run.options.answers)
   if run.options.plan_checksum then
     run.options.answers = native.internal("plan/saved_answers").add_to(run.options.answers,
       (native.saved_plan_inputs() or {}).questions)
   end
-  run.on_failure, run.forbid_skips = run.options.on_failure or definition.on_failure, definition.forbid_skips
-  run.default_timeout = definition.command_timeout
+  run.on_failure = run.options.on_failure or definition.on_failure
   run.is_edited = request.edited ~= nil or run.options.edited
-  run.records_inputs = request.mode ~= "plan"
   if request.mode == "cleanup" and not run.shard then
     run.options.resume_command = { verb = "cleanup", run = native.run_folder().id }
   end
-  for _, name in ipairs(main.targets(definition, p)) do run.targets[name] = true end
   if request.mode ~= "run" and request.mode ~= "plan" then
     run.rolls_back = request.mode:find("rollback") ~= nil or request.mode == "resume" and native.rolling_back()
     native.internal("step_kind").is_rollback = run.rolls_back
@@ -375,20 +292,20 @@ local function begin(definition, p, request, fleet_options)
   end
   if run.options.on_failure == "repl" then native.internal("procedure/questions/repair").prepare() end
   run.id = request.run
-  if run.id then locks.visit_inherited() end
+  if run.id then held.visit_inherited() end
   inputs.find_departed_hosts(request)
   if native.is_plan() then return end
   local fields, hosts = { mode = request.mode, edited = request.edited, ignored_runs = request.ignored_runs,
     skip_hosts = run.options.skip_hosts, skip_steps = run.options.skip_steps, obstacles = run.options.obstacles,
     accepts_edits = run.options.edited, without_plan = run.options.without_plan,
-    without_script = run.has_old_rules }, nil
+    without_script = definition.has_old_rules }, nil
   if request.mode == "run" then
     fields = { procedure = definition.name, summary = definition.summary, uses = definition.uses,
       source = definition.source, fleet = fleet_options, script = request.script, on_failure = definition.on_failure,
       unsafe_lua = native.unsafe_lua or nil,
       -- These tell the rules of the run: host/runtime/journal/records.hpp.
       api = 2, guards_way_back = true, knows_inputs = true, records_inputs = true, has_api_2_libraries = true }
-    run.start, fields.replaceable = fields, definition.replaceable or nil
+    held.start, fields.replaceable = fields, definition.replaceable or nil
   end
   if request.mode == "run" and native.chosen_inventory() or request.corrects_hosts then
     fields.inventory, hosts = native.internal("inventory/chosen").record()
@@ -418,15 +335,15 @@ local function begin(definition, p, request, fleet_options)
     fields.copy_is_optional = not definition.needs_journal_copy or nil
     native.internal("team/start").share_locks(definition)
   end
-  locks.take(main.targets(definition, p, true), function(beside)
-    native.begin_run(fields, main.targets(definition, p, true), request.mode == "run" and p or nil, hosts,
+  locks.take(definitions.targets(definition, p, true), function(beside)
+    native.begin_run(fields, definitions.targets(definition, p, true), request.mode == "run" and p or nil, hosts,
       copy, beside)
     run.id = native.run_folder().id
     if copy or is_moved then native.internal("team/machine").store(native.run_folder()) end
   end, locks.of_procedure(definition, p))
   function registry.on_use(library) native.append("library", native.internal("library/files").identity(library)) end
   inputs.begin(request)
-  native.internal("procedure/questions/doubt").record_given()
+  doubt.record_given()
   native.internal("plan/downloads").has_journal = not run.shard
   if run.resuming then native.internal("procedure/start/leftovers").delete() end
 end
@@ -452,24 +369,25 @@ end
 
 local function begin_host_records(definition)
   local history = not run.shard and native.internal("history/run").read(native.run_folder(), 0) or nil
-  run.record_setup = native.internal("procedure/others/record_setup").of(definition, history)
+  local setup = native.internal("procedure/others/record_setup").begin(definition, history)
   if run.fleet then return end
-  run.host_records = native.internal("procedure/others/host_records")
-  run.host_records.begin(run.record_setup, history)
+  host_records = native.internal("procedure/others/host_records")
+  host_records.begin(setup, history)
 end
 
 local function work(definition, p, request)
   if run.fleet then return work_as_fleet(definition, p, request) end
   if request.mode == "cleanup" then return settle(definition, p, false) end
   if run.rolls_back then return settle(definition, p, true) end
-  return after(definition, p, raw_pcall(frames.root, definition.uses, body, definition, p))
+  return after(definition, p, raw_pcall(run_script, definition, p))
 end
 
 --- request: {mode = "run" | "plan" | "resume" | "cleanup" | "rollback" | "plan rollback" | "preflight" | "help",
 ---   name =, arguments = | params =, options =}; "help" only checks whether the arguments ask for help.
 function main.run(procedure, request)
-  local definition = main.definition_of(procedure, request.name)
+  local definition = definitions.of(procedure, request.name)
   if request.mode == "help" then return params.asks_for_help(definition, request.arguments) end
+  run.definition = definition
   native.internal("inputs/stdin").note_procedure()
   if native.chosen_sudo() then native.internal("inventory/sudo_option").check_in_time() end
   if request.has_old_rules then native.internal("procedure/rollback/old_run").complete(definition) end
@@ -497,17 +415,16 @@ function main.run(procedure, request)
   if native.chosen_limit() then native.internal("inventory/chosen").note_parameters(definition, p) end
   if definition.shardable then native.internal("procedure/steps/shardable").begin(definition, p, request) end
   if request.mode == "preflight" then return native.internal("procedure/start/preflight")(definition, p) end
-  run.procedure, main.context.planning = definition.name, native.is_plan()
-  run.changes = not only_observes(definition)
-  if run.changes and (request.mode == "run" or request.mode == "plan") then
+  definitions.context.planning, definition.makes_changes = native.is_plan(), definitions.makes_changes(definition)
+  if definition.makes_changes and (request.mode == "run" or request.mode == "plan") then
     native.internal("procedure/start/host_names")(definition, p)
   end
-  run.is_unlocked = run.changes and #main.targets(definition, p) == 0
+  for _, name in ipairs(definitions.targets(definition, p)) do run.targets[name] = true end
+  held.locks_hosts = definition.makes_changes and not held.is_unlocked()
   local uses = site_file.uses_with(definition.uses)
-  run.locks_hosts, run.is_replaceable = run.changes and not run.is_unlocked, definition.replaceable
-  run.record_key = uses.ssh and native.internal("procedure/others/record_setup").key(definition, uses)
+  record_key = uses.ssh and native.internal("procedure/others/record_setup").key(definition, uses)
   begin(definition, p, request, prepare_fleet(definition, p, request))
-  if run.record_key and request.mode ~= "plan" then begin_host_records(definition) end
+  if record_key and request.mode ~= "plan" then begin_host_records(definition) end
   local about = native.internal("procedure/start/about")(definition, recorded_p)
   about.procedure = request.recorded_name or about.procedure
   if request.mode == "plan rollback" then
@@ -515,19 +432,25 @@ function main.run(procedure, request)
   end
   if request.mode == "resume" and native.is_plan() then
     return native.internal("procedure/plans/resume_plan").make(request, about,
-      function() frames.root(definition.uses, body, definition, p) end)
+      function() run_script(definition, p) end)
   end
   native.about_run(about)
   if request.mode == "plan rollback" then return plan_rollback(definition, p, request.refusal) end
   if request.mode == "plan" then return plan(definition, p) end
-  if notifications then notifications.start(main.targets(definition, p)) end
-  if not run.resuming and not run.host_records then return work(definition, p, request) end
+  if notifications then
+    -- The rules for changes apply to those of `on_start`, too.
+    rules.choose()
+    notifications.start(definitions.targets(definition, p))
+  end
+  if not run.resuming and not host_records then return work(definition, p, request) end
   local ok, result = raw_pcall(work, definition, p, request)
-  if run.host_records and not native.is_stop(result) then run.host_records.flush(not ok) end
+  if host_records and not native.is_stop(result) then host_records.flush(not ok) end
   if run.resuming then native.internal("procedure/start/leftovers").tell() end
   if not ok then raw_error(result, 0) end
   return result
 end
+
+main.describe = definitions.describe
 
 --- Called when the result of the run is recorded and reported.
 function main.finished(ending)
@@ -535,20 +458,6 @@ function main.finished(ending)
   local says_nothing = returned == nil or returned == true or type(returned) == "table" and next(returned) == nil
   if terminal and not says_nothing then native.internal("echo").show(returned, terminal) end
   if notifications then notifications.finish(ending) end
-end
-
---- The data for `opshost describe`.
-function main.describe(procedure, name)
-  local definition = main.definition_of(procedure, name)
-  local list = {}
-  for _, param in ipairs(params.names(definition)) do
-    local declared = definition.params[param]
-    list[#list + 1] = { name = param, flag = params.flag(param), kind = declared.kind, doc = declared.doc,
-      default = declared.default, choices = declared.choices,
-      required = declared.default == nil and not declared.optional }
-  end
-  return { name = definition.name, summary = definition.summary, source = definition.source, uses = definition.uses,
-    on_failure = definition.on_failure, params = list }
 end
 
 return main

@@ -47,10 +47,12 @@ return function(is_terminal)
   native.has_terminal() -- it keeps its first answer, which would be false during a completion
   if is_terminal then
     track_variables(variables)
-    native.internal("procedure/run").before_each_change(function()
+    local other_hooks = native.before_change
+    function native.before_change(...)
+      if other_hooks then other_hooks(...) end
       session.has_changed = true
       native.announce_interrupts()
-    end)
+    end
     native.internal("inventory/unfollowed").is_at_prompt = true
   end
   local metatable = getmetatable(variables)

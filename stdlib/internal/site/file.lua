@@ -10,7 +10,8 @@ local registry = native.internal("library/registry")
 ---@field is_loading boolean? it may read a library's settings meanwhile
 ---@field settings table<string, table>? by library, once the file has run
 ---@field call_with_uses fun(fn: function, ...): any inside a procedure, which sets it: adds the site's permissions
-local file = {}
+---@field in_use table the result of `read` with which the procedure runs; empty before that
+local file = { in_use = {} }
 
 local KEYS = { settings = "table", steps = "table", checks = "table", uses = "table", on_start = "function",
   on_finish = "function" }

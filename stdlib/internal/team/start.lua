@@ -1,6 +1,7 @@
 -- Gives a run the copy of its journal, and shows it the locks of the team's runs.
 local native = ...
 
+local held = native.internal("procedure/locks/held")
 local machine = native.internal("team/machine")
 local run = native.internal("procedure/run")
 local runs = native.internal("team/runs")
@@ -86,7 +87,7 @@ function start.share_locks(definition)
       return folder and native.run_summary(folder).unfinished and holder
     end))
   end
-  if not run.is_unlocked or definition.replaceable then return end
+  if not held.is_unlocked() or definition.replaceable then return end
   with_machine(function()
     runs.refresh_unfinished()
     for _, id in ipairs(machine.ask("unfinished", { summary = definition.summary })) do runs.refresh(id) end

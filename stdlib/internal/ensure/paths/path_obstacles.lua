@@ -6,6 +6,7 @@ local model = native.internal("ensure/model")
 local obstacles = native.internal("procedure/rollback/obstacles")
 local probe = native.internal("ensure/paths/probe")
 local run = native.internal("procedure/run")
+local ready_steps = native.internal("procedure/ready_steps")
 local scripts = native.internal("ensure/paths/path_scripts")
 local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
@@ -191,7 +192,7 @@ end
 ---@return procedure.KeptLink[]
 local function skipped_links(target, timeout)
   local skipped = native.internal("procedure/questions/skips").steps
-  return text.map(next(skipped) and path_obstacles.can_check() and run.ready_steps or {}, function(ready)
+  return text.map(next(skipped) and path_obstacles.can_check() and ready_steps.all or {}, function(ready)
     if ready.kind ~= "link" or ready.target.id ~= target.id or not skipped[ready.step.path] then return nil end
     local name = ready.goals[1].subject
     local needs = needed_by(ready.target, try_probe(ready.target, name, false, timeout), timeout)

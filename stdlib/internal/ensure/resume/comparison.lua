@@ -3,10 +3,13 @@
 local native = ...
 
 local difference = native.internal("ensure/resume/difference")
+local edits = native.internal("inputs/edits")
 local explain = native.internal("ensure/resume/explanation")
 local fan_out = native.internal("fan_out")
 local frames = native.internal("procedure/frame")
 local notes = native.internal("procedure/records/notes")
+local points = native.internal("procedure/points")
+local ready_steps = native.internal("procedure/ready_steps")
 local records = native.internal("ensure/resume/record")
 local results = native.internal("history/comparison")
 local run = native.internal("procedure/run")
@@ -139,7 +142,7 @@ local function probe(one)
   local found = difference.from_step(ready, one.position, one.recorded)
   -- A goal compares with its source as that is now, and a later step may have rewritten it.
   if found.seen and ready.kind == "tree"
-    and (run.rewritten[ready.step.path] or records.is_outdated(ready, one.recorded)) then
+    and (edits.rewritten[ready.step.path] or records.is_outdated(ready, one.recorded)) then
     found = { failure = native.new_error("ensure.changed", "its source has changed since the step") }
   end
   local reverted = found.failure and found.failure.code == "ensure.changed" and probe_reverted(one) or {}
@@ -208,19 +211,22 @@ local function report(all)
   if not paths[1] then return end
   local message = ("the %s is finished, but the targets of these steps have changed since, and no later step explains"
     .. " that: %s"):format(what, native.internal("ensure/resource").short_list(paths))
-  run.found = native.new_error(run.found and run.found.code or "procedure.differs",
-    text.join("\n", run.found and run.found.message, message))
+  run.add_finding("procedure.differs", message)
 end
 
 --- Call it in the root frame.
 ---@param with_old_content table<string, true?>  the paths of the steps that are already named for it
 function comparison.at_end(with_old_content)
-  local all = comparison.of(run.ready_steps, with_old_content)
+  local all = comparison.of(ready_steps.all, with_old_content)
   local fact = notes.comparison(run.shard and native.run_folder().id)
   if all.differences[1] or all.not_checked[1] or fact:read() then
     fact:record_value(all, true)
   end
   report(all)
 end
+
+points.plug("ensure/resume/comparison", {
+  run_done = function(with_old_content) frames.root(run.definition.uses, comparison.at_end, with_old_content) end,
+})
 
 return comparison

@@ -4,6 +4,7 @@
 local native = ...
 
 local backups = native.internal("ensure/paths/backups")
+local dropped = native.internal("procedure/present/dropped_steps")
 local frames = native.internal("procedure/frame")
 local records = native.internal("ensure/resume/record")
 local run = native.internal("procedure/run")
@@ -23,9 +24,9 @@ end
 ---@param subject string  the path in the script
 ---@return string  the key of the step
 return function(name, subject)
-  local step, key = run.dropped.recorded(frames.path(name)), ("%s (%s)"):format(name, subject)
+  local step, key = dropped.recorded(frames.path(name)), ("%s (%s)"):format(name, subject)
   local ending = native.redact_as_stored(" " .. subject)
   if not step or not step.subjects[1] or step.subjects[1]:sub(-#ending) == ending then return name end
   -- In another checkout, the same file has another path.
-  return (run.dropped.recorded(frames.path(key)) or not run.checkout and is_corrected(step)) and key or name
+  return (dropped.recorded(frames.path(key)) or not run.checkout and is_corrected(step)) and key or name
 end

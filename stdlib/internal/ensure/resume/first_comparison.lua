@@ -4,6 +4,7 @@ local native = ...
 
 local checks = native.internal("procedure/present/checks")
 local doubt = native.internal("procedure/questions/doubt")
+local edits = native.internal("inputs/edits")
 local frames = native.internal("procedure/frame")
 local repetition = native.internal("ensure/resume/repetition")
 local run = native.internal("procedure/run")
@@ -38,7 +39,7 @@ end
 local function compare(steps)
   local with_old_content = {}
   for _, ready in ipairs(steps) do
-    with_old_content[ready.step.path] = (run.outdated[ready.step.path] or ready.outdated_by) and true
+    with_old_content[ready.step.path] = (edits.outdated[ready.step.path] or ready.outdated_by) and true
   end
   local found = frames.reading(native.internal("ensure/resume/comparison").of, steps, with_old_content, true)
   local explained = text.map(text.append(text.append({}, found.differences), found.not_checked), function(entry)

@@ -26,11 +26,8 @@ return function(ready)
         ready.step.path, later.id, native.printable(native.internal("history/run").without_checksums(change.call))),
         "Check that change and add --ignore-later-runs, or abandon this run")
       -- An error would be caught by ctx:try, or counted as one failed item.
-      run.aborted = native.new_stop("procedure.aborted", message)
-      run.aborted.failure = native.new_error("procedure.refused", message,
-        { detail = { later_runs = { later.id }, blocks_resume = true } })
-      run.aborted.is_refusal = true
-      error(run.aborted, 0)
+      run.refuse(message, native.new_error("procedure.refused", message,
+        { detail = { later_runs = { later.id }, blocks_resume = true } }))
     end
   end
 end

@@ -4,9 +4,10 @@ local native = ...
 
 local difference = native.internal("ensure/resume/difference")
 local doubt = native.internal("procedure/questions/doubt")
+local edits = native.internal("inputs/edits")
 local effects = native.internal("procedure/records/effects")
 local frames = native.internal("procedure/frame")
-local handlers = native.internal("procedure/steps/handler")
+local handler_rounds = native.internal("procedure/records/handler_rounds")
 local later_changes = native.internal("ensure/resume/later_changes")
 local notes = native.internal("procedure/records/notes")
 local old_content = native.internal("inputs/old_content")
@@ -236,7 +237,7 @@ return function(ready)
   if not state or not state.finished or state.state == "skipped" or ready.goals[1].is_event then return end
   -- The record is that of another step with the same name, which is an error.
   if run.claimed["step:" .. path] then return end
-  local handler, is_innermost = handlers.unfinished_around(frame)
+  local handler, is_innermost = handler_rounds.unfinished_around(frame)
   local has_handler_run = not handler
   -- While a block keeps the host out, a corrected input may be what its `verify` needs. The handler gets a new round.
   local block = not handler and frames.rechecks(frame) and frame.handler and frame.handler.path
@@ -245,10 +246,10 @@ return function(ready)
   local self = setmetatable({ ready = ready, path = path, state = state, recorded = records.read(path),
     handler = handler,
     -- The hooks of the site have run, and a replay begins no step.
-    may_repeat = is_innermost and (run.outdated[path] or not run.rewritten[path])
+    may_repeat = is_innermost and (edits.outdated[path] or not edits.rewritten[path])
       and not frames.replaying_for_cleanup() and not notes.hooks_apply(path):read() }, Finished)
-  local source, recorded = run.outdated[path], self.recorded
-  if source or not run.rewritten[path] and records.is_outdated(ready, recorded) then
+  local source, recorded = edits.outdated[path], self.recorded
+  if source or not edits.rewritten[path] and records.is_outdated(ready, recorded) then
     -- Of the steps with an edited source, only a template also has values of the script in its content.
     local has_values = not source or ready.kind == "template"
     if not (has_values and recorded and recorded.wanted) or script_reads.are_as_in(recorded) then

@@ -4,7 +4,7 @@ local native = ...
 local backups = native.internal("ensure/paths/backups")
 local facts = native.internal("procedure/steps/step_facts")
 local notes = native.internal("procedure/records/notes")
-local run = native.internal("procedure/run")
+local ready_steps = native.internal("procedure/ready_steps")
 local text = native.internal("front/text")
 
 ---@class ensure.RecordedPath
@@ -134,9 +134,8 @@ function recorded_step.undo_options(recorded, frame)
   local step = setmetatable({ path = recorded.step.path }, native.internal("ensure/step_memory"))
   local goal = (recorded.kind == "tree" and tree_goal or path_goal)(target, recorded)
   local subjects, sensitive = { target.id .. " " .. goal.subject }, recorded.is_sensitive or nil
-  table.insert(run.ready_steps, { target = target, step = step, goals = { goal }, kind = recorded.kind,
+  table.insert(ready_steps.all, { target = target, step = step, goals = { goal }, kind = recorded.kind,
     given = { sensitive = sensitive }, subjects = subjects, frame = frame })
-  run.compare = run.compare or native.internal("ensure/resume/comparison").at_end
   return { repeatable = true, timeout = 60, every = 1, is_ready_step = true, subjects = subjects, kind = recorded.kind,
     is_directory = recorded.kind == "directory", sensitive = sensitive, host = target.name, subject = goal.subject,
     undo = function() goal.undo(step) end,

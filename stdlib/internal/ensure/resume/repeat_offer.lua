@@ -128,7 +128,7 @@ end
 ---@return ensure.RepeatOffer
 return function(differences, unconfirmed)
   -- A test or a recording lacks the reads, and the pod of a shard cannot start the resume again.
-  if native.seam and not run.follows_test_repair or run.shard then return { steps = {}, text = "" } end
+  if native.seam and not run.options.follows_test_repair or run.shard then return { steps = {}, text = "" } end
   local steps, problem = steps_for(differences)
   problem = problem or unconfirmed_beside(steps, unconfirmed)
   if problem then

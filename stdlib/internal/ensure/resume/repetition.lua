@@ -6,10 +6,12 @@ local native = ...
 local checks = native.internal("procedure/present/checks")
 local difference = native.internal("ensure/resume/difference")
 local digest = native.internal("inputs/digest")
+local edits = native.internal("inputs/edits")
 local facts = native.internal("procedure/steps/step_facts")
 local frames = native.internal("procedure/frame")
 local lanes = native.internal("procedure/lanes")
 local notes = native.internal("procedure/records/notes")
+local probe = native.internal("procedure/steps/probe")
 local records = native.internal("ensure/resume/record")
 local run = native.internal("procedure/run")
 local subjects = native.internal("procedure/records/subjects")
@@ -38,7 +40,7 @@ function repetition.problem(ready)
   if ready.frame.settled then return "is inside a ctx:try that has ended" end
   if native.step_state(path).state == "skipped" then return "was skipped" end
   if notes.hooks_apply(path):read() then return "has hooks of the site" end
-  if run.outdated[path] or run.rewritten[path] or records.is_outdated(ready, recorded) then
+  if edits.outdated[path] or edits.rewritten[path] or records.is_outdated(ready, recorded) then
     return "has another source or other arguments now"
   end
   return nil
@@ -102,7 +104,7 @@ end
 local function check_again(path)
   for _, check in ipairs(native.is_plan() and {} or lanes.current().checks) do
     while not check.frame.block and not check.is_current do
-      local holds, seen = checks.look(check.path, frames.scoped, { uses = check.frame.uses }, check.ask)
+      local holds, seen = probe.look(check.path, frames.scoped, { uses = check.frame.uses }, check.ask)
       check.is_current = holds or checks.ask(check, seen, ('The step "%s" after it runs again.'):format(path))
     end
   end

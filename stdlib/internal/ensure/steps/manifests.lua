@@ -5,7 +5,7 @@ local native = ...
 local jobs = native.internal("ensure/steps/manifest_jobs")
 local make_step = native.internal("ensure/step")
 local obstacles = native.internal("procedure/rollback/obstacles")
-local run = native.internal("procedure/run")
+local ready_steps = native.internal("procedure/ready_steps")
 local step_kind = native.internal("step_kind")
 local target_of = native.internal("ensure/handle_target")
 local text = native.internal("front/text")
@@ -255,7 +255,7 @@ end
 ---@return string[]
 local function undone_after(path)
   local own = native.step_state(step_kind.undo_of(path))
-  return text.map(own and run.ready_steps or {}, function(ready)
+  return text.map(own and ready_steps.all or {}, function(ready)
     local state = ready.kind == "manifests" and native.step_state(step_kind.undo_of(ready.step.path))
     return state and state.changed and state.last_change > (own.changed and own.last_change or own.first_begun)
       and ready.step.path

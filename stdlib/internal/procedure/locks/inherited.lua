@@ -2,6 +2,7 @@
 -- handlers. steps/block.lua and steps/handler.lua then treat them as in a resume.
 local native = ...
 
+local held = native.internal("procedure/locks/held")
 local notes = native.internal("procedure/records/notes")
 local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
@@ -116,7 +117,7 @@ function inherited.copy_handlers(old, may_run)
       notes.inherited_handler(path):append { may_run = may_run, has_begun = has_begun(old, path) or nil }
     end
   end
-  local earlier = native.internal("procedure/locks/locks").inherited_handlers()
+  local earlier = held.inherited_handlers()
   notes.inherited_handlers():record { paths = text.unique(text.append(paths, earlier)) }
 end
 

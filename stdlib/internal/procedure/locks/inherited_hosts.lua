@@ -3,7 +3,7 @@ local native = ...
 
 local answers = native.internal("procedure/questions/answers")
 local doubt = native.internal("procedure/questions/doubt")
-local locks = native.internal("procedure/locks/locks")
+local held = native.internal("procedure/locks/held")
 local text = native.internal("front/text")
 
 --- The hosts of ctx:rolling that are being worked on.
@@ -17,7 +17,7 @@ local text = native.internal("front/text")
 ---@return string[]
 local function others_out(loop)
   local prefix = loop.path == "" and "" or loop.path .. "/"
-  return text.unique(text.map(locks.inherited(), function(mark)
+  return text.unique(text.map(held.inherited(), function(mark)
     local host = text.starts(mark.block, prefix) and mark.block:sub(#prefix + 1):match("^([^/]+)/")
     local is_of_loop = host and text.find(loop.batch.all, host) and not mark.is_left_on_failure
     return is_of_loop and not text.find(loop.batch.names, host) and host

@@ -1,8 +1,11 @@
 -- Takes the locks of hosts. If a stopped run has one, this run stops, runs beside it, or replaces it.
 local native = ...
 
+local held = native.internal("procedure/locks/held")
 local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
+local points = native.internal("procedure/points")
+local skips = native.internal("procedure/questions/skips")
 local step_kind = native.internal("step_kind")
 
 local locks = {}
@@ -25,20 +28,13 @@ end
 ---@param params table
 ---@return procedure.Holder[]?
 function locks.of_procedure(definition, params)
-  if not run.is_unlocked or definition.replaceable or run.rolls_back or run.options.resume_command or run.shard then
+  if not held.is_unlocked() or definition.replaceable or run.rolls_back or run.options.resume_command or run.shard then
     return nil
   end
   local own = run.id and native.internal("history/run").read(native.run_folder())
   if own and own.change_count > 0 then return nil end
-  return native.internal("procedure/locks/same_run")(own and own.start or run.start,
+  return native.internal("procedure/locks/same_run")(own and own.start or held.start,
     own and own.start.params and native.stored_value(own.path, own.start.params) or params)
-end
-
---- For hosts that the run meets after its start.
----@param names string[]
-function locks.add(names)
-  run.locks_hosts = run.locks_hosts or names[1] ~= nil
-  locks.take(names, function(beside) native.lock_targets(names, beside) end)
 end
 
 ---@param procedures string[]
@@ -50,29 +46,8 @@ function locks.allow_beside(procedures)
   native.close_locks()
 end
 
---- The blocks of replaced runs that are still in effect, as inherited.lua has recorded them.
----@return { block: string, from: string, steps: string[], is_left_on_failure: boolean? }[]
-function locks.inherited()
-  local marks = {}
-  for _, path in ipairs(native.owed_cleanups()) do marks[#marks + 1] = notes.inherited_block(path):read() end
-  return marks
-end
-
---- The paths of the handlers that were due in replaced runs. Each has `notes.inherited_handler`.
----@return string[]
-function locks.inherited_handlers() return (notes.inherited_handlers():read() or { paths = {} }).paths end
-
---- A resume need not reach the steps of an inherited block.
-function locks.visit_inherited()
-  for _, mark in ipairs(locks.inherited()) do
-    run.has_inherited = true
-    for _, path in ipairs(mark.steps) do native.step_state(path) end
-  end
-end
-
---- Call it when the procedure has returned.
-function locks.report_unreached()
-  for _, mark in ipairs(locks.inherited()) do
+local function report_unreached()
+  for _, mark in ipairs(held.inherited()) do
     local path = step_kind.of_block(mark.block, "leave")
     if not run.claimed["cleanup:" .. path] then
       local command = native.internal("history/command")
@@ -83,5 +58,18 @@ function locks.report_unreached()
     end
   end
 end
+
+points.plug("procedure/locks/locks", {
+  hosts_reached = function(names)
+    held.locks_hosts = held.locks_hosts or names[1] ~= nil
+    locks.take(names, function(beside) native.lock_targets(names, beside) end)
+  end,
+  before_enter = function(block)
+    if held.has_inherited and run.mode == "run" then native.internal("procedure/locks/inherited_hosts")(block) end
+  end,
+  run_done = function()
+    if not skips.has_pending then report_unreached() end
+  end,
+})
 
 return locks

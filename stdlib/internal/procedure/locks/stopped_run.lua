@@ -6,6 +6,7 @@ local native = ...
 
 local command = native.internal("history/command")
 local footprint = native.internal("history/footprint")
+local held = native.internal("procedure/locks/held")
 local inherited = native.internal("procedure/locks/inherited")
 local lock_answer = native.internal("procedure/others/answer")
 local notes = native.internal("procedure/records/notes")
@@ -41,14 +42,14 @@ local quoted = text.quoted
 ---@param old history.Run
 ---@return boolean
 local function is_same_procedure(old)
-  return footprint.relation(old.start, run.start or read(run.id).start) == "same"
+  return footprint.relation(old.start, held.start or read(run.id).start) == "same"
 end
 
 ---@param name string  as ctx:call takes it; a procedure that was started as a file is known by its path
 ---@return boolean
 local function is_this_procedure(name)
   local ending = "/" .. name:gsub("%.lua$", ""):gsub("%.", "/") .. ".lua"
-  return run.procedure == name or run.procedure:sub(-#ending) == ending
+  return run.definition.name == name or run.definition.name:sub(-#ending) == ending
 end
 
 ---@param old history.Run
@@ -135,7 +136,7 @@ local function refuse(holder, open, reason, answers)
       or { verb = "resume", run = run.id }
     lines[#lines + 1] = ("%s: %s %s"):format(text.capitalized(offer.purpose), command.line(own), offer.options)
   end
-  if not run.id then native.internal("history/refusals").add(holder.old, run.procedure) end
+  if not run.id then native.internal("history/refusals").add(holder.old, run.definition.name) end
   local detail = { summary = summary, reason = reason, offers = offers, has_other_holders = holder.has_others,
     internal = { run = open[1].run } }
   error(native.new_error("procedure.unfinished", table.concat(lines, "\n"),
@@ -185,13 +186,13 @@ local function replace(holder, ids)
   local blocks = inherited.blocks(old)
   for _, block in ipairs(blocks) do native.lock_targets(inherited.hosts(old, block), ids) end
   notes.replaces(old.id):record()
-  run.has_replaced = true
+  held.has_replaced = true
   local is_same, handlers = is_same_procedure(old), inherited.due_handlers(old)
   inherited.copy(old, is_same)
   -- Neither a saved plan nor a shard would know of them.
   local runs_handlers = is_same and not run.fleet and not run.options.as_planned
   if is_same then inherited.copy_handlers(old, runs_handlers) end
-  native.internal("procedure/locks/locks").visit_inherited()
+  held.visit_inherited()
   native.replace_run({ id = old.id, path = old.path }, run.id)
   native.warn(text.join(". ", ("this run replaces the run %s, which is abandoned"):format(old.id),
     blocks[1] and "Inherited, and still in effect: " .. quoted(blocks),
@@ -213,7 +214,7 @@ return function(found, take)
       -- Its process holds the lock files, unless it has allowed some other procedure.
       if holder.target and not allowed[1] then return take {} end
       error(native.new_error("procedure.target_busy", ("%s is in use by the run %s; wait until it has ended (`opshost"
-        .. " show %s` shows it)"):format(holder.target or run.procedure, holder.run, holder.run),
+        .. " show %s` shows it)"):format(holder.target or run.definition.name, holder.run, holder.run),
         { target = holder.target }), 0)
     end
   end

@@ -60,7 +60,7 @@ function answer.about(other, earlier, question)
   if choice == "stop" then return nil, nil end
   local reason = check.objection(other, choice)
   if reason then return nil, ("The answer `%s` is refused for %s: %s."):format(choice, other.id, reason) end
-  reason = not named and check.needs_name({ is_replaceable = run.is_replaceable }, other, choice) or nil
+  reason = not named and check.needs_name({ is_replaceable = run.definition.replaceable }, other, choice) or nil
   if not reason then return choice, nil end
   return nil, ("`--if-locked %s` must name this run, as in `%s:%s`, because %s."):format(choice, choice, other.id,
     reason)

@@ -4,8 +4,8 @@ local native = ...
 local ssh = native.globals.require("ssh")
 local connections = native.internal("connections")
 local logins = native.internal("ssh/logins")
+local ready_steps = native.internal("procedure/ready_steps")
 local record_file = native.internal("procedure/others/record_file")
-local run = native.internal("procedure/run")
 
 ---@param host string
 ---@return any handle  nil: its login is unknown, or --limit protects it
@@ -17,5 +17,5 @@ return function(host)
     return logins.find(host) or is_remote and ssh.connect(listed) or nil
   end)
   if not handle or native.internal("inventory/limit").refusal(handle) then return nil, nil end
-  return handle, run.accounts[host] or connections[handle].as_user
+  return handle, ready_steps.accounts[host] or connections[handle].as_user
 end

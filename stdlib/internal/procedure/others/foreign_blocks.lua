@@ -8,6 +8,8 @@ local host_records = native.internal("procedure/others/host_records")
 local logins = native.internal("ssh/logins")
 local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
+local points = native.internal("procedure/points")
+local skips = native.internal("procedure/questions/skips")
 local text = native.internal("front/text")
 local unfinished = native.internal("procedure/others/unfinished")
 
@@ -87,13 +89,13 @@ end
 ---@param block procedure.Block
 ---@param has_body_ended boolean
 ---@return nil
-function foreign_blocks.check(block, has_body_ended)
+local function check(block, has_body_ended)
   if block:is_harmless() or run.shard or native.is_plan() then return end
   if not has_body_ended then read_records(block) end
   local other, record = find_owner(block)
   if not other or not record then return end
   local goes_forward = run.mode == "run"
-  if goes_forward and not foreign_runs.allow(record) then return foreign_blocks.check(block, has_body_ended) end
+  if goes_forward and not foreign_runs.allow(record) then return check(block, has_body_ended) end
   if foreign_runs.replaces(record, other) and can_take_over(block) then
     local name = host_records.block_name(block, record)
     notes.taken_block(block.path):set()
@@ -154,13 +156,14 @@ local function settle(record, other, name)
   end
 end
 
---- Call it when the steps are done.
-function foreign_blocks.finish()
-  for _, record in ipairs(run.shard and {} or host_records.known(nil)) do
+local function finish()
+  for _, record in ipairs((run.shard or skips.has_pending) and {} or host_records.known(nil)) do
     for _, other in ipairs(with_blocks(record)) do
       for _, name in ipairs(other.blocks) do settle(record, other, name) end
     end
   end
 end
+
+points.plug("procedure/others/foreign_blocks", { block_found = check, run_done = finish })
 
 return foreign_blocks

@@ -3,8 +3,10 @@ local native = ...
 
 local answer = native.internal("procedure/others/answer")
 local check = native.internal("procedure/others/check")
+local held = native.internal("procedure/locks/held")
 local notes = native.internal("procedure/records/notes")
 local own_work = native.internal("procedure/others/own_work")
+local record_setup = native.internal("procedure/others/record_setup")
 local recorded_runs = native.internal("procedure/others/recorded_runs")
 local run = native.internal("procedure/run")
 local subjects = native.internal("procedure/records/subjects")
@@ -15,6 +17,8 @@ local foreign_runs = {
   --- All records of this run, by their keys.
   ---@type table<string, others.HostRecord>
   records = {},
+  --- True if this process has gone on to a change after writing a record.
+  has_claimed_host = false,
   --- Reads and returns the records of the hosts that this run has yet to reach. host_records.lua sets it.
   ---@type fun(): others.HostRecord[]
   read_unreached = nil,
@@ -53,7 +57,7 @@ end
 local function own_facts(record)
   -- Each further subject is checked before its change.
   local has_subjects = own_subjects(record)[1] ~= nil or run.mode ~= "run"
-  return { is_replaceable = run.is_replaceable, locks_hosts = run.locks_hosts,
+  return { is_replaceable = run.definition.replaceable, locks_hosts = held.locks_hosts,
     has_known_subjects = has_subjects and own_work.has_known_subjects() and not record:has_too_many_subjects() }
 end
 
@@ -97,7 +101,7 @@ end
 ---@param other others.RecordedRun
 ---@return others.Run  without its order and its subjects
 local function facts_of(record, other)
-  local setup = assert(run.record_setup)
+  local setup = assert(record_setup.own)
   return { id = other.id, procedure = other.last.summary == setup.summary and "same" or "namesake", shares_host = true,
     state = other.is_unfinished and "unfinished" or other.state == "working" and "ended" or other.state,
     locks = other.last.locks ~= false, is_unwatched = true, is_of_same_user = other.last.user == setup.user,
@@ -142,7 +146,7 @@ local function later_run(record, other, place)
   local order = is_foreign and recorded_runs.order(record.runs, other, place) or other.id > run.id and "later"
   if not order or order == "earlier" then return nil end
   local facts = facts_of(record, other)
-  facts.order, facts.shares_host = order, is_foreign or run.locks_hosts
+  facts.order, facts.shares_host = order, is_foreign or held.locks_hosts
   facts.shares_subject = foreign_runs.shares_subject(record, other)
   facts.has_known_subjects = other.has_all_subjects and other.subjects[1] ~= nil
   local blocks = check.would_overwrite(own_facts(record), facts)
@@ -191,7 +195,7 @@ function foreign_runs.refusal(records)
   local refuse = native.internal("procedure/others/later_runs")
   local ok, failure = native.pcall(refuse, native.run_folder(), { obstacles = later,
     rolls_back = run.rolls_back or run.mode == "rollback", ignore = run.options.ignore_later_runs,
-    is_new = not run.resuming, has_changed = run.has_claimed_host })
+    is_new = not run.resuming, has_changed = foreign_runs.has_claimed_host })
   if not ok then return failure end
   for _, one in ipairs(later) do one.mark:set() end
   return nil
@@ -222,7 +226,8 @@ local function needs_answer(record, other)
   -- A run that was given up can still have a command on the host.
   if facts.no_replacement then facts.state = "unfinished" end
   local _, general = answer.given(other.id)
-  local is_stopped = check.is_locked_by({ is_replaceable = run.is_replaceable, locks_hosts = run.locks_hosts }, facts)
+  local own = { is_replaceable = run.definition.replaceable, locks_hosts = held.locks_hosts }
+  local is_stopped = check.is_locked_by(own, facts)
     or general == "stop" and other.is_unfinished
   -- --ignore-later-runs has answered for a later run.
   return is_stopped and not answer.about(facts, recorded_answer(other))

@@ -1,7 +1,5 @@
 -- Locks and later runs are known only within one state directory. So a run also notes its work on each ssh host that it
 -- changes, where the runs of other laptops and CI runners find it.
---
--- The engine calls this module through run.host_records, at the moments that change a record.
 local native = ...
 
 local answer = native.internal("procedure/others/answer")
@@ -9,11 +7,15 @@ local check = native.internal("procedure/others/check")
 local connect = native.internal("procedure/others/connect")
 local connections = native.internal("connections")
 local foreign_runs = native.internal("procedure/others/foreign_runs")
+local frames = native.internal("procedure/frame")
+local held = native.internal("procedure/locks/held")
 local HostRecord = native.internal("procedure/others/host_record")
 local logins = native.internal("ssh/logins")
 local own_work = native.internal("procedure/others/own_work")
+local points = native.internal("procedure/points")
 local record_file = native.internal("procedure/others/record_file")
 local run = native.internal("procedure/run")
+local record_setup = native.internal("procedure/others/record_setup")
 local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
 local waiting = native.internal("waiting")
@@ -59,7 +61,7 @@ end
 local function record_of(handle, account)
   local options, host = connections[handle], logins.name_of(handle)
   local key = text.join(" ", host, options.port and "port " .. options.port, account or options.user)
-  local record = by_key[key] or add(HostRecord.new({ key = key, host = host, account = account }, run.record_key))
+  local record = by_key[key] or add(HostRecord.new({ key = key, host = host, account = account }, record_setup.own_key))
   record:use(handle)
   return record
 end
@@ -102,7 +104,8 @@ local function is_skipped(record) return text.find(run.options.skip_hosts or {},
 --- the inventory says.
 ---@return others.HostRecord[]
 local function unreached_records()
-  local of_loop = run.loop and run.loop.are_hosts and run.loop.names or {}
+  local loop = frames.last_loop
+  local of_loop = loop and loop.are_hosts and loop.names or {}
   local names = text.unique(text.append(text.keys(run.targets), of_loop))
   local model = text.map(names, function(name)
     local record = (by_host[name] or {})[1]
@@ -113,7 +116,7 @@ local function unreached_records()
     if not model then return host_records.of_host(name) end
     local login = { host = name }
     for field, value in pairs(model.login) do login[field] = login[field] or field ~= "name" and value or nil end
-    return HostRecord.new({ key = name, host = name, account = model.account, login = login }, run.record_key)
+    return HostRecord.new({ key = name, host = name, account = model.account, login = login }, record_setup.own_key)
   end)
 end
 
@@ -219,7 +222,8 @@ local function claim(record, blocks, timeout)
     end_first_check(record)
     await_first_checks()
   end
-  record.unused_claim, record.is_claimed, record.checked_at, run.has_claimed_host = nil, true, native.now(), true
+  record.unused_claim, record.is_claimed, record.checked_at = nil, true, native.now()
+  foreign_runs.has_claimed_host = true
   return nil
 end
 
@@ -246,7 +250,8 @@ local function check_host(record, blocks, change, is_reachable)
   if run.aborted then error(run.aborted, 0) end
   local had_subject = record.subjects[1] ~= nil
   for _, subject in ipairs(change.subjects) do record:add_subject(subject) end
-  local locks = record.locks or check.locks({ locks_hosts = run.locks_hosts, is_replaceable = run.is_replaceable },
+  local locks = record.locks or check.locks(
+    { locks_hosts = held.locks_hosts, is_replaceable = run.definition.replaceable },
     blocks[1] ~= nil or change.is_unrepeatable == true)
   local lacks_block = text.map(blocks, function(block) return not text.find(record.blocks, block) end)[1]
   -- If the run is killed, its first subject shows to which application its block belongs.
@@ -254,7 +259,7 @@ local function check_host(record, blocks, change, is_reachable)
   local is_written = record.is_claimed and locks == record.locks and not lacks_block and not lacks_subject
   local latch = native.latch()
   record.latch, record.locks = latch, locks
-  first_checks[record] = not run.has_claimed_host and not run.shard and native.latch() or nil
+  first_checks[record] = not foreign_runs.has_claimed_host and not run.shard and native.latch() or nil
   local ok, failure = native.pcall(function()
     if is_written then return check_again(record) end
     record.is_claimed = nil
@@ -292,7 +297,6 @@ local function forbids_further_commands(change, options, command)
   return change == "Host:run" and is_untracked and not is_of_ready_step
 end
 
---- prelude.lua calls it with the arguments of each change, before the gate sees them.
 ---@param name string
 ---@param handle any
 ---@param ... any
@@ -336,9 +340,9 @@ function host_records.claim_block(record, name)
   ask_if_unknown(record, check_host(record, { name }, { subjects = {} }, function() return true end))
 end
 
---- Call it before the block is entered. Its `enter` usually changes a load balancer, and not the host itself.
+--- The `enter` of a block usually changes a load balancer, and not the host itself.
 ---@param block procedure.Block
-function host_records.enter(block)
+local function enter(block)
   if open_blocks[block.path] or block:is_harmless() or run.mode == "settle" or run.aborted then return end
   check_resume()
   if native.is_plan() then return end
@@ -348,7 +352,7 @@ function host_records.enter(block)
 end
 
 ---@param block procedure.Block
-function host_records.leave(block)
+local function leave(block)
   local has_own_host = (open_blocks[block.path] or {}).has_own_host
   open_blocks[block.path] = nil
   for _, record in ipairs(host_records.known(has_own_host and block.frame.item_host or nil)) do
@@ -359,9 +363,9 @@ end
 
 -- Ends ----------------------------------------------------------------------------------------------------------------
 
---- Call it when the item of a host has ended without a failure. Its connection is still open then.
+--- The connection of a host is still open when its item has finished.
 ---@param host string
-function host_records.end_item(host)
+local function end_item(host)
   if run.mode ~= "run" or native.is_plan() then return end
   for _, record in ipairs(by_host[host] or {}) do
     record.checked_at = nil
@@ -380,7 +384,7 @@ end
 --- Call it when the whole run has reached that state.
 ---@param state "ended"|"rolled back"
 function host_records.finish(state)
-  local needs_history = not run.shard and (state == "rolled back" or run.resuming or run.has_replaced)
+  local needs_history = not run.shard and (state == "rolled back" or run.resuming or held.has_replaced)
   local history = needs_history and native.internal("history/run").read(native.run_folder(), 0)
   local has_remains = state == "rolled back" and history and history:remains()[1] ~= nil or nil
   local has_all, failures = state == "ended" and not run.shard and own_work.has_known_subjects(), {}
@@ -395,7 +399,7 @@ function host_records.finish(state)
     record.is_outdated = nil
     record:release()
   end)
-  native.internal("procedure/others/unfinished").warn_of_stale(assert(run.record_setup).run, failures)
+  native.internal("procedure/others/unfinished").warn_of_stale(assert(record_setup.own).run, failures)
   if not history then return end
   local given_up = native.internal("procedure/others/given_up")
   given_up.end_records(given_up.replaced_records(history), "that this one has replaced")
@@ -425,7 +429,17 @@ function host_records.begin(setup, history)
   if not run.resuming then own_work.begin() end
   history = run.resuming and (history or native.internal("history/run").read(native.run_folder(), 0)) or nil
   for _, record in ipairs(history and HostRecord.of_journal(history) or {}) do add(record) end
-  run.before_each_change(before_change)
+  held.has_host_records = true
 end
+
+points.plug("procedure/others/host_records", {
+  before_change = before_change,
+  block_pending = function(block, is_pending)
+    if is_pending then enter(block) else leave(block) end
+  end,
+  after_body = function(frame)
+    if frame.has_finished_item then end_item(frame.item) end
+  end,
+})
 
 return host_records

@@ -15,7 +15,12 @@ local VARIABLE, CHOICES = "OPSHOST_HOST_RECORDS", { "refuse", "off" }
 ---@field machine string
 ---@field copy string?
 
-local record_setup = {}
+local record_setup = {
+  ---@type string?  the result of `key` for this run or plan
+  own_key = nil,
+  ---@type others.RecordSetup?  once this run has its id
+  own = nil,
+}
 
 --- False in a test, and if the operator has switched the records off. Raises for a wrong setting.
 ---@return boolean
@@ -35,20 +40,29 @@ end
 function record_setup.key(definition, uses)
   if uses.ssh == "observe" or native.is_observe_only() then return nil end
   local is_on = run.shard and run.shard.host_records ~= nil or not run.shard and record_setup.is_on()
-  return is_on and native.internal("procedure/others/record_file").key_of(definition.name) or nil
+  record_setup.own_key = is_on and native.internal("procedure/others/record_file").key_of(definition.name) or nil
+  return record_setup.own_key
 end
 
---- Call it when the run has its id.
 ---@param definition { name: string, summary: string }
 ---@param history history.Run?  nil in a shard
 ---@return others.RecordSetup
-function record_setup.of(definition, history)
+local function setup_of(definition, history)
   -- A shard writes as its fleet. It has no state directory, so it cannot tell which other runs are foreign.
   if not history then return run.shard.host_records end
   local _, name = native.internal("procedure/others/record_file").key_of(definition.name)
   local machine = (native.file_bytes("/proc/sys/kernel/hostname", 0, 255) or ""):match("%S+") or "an unknown machine"
   return { run = history.id, procedure = name, summary = native.sha256(definition.summary):sub(1, 8),
     user = native.person(), machine = machine, copy = history.journal_copy ~= "" and history.journal_copy or nil }
+end
+
+--- Call it when the run has its id.
+---@param definition { name: string, summary: string }
+---@param history history.Run?  nil in a shard
+---@return others.RecordSetup
+function record_setup.begin(definition, history)
+  record_setup.own = setup_of(definition, history)
+  return record_setup.own
 end
 
 return record_setup

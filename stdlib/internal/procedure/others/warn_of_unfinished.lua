@@ -3,6 +3,7 @@
 local native = ...
 
 local run = native.internal("procedure/run")
+local record_setup = native.internal("procedure/others/record_setup")
 local text = native.internal("front/text")
 
 ---@param told table<string, true?>
@@ -27,7 +28,7 @@ local function warn_of_foreign(told)
   local hosts = text.map(text.append({}, names, unfinished.MOST_ASKED), function(name) return { name = name } end)
   native.internal("procedure/others/host_record").in_parallel(hosts, function(host)
     local handle, account = connect(host.name)
-    host.runs = handle and unfinished.on_host(handle, assert(run.record_key), account)
+    host.runs = handle and unfinished.on_host(handle, assert(record_setup.own_key), account)
   end)
   -- The host with a block tells more.
   for _, wants_blocks in ipairs { true, false } do
@@ -45,6 +46,6 @@ end
 
 return function()
   local told = { [run.id or ""] = true }
-  if run.changes then warn_of_stored(told) end
-  if run.record_key then warn_of_foreign(told) end
+  if run.definition.makes_changes then warn_of_stored(told) end
+  if record_setup.own_key then warn_of_foreign(told) end
 end

@@ -2,7 +2,7 @@
 -- and the script must never work with an invented value.
 local native = ...
 
-local recorded = native.internal("procedure/steps/recorded")
+local stored_error = native.internal("procedure/records/stored_error")
 
 local call_results = {}
 
@@ -84,7 +84,7 @@ function call_results.error_of(call)
   local last = call.changes[#call.changes]
   local fields = call.ending.error or not call.is_helper and last and last.error
   if not fields or is_altered(fields) or native.in_sensitive_step() then return nil end
-  return recorded.error(fields)
+  return stored_error.restore(fields)
 end
 
 return call_results

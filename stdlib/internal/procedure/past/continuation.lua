@@ -145,7 +145,7 @@ end
 local function follows_new_fact(step, question)
   if not question.has_one_change or step.is_undo then return false end
   local sent_at = native.step_state(step.path).last_change
-  return native.internal("procedure/present/checks").newer_fact(step.frame, sent_at) ~= nil
+  return native.internal("procedure/past/renewed_facts").after(step.frame, sent_at) ~= nil
 end
 
 --- Decides about a step or an undo that has sent an unrepeatable change, and whose goal does not hold.

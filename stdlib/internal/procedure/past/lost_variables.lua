@@ -47,7 +47,7 @@ end
 --- Call it before the rollback's first undo.
 ---@param undos procedure.Undo[]
 function lost_variables.record(undos)
-  for _, undo in ipairs(undos) do
+  for _, undo in ipairs(next(names) and undos or {}) do
     local used = not undo.block_action and used_by(undo.options.undo_of_script or undo.options.undo)
     local step = step_kind.forward(undo.path)
     if used then

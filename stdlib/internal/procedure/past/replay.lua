@@ -10,6 +10,8 @@ local step_kind = native.internal("step_kind")
 local replay = {
   ---@type { frame: table?, error: any }[]  of items, then of the whole procedure
   failures = {},
+  ---@type any  in `opshost cleanup`: the first error that has kept a block in effect
+  unleft = nil,
 }
 
 --- "KIND:PATH" -> true for the steps and clean-ups that the replay has yet to reach

@@ -78,7 +78,7 @@ end
 -- True if the host would know nothing of the command even if it had run.
 local function may_be_forgotten(change)
   local age = change.note.is_always_killed and 0 or os.time() - (native.parse_timestamp(change.time) or 0)
-  return age > KEPT_SECONDS or run.has_old_rules and change.error ~= nil
+  return age > KEPT_SECONDS or run.definition.has_old_rules and change.error ~= nil
 end
 
 --- Records what the host knows of a command. Returns the state, and the error that goes with it.
@@ -196,7 +196,8 @@ function tracked.settle(step, cut_off, timeout)
   local acted, failed, record = false, nil, native.step_state(step.path)
   if native.is_plan() or run.options.hand_over then timeout = SHORT_WAIT end
   if not timeout and record and not record.is_whole and not step.options.command_timeout then
-    timeout = frames.default_timeout(step.frame or run, step.options) or LONG_COMMAND
+    local frame = step.frame or { default_timeout = run.definition.command_timeout }
+    timeout = frames.default_timeout(frame, step.options) or LONG_COMMAND
   end
   timeout = timeout or step.options.timeout
   tracked.note_step(step)

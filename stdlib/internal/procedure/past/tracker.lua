@@ -213,14 +213,15 @@ local function new_tracker(path, roots, is_sensitive)
     mark = mark }, Tracker)
 end
 
---- Calls fn(tracker), and stores what these functions of the script write meanwhile.
+--- Calls fn(tracker), and stores what the site's functions in `options` write meanwhile.
 ---@param path string
----@param roots table<string, function>
----@param is_sensitive boolean?
----@param fn fun(tracker: procedure.Tracker): any ...
+---@param options table  of a step, or the like
+---@param fn fun(tracker: procedure.Tracker?): any ...
 ---@return any ...
-return function(path, roots, is_sensitive, fn)
-  local lane, self = lanes.current(), new_tracker(path, roots, is_sensitive)
+return function(path, options, fn)
+  local roots = not native.step_path() and not native.is_read_only() and variables.roots_of(options)
+  if not roots then return fn(nil) end
+  local lane, self = lanes.current(), new_tracker(path, roots, options.sensitive)
   local outer = lane.tracker
   local function finish(ok, ...)
     local is_stored, failure = true, nil

@@ -6,13 +6,33 @@ local doubt = native.internal("procedure/questions/doubt")
 local lanes = native.internal("procedure/lanes")
 local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
+local points = native.internal("procedure/points")
+local source_text = native.internal("procedure/records/source_text")
 local text = native.internal("front/text")
 
-local variables = { FILE = "variables" }
+local variables = {
+  FILE = "variables",
+  --- True while the question about lost variables is still to be asked. Clean-ups wait for it.
+  has_open_question = false,
+}
 
 -- Most steps set no variable, and need neither of these.
 local function private_file() return native.internal("procedure/records/private_file") end
 local function writes() return native.internal("procedure/records/writes") end
+
+--- The functions of a step that the site has written; nil: it has none.
+---@param options table  with `roots`, if the engine has wrapped them
+---@return table<string, function>?
+function variables.roots_of(options)
+  local roots, own = nil, options.roots or options
+  for _, name in ipairs { "run", "done", "verify" } do
+    if own[name] and source_text.is_of_site(own[name]) then
+      roots = roots or {}
+      roots[name] = own[name]
+    end
+  end
+  return roots
+end
 
 local has_warned = false
 
@@ -106,9 +126,9 @@ local function note_for_rollback(restoration)
   local mark = restoration.mark
   local is_restored = restoration.stored and restoration.position > #restoration.stored
   local lost = text.append({}, is_restored and restoration.conflicts or mark.names or {})
-  run.lost_variables = native.internal("procedure/past/lost_variables")
-  run.lost_variables.add(restoration.roots, text.append(text.append(lost, mark.skipped or {}), mark.lost or {}))
-  return run.lost_variables.lines()
+  local lost_variables = native.internal("procedure/past/lost_variables")
+  lost_variables.add(restoration.roots, text.append(text.append(lost, mark.skipped or {}), mark.lost or {}))
+  return lost_variables.lines()
 end
 
 --- A run that is done without a change has no use for its variables, so they are deleted.
@@ -120,6 +140,7 @@ end
 
 --- Ends the run if a variable is lost, unless the operator accepts that.
 function variables.confirm()
+  if not variables.has_open_question then return end
   for _, one in ipairs(incomplete) do advance(one) end
   while incomplete[1] do
     local one = incomplete[1]
@@ -137,7 +158,7 @@ function variables.confirm()
     end
     if incomplete[1] == one then table.remove(incomplete, 1) end
   end
-  run.confirm_variables = nil
+  variables.has_open_question = false
 end
 
 --- If a variable is lost, clean-ups stay pending, and the next step or undo asks.
@@ -150,7 +171,7 @@ function variables.note_incomplete(restoration)
     return false
   end
   table.insert(incomplete, restoration)
-  run.confirm_variables = variables.confirm
+  variables.has_open_question = true
   return true
 end
 
@@ -219,11 +240,23 @@ end
 
 --- Call it where the script would call these functions, but an earlier process has.
 ---@param path string
----@param roots table<string, function>
-function variables.restore(path, roots)
+---@param options table  of a step, or the like
+function variables.restore(path, options)
+  if options.is_ready_step then return end
+  local roots = variables.roots_of(options) or {}
   local restoration = variables.begin_restoration(path, roots)
   variables.require_complete(restoration)
   if restoration then variables.reconcile_attempts(path, roots) end
 end
+
+points.plug("procedure/past/variables", {
+  before_work = function()
+    if variables.has_open_question then lanes.await_others() end
+    variables.confirm()
+  end,
+  after_body = function(_, ok)
+    if ok and variables.has_open_question and not lanes.current().parent then variables.confirm() end
+  end,
+})
 
 return variables

@@ -9,7 +9,8 @@ local plan_step = native.internal("procedure/plans/step_plan")
 local planned = native.internal("procedure/plans/planned")
 local run = native.internal("procedure/run")
 local skips = native.internal("procedure/questions/skips")
-local steps = native.internal("procedure/steps/step")
+local step_options = native.internal("procedure/steps/step_options")
+local step_result = native.internal("procedure/steps/step_result")
 local text = native.internal("front/text")
 
 local raw_pcall, raw_error = native.pcall, error
@@ -70,10 +71,11 @@ function resume_plan.from_start(step)
   local block = not step.is_of_block and step.frame.block
   local rechecks = frames.rechecks(step.frame) and (block or native.planned_changes() == 0)
   if rechecks or block and not block.has_worked then
-    local behind, _, ok, reached = planned.look(function() return step.options.done and steps.ask(step, "done") end)
+    local function has_goal() return step.options.done and step_options.ask(step, "done") end
+    local behind, _, ok, reached = planned.look(has_goal)
     local has_work = behind or not (ok and reached)
     if has_work and block then block:begin_work() end
-    if has_work and rechecks then native.internal("procedure/present/checks").before_function(step) end
+    if has_work and rechecks then native.internal("procedure/present/rechecks").before_function(step) end
   end
   return plan(step, step.options)
 end
@@ -95,7 +97,7 @@ function resume_plan.attempt(step, position)
   end)
   if has_returned then return result end
   native.append("end", { path = step.path, state = "skipped" })
-  return steps.new_result(step.path, true)
+  return step_result.new(step.path, true)
 end
 
 --- Calls take_on(step, state), which decides about the step as a resume does. An unknown ends only that step.
@@ -118,7 +120,7 @@ function resume_plan.take_on(step, state, take_on)
   native.plan_unknown(step.path, result)
   planned.changing[step.path] = "surely"
   native.append("end", { path = step.path, state = "done" })
-  return steps.new_result(step.path, true, nil, native.unknown(('value of the step "%s"'):format(step.path)))
+  return step_result.new(step.path, true, nil, native.unknown(('value of the step "%s"'):format(step.path)))
 end
 
 --- Shows a question of the engine. The plan continues with the first choice, which is the one that does the work.
@@ -179,7 +181,7 @@ function resume_plan.make(request, about, body)
   local last_record = native.journal_length()
   native.append("session", { mode = "resume", skip_hosts = run.options.skip_hosts })
   local ok, failure = raw_pcall(body)
-  if ok and run.confirm_edits then ok, failure = raw_pcall(run.confirm_edits) end
+  if ok then ok, failure = raw_pcall(native.internal("inputs/old_content").confirm) end
   notes.resume = { run = request.run, record = last_record, options = option_words(request) }
   if run.aborted then raw_error(run.aborted.failure, 0) end
   describe_blocks()

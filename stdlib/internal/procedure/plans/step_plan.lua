@@ -4,7 +4,9 @@ local native = ...
 local frames = native.internal("procedure/frame")
 local notes = native.internal("plan/notes")
 local planned = native.internal("procedure/plans/planned")
-local steps = native.internal("procedure/steps/step")
+local points = native.internal("procedure/points")
+local step_options = native.internal("procedure/steps/step_options")
+local step_result = native.internal("procedure/steps/step_result")
 
 local raw_pcall, raw_error = native.pcall, error
 
@@ -29,7 +31,7 @@ local function try(step)
   local ok, value = raw_pcall(step.options.run, step.s)
   if ok then return value end
   local repeatable = notes.unrepeatable_edits == edits and not native.has_unrepeatable_change()
-  if not repeatable or not steps.may_retry(step, value, step.s.attempt) then raw_error(value, 0) end
+  if not repeatable or not step_options.may_retry(step, value, step.s.attempt) then raw_error(value, 0) end
   return try(step)
 end
 
@@ -40,7 +42,7 @@ local function run(step, unless_so)
   local behind, look, ended, value = planned.watch({ step = { path = step.path, repeatable = options.repeatable,
     sensitive = options.sensitive, unless_so = unless_so, command_timeout = options.command_timeout,
     default_timeout = frames.default_timeout(frames.current(), options),
-    is_whole = steps.is_whole(options) } }, try, step)
+    is_whole = step_options.is_whole(options) } }, try, step)
   if ended then
     local stale = type(value) ~= "nil" and native.stale_read(look) or nil
     if stale then native.rely_on(stale) end
@@ -95,13 +97,12 @@ local function plan_step(path, options, s)
   local step = { path = path, options = options, s = s or { attempt = 0, in_doubt = false } }
   local behind, look, reached, seen, value
   if options.done then
-    behind, look, reached, seen, value = planned.ask(path, WORDS, function() return steps.ask(step, "done") end)
+    behind, look, reached, seen, value = planned.ask(path, WORDS, function() return step_options.ask(step, "done") end)
   end
   if reached and not behind then
     planned.tell(path, WORDS.yes, seen)
-    local unused_secret = native.internal("procedure/run").unused_secret
-    if unused_secret then unused_secret.note_skipped(path, options.run) end
-    return steps.new_result(path, false, seen, value)
+    points.call("step_idle", path, options.run)
+    return step_result.new(path, false, seen, value)
   end
   local before, downloads = native.planned_changes(), notes.downloads
   local ended, returned, stale = run(step, reached or options.unless_so)
@@ -109,12 +110,12 @@ local function plan_step(path, options, s)
   if changes or not ended then planned.changing[path] = (reached or options.unless_so) and "maybe" or "surely" end
   if reached then
     if type(value) == "nil" then value = returned end
-    return steps.new_result(path, changes, seen, value), behind
+    return step_result.new(path, changes, seen, value), behind
   end
   if ended and reached == false and not behind and not options.is_ready_step and notes.downloads == downloads then
     tell_of_wait(path, look, changes, seen)
   end
-  return steps.new_result(path, changes, nil, value_of(step, returned)), behind, options.assume == nil and stale or nil
+  return step_result.new(path, changes, nil, value_of(step, returned)), behind, options.assume == nil and stale or nil
 end
 
 -- `s`: the argument of the step's functions in a resume.
@@ -122,7 +123,7 @@ return function(path, options, name, s)
   planned.describe_step(path, name, frames.current(), options.undo ~= nil)
   notes.steps[path] = { title = options.title, impact = options.impact,
     is_skippable = options.skip_if_unplanned, has_own_undo = options.undo ~= nil,
-    is_harmless = steps.is_harmless(options),
+    is_harmless = step_options.is_harmless(options),
     irreversible = options.irreversible, is_ready = options.is_ready_step, is_handler = options.is_handler,
     ready_kind = options.kind, handlers = frames.handler_paths(),
     verifies = options.is_handler and options.verify ~= nil }

@@ -2,11 +2,11 @@
 -- fill a list a second time. If it now finds another name, such as that of the leader, the script has used the old one.
 local native = ...
 
-local frames = native.internal("procedure/frame")
 local notes = native.internal("procedure/records/notes")
 local script_state = native.internal("procedure/records/script_state")
 local source_text = native.internal("procedure/records/source_text")
 local text = native.internal("front/text")
+local variables = native.internal("procedure/past/variables")
 
 local MOST_VALUES = 20000
 
@@ -20,7 +20,7 @@ return function(path, options, ask, has_run)
   local fn = (options.roots or options).done
   local is_watched = not native.internal("procedure/plans/planned").lists_changes() and source_text.is_of_site(fn)
   local own_view = is_watched and script_state.take_within({ fn }, 0, function(other) return other == fn end)
-  if not has_run then frames.restore_variables(path, options) end
+  if not has_run then variables.restore(path, options) end
   if not own_view then return ask end
   own_view.tables = {}
   local restored = script_state.writes(own_view)

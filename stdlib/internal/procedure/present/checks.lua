@@ -6,11 +6,15 @@ local native = ...
 local as_then = native.internal("procedure/present/check_variables")
 local doubt = native.internal("procedure/questions/doubt")
 local frames = native.internal("procedure/frame")
+local handler_rounds = native.internal("procedure/records/handler_rounds")
 local lanes = native.internal("procedure/lanes")
 local notes = native.internal("procedure/records/notes")
 local planned = native.internal("procedure/plans/planned")
 local run = native.internal("procedure/run")
+local probe = native.internal("procedure/steps/probe")
+local renewed_facts = native.internal("procedure/past/renewed_facts")
 local step_kind = native.internal("step_kind")
+local step_options = native.internal("procedure/steps/step_options")
 local text = native.internal("front/text")
 local waiting = native.internal("waiting")
 
@@ -59,7 +63,7 @@ local awaiting_handler = {}
 local function find_unfinished_handlers(steps)
   for _, step in ipairs(steps) do
     for _, handler in ipairs(step.changed and step.handlers or {}) do
-      local round = native.internal("procedure/steps/handler").unfinished_round(handler)
+      local round = handler_rounds.unfinished_round(handler)
       for _, path in ipairs(round and { step.path, handler, round.path } or {}) do awaiting_handler[path] = round end
     end
   end
@@ -123,19 +127,6 @@ function checks.pass(path)
   end
 end
 
---- Call it after a step of the script, if frames.collects_checks.
----@param step table
----@param has_run boolean  it has just finished in this process
-function checks.note_step(step, has_run)
-  local record = native.step_state(step.path) or {}
-  local awaits_handler = frames.handler_paths() and not step.options.is_handler
-  if step.options.is_wait and has_run and record.state ~= "skipped" then
-    if step.options.recheck ~= false then checks.add_wait(step, record, true) end
-  elseif record.changed and not awaits_handler then
-    native.internal("procedure/present/protecting_checks").separate()
-  end
-end
-
 ---@param block procedure.Block
 function checks.pass_block(block)
   for _, round in ipairs(block:rounds()) do
@@ -143,25 +134,6 @@ function checks.pass_block(block)
       checks.pass(block:step_path("enter", round.number))
     end
   end
-end
-
---- The facts that the resume has passed -> the record at which they have got a new value.
----@type table<string, integer>
-local fact_records, latest_fact = {}, 0
-
----@param path string
----@param record integer
-function checks.note_fact(path, record) fact_records[path], latest_fact = record, math.max(latest_fact, record) end
-
---- A fact before a check or a step that has got a new value since this record.
----@param frame table  of the check or step
----@param record integer
----@return string?
-function checks.newer_fact(frame, record)
-  for _, path in ipairs(latest_fact > record and text.keys(fact_records) or {}) do
-    if fact_records[path] > record and not frames.is_of_other_item(frame, path) then return path end
-  end
-  return nil
 end
 
 ---@type fun(check: procedure.Check, occasion: procedure.Occasion)
@@ -176,7 +148,7 @@ local function add(check)
   table.insert(lanes.current().checks, check)
   local block = check.frame.block
   if block then table.insert(block.checks, check) end
-  local fact = (not block or block.has_worked) and checks.newer_fact(check.frame, check.passed)
+  local fact = (not block or block.has_worked) and renewed_facts.after(check.frame, check.passed)
   if fact then check_once(check, { reason = ('It had passed with an earlier value of "%s".'):format(fact) }) end
 end
 
@@ -186,7 +158,7 @@ end
 ---@param has_run boolean?  this process has just made the check
 function checks.add_wait(step, record, has_run)
   local function ask()
-    local holds, seen, value = native.internal("procedure/steps/step").ask(step, "done")
+    local holds, seen, value = step_options.ask(step, "done")
     local has_other_name = holds and type(record.value) == "string" and value ~= record.value
     return holds and not has_other_name, has_other_name and "it has another value now" or seen
   end
@@ -208,27 +180,6 @@ function checks.add_precondition(path, record, fn, ask, in_rollback, has_run)
 end
 
 -- Checking again ------------------------------------------------------------------------------------------------------
-
---- Calls a function that reads again. Tests and recordings replace this function, so that they need no answer.
----@param _path string
----@param fn function
----@param ... any
----@return any ...
-function checks.probe(_path, fn, ...) return fn(...) end
-
---- The same for a function that returns a boolean and the observed state. An error counts as false.
----@param path string
----@param fn function
----@param ... any
----@return boolean holds
----@return any seen
-function checks.look(path, fn, ...)
-  local ok, holds, seen = raw_pcall(checks.probe, path, fn, ...)
-  if ok then return holds, seen end
-  if native.is_stop(holds) then raw_error(holds, 0) end
-  local failure = native.to_error(holds)
-  return failure.code == "test.no_answer", failure.message
-end
 
 ---@param check procedure.Check
 ---@return boolean holds
@@ -285,7 +236,7 @@ local function check_now(check, occasion)
     or block and gap > check.passed and ('It had passed before "%s" was left.'):format(block.path)
     or "It had passed before the run stopped, but no change after it is known to have taken effect."
   repeat
-    local holds, seen = checks.look(check.path, frames.scoped, { uses = check.frame.uses },
+    local holds, seen = probe.look(check.path, frames.scoped, { uses = check.frame.uses },
       occasion.repairs and check.ask or poll, check)
     if holds then notes.checked_again(check.path):set() end
   until holds or checks.ask(check, seen, reason,
@@ -385,10 +336,6 @@ function checks.before_function(step, position)
     local is_in_doubt = record.changed and not record.failed_exit_code
     before_change(step.frame.block, { is_in_doubt = is_in_doubt, repairs = failed_handler(step) })
   end
-  if step.part and step.part.enters_again then
-    native.internal("procedure/present/protecting_checks").before_entering_again(step.part.block)
-  end
-  lanes.current().is_decided = step.options.is_wait or step.is_whole
 end
 
 --- Call it before a manual task is ordered. With its answer on the command line, the person has already done it.

@@ -6,13 +6,16 @@ local answers = native.internal("procedure/questions/answers")
 local command = native.internal("history/command")
 local dropped = native.internal("procedure/present/dropped_steps")
 local frames = native.internal("procedure/frame")
+local handler_rounds = native.internal("procedure/records/handler_rounds")
 local late_work = native.internal("procedure/present/late_work")
 local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
+local points = native.internal("procedure/points")
+local ready_steps = native.internal("procedure/ready_steps")
 local skips = native.internal("procedure/questions/skips")
 local text = native.internal("front/text")
 
-local recorded_step = run.load_path_steps()
+local recorded_step = native.internal("ensure/resume/recorded_step")
 
 local check = {}
 
@@ -41,7 +44,7 @@ local function is_explained(step) return skips.steps_of_items[step.path] or late
 ---@return boolean
 local function has_lost_handler(step)
   return text.map(step.handlers, function(path)
-    local round = native.internal("procedure/steps/handler").last_round(path)
+    local round = handler_rounds.last_round(path)
     return not run.claimed["handler:" .. path] and not (round and round.finished)
   end)[1] ~= nil
 end
@@ -95,11 +98,7 @@ local function abort_unless_confirmed(question, ...)
   open_question = nil
   native.open_latch(latch)
   if native.is_stop(failure) then error(failure, 0) end
-  if failure then
-    run.aborted = native.new_stop("procedure.aborted", "the edited script needs a confirmation")
-    run.aborted.failure, run.aborted.is_refusal = failure, true
-    error(run.aborted, 0)
-  end
+  if failure then run.refuse("the edited script needs a confirmation", failure) end
 end
 
 ---@param steps procedure.RecordedStep[]
@@ -151,7 +150,7 @@ end
 --- the script has reached a later step, or is about to run a new one beside it. For a changed built-in library the new
 --- step is enough, because its files may have moved, and the operator has not seen the change.
 ---@param is_new_command boolean  a step of the script's own begins, which the journal does not have
-function check.before_work(is_new_command)
+local function before_work(is_new_command)
   if not by_parent then
     by_parent = {}
     for _, step in ipairs(dropped.changed) do
@@ -221,10 +220,10 @@ local function ask_about_second_host(block, item, other)
   return not accepts_second_host and native.new_error("procedure.refused", message) or nil
 end
 
---- Call it before a block that has ended is entered again. The host at which a ctx:rolling has failed comes later, and
+--- For a block that has ended, and is entered again. The host at which a ctx:rolling has failed comes later, and
 --- may still be out of its pool: with this one, more hosts would be out than `serial` allows.
 ---@param block procedure.Block
-function check.before_reentry(block)
+local function before_reentry(block)
   local item = block.frame.in_batch and block.options.on_failure ~= "leave" and block.frame
   if not item then return end
   while item.parent.in_batch do item = item.parent end
@@ -249,11 +248,11 @@ function check.end_frame(frame)
   text.append(left, own)
 end
 
---- Names what the dropped steps have left. Call it when the script has ended or failed.
-function check.report()
+--- Names what the dropped steps have left.
+local function report()
   if not left[1] then return end
   local successors = {}
-  for _, ready in ipairs(run.ready_steps) do
+  for _, ready in ipairs(ready_steps.all) do
     for _, subject in ipairs(ready.subjects) do successors[subject] = ready.step.path end
   end
   local lines = text.map(left, function(step)
@@ -266,5 +265,17 @@ function check.report()
   native.warn("the edited script no longer reaches these steps, and what they left stays as it is:"
     .. text.listing(lines, MOST_NAMED))
 end
+
+points.plug("procedure/present/dropped_check", {
+  before_work = function(_, is_new, options)
+    before_work(is_new and options and not options.is_ready_step and not options.is_wait)
+  end,
+  block_needed = function(block)
+    if block:phase() == "ended" then before_reentry(block) end
+  end,
+  frame_ends = function(frame)
+    if not frame.parent then frames.shielded(report) end
+  end,
+})
 
 return check

@@ -1,10 +1,11 @@
 -- Steps of the journal that an edited script no longer reaches: their path was corrected, or they were renamed or
--- deleted. This module follows the script, and finds where such a step belongs. It is `run.dropped`, but only after an
+-- deleted. This module follows the script, and finds where such a step belongs. It is active only after an
 -- edit, or in a rollback. dropped_check.lua decides for a resume, and dropped_undos.lua for a rollback.
 local native = ...
 
 local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
+local points = native.internal("procedure/points")
 local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
 
@@ -26,6 +27,7 @@ local text = native.internal("front/text")
 ---@field is_guarded boolean?  its undo needs a lock or a guard
 
 local dropped = {
+  is_active = false,
   ---@type procedure.RecordedStep[]  those that have sent a change
   changed = {},
   ---@type string[]  all files and built-in libraries that have changed since the run began
@@ -82,7 +84,30 @@ local function read_steps(records)
   table.sort(dropped.changed, function(one, other) return one.first_begun < other.first_begun end)
 end
 
---- Sets `run.dropped`, if the run has been edited or rolls back. Call it before a resume or a replay runs the script.
+---@param view table  the current frame
+---@param path string?  of the step
+local function note_position(view, path)
+  local step = by_path[path]
+  table.insert(trails[view.path], { view = view, order = step and step.first_begun })
+  local frame = step and view
+  while step and frame do
+    local key = step.process .. " " .. frame.path
+    latest[key], frame = math.max(latest[key] or 0, step.first_begun), frame.parent
+  end
+end
+
+---@param frame table
+---@param is_view boolean?  the script enters a handler, a lock or a guard
+local function note_frame(frame, is_view)
+  if is_view then note_position(frame, nil) end
+  -- A rollback has a root frame of its own, which has none of the script's state.
+  if not reached[frame.path] then reached[frame.path], trails[frame.path] = frame, {} end
+end
+
+---@param step table
+local function note_step(step) note_position(step.frame, step.path) end
+
+--- Call it before a resume or a replay runs the script. It follows the script, if the run was edited or rolls back.
 function dropped.begin()
   dropped.is_edited = run.is_edited or notes.script_edited():read() ~= nil
   -- The half-made change of a failed step can lead the replay past that step, and the rollback has to work then, too.
@@ -100,39 +125,21 @@ function dropped.begin()
   read_steps(records)
   -- The undo of a dropped step wants the script's connection, to which nothing else may refer any more.
   if run.rolls_back then setmetatable(native.internal("connections"), nil) end
-  run.dropped = dropped
+  dropped.is_active = true
+  points.plug("procedure/present/dropped_steps", { frame_begins = note_frame, step_reached = note_step })
 end
 
 --- What to do if a rollback refuses because of a step that it has not reached.
 ---@return string
 function dropped.advice()
   local command, id = native.internal("history/command"), native.run_folder().id
-  if not run.dropped and not run.forbid_skips then
+  if not dropped.is_active and not run.definition.forbid_skips then
     return ("No file was edited, so a value that decides which steps follow was probably not read with ctx:fact. To"
       .. " undo what the journal can undo, run `%s`")
       :format(command.line(command.with(command.rollback(id), "--edited", true)))
   end
   return ("Use the files with which the run began, or undo the changes by hand. End this run with `opshost abandon %s"
     .. " --reason TEXT` afterwards"):format(id)
-end
-
----@param frame table  that begins
-function dropped.note_frame(frame)
-  -- A rollback has a root frame of its own, which has none of the script's state.
-  if not reached[frame.path] then reached[frame.path], trails[frame.path] = frame, {} end
-end
-
---- Call it for each step that the script reaches, and when it enters a handler, a lock or a guard.
----@param view table  the current frame
----@param path string?  of the step
-function dropped.note_position(view, path)
-  local step = by_path[path]
-  table.insert(trails[view.path], { view = view, order = step and step.first_begun })
-  local frame = step and view
-  while step and frame do
-    local key = step.process .. " " .. frame.path
-    latest[key], frame = math.max(latest[key] or 0, step.first_begun), frame.parent
-  end
 end
 
 --- True if the script has reached a step that came after this one. Only the steps of one process show an order.

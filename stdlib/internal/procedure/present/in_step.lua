@@ -6,7 +6,7 @@ local frames = native.internal("procedure/frame")
 local planned = native.internal("procedure/plans/planned")
 local recorded = native.internal("procedure/steps/recorded")
 local run = native.internal("procedure/run")
-local steps = native.internal("procedure/steps/step")
+local step_result = native.internal("procedure/steps/step_result")
 local waiting = native.internal("waiting")
 
 local in_step = {}
@@ -85,7 +85,7 @@ end
 ---@return table  StepResult
 function in_step.wait(name, options)
   local path, frame = frames.path(options.key or name), frames.current()
-  if is_passed() then return steps.new_result(path, false) end
+  if is_passed() then return step_result.new(path, false) end
   local value
   local function look()
     local holds, seen
@@ -95,7 +95,7 @@ function in_step.wait(name, options)
   if native.is_plan() and not (run.resume_plan and native.internal("procedure/past/calls").is_in_past()) then
     if not visits[path] then planned.describe_check("wait", path, options.title or name, frame) end
     visits[path] = 1
-    return steps.new_result(path, false, nil, native.unknown(('value of the wait "%s"'):format(path)))
+    return step_result.new(path, false, nil, native.unknown(('value of the wait "%s"'):format(path)))
   end
   local holds, seen = check(path, "condition", false, function()
     return waiting.shown_until_true(native.step_path(), options.timeout, options.every, look)
@@ -104,7 +104,7 @@ function in_step.wait(name, options)
     frames.fail("procedure.goal", ('the step "%s" waited %s for "%s"%s'):format(native.step_path(),
       native.duration_text(options.timeout), name, seen == nil and "" or "; last seen: " .. native.seen_in_error(seen)))
   end
-  return steps.new_result(path, false, seen, value)
+  return step_result.new(path, false, seen, value)
 end
 
 return in_step

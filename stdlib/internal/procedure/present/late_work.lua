@@ -4,6 +4,7 @@ local native = ...
 
 local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
+local points = native.internal("procedure/points")
 local skips = native.internal("procedure/questions/skips")
 local subjects = native.internal("procedure/records/subjects")
 local text = native.internal("front/text")
@@ -26,12 +27,12 @@ local followers = {}
 ---@return boolean
 function late_work.follows_skip(path) return notes.began_after_skip(path):read() ~= nil end
 
---- Call it for each step that a resume reaches.
 ---@param step table
 ---@param record table?  native.step_state
-function late_work.note_step(step, record)
+local function note_step(step, record)
+  if step.frame.is_left_out then return end
   local is_finished = record and record.ever_finished
-  if not record and run.follows_skip then notes.began_after_skip(step.path):set() end
+  if not record and skips.has_ended_loop then notes.began_after_skip(step.path):set() end
   if is_finished and not (step.frame.item_host or step.options.is_handler) and late_work.follows_skip(step.path) then
     followers[step.path] = true
   end
@@ -132,5 +133,7 @@ function late_work.report()
   run.found = native.new_error("procedure.differs", "the run is finished, but its order has given these steps a wrong"
     .. " result: " .. table.concat(wrong, ", ", 1, math.min(#wrong, MOST_NAMED)))
 end
+
+points.plug("procedure/present/late_work", { step_reached = note_step })
 
 return late_work

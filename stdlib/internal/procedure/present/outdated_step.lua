@@ -2,14 +2,16 @@
 -- a finished step has made is outdated. But after later steps, the copy may overwrite newer data.
 local native = ...
 
-local checks = native.internal("procedure/present/checks")
+local cleanup = native.internal("procedure/steps/cleanup")
 local doubt = native.internal("procedure/questions/doubt")
 local expiry = native.internal("procedure/steps/expiry")
 local notes = native.internal("procedure/records/notes")
+local points = native.internal("procedure/points")
+local probe = native.internal("procedure/steps/probe")
 local step_kind = native.internal("step_kind")
 local frames = native.internal("procedure/frame")
 local run = native.internal("procedure/run")
-local steps = native.internal("procedure/steps/step")
+local step_options = native.internal("procedure/steps/step_options")
 local text = native.internal("front/text")
 local undo_order = native.internal("procedure/records/undo_order")
 
@@ -100,12 +102,12 @@ local function reopen(step, record, block)
   return true
 end
 
---- Call it when a resume has finished an interrupted step inside a block. Its last command may have ended long ago.
+--- For an interrupted step inside a block that a resume has finished. Its last command may have ended long ago.
 ---@param step table
 ---@return boolean  it has to run again
-function outdated_step.after_continuing(step)
+local function after_continuing(step)
   local record, gap, block = native.step_state(step.path), step.frame.block:last_gap()
-  local is_unchecked = steps.is_own(step.options) and not step.options.done and record.state ~= "skipped"
+  local is_unchecked = step_options.is_own(step.options) and not step.options.done and record.state ~= "skipped"
   local is_old = block and is_unchecked and record.changed and record.last_change < gap
   -- If its second run has found nothing to change, its last change is still the old one.
   if not is_old or step.runs_again or doubt.is_decided(step.path) then return false end
@@ -113,22 +115,36 @@ function outdated_step.after_continuing(step)
   return reopen(step, record, block)
 end
 
---- Call it when a resume reaches a step inside a block that has once been finished.
+--- For a step inside a block that has once been finished.
 ---@param step table
 ---@param record table  native.step_state
 ---@return table  its state now: unfinished, if it has to run again
-function outdated_step.check(step, record)
+local function check(step, record)
   local options, gap, block = step.options, step.frame.block:last_gap()
   local last = record.finished and record.ended or record.attempted
   local late_end = notes.finished_late(step.path):read()
   if late_end and late_end.record > last then last = record.last_change end
   -- A state that has expired may have reverted what the handler has loaded.
-  local counts = steps.is_own(options) or options.is_handler and expiry.repeated_at(step.frame.block) > last
+  local counts = step_options.is_own(options) or options.is_handler and expiry.repeated_at(step.frame.block) > last
   if not block or gap < last or not counts or record.reopened or record.state == "skipped" then return record end
   if not record.changed and not options.done then return record end
-  if options.done and not options.is_handler and checks.look(step.path, steps.ask, step, "done") then return record end
+  local has_goal = options.done and not options.is_handler
+  if has_goal and probe.look(step.path, step_options.ask, step, "done") then return record end
   reopen(step, record, block)
   return native.step_state(step.path)
 end
+
+points.plug("procedure/present/outdated_step", {
+  step_reached = function(step, record)
+    if not (record and record.ever_finished and step.frame.block) or step.frame.is_left_out then return nil end
+    record = check(step, record)
+    if not record.finished then cleanup.renew(step.frame) end
+    return record
+  end,
+  after_step = function(step, record, ok)
+    return ok and record and step.frame.block and frames.rechecks(step.frame) and not native.is_plan()
+      and after_continuing(step)
+  end,
+})
 
 return outdated_step

@@ -2,11 +2,14 @@
 -- before the restart of a run, and has to hold before that of a rollback, too. This file finds them, and checks again.
 local native = ...
 
-local checks = native.internal("procedure/present/checks")
+-- It has to read the journal before the script passes a step.
+native.internal("procedure/present/checks")
+
 local doubt = native.internal("procedure/questions/doubt")
 local frames = native.internal("procedure/frame")
 local lanes = native.internal("procedure/lanes")
 local notes = native.internal("procedure/records/notes")
+local probe = native.internal("procedure/steps/probe")
 local text = native.internal("front/text")
 local waiting = native.internal("waiting")
 
@@ -42,7 +45,7 @@ end
 ---@return boolean holds  an error counts as false
 ---@return any seen
 local function look(check)
-  return checks.look(check.path, frames.inside, check.frame, frames.scoped, { uses = check.frame.uses }, check.ask)
+  return probe.look(check.path, frames.inside, check.frame, frames.scoped, { uses = check.frame.uses }, check.ask)
 end
 
 --- Evaluates a check once, without waiting.

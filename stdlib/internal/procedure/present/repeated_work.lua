@@ -5,6 +5,7 @@ local native = ...
 local dropped = native.internal("procedure/present/dropped_steps")
 local effects = native.internal("procedure/records/effects")
 local frames = native.internal("procedure/frame")
+local points = native.internal("procedure/points")
 local subjects = native.internal("procedure/records/subjects")
 local text = native.internal("front/text")
 
@@ -73,20 +74,32 @@ local function before_change(change, ...)
   end)), frame)
 end
 
-local earlier_hook = native.before_change
----@param ... any
-function native.before_change(...)
-  before_change(...)
-  if earlier_hook then earlier_hook(...) end
+local is_watching = false
+
+--- This question comes before all other refusals of a change.
+local function watch_changes()
+  local other_hooks = native.before_change
+  ---@param ... any
+  function native.before_change(...)
+    before_change(...)
+    other_hooks(...)
+  end
+  is_watching = true
 end
 
---- Call it when a step begins that has sent no change yet.
 ---@param path string
----@param options table  StepOptions
-return function(path, options)
+---@param _ boolean
+---@param options table?  StepOptions
+local function watch_step(path, _, options)
+  if not options or (native.step_state(path) or {}).changed then return end
+  if not is_watching then watch_changes() end
   if not options.is_ready_step then
     watched[path] = not options.repeatable and steps_with_change or nil
   elseif REPLACES[options.kind] then
     watched[path] = function() return steps_on_path(options.subjects[1], options.subject) end
   end
 end
+
+points.plug("procedure/present/repeated_work", { before_work = watch_step })
+
+return {}

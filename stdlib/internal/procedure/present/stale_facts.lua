@@ -8,10 +8,16 @@ local frames = native.internal("procedure/frame")
 local notes = native.internal("procedure/records/notes")
 local planned = native.internal("procedure/plans/planned")
 local run = native.internal("procedure/run")
+local probe = native.internal("procedure/steps/probe")
+local renewed_facts = native.internal("procedure/past/renewed_facts")
 local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
+local variables = native.internal("procedure/past/variables")
 
-local stale_facts = {}
+local stale_facts = {
+  --- True if the script has a newer value of a fact than its undos must get.
+  forbids_own_rollback = false,
+}
 
 ---@class procedure.Fact
 ---@field path string
@@ -90,7 +96,7 @@ local function compare(fact)
   local mark = notes.variables(variables_path(fact)):read() or {}
   if mark.names or mark.lost then return old .. "\n  now:      not read, because its function sets variables", nil end
   local new
-  local ok, failure = checks.look(fact.path, frames.inside, fact.frame, frames.scoped, { uses = fact.frame.uses },
+  local ok, failure = probe.look(fact.path, frames.inside, fact.frame, frames.scoped, { uses = fact.frame.uses },
     function()
       new = { value = native.plain_data((frames.reading(fact.fn))) }
       return true
@@ -184,12 +190,12 @@ function stale_facts.value(path, fn, read)
   local cause, is_new, value = cause_of(fact), false, nil
   if cause then is_new, value = renew(fact, cause, read) end
   if cause and not is_new then note_kept(fact) end
-  if not is_new then frames.restore_variables(variables_path(fact), { done = fn }) end
+  if not is_new then variables.restore(variables_path(fact), { done = fn }) end
   local current, block = recorded_fact(path, fn), fact.frame.block
   -- The undos of this process would get the new value, so only a later process may roll back.
-  if current.is_followed then run.forbids_own_rollback = true end
+  if current.is_followed then stale_facts.forbids_own_rollback = true end
   local renewal = notes.renewed_fact(path):read()
-  if renewal then checks.note_fact(path, renewal.record) end
+  if renewal then renewed_facts.add(path, renewal.record) end
   if block and not block.has_worked then table.insert(block.passed_facts, function() check_passed(current) end) end
   if is_new then return value end
   return fact.value

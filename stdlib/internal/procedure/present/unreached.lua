@@ -8,11 +8,10 @@ local frames = native.internal("procedure/frame")
 local lanes = native.internal("procedure/lanes")
 local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
+local points = native.internal("procedure/points")
 local skips = native.internal("procedure/questions/skips")
 local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
-
-local unreached = {}
 
 --- The unfinished steps of earlier processes that have sent a change. A coordinator never returns to its own.
 ---@type string[]
@@ -34,16 +33,9 @@ end
 ---@type table<any, string?>
 local failed_steps = {}
 
----@param path string
+--- A failure that the script has raised again is not handled.
 ---@param failure any
-function unreached.note_failure(path, failure)
-  table.insert(lanes.current().failures, path)
-  failed_steps[failure or false] = path
-end
-
---- Call it when the body of a frame has raised. A failure that the script has raised again is not handled.
----@param failure any
-function unreached.fail_frame(failure)
+local function fail_frame(failure)
   local path = failed_steps[failure or false]
   if not path or not handling_of(path) or text.find(lanes.current().failures, path) then return end
   notes.handled(path):set(true)
@@ -92,7 +84,8 @@ end
 ---@param next_step string?
 local function check(group, next_step)
   -- The steps that an edit has removed have a question of their own. In a plan, an unknown may have ended a group.
-  if not unfinished[1] or run.dropped or native.is_plan() and native.planned_changes() > 0 then return end
+  if not unfinished[1] or native.internal("procedure/present/dropped_steps").is_active then return end
+  if native.is_plan() and native.planned_changes() > 0 then return end
   unfinished = text.map(unfinished, function(path)
     local is_settled = run.claimed["step:" .. path] or skips.steps_of_items[path]
     return not is_settled and not notes.not_reached(path):read() and path
@@ -104,21 +97,25 @@ local function check(group, next_step)
   end
 end
 
---- Call it before a step begins or continues.
----@param path string
----@param record table?  native.step_state
-function unreached.before_step(path, record)
-  local lane = lanes.current()
-  note_handled(lane, frames.current().path)
-  has_late_work = has_late_work or record ~= nil and (record.ever_finished or handling_of(path) ~= nil)
-  if not record and not has_late_work and lane.scope and lane.children == 0 then check(lane.scope, path) end
-end
+points.plug("procedure/present/unreached", {
+  before_work = function(path, is_new, options)
+    if not options then return end
+    local lane = lanes.current()
+    note_handled(lane, frames.current().path)
+    has_late_work = has_late_work or not is_new and (native.step_state(path).ever_finished or handling_of(path) ~= nil)
+    if is_new and not has_late_work and lane.scope and lane.children == 0 then check(lane.scope, path) end
+  end,
+  after_step = function(step, _, ok, failure)
+    if ok then return end
+    table.insert(lanes.current().failures, step.path)
+    failed_steps[failure or false] = step.path
+  end,
+  after_body = function(frame, ok, failure)
+    if not ok and not native.is_stop(failure) then fail_frame(failure) end
+    if not ok then return end
+    note_handled(lanes.current(), frame.path)
+    if not frame.settled and not frame.is_left_out then check(frame.path, nil) end
+  end,
+})
 
---- Call it when the body of a frame has returned.
----@param frame table
-function unreached.end_frame(frame)
-  note_handled(lanes.current(), frame.path)
-  if not frame.settled and not frame.is_left_out then check(frame.path, nil) end
-end
-
-return unreached
+return {}

@@ -3,9 +3,12 @@
 local native = ...
 
 local answers = native.internal("procedure/questions/answers")
+local dropped = native.internal("procedure/present/dropped_steps")
 local frames = native.internal("procedure/frame")
+local handler_rounds = native.internal("procedure/records/handler_rounds")
 local late_work = native.internal("procedure/present/late_work")
 local notes = native.internal("procedure/records/notes")
+local points = native.internal("procedure/points")
 local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
 
@@ -17,14 +20,13 @@ local function leaves_work(path)
   local block = step.is_of_block and step_kind.block_of(path, "enter")
   if block then return not notes.block_ended(block):read() end
   return text.map(step.changed and step.handlers or {}, function(handler)
-    local round = native.internal("procedure/steps/handler").last_round(handler) or {}
+    local round = handler_rounds.last_round(handler) or {}
     return not (round.finished and round.attempted > step.attempted)
   end)[1] ~= nil
 end
 
---- Call it when the body of a frame has returned.
 ---@param frame table
-return function(frame)
+local function check(frame)
   local missing = text.map(native.unvisited(frame.path), function(path)
     local is_explained = late_work.note_missed(path) or notes.not_reached(path):read()
     return not is_explained and path
@@ -44,3 +46,12 @@ return function(frame)
     .. " decide which steps follow must be read with ctx:fact. Correct the script, then resume")
     :format(missing[1], others))
 end
+
+points.plug("procedure/present/unvisited", {
+  after_body = function(frame, ok)
+    if not ok or frame.block_failure or frame.settled then return end
+    if dropped.is_active then native.internal("procedure/present/dropped_check").end_frame(frame) else check(frame) end
+  end,
+})
+
+return {}

@@ -4,9 +4,11 @@ local native = ...
 
 local continuation = native.internal("procedure/past/continuation")
 local doubt = native.internal("procedure/questions/doubt")
+local dropped = native.internal("procedure/present/dropped_steps")
 local frames = native.internal("procedure/frame")
 local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
+local points = native.internal("procedure/points")
 local skips = native.internal("procedure/questions/skips")
 local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
@@ -47,7 +49,7 @@ local function stand_in(path)
   if skips.steps[block and step_kind.of_block(block, "leave") or forward_path] then return nil end
   -- No script has the name of a block's step, and a rollback wants only blocks that it has reached.
   local is_reached = run.rolls_back and described(path).is_of_block
-  local recorded = not is_reached and run.dropped and run.dropped.recorded(forward_path)
+  local recorded = not is_reached and dropped.recorded(forward_path)
   if recorded and native.internal("procedure/present/dropped_check").has_lost_name(recorded) then return nil end
   local record = native.step_state(path)
   return { path = path, is_whole = record.is_whole, frame = frame, is_taken_on = true, sent_before = record.sent }
@@ -119,13 +121,9 @@ local function ask_alone(find)
   if not ok then error(failure, 0) end
 end
 
----@return boolean
-local function applies() return run.resuming and run.mode == "run" and not run.resume_plan end
-
---- Call it in a forward run before the function of a step runs or continues.
 ---@param step table
-function ask_first.before_function(step)
-  if has_asked or not applies() or step.options.is_wait or step.is_unguarded then return end
+local function before_function(step)
+  if has_asked or step.options.is_wait or step.is_unguarded then return end
   ask_alone(function() return has_asked and {} or about_forward_steps(step.path) end)
   has_asked = true
 end
@@ -133,16 +131,16 @@ end
 --- The script's own questions. An edit may have removed them.
 ---@param block procedure.Block
 local function ask_those_of_script(block)
-  for _, path in ipairs(run.dropped and {} or notes.asked_in_block:keys_in(earlier_processes())) do
+  for _, path in ipairs(dropped.is_active and {} or notes.asked_in_block:keys_in(earlier_processes())) do
     local is_inside = text.starts(path, block.path .. "/")
     if is_inside then native.internal("procedure/questions/question").ask_early(notes.asked_in_block(path):read()) end
   end
 end
 
---- Call it in a forward run before a block is entered again.
 ---@param block procedure.Block
-function ask_first.before_entering_again(block)
-  if not applies() then return end
+---@param round integer
+local function before_enter(block, round)
+  if round == 1 then return end
   -- The result of a command that a kill has left behind may raise a question, and needs no state of the block.
   tracked.may_run_within(block.path)
   ask_alone(function()
@@ -153,5 +151,7 @@ function ask_first.before_entering_again(block)
   end)
   ask_those_of_script(block)
 end
+
+points.plug("procedure/questions/ask_first", { before_function = before_function, before_enter = before_enter })
 
 return ask_first

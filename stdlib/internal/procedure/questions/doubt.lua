@@ -9,7 +9,10 @@ local text = native.internal("front/text")
 
 local raw_error = error
 
-local doubt = {}
+local doubt = {
+  --- True if the process has stopped to ask about a finished step. That is no reason to roll back.
+  awaits_reopened = false,
+}
 
 ---@class procedure.Asked : procedure.OpenQuestion
 ---@field text string?  default: its state, and what the step has sent
@@ -121,7 +124,7 @@ function doubt.was_asked(path)
 end
 
 local function refuse_without_terminal(step, question, shown, has_unused_answer)
-  if question.option == "reopened" then run.awaits_reopened = true end
+  if question.option == "reopened" then doubt.awaits_reopened = true end
   if question.option ~= "reopened" then notes.asked_about(step.path):set(true) end
   local base = next_command()
   local stored = { command = native.internal("history/command").line(base) }
@@ -131,7 +134,7 @@ local function refuse_without_terminal(step, question, shown, has_unused_answer)
   notes.unanswered(question.key):append({ question = stored,
     in_doubt = run.options.in_doubt }, true)
   -- The error stops the parallel hosts, whose questions belong in the same report.
-  if run.has_lanes and run.resuming then native.internal("procedure/lanes").await_questions() end
+  if run.resuming then native.internal("procedure/lanes").await_questions() end
   local lines, _, count = native.internal("history/offers").lines({ question }, base)
   local ending = table.concat(lines, "\n")
   local internal = { question = { answer_lines = #text.lines(ending), commands = count, is_of_engine = true,

@@ -1,11 +1,13 @@
 -- ctx:manual: a task for a person. A confirmed task is never ordered again.
 local native = ...
 
+local hooked = native.internal("procedure/steps/hooked")
 local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local planned = native.internal("procedure/plans/planned")
 local question = native.internal("procedure/questions/question")
+local site_file = native.internal("site/file")
 local step_kind = native.internal("step_kind")
 local steps = native.internal("procedure/steps/step")
 
@@ -173,7 +175,7 @@ local function manual(name, options)
     fail("procedure.step_in_step", ('the manual task "%s" has an `undo` inside the step "%s", which a rollback does not'
       .. " run again. Put the task before or after that step"):format(path, native.step_path()))
   end
-  local hook = options.hook and run.hooks[options.hook]
+  local hook = options.hook and (site_file.in_use.hooks or {})[options.hook]
   if hook then return by_hook(path, name, options, hook) end
   -- Its undo is recorded like that of a step with this path.
   if options.undo then frames.claim("step", path) end
@@ -206,5 +208,5 @@ end
 ---@param name string
 ---@param options table  ManualOptions
 return function(name, options)
-  steps.hooked(name, options, function(own) manual(name, own) end)
+  hooked.around(name, options, function(own) manual(name, own) end)
 end

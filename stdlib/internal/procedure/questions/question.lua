@@ -5,6 +5,7 @@ local answers = native.internal("procedure/questions/answers")
 local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
+local pause = native.internal("procedure/steps/pause")
 local person = native.internal("procedure/questions/person")
 local replay = native.internal("procedure/past/replay")
 
@@ -101,8 +102,6 @@ local function recorded_answer(asked)
   return nil, record
 end
 
-question.parse_answers = answers.parse
-
 --- JSON's words for the answers of a confirmation.
 local BOOLEANS = { ["true"] = "yes", ["false"] = "no" }
 
@@ -133,7 +132,7 @@ function question.answer_of(asked)
   if record then return record.value end
   if (kind == "confirm" or kind == "manual") and replay.skips(path) then return nil end
   if frames.replaying_for_cleanup() then frames.unwind(path) end
-  if not asked.is_undo then native.internal("procedure/steps/pause")(path) end
+  if not asked.is_undo then pause.check(path) end
   if run.resume_plan then return question.plan(asked, outdated and outdated.value or asked.assumed) end
   if asked.before then asked.before(outdated) end
   -- The person needs the state of the blocks for the task, also after this process has ended.

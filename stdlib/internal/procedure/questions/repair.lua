@@ -4,7 +4,6 @@ local native = ...
 
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
-local try = native.internal("procedure/steps/try")
 local person = native.internal("procedure/questions/person")
 local get_info, get_local, get_upvalue = native.get_info, native.get_local, native.get_upvalue
 
@@ -94,7 +93,7 @@ local open
 --- True if the step's failure opens the prompt: not one that a `ctx:try` around it expects.
 function repair.is_wanted(failure)
   return run.options.on_failure == "repl" and run.mode == "run" and not native.is_stop(failure)
-    and not try.is_caught(failure, false)
+    and not frames.is_caught(failure, false)
 end
 
 -- Without a failure, the prompt takes no decision.

@@ -26,11 +26,12 @@ local skips = {
   pending_before = {},
   ---@type table<string, true?>  the paths of the items whose function has returned in an earlier process
   finished_items = {},
+  ---@type table<string, string?>  the skipped hosts -> the first item that they have not finished
+  lags_since = {},
   has_pending = false,
+  --- True if a loop has ended without a host, so that the script may act on its incomplete result.
+  has_ended_loop = false,
 }
-
----@param message string
-local function refuse(message) run.abort(native.new_error("procedure.refused", message)) end
 
 ---@param reason string  the `forbid_skips` of a procedure
 ---@return string
@@ -40,45 +41,9 @@ function skips.forbidden_text(reason) return "the procedure allows no skips: " .
 ---@param frame table?
 ---@param is_reopened boolean?  the item has work although the `try` has ended
 ---@return string?  the path of the `try`
-local function open_try(frame, is_reopened)
+function skips.open_try(frame, is_reopened)
   while frame and not (frame.caught and (is_reopened or not frame.settled)) do frame = frame.parent end
   return run.mode == "run" and frame and frame.path or nil
-end
-
---- The skipped hosts -> the first item that they have not finished.
----@type table<string, string?>
-local lags_since = {}
-
---- Each loop may be a phase that works only with the one before it: first all trust the new CA, then all use it.
----@param hosts string[]  of the loop that is about to begin
-local function confirm_next_loop(hosts)
-  local lines, path = {}, frames.path(hosts[1])
-  for i, host in ipairs(hosts) do lines[i] = ('%s has not finished "%s".\n'):format(host, lags_since[host]) end
-  local names = table.concat(hosts, ", ")
-  native.internal("procedure/questions/doubt").halt { path = path,
-    key = ("%s (next loop)@%s"):format(path, native.sha256(names):sub(1, 4)),
-    text = ('%sThe next loop would leave out "%s" too, and the other hosts may then no longer work with %s. The safe'
-      .. " way is to repair %s, and then: %s\n"):format(table.concat(lines), path, names, names,
-      native.internal("history/command").plain("resume", run.id)),
-    choices = { "continue" }, in_tests = "continue",
-    meanings = { continue = ("the other hosts may be two loops ahead of %s"):format(names) } }
-end
-
---- Refuses or asks before the first item of a fan-out begins, if one of them must not be skipped.
----@param list any[]
-function skips.check_items(list)
-  local frame, lagging = frames.current(), {}
-  for _, item in ipairs(next(skips.hosts) and list or {}) do
-    local name = native.internal("fan_out").item_name(item)
-    if skips.hosts[name] and frame.forbid_skips then refuse(skips.forbidden_text(frame.forbid_skips)) end
-    local try = skips.hosts[name] and open_try(frame, native.reopened_within(frames.path(name))[1] ~= nil)
-    if try then
-      refuse(('%s cannot be skipped inside the ctx:try "%s", because no resume could do its work later. Repair the'
-        .. " host, or roll back with --skip-host"):format(name, try))
-    end
-    lagging[#lagging + 1] = lags_since[name] and not skips.finished_items[frames.path(name)] and name or nil
-  end
-  if lagging[1] and not frames.replaying_for_cleanup() then confirm_next_loop(lagging) end
 end
 
 --- The skipped items that a rollback leaves pending, in the order of the script.
@@ -90,45 +55,6 @@ function skips.items_to_undo()
     local has_open_undo = text.find(native.recorded_steps(step_kind.undo_of(prefix)), false, "finished")
     return (has_cleanup or has_open_undo or replay.steps_with_work(prefix)[1]) and item
   end)
-end
-
----@param entries procedure.Undo[]
----@return table<string, true?>  the loops in which they undo a step
-local function loops_of(entries)
-  local loops = {}
-  for _, entry in ipairs(entries) do
-    local frame = not entry.block_action and entry.frame
-    while frame do
-      if frame.is_item then loops[frame.parent.path] = true end
-      frame = frame.parent
-    end
-  end
-  return loops
-end
-
---- The question of a rollback that would take the other hosts two loops away from a skipped one; nil: it would not.
----@param entries procedure.Undo[]
----@return procedure.Asked?
-function skips.rollback_question(entries)
-  local items, loops = skips.items_to_undo(), loops_of(entries)
-  local latest, is_named, hosts, lines = {}, {}, {}, {}
-  for i = #items, 1, -1 do
-    local item = items[i]
-    local kept = latest[item.host]
-    if kept and loops[item.loop] and not is_named[item.host] then
-      is_named[item.host], hosts[#hosts + 1] = true, item.host
-      lines[#lines + 1] = ('%s would keep "%s", and "%s" of an earlier loop too.\n'):format(item.host, kept, item.path)
-    end
-    latest[item.host] = kept or item.path
-  end
-  if not hosts[1] then return nil end
-  local names, path = table.concat(hosts, ", "), latest[hosts[1]] .. " (earlier loop)"
-  local command = native.internal("history/command")
-  return { path = path, key = ("%s@%s"):format(path, native.sha256(names):sub(1, 4)),
-    text = ("%sAfter their rollback, the other hosts may no longer work with %s. The safe way is to repair %s, and"
-      .. " then: %s\n"):format(table.concat(lines), names, names, command.line(command.rollback(run.id))),
-    choices = { "continue" }, in_tests = "continue",
-    meanings = { continue = ("the other hosts may be two loops behind %s"):format(names) } }
 end
 
 --- True if undos of this run may run, or have run, in another order than that of their steps.
@@ -208,7 +134,7 @@ function skips.leave_out_item(host, fn)
   if has_returned then return value end
   if frames.replaying_for_cleanup() then frames.unwind(frame.path) end
   skips.add_pending(frame.path, host)
-  if not skips.finished_items[frame.path] then lags_since[host] = lags_since[host] or frame.path end
+  if not skips.finished_items[frame.path] then skips.lags_since[host] = skips.lags_since[host] or frame.path end
   notes.skipped_item(frame.path):record_value(true)
   error(skips.error_of(frame.path), 0)
 end
@@ -253,7 +179,7 @@ end
 
 ---@param frame table
 ---@return boolean
-function skips.may_skip(frame) return not frame.forbid_skips and not open_try(frame, true) end
+function skips.may_skip(frame) return not frame.forbid_skips and not skips.open_try(frame, true) end
 
 --- Records the skips that would go round a failure, so that the last lines and `show` can offer them.
 ---@param frame table  in which it happened

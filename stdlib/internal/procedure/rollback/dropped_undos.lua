@@ -11,7 +11,7 @@ local run = native.internal("procedure/run")
 local skips = native.internal("procedure/questions/skips")
 local text = native.internal("front/text")
 
-local recorded_step = run.load_path_steps()
+local recorded_step = native.internal("ensure/resume/recorded_step")
 
 --- The innermost of the longest chain of locks, guards and deadlines at the step's position, and whether it has a lock
 --- or a guard.
@@ -50,13 +50,13 @@ end
 ---@param reason string
 ---@return table  StepOptions
 local function obstacle(step, reason)
-  local message = run.has_old_rules
+  local message = run.definition.has_old_rules
     and 'the step "%s" made changes, and the journal alone cannot undo them: %s. Roll back with the version that'
       .. " began the run, or undo them by hand"
     or 'the step "%s" made changes, but the procedure did not reach it this time, so it cannot be undone: %s. Restore'
       .. " the step in the script, or undo its changes by hand"
   local refusal = native.new_error("procedure.refused", message:format(step.path, reason))
-  local cause = run.has_old_rules and "the run began under older rules"
+  local cause = run.definition.has_old_rules and "the run began under older rules"
     or "the script no longer reaches the step"
   -- A rollback looks ahead only at the undos of ready steps.
   return { repeatable = true, timeout = 60, every = 1, is_ready_step = true, is_only_obstacle = true,
@@ -74,13 +74,13 @@ end
 local function options_of(step, handlers, after_failure)
   local frame, recorded, reason = dropped.frame_of(step), recorded_step.read(step), "its `undo` is unknown"
   -- The service would keep what the undos take back.
-  if run.has_old_rules and dropped.is_handler(step) then
+  if run.definition.has_old_rules and dropped.is_handler(step) then
     return obstacle(step, "this handler cannot run again after the undos")
   end
   if not step.has_undo or run.checkout and run.checkout.left_steps[step.path] then return false end
   if recorded then
     local lacking = missing_context(step, handlers)
-    local lack = run.has_old_rules and "its undo needs %s" or "the script does not reach %s either"
+    local lack = run.definition.has_old_rules and "its undo needs %s" or "the script does not reach %s either"
     local options, problem = nil, lacking and lack:format(lacking)
     if not lacking then options, problem = recorded_step.undo_options(recorded, frame) end
     if options then return options end

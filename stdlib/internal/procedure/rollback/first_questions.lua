@@ -9,7 +9,6 @@ local irreversible = native.internal("procedure/rollback/irreversible")
 local no_return = native.internal("procedure/steps/no_return")
 local planned = native.internal("procedure/plans/planned")
 local run = native.internal("procedure/run")
-local skips = native.internal("procedure/questions/skips")
 local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
 
@@ -74,7 +73,7 @@ end
 ---@return procedure.Asked[]
 local function about_passing(entries)
   local questions = text.append(no_return.questions(), { irreversible.question(entries) })
-  return text.append(questions, { skips.rollback_question(entries) })
+  return text.append(questions, { native.internal("procedure/questions/skipped_loops").rollback_question(entries) })
 end
 
 --- An automatic rollback first restores what it can. It asks only about a point of no return or an irreversible step.

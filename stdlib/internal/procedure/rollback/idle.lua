@@ -2,6 +2,7 @@
 -- in its body. A file that somebody has restored by hand is no obstacle, so it still gets its reload.
 local native = ...
 
+local handler_rounds = native.internal("procedure/records/handler_rounds")
 local look_ahead = native.internal("procedure/rollback/look_ahead")
 local obstacles = native.internal("procedure/rollback/obstacles")
 local skips = native.internal("procedure/questions/skips")
@@ -37,7 +38,7 @@ end
 ---@return boolean
 local function has_no_reason(handler)
   -- A handler that has failed halfway may have left its service stopped.
-  local round = native.internal("procedure/steps/handler").last_round(handler.path)
+  local round = handler_rounds.last_round(handler.path)
   local has_failed_halfway = round and round.changed and not round.finished and not round.acted
   if handler.options.undo or has_failed_halfway then return false end
   for _, path in ipairs(handler.steps) do

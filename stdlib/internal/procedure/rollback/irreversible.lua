@@ -3,6 +3,7 @@
 local native = ...
 
 local notes = native.internal("procedure/records/notes")
+local points = native.internal("procedure/points")
 local rejected = native.internal("procedure/records/rejected")
 local run = native.internal("procedure/run")
 local skips = native.internal("procedure/questions/skips")
@@ -13,13 +14,17 @@ local irreversible = {}
 
 local MOST_NAMED = 10
 
+--- The options of the steps without an undo that are `irreversible` or `needs_no_undo`, by path.
+---@type table<string, table?>
+local without_undo = {}
+
 --- What the step's `irreversible` says; nil: a rollback may pass it. The mark is for a step that the replay has not
 --- reached, because its host is skipped or the script is edited (steps/step.lua).
 ---@param path string
 ---@return string?
 local function loss_of(path)
   if run.undos[path] then return nil end
-  local options = run.without_undo[path]
+  local options = without_undo[path]
   if options then return not options.needs_no_undo and options.irreversible or nil end
   return (notes.irreversible(path):read() or {}).what
 end
@@ -61,7 +66,7 @@ end
 ---@param path string
 ---@return boolean
 function irreversible.is_unlisted(path)
-  local options = run.without_undo[path]
+  local options = without_undo[path]
   return options ~= nil and options.needs_no_undo == true and not options.irreversible
 end
 
@@ -74,5 +79,13 @@ function irreversible.record_unlisted(paths)
     if is_new then mark:set() end
   end
 end
+
+points.plug("procedure/rollback/irreversible", {
+  step_reached = function(step)
+    local options = step.options
+    if options.undo or step.frame.is_left_out then return end
+    if options.irreversible or options.needs_no_undo then without_undo[step.path] = options end
+  end,
+})
 
 return irreversible

@@ -44,7 +44,7 @@ local function as_plan(fn)
   local ok, failure = native.pcall(fn)
   native.end_inner_plan(outer_plan)
   native.set_dry_run(outer_kind)
-  if run.forget_model then run.forget_model() end
+  native.internal("ensure/model").forget()
   native.internal("plan/texts").forget_all()
   native.internal("procedure/steps/handled_services").forget_plan()
   if not ok then error(failure, 0) end

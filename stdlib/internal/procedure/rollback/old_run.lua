@@ -3,7 +3,6 @@
 -- dropped_undos.lua undoes the ready steps on paths from the journal, and reports the others as obstacles.
 local native = ...
 
-local run = native.internal("procedure/run")
 local Run = native.internal("history/run")
 local text = native.internal("front/text")
 
@@ -14,7 +13,7 @@ local old_run = {}
 function old_run.complete(definition)
   local history = Run.read(native.run_folder())
   local later_targets = text.map(history:records_of("target"), function(target) return target.name end)
-  run.has_old_rules = true
+  definition.has_old_rules = true
   definition.summary, definition.uses = history.start.summary, history.start.uses
   definition.recorded_targets = text.unique(text.append(later_targets, history.start.targets))
   -- A module asks its hosts about the commands that may still be running.

@@ -3,6 +3,7 @@
 local native = ...
 
 local block_undos = native.internal("procedure/rollback/block_undos")
+local handler_rounds = native.internal("procedure/records/handler_rounds")
 local idle = native.internal("procedure/rollback/idle")
 local planned = native.internal("procedure/plans/planned")
 local protecting = native.internal("procedure/present/protecting_checks")
@@ -59,7 +60,7 @@ local function restarted_at(entry)
     block = block.outer
   end
   local rounds = entry.enters and not entry.enters:is_harmless() and entry.enters:rounds() or {}
-  local record = entry.handler and native.internal("procedure/steps/handler").last_round(entry.handler.path)
+  local record = entry.handler and handler_rounds.last_round(entry.handler.path)
     or rounds[1] and (rounds[#rounds].leave or rounds[#rounds].enter)
   return record and record.changed and record.last_change or entry.restarted_at
 end

@@ -3,6 +3,7 @@
 local native = ...
 
 local run = native.internal("procedure/run")
+local points = native.internal("procedure/points")
 local source_text = native.internal("procedure/records/source_text")
 local step_kind = native.internal("step_kind")
 local subjects = native.internal("procedure/records/subjects")
@@ -98,5 +99,12 @@ function restarts.mark(entries, host_of)
     end
   end
 end
+
+points.plug("procedure/rollback/restarts", {
+  step_reached = function(step)
+    if not step.options.undo or step.frame.is_left_out then return end
+    step.protecting_checks = native.internal("procedure/present/protecting_checks").current()
+  end,
+})
 
 return restarts

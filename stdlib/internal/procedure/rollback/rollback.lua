@@ -2,8 +2,11 @@
 local native = ...
 
 local run = native.internal("procedure/run")
+local held = native.internal("procedure/locks/held")
+local pause = native.internal("procedure/steps/pause")
+local ready_steps = native.internal("procedure/ready_steps")
 local step_kind = native.internal("step_kind")
-local steps = native.internal("procedure/steps/step")
+local step_options = native.internal("procedure/steps/step_options")
 local continuation = native.internal("procedure/past/continuation")
 local doubt = native.internal("procedure/questions/doubt")
 local enclosures = native.internal("procedure/steps/enclosures")
@@ -18,10 +21,13 @@ local repair = native.internal("procedure/questions/repair")
 local skips = native.internal("procedure/questions/skips")
 local tracked = native.internal("procedure/past/tracked")
 local undo_list = native.internal("procedure/rollback/undo_list")
+local variables = native.internal("procedure/past/variables")
 
 local raw_pcall, raw_error = native.pcall, error
 
 local rollback = {}
+
+local function host_records() return native.internal("procedure/others/host_records") end
 
 -- False if the run has failed in this process.
 local was_replayed = false
@@ -34,7 +40,7 @@ end
 
 local function has_worked(undo)
   local what, wanted = goal_of(undo)
-  return not what or steps.ask(undo, what) == wanted
+  return not what or step_options.ask(undo, what) == wanted
 end
 
 local function scope_of(undo)
@@ -74,7 +80,7 @@ end
 
 local function await(undo)
   local what, wanted = goal_of(undo)
-  if what then steps.await(undo, what, wanted, native.now() + undo.options.timeout) end
+  if what then step_options.await(undo, what, wanted, native.now() + undo.options.timeout) end
 end
 
 -- Waits for the undo; false: timeout.
@@ -114,7 +120,7 @@ local function try_undo(undo)
   native.append("step", { path = undo.path })
   local ok, failure = raw_pcall(enclosures.within_deadlines, undo.enclosure, function()
     local own = { run = undo.options.undo, sensitive = undo.options.sensitive }
-    frames.tracked(undo.path, own, function(tracker)
+    native.internal("procedure/past/tracker")(undo.path, own, function(tracker)
       undo.tracker = tracker
       undo_one(undo, record)
     end)
@@ -163,7 +169,7 @@ end
 
 local function run_one(undo)
   local record = native.step_state(undo.path)
-  if not record and not undo.is_within_batch then native.internal("procedure/steps/pause")(undo.path) end
+  if not record and not undo.is_within_batch then pause.check(undo.path) end
   if undo.block_action then return undo.block_action() end
   local is_idle = undo.handler and idle.is_idle(undo) and not (record and record.changed)
   if is_idle and undo.body then idle.report(undo.handler.path, "", undo.frame, "does not run") end
@@ -199,7 +205,7 @@ local function show_earlier_undos()
   end
   table.sort(finished, function(one, other) return one.record.ended < other.record.ended end)
   for _, undo in ipairs(finished) do
-    frames.restore_variables(undo.path, { run = run.undos[step_path(undo)].options.undo })
+    variables.restore(undo.path, { run = run.undos[step_path(undo)].options.undo })
     native.keep_step(undo.path, undo.record.state)
     show_undone(step_path(undo), undo.record.state)
   end
@@ -208,7 +214,7 @@ end
 -- The undos, with the entries that enter and leave the blocks around them.
 local function with_blocks(undos)
   for _, undo in ipairs(undos) do
-    undo.is_undo, undo.is_whole = true, steps.is_whole(undo.options)
+    undo.is_undo, undo.is_whole = true, step_options.is_whole(undo.options)
   end
   idle.begin(undos)
   undos = run.blocks[1] and native.internal("procedure/rollback/block_undos").arrange(undos) or undos
@@ -220,8 +226,8 @@ end
 --- `after_failure`: the procedure has run in this process, and was not replayed.
 function rollback.run(after_failure)
   was_replayed = not after_failure
-  if run.host_records then run.host_records.check_rollback(after_failure and run.on_failure == "rollback") end
-  if run.confirm_variables then run.confirm_variables() end
+  if held.has_host_records then host_records().check_rollback(after_failure and run.on_failure == "rollback") end
+  variables.confirm()
   show_earlier_undos()
   local list = undo_list(after_failure)
   native.internal("procedure/steps/cleanup").warn_of_undos(list.undos)
@@ -231,7 +237,7 @@ function rollback.run(after_failure)
   local blocked_items, has_left_item = look_ahead.run(undos, scope_of, after_failure), false
   native.internal("procedure/rollback/first_questions").ask(undos, is_automatic)
   if not native.rolling_back() then native.record("rollback", { state = "begun" }, true) end
-  if run.lost_variables then run.lost_variables.record(undos) end
+  native.internal("procedure/past/lost_variables").record(undos)
   irreversible.record_unlisted(list.without_undo)
   skips.has_pending = false
   for _, work in ipairs(list.skipped) do skips.add_pending(step_kind.undo_of(work.path), work.host) end
@@ -267,10 +273,10 @@ function rollback.run(after_failure)
   native.internal("procedure/rollback/block_undos").finish_postponed()
   for _, check in ipairs(obstacles.last_checks) do check() end
   look_ahead.report_postponed()
-  if run.ready_steps[1] then run.compare({}) end
+  if ready_steps.all[1] then native.internal("ensure/resume/comparison").at_end({}) end
   native.record("rollback", { state = skips.has_pending and "partial" or "done" }, true)
-  if run.host_records and not skips.has_pending then run.host_records.finish "rolled back" end
-  for _, step in ipairs(run.has_lanes and not skips.has_pending and native.recorded_steps("") or {}) do
+  if held.has_host_records and not skips.has_pending then host_records().finish "rolled back" end
+  for _, step in ipairs(not skips.has_pending and native.recorded_steps("") or {}) do
     continuation.delete_reads { path = step.path, is_whole = step.is_whole, has_stored_reads = not step.finished }
   end
 end
@@ -340,7 +346,7 @@ end
 
 --- Lists the changes that a rollback would send, and the steps whose changes would remain.
 function rollback.plan()
-  if run.host_records then run.host_records.check_rollback() end
+  if held.has_host_records then host_records().check_rollback() end
   local list = undo_list(false)
   native.internal("procedure/steps/cleanup").warn_of_undos(list.undos)
   local undos = with_blocks(list.undos)

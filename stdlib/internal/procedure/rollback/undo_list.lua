@@ -1,6 +1,7 @@
 -- Finds what a rollback has to do, and refuses before the first undo if it cannot know that.
 local native = ...
 
+local dropped = native.internal("procedure/present/dropped_steps")
 local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
@@ -51,7 +52,7 @@ local function is_left_out(path) return skips.steps[path] or skips.steps_of_item
 --- The undo of a step that was not reached is unknown, and the undos of earlier steps may rely on it.
 ---@param after_failure boolean
 local function check_reached(after_failure)
-  if run.dropped and (run.dropped.is_edited or not replay.failures[1]) then
+  if dropped.is_active and (dropped.is_edited or not replay.failures[1]) then
     native.internal("procedure/rollback/dropped_undos")(after_failure)
   end
   local function is_missing(path) return not run.claimed["step:" .. path] and not is_left_out(path) and path end
@@ -71,7 +72,7 @@ local function check_reached(after_failure)
   frames.fail("procedure.refused", ('the step "%s"%s made changes, but the procedure did not reach it this time, so its'
     .. " `undo` is unknown. "):format(missing[1], more)
     .. (after_failure and "Roll back with `opshost resume RUN --rollback`"
-      or native.internal("procedure/present/dropped_steps").advice()))
+      or dropped.advice()))
 end
 
 --- An undo beside a command that still runs would be overtaken by it.

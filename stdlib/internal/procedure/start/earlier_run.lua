@@ -4,8 +4,11 @@
 local native = ...
 
 local due_handlers = native.internal("procedure/steps/due_handlers")
+local held = native.internal("procedure/locks/held")
 local index = native.internal("history/index")
 local run = native.internal("procedure/run")
+local points = native.internal("procedure/points")
+local steps = native.internal("procedure/steps/step")
 local text = native.internal("front/text")
 
 local FINISHED = { done = true, rolled_back = true, abandoned = true }
@@ -23,14 +26,14 @@ local FINISHED = { done = true, rolled_back = true, abandoned = true }
 local function other_runs(query)
   local own = run.mode ~= "plan" and native.run_folder().id
   -- After a move to another checkout, the procedure has several names.
-  query.procedures = not run.checkout and { run.procedure } or nil
+  query.procedures = not run.checkout and { run.definition.name } or nil
   query.target = next(run.targets) and not next(run.targets, (next(run.targets))) and next(run.targets) or nil
   local next_folder = index.each(query)
   return function()
     for folder in next_folder do
       local summary = folder.id ~= own and index.summary(folder)
       local procedure = summary and summary.start.procedure
-      if summary and (run.checkout and run.checkout.here(procedure) or procedure) == run.procedure
+      if summary and (run.checkout and run.checkout.here(procedure) or procedure) == run.definition.name
         and (not next(run.targets)
           or text.map(summary.start.targets or {}, function(name) return run.targets[name] end)[1]) then
         return { folder = folder, unfinished = summary.unfinished, is_abandoned = summary.state == "abandoned",
@@ -65,7 +68,7 @@ end
 ---@return procedure.OpenChange[]
 local function changes_of(other)
   local changes, due = {}, FINISHED[other.state] and not other.abandoned and other:handlers_left_due()
-  for _, handler in ipairs(run.skipped_handlers) do
+  for _, handler in ipairs(steps.skipped_handlers) do
     for _, path in ipairs((not due or text.find(due, handler.path)) and handler.steps or {}) do
       local sent = (other.step[path] or {}).changes or {}
       if sent[1] then table.insert(changes, { step = path, handler = handler.path }) end
@@ -80,7 +83,7 @@ local function find_unhandled()
   for other in other_runs { with = { "unfinished" } } do
     local history = other.unfinished and not other.has_due and read(other)
     local open = history and changes_of(history) or {}
-    for _, path in ipairs(run.skipped_verify) do
+    for _, path in ipairs(steps.skipped_verify) do
       local step = history and history.step[path]
       if step and step.changes[1] then table.insert(open, { step = path }) end
     end
@@ -124,19 +127,22 @@ local function warn_of_due()
 end
 
 local function check()
-  if run.skipped_handlers[1] then warn_of_due() end
-  local message = run.is_unlocked and (run.mode == "plan" or not run.resuming) and find_unhandled()
+  if steps.skipped_handlers[1] then warn_of_due() end
+  local message = held.is_unlocked() and (run.mode == "plan" or not run.resuming) and find_unhandled()
   if message and run.mode == "plan" then
     native.warn(message)
   elseif message then
-    run.found = native.new_error("procedure.found", text.join("\n", run.found and run.found.message, message))
+    run.add_finding("procedure.found", message)
   end
 end
 
---- Called at the end of a run or plan that has skipped one of them.
-return function()
+local function check_or_warn()
   local ok, failure = native.pcall(check)
   if ok then return end
   if native.is_stop(failure) or not native.is_error(failure) then error(failure, 0) end
   native.warn("cannot check for an unfinished run of this procedure: " .. failure.message)
 end
+
+points.plug("procedure/start/earlier_run", { run_done = check_or_warn })
+
+return {}

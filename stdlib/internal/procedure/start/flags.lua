@@ -2,10 +2,10 @@
 -- Tab must not do anything: each call that waits, reads or changes something is refused, and loading may take 2 s.
 local native = ...
 
-local main = native.internal("procedure/main")
+local definitions = native.internal("procedure/definitions")
 
 return function(load_file, name)
   native.deadline_begin(2)
   native.push_scope { uses = {} }
-  return main.describe(load_file(), name).params
+  return definitions.describe(load_file(), name).params
 end

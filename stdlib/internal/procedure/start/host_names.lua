@@ -2,22 +2,20 @@
 -- misspelt name it would change the other hosts and could never finish.
 local native = ...
 
+local definitions = native.internal("procedure/definitions")
 local fan_out = native.internal("fan_out")
-local params = native.internal("library/params")
+local text = native.internal("front/text")
 
 local PARALLEL = 100
 
---- Each host in the parameters once, in the order of the flags: { name =, flag = }.
+--- Each host in the parameters once.
 local function named(definition, p)
-  local hosts, known = {}, {}
-  for _, name in ipairs(params.names(definition)) do
-    local kind, value = definition.params[name].kind, p[name]
-    local given = kind == "host" and { value } or kind == "hosts" and value or {}
-    for _, host in ipairs(given) do
-      if not known[host] then hosts[#hosts + 1], known[host] = { name = host, flag = params.flag(name) }, true end
-    end
-  end
-  return hosts
+  local is_known = {}
+  return text.map(definitions.hosts(definition, p), function(host)
+    if is_known[host.name] then return nil end
+    is_known[host.name] = true
+    return host
+  end)
 end
 
 --- If an inventory is given and lacks the host, report that instead of the name server's error.

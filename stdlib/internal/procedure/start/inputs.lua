@@ -2,12 +2,20 @@
 local native = ...
 
 local run = native.internal("procedure/run")
+local definitions = native.internal("procedure/definitions")
+local edits = native.internal("inputs/edits")
+local points = native.internal("procedure/points")
+local ready_steps = native.internal("procedure/ready_steps")
+local text = native.internal("front/text")
 
 local inputs = {}
 
 --- The edited sources that the operator has just accepted.
 ---@type inputs.Use[]
 local accepted = {}
+--- inputs/departed_hosts.lua, if hosts have left the inventory.
+---@type table?
+local departed_hosts
 
 ---@param request table  that of main.run
 ---@return boolean
@@ -26,39 +34,50 @@ function inputs.check(procedure, request)
     native.internal("inputs/plan_check")(plan, request.mode == "run" and procedure or nil, options.plan_checksum ~= nil)
   end
   -- The coordinator has asked for all shards.
-  run.accepts_edits = options.edited or request.edited ~= nil or request.shard ~= nil
+  edits.are_accepted = options.edited or request.edited ~= nil or request.shard ~= nil
   local records = request.mode == "resume" and native.source_records() or {}
   if not records[1] then return end
-  run.has_sources = true
+  edits.has_sources = true
   accepted = native.internal("inputs/edited_sources").check(records)
 end
 
 --- Only an edited inventory is read for this, because it may be a slow script, or need a password.
 ---@param request table
 function inputs.find_departed_hosts(request)
-  local is_checked = request.may_have_other_hosts and goes_forward(request) and run.changes
+  local is_checked = request.may_have_other_hosts and goes_forward(request) and run.definition.makes_changes
   if not is_checked or request.shard or run.fleet or native.seam then return end
-  local departed_hosts = native.internal("inputs/departed_hosts")
-  run.departed_hosts = departed_hosts.find() and departed_hosts or nil
+  departed_hosts = native.internal("inputs/departed_hosts")
+  departed_hosts.find()
 end
+
+--- Ends the run unless the operator accepts the departed hosts of single parameters. A loop works on those of a list.
+---@param definition procedure.Definition
+---@param p table
+function inputs.confirm_hosts(definition, p)
+  if not departed_hosts then return end
+  departed_hosts.confirm(text.map(definitions.hosts(definition, p), function(host)
+    return host.param.kind == "host" and host.name
+  end), false)
+end
+
+---@param ... any
+local function note_sent_file(...) native.internal("inputs/sent_files")(...) end
 
 --- Called when the journal is open.
 ---@param request table
 function inputs.begin(request)
   for _, record in ipairs(accepted) do native.append("source", record) end
-  native.internal("inputs/sent_secrets").watch()
   if goes_forward(request) then
     native.internal("inputs/rendered_files").begin(function(...)
       native.internal("inputs/sources").note_rendered(...)
     end)
   end
   if goes_forward(request) and not native.seam then
-    run.before_each_change(function(...)
-      if run.has_lanes then native.internal("inputs/sent_files")(...) end
-    end)
+    points.plug("procedure/start/inputs", { before_change = note_sent_file })
   end
   -- A test or a recording would see these reads.
-  local has_inventory = native.chosen_inventory() and run.changes and not request.shard and not native.seam
+  local has_inventory = native.chosen_inventory() and run.definition.makes_changes and not request.shard
+    and not native.seam
   if has_inventory and goes_forward(request) and not request.corrects_hosts then
     native.internal("inputs/edited_inventory")[run.resuming and "warn" or "record"]()
   end
@@ -71,8 +90,8 @@ function inputs.report(failure)
   -- A stop must end the run at once, and a second error of the journal would hide the first.
   if failure and (native.is_stop(failure) or native.to_error(failure).code:find("^journal%.")) then return {} end
   if run.mode ~= "run" or run.aborted and run.aborted.is_refusal then return {} end
-  if not run.has_sources and not (run.resuming and run.ready_steps[1]) then return {} end
-  local steps = run.has_sources and native.internal("inputs/edited_sources").old_steps() or {}
+  if not edits.has_sources and not (run.resuming and ready_steps.all[1]) then return {} end
+  local steps = edits.has_sources and native.internal("inputs/edited_sources").old_steps() or {}
   return native.internal("inputs/old_content").report(steps)
 end
 

@@ -51,7 +51,7 @@ end
 function notifications.finish(ending)
   about.id, about.state, about.exit_code = ending.id, ending.state, ending.exit_code
   if ending.error then
-    about.error = native.redact(native.internal("procedure/steps/recorded").message(ending.error))
+    about.error = native.redact(native.internal("procedure/records/stored_error").message(ending.error))
     about.error_code = ending.error.code
   end
   return call("on_finish")

@@ -1,8 +1,9 @@
 -- opshost preflight: checks the needs of a procedure before it runs. Each check is {what, fine, seen}.
 local native = ...
 
+local definitions = native.internal("procedure/definitions")
 local inventory_host = native.internal("inventory/connect_options")
-local params = native.internal("library/params")
+local text = native.internal("front/text")
 
 local raw_pcall, raw_error = native.pcall, error
 
@@ -25,10 +26,8 @@ local function check(what, look)
 end
 
 local function module_checks(definition)
-  local names, checks = {}, {}
-  for name in pairs(definition.uses) do names[#names + 1] = name end
-  table.sort(names)
-  for _, name in ipairs(names) do
+  local checks = {}
+  for _, name in ipairs(text.keys(definition.uses)) do
     checks[#checks + 1] = check("module " .. name, function()
       native.globals.require(name)
       return "there"
@@ -39,20 +38,9 @@ end
 
 -- Hosts -------------------------------------------------------------------------------------------------------------
 
--- The hosts in the parameters, in the order of the flags, each once.
+-- The hosts in the parameters, each once.
 local function named_hosts(definition, p)
-  local hosts, seen = {}, {}
-  local function add(name)
-    if not seen[name] then hosts[#hosts + 1], seen[name] = name, true end
-  end
-  for _, name in ipairs(params.names(definition)) do
-    local kind, value = definition.params[name].kind, p[name]
-    if kind == "host" and value then add(value) end
-    if kind == "hosts" then
-      for _, host in ipairs(value or {}) do add(host) end
-    end
-  end
-  return hosts
+  return text.unique(text.map(definitions.hosts(definition, p), function(host) return host.name end))
 end
 
 --- The selected hosts of the inventory, then other hosts in the parameters; and failed checks for names that are not in
@@ -84,12 +72,7 @@ end
 
 -- The bindings for hosts that the procedure uses, sorted by name.
 local function used_bindings(definition)
-  local names = {}
-  for name in pairs(inventory_host.bindings) do
-    if definition.uses[name] then names[#names + 1] = name end
-  end
-  table.sort(names)
-  return names
+  return text.map(text.keys(inventory_host.bindings), function(name) return definition.uses[name] and name end)
 end
 
 local function goes_through_ssh(binding, host)
@@ -162,10 +145,6 @@ local function host_checks(definition, host, checks)
     .. " to it" }
 end
 
-local function add_all(checks, more)
-  for _, each in ipairs(more) do checks[#checks + 1] = each end
-end
-
 local function all_hosts(definition, hosts)
   local ops = native.globals.require("ops")
   local function look(host)
@@ -175,14 +154,14 @@ local function all_hosts(definition, hosts)
     return checks
   end
   local checks = {}
-  for _, result in ipairs(ops.each(hosts, { parallel = PARALLEL }, look)) do add_all(checks, result.value) end
+  for _, result in ipairs(ops.each(hosts, { parallel = PARALLEL }, look)) do text.append(checks, result.value) end
   return checks
 end
 
 return function(definition, p)
   local checks = module_checks(definition)
   local hosts, inventory_checks = hosts_of(definition, p)
-  add_all(checks, inventory_checks)
-  add_all(checks, all_hosts(definition, hosts))
+  text.append(checks, inventory_checks)
+  text.append(checks, all_hosts(definition, hosts))
   return checks
 end

@@ -15,6 +15,7 @@ local decision_facts = native.internal("procedure/records/decision_facts")
 local doubt = native.internal("procedure/questions/doubt")
 local enclosures = native.internal("procedure/steps/enclosures")
 local expiry = native.internal("procedure/steps/expiry")
+local points = native.internal("procedure/points")
 local skips = native.internal("procedure/questions/skips")
 local step_kind = native.internal("step_kind")
 local steps = native.internal("procedure/steps/step")
@@ -165,8 +166,8 @@ end
 function Block:restore_variables(kind)
   for _, round in ipairs(self:rounds()) do
     if round[kind] and (round[kind].finished or kind == "enter" and run.mode == "settle") then
-      frames.restore_variables(round[kind .. "_prefix"] .. self:step_path(kind, round.number),
-        { run = self.options[kind] })
+      native.internal("procedure/past/variables").restore(
+        round[kind .. "_prefix"] .. self:step_path(kind, round.number), { run = self.options[kind] })
     end
   end
 end
@@ -189,8 +190,7 @@ end
 ---@param state "registered"|"failed"|"ran"
 ---@param failure table?
 function Block:record_pending(state, failure)
-  if run.host_records and state == "registered" then run.host_records.enter(self) end
-  if run.host_records and state == "ran" then run.host_records.leave(self) end
+  if state ~= "failed" then points.call("block_pending", self, state == "registered") end
   if native.cleanup_state(self.leave_path) == state and not failure then return end
   native.record("cleanup", { path = self.leave_path, group = self.leave_path, state = state, error = failure },
     state ~= "registered")
@@ -384,8 +384,7 @@ end
 --- For a state that this run has found, and has not made its own: a run of another state directory may have set it.
 ---@param has_body_ended boolean
 function Block:check_foreign_owner(has_body_ended)
-  if not run.host_records or self:rounds()[1] then return end
-  native.internal("procedure/others/foreign_blocks").check(self, has_body_ended)
+  if not self:rounds()[1] then points.call("block_found", self, has_body_ended) end
 end
 
 --- Makes the state hold, unless it does.
@@ -400,10 +399,9 @@ function Block:enter()
   local round, prefix = self:round_to_enter(function() return self:is_active() end)
   local needs_further_round = round and round > 1 and not prefix
   self.is_found_ended = needs_further_round and self.options.active ~= nil and not self:half_left_round()
-  if round and round > 1 then native.internal("procedure/questions/ask_first").before_entering_again(self) end
+  if round then points.call("before_enter", self, round) end
   local is_first_visit = run.mode == "run" and not round and not self:rounds()[1]
   if is_first_visit and self:has_crashed() and self:asks_to_start() then self:adopt() end
-  if round and run.has_inherited and run.mode == "run" then native.internal("procedure/locks/inherited_hosts")(self) end
   if is_first_visit then self:check_foreign_owner(false) end
   self.is_foreign = not round and not self:open_rounds()[1]
   if self.is_foreign and run.mode == "rollback" then self:check_foreign_owner(true) end
@@ -426,9 +424,7 @@ end
 function Block:begin_work()
   while self.entering do native.wait_latch(self.entering, ('"%s" to be entered'):format(self.path)) end
   if self.has_worked then return end
-  if run.dropped and self:phase() == "ended" then
-    native.internal("procedure/present/dropped_check").before_reentry(self)
-  end
+  points.call("block_needed", self)
   if self.outer then self.outer:begin_work() end
   if self.entering or self.has_worked then return self:begin_work() end
   local latch = native.latch()
@@ -588,5 +584,11 @@ function Block:release()
   local has_returned = phase == "returned" and run.mode ~= "rollback"
   self:set_phase(not has_returned and "released" or expiry.is_recorded(self) and "returned" or "ended")
 end
+
+points.plug("procedure/steps/block", {
+  before_function = function(step)
+    if step.frame.block and run.mode == "run" and not step.is_of_block then step.frame.block:begin_work() end
+  end,
+})
 
 return Block

@@ -6,6 +6,7 @@ local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local no_return = native.internal("procedure/steps/no_return")
 local planned = native.internal("procedure/plans/planned")
+local points = native.internal("procedure/points")
 local replay = native.internal("procedure/past/replay")
 local step_kind = native.internal("step_kind")
 local tracked = native.internal("procedure/past/tracked")
@@ -19,13 +20,6 @@ local DEFAULT_TIMEOUT = 60
 --- path of a step -> the clean-up that was registered right before it, and so probably reverts it
 ---@type table<string, string?>
 local cleanup_before = {}
-
---- Call it for each step that the procedure reaches.
----@param path string
-function cleanup.note_step(path)
-  local frame = frames.current()
-  cleanup_before[path], frame.last_cleanup = frame.last_cleanup, nil
-end
 
 ---@param path string  of a step
 ---@return string?  the path of the clean-up that was registered right before it
@@ -73,7 +67,9 @@ function cleanup.register(name, fn, options)
   local path = frames.path(name)
   frames.refuse_in_read_only("the clean-up", path)
   local is_of_coordinator = run.fleet and run.mode ~= "plan"
-  if run.shardable and not is_of_coordinator then run.shardable.check_place("the clean-up", path) end
+  if run.definition.shardable and not is_of_coordinator then
+    native.internal("procedure/steps/shardable").check_place("the clean-up", path)
+  end
   frames.claim("cleanup", path)
   replay.reach("cleanup", path)
   if frame.is_left_out then return end
@@ -110,9 +106,9 @@ local function after_deadline(id, ok, failure)
   return ok, failure
 end
 
---- Call it when a group has ended normally. Its clean-ups have then followed every point of no return in it.
+--- For a group that has ended normally. Its clean-ups have then followed every point of no return in it.
 ---@param frame table
-function cleanup.note_finished(frame)
+local function note_finished(frame)
   if not native.group_ended(frame.path) then return end
   for _, entry in ipairs(frame.finished_cleanups) do
     local is_of_rollback = notes.cleanup_by_rollback(entry.path):read()
@@ -158,7 +154,7 @@ local function plan_one(frame, entry)
 end
 
 --- Lists the changes of all clean-ups at the end of their group.
-function cleanup.plan_all(frame)
+local function plan_all(frame)
   for i = #frame.cleanups, 1, -1 do plan_one(frame, frame.cleanups[i]) end
   if not run.resume_plan then return end
   -- A block around them is left only if they are not pending.
@@ -171,8 +167,9 @@ end
 --- True if the clean-ups of the frame stay pending, because a variable is lost or a command may be running.
 ---@param frame table
 ---@return boolean
-function cleanup.has_to_wait(frame)
-  if run.confirm_variables or run.options.hand_over == "beside" then return true end
+local function has_to_wait(frame)
+  if native.internal("procedure/past/variables").has_open_question then return true end
+  if run.options.hand_over == "beside" then return true end
   local command = frames.shielded(tracked.may_run_within, frame.path, { step_kind.CLEANUP, step_kind.UNDO })
   if not command then return false end
   local paths = {}
@@ -184,7 +181,7 @@ function cleanup.has_to_wait(frame)
 end
 
 --- Runs the clean-ups, latest first. A stop waits for them. A failed one is owed, and the others still run.
-function cleanup.run_all(frame, has_ended)
+local function run_all(frame, has_ended)
   native.shield()
   for i = #frame.cleanups, 1, -1 do
     local ok, failure = raw_pcall(run_one, frame, frame.cleanups[i], has_ended)
@@ -196,5 +193,24 @@ function cleanup.run_all(frame, has_ended)
   end
   native.unshield()
 end
+
+points.plug("procedure/steps/cleanup", {
+  step_reached = function(step)
+    local frame = step.frame
+    cleanup_before[step.path], step.follows_cleanup = frame.last_cleanup, frame.last_cleanup and true
+    frame.last_cleanup = nil
+  end,
+  frame_ends = function(frame, has_ended)
+    if frame.finished_cleanups and has_ended then note_finished(frame) end
+    if not frame.cleanups then return end
+    if native.is_plan() then
+      plan_all(frame)
+    elseif not has_to_wait(frame) then
+      -- Record the end first: clean-ups after it do not reopen steps.
+      if has_ended and not native.group_ended(frame.path) then native.record("group", { path = frame.path }, true) end
+      run_all(frame, has_ended)
+    end
+  end,
+})
 
 return cleanup

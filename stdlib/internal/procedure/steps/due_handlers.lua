@@ -2,9 +2,11 @@
 -- changes to make, so the handler stays due: this run names it, and so does the next one (earlier_run.lua).
 local native = ...
 
-local handlers = native.internal("procedure/steps/handler")
+local handler_rounds = native.internal("procedure/records/handler_rounds")
+local held = native.internal("procedure/locks/held")
 local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
+local points = native.internal("procedure/points")
 local text = native.internal("front/text")
 
 local due_handlers = {}
@@ -18,20 +20,19 @@ local function find()
   for _, handler in ipairs(run.handlers) do has_ended[handler.path] = handler.has_ended end
   for _, step in ipairs(native.recorded_steps("")) do
     for _, path in ipairs(step.changed and step.handlers or {}) do
-      local round = not has_ended[path] and (handlers.last_round(path) or {})
+      local round = not has_ended[path] and (handler_rounds.last_round(path) or {})
       if round and not (round.finished and round.ended > native.step_state(step.path).last_change) then
         due[path] = true
       end
     end
   end
-  for _, path in ipairs(native.internal("procedure/locks/locks").inherited_handlers()) do
-    due[path] = due[path] or not (handlers.last_round(path) or {}).finished or nil
+  for _, path in ipairs(held.inherited_handlers()) do
+    due[path] = due[path] or not (handler_rounds.last_round(path) or {}).finished or nil
   end
   return text.keys(due)
 end
 
---- Call it when the run is done.
-function due_handlers.report()
+local function report()
   local folder, due = native.run_folder(), find()
   if not due[1] then return end
   notes.handlers_left_due(run.shard and folder.id):record_value(due, true)
@@ -46,5 +47,7 @@ end
 ---@param folder { path: string }
 ---@return boolean
 function due_handlers.is_marked(folder) return native.path_exists(folder.path .. MARKER) end
+
+points.plug("procedure/steps/due_handlers", { run_done = report })
 
 return due_handlers

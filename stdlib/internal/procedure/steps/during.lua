@@ -62,7 +62,7 @@ local function replay_block(block, body)
   if not run.rolls_back and not run.options.hand_over and not is_interrupted and block:is_pending() then
     local is_left, failure = raw_pcall(block.release, block)
     if not is_left and native.is_stop(failure) then raw_error(failure, 0) end
-    run.unleft = run.unleft or not is_left and failure or nil
+    replay.unleft = replay.unleft or not is_left and failure or nil
   end
   if not ok then raw_error(value, 0) end
   if not notes.block_ended(block.path):read() then replay.skips(block.path) end
@@ -100,7 +100,8 @@ local function fail(block, failure, part)
   -- If the journal cannot be written, the block stays pending, and the first failure is the one to report.
   local is_after_leave = part == "verify" and block.options.verify_after_leave
   local was_out = (block.has_worked or is_after_leave) and block.options.on_failure ~= "leave"
-  if block.options.on_failure == "leave" and part ~= "enter" and part ~= "leave" and not run.confirm_variables then
+  local may_leave = block.options.on_failure == "leave" and part ~= "enter" and part ~= "leave"
+  if may_leave and not native.internal("procedure/past/variables").has_open_question then
     local timeout = block.options.timeout
     raw_pcall(frames.shielded, leave_after_failure, block, timeout > 0 and timeout or LEAVE_TIMEOUT)
   else
@@ -193,7 +194,7 @@ return function(name, options, body)
     frames.fail("procedure.step_in_step", ('the block "%s" is inside the step "%s"; put the step inside the block'
       .. " instead"):format(name, native.step_path()))
   end
-  if run.shardable then run.shardable.check_place("the block", block.path) end
+  if run.definition.shardable then native.internal("procedure/steps/shardable").check_place("the block", block.path) end
   frames.claim("cleanup", block.leave_path)
   for _, kind in ipairs { "enter", "verify", "leave" } do frames.claim("step", block:step_path(kind, 1)) end
   if run.mode == "plan" then return plan(block, body) end

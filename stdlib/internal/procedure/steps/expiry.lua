@@ -6,6 +6,7 @@ local doubt = native.internal("procedure/questions/doubt")
 local frames = native.internal("procedure/frame")
 local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
+local probe = native.internal("procedure/steps/probe")
 
 local expiry = {}
 
@@ -45,7 +46,7 @@ end
 ---@return boolean
 local function has_ended(block)
   local is_active
-  local ok, failure = native.pcall(native.internal("procedure/present/checks").probe, block.path, function()
+  local ok, failure = native.pcall(probe.call, block.path, function()
     is_active = block:is_active()
   end)
   if not ok and (native.is_stop(failure) or native.to_error(failure).code ~= "test.no_answer") then

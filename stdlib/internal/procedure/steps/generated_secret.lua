@@ -7,6 +7,7 @@ local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local replay = native.internal("procedure/past/replay")
+local unused_secret = native.internal("procedure/steps/unused_secret")
 
 local fail = frames.fail
 
@@ -161,7 +162,7 @@ local function value_of(path, options)
     return keep(path, value)
   end
   -- A replay needs only a placeholder to reach its undos and clean-ups.
-  native.internal("inputs/sent_secrets").forbid(value, ('the value of the secret "%s" is not available. Resume with'
+  unused_secret.forbid(value, ('the value of the secret "%s" is not available. Resume with'
     .. " --answer %s"):format(path, native.shell_word(path) .. "\\=file:FILE"))
   return value
 end
@@ -170,9 +171,9 @@ end
 ---@param options table  SecretOptions
 ---@return userdata
 function generated.get(name, options)
-  if run.shardable then
-    run.shardable.refuse_method("secret", "its value would be lost with the pod. Generate the value before the run, and"
-      .. " pass it with --with env:NAME")
+  if run.definition.shardable then
+    native.internal("procedure/steps/shardable").refuse_method("secret",
+      "its value would be lost with the pod. Generate the value before the run, and pass it with --with env:NAME")
   end
   local path = frames.path(name)
   frames.refuse_in_read_only("the secret", path)
@@ -182,8 +183,7 @@ function generated.get(name, options)
   end
   frames.claim("secret", path)
   local secret = generated.secret_of(value_of(path, options), path)
-  run.unused_secret = native.internal("procedure/steps/unused_secret")
-  run.unused_secret.watch(secret, path)
+  unused_secret.watch(secret, path)
   return secret
 end
 

@@ -2,9 +2,15 @@
 local native = ...
 
 local run = native.internal("procedure/run")
+local definitions = native.internal("procedure/definitions")
 local frames = native.internal("procedure/frame")
 local fan_out = native.internal("fan_out")
+local held = native.internal("procedure/locks/held")
+local hook_errors = native.internal("procedure/steps/hook_errors")
+local params = native.internal("library/params")
+local pause = native.internal("procedure/steps/pause")
 local planned = native.internal("procedure/plans/planned")
+local points = native.internal("procedure/points")
 local replay = native.internal("procedure/past/replay")
 local skips = native.internal("procedure/questions/skips")
 local tolerated = native.internal("procedure/steps/tolerated")
@@ -13,6 +19,8 @@ local is_host = native.internal("inventory/connect_options").is_host
 local raw_pcall, raw_error = native.pcall, error
 
 local group = { DEFAULT_PARALLEL = 32 }
+
+local function shardable() return native.internal("procedure/steps/shardable") end
 
 -- In settle mode, an unfinished fiber also ends the fiber around it, unless the run continued after it.
 local function unwind_with_items(frame)
@@ -45,10 +53,9 @@ end
 local function item_ended(ok, ...)
   local frame, failure = frames.current(), ...
   if ok then
-    frame.has_returned = true
     if not frame.incomplete and not frames.replaying_for_cleanup() then
       native.append("item", { path = frame.path })
-      if run.host_records then run.host_records.end_item(frame.item) end
+      frame.has_finished_item = true
     end
     return ...
   end
@@ -70,7 +77,8 @@ local function run_item(name, scope, fn, item, index)
     end
     return item_ended(raw_pcall(fn, item, index))
   end, scope)
-  if ok and run.loop and run.loop.path == parent.path then run.loop.done[name] = true end
+  local loop = frames.last_loop
+  if ok and loop and loop.path == parent.path then loop.done[name] = true end
   if ok then return value end
   -- The script has to take the branch that it took after the skip.
   raw_error(not parent.settled and frames.is_unwinding(value) and skips.error_of(path) or value, 0)
@@ -95,19 +103,15 @@ local function in_frame(fn, is_of_hosts, in_batch)
   end
 end
 
-local function lock(names)
-  for _, name in ipairs(run.shardable and names or {}) do run.shardable.check_target(name) end
-  if run.mode ~= "plan" then native.internal("procedure/locks/locks").add(names) end
-end
-
--- Locks hosts of an inventory for this run, like those of its parameters.
-local function keep_hosts(list)
-  if not run.changes then return end
+-- Call it before the first item. Hosts of an inventory are locked for this run, like those of its parameters.
+local function check_items(list)
+  if next(skips.hosts) then native.internal("procedure/questions/skipped_loops").check_items(list) end
+  if not run.definition.makes_changes then return end
   local names = {}
   for _, host in ipairs(list) do
     if is_host(host) then names[#names + 1] = host.name end
   end
-  lock(names)
+  points.call("hosts_reached", names)
 end
 
 local function names_of(list)
@@ -123,9 +127,9 @@ local function announce(frame, list, are_hosts)
   are_hosts = are_hosts or is_host(list[1]) or false
   frame.item_paths = frame.item_paths or {}
   for _, name in ipairs(run.resuming and names or {}) do frame.item_paths[frames.path(name)] = true end
-  if not frame.item then run.loop = { path = frame.path, names = names, done = {}, are_hosts = are_hosts } end
+  if not frame.item then frames.last_loop = { path = frame.path, names = names, done = {}, are_hosts = are_hosts } end
   native.expect_items(frame.path, names, are_hosts)
-  if run.departed_hosts and not frames.replaying_for_cleanup() then run.departed_hosts.confirm(names, true) end
+  points.call("loop_begins", names)
 end
 
 -- Does not read `failed`, which would count as the script's look at the failures.
@@ -163,22 +167,22 @@ local function replay_each(list, options, work)
 end
 
 function group.each(list, options, fn)
-  skips.check_items(list)
-  keep_hosts(list)
+  check_items(list)
   if planned.lists_changes() then fn = planned.as_one_pass(fn, false) end
   local frame = frames.current()
   if frame.settled and options.on_error ~= "collect" then fn = ending_alone(frame.settled, fn) end
   announce(frame, list)
-  local is_of_hosts = run.shardable and run.shardable.is_over_hosts(list, options, frame)
+  local is_of_hosts = run.definition.shardable and shardable().is_over_hosts(list, options, frame)
   local results
   if run.mode == "settle" then
     results = replay_each(list, options, in_frame(fn, is_of_hosts))
   elseif is_of_hosts and run.shard then
-    results = run.shardable.each_host(list, options, fn, function(work) return in_frame(work, true) end)
+    results = shardable().each_host(list, options, fn, function(work) return in_frame(work, true) end,
+      options.parallel == group.DEFAULT_PARALLEL)
   else
     results = fan_out.each(list, options, in_frame(fn, is_of_hosts))
   end
-  run.follows_skip = skips.has_pending
+  skips.has_ended_loop = skips.has_pending
   if has_failed(results) then frames.mark_incomplete(frame) end
   unwind_with_items(frame)
   return results
@@ -241,17 +245,16 @@ end
 
 function group.rolling(hosts, options, fn)
   local frame = frames.current()
-  if run.shardable and not frame.host then
-    run.shardable.refuse_method("rolling", "each shard would take a batch of its own at the same time")
+  if run.definition.shardable and not frame.host then
+    shardable().refuse_method("rolling", "each shard would take a batch of its own at the same time")
   end
   local given = hosts
   if native.chosen_inventory() then hosts = native.internal("inventory/selection").expand(given) end
-  if hosts ~= given and run.changes then lock(hosts) end
+  if hosts ~= given and run.definition.makes_changes then points.call("hosts_reached", hosts) end
   local all = fan_out.new_results()
   local size = batch_size(options.serial, #hosts)
   if options.max_fail < 0 then refuse_option("max_fail", "at least 0", options.max_fail) end
-  skips.check_items(hosts)
-  keep_hosts(hosts)
+  check_items(hosts)
   announce(frame, hosts, true)
   if planned.lists_changes() then fn = planned.as_one_pass(fn, true) end
   if planned.lists_changes() and options.max_fail > 0 and hosts[1] then
@@ -261,12 +264,14 @@ function group.rolling(hosts, options, fn)
   local from, unwound = 1, frame.unwound
   while from <= #hosts do
     local first = frames.path(fan_out.item_name(hosts[from]))
-    for i = 1, run.hook_errors and from - 1 or 0 do run.hook_errors.raise(frames.path(fan_out.item_name(hosts[i]))) end
-    if run.mode == "run" and not native.has_steps_within(first) then native.internal("procedure/steps/pause")(first) end
+    for i = 1, hook_errors.has_caught() and from - 1 or 0 do
+      hook_errors.raise(frames.path(fan_out.item_name(hosts[i])))
+    end
+    if run.mode == "run" and not native.has_steps_within(first) then pause.check(first) end
     if run.mode ~= "plan" and from > 1 then native.append("log", { path = frame.path, text = "next batch, from "
       .. fan_out.item_name(hosts[from]) }) end
     local batch = next_batch(hosts, from, size)
-    frame.batch = run.has_inherited and { names = names_of(batch), all = names_of(hosts), size = size } or nil
+    frame.batch = held.has_inherited and { names = names_of(batch), all = names_of(hosts), size = size } or nil
     run_batch(batch, all, options, fn)
     frame.batch = nil
     if #fan_out.real_failures(all) > options.max_fail then
@@ -277,27 +282,27 @@ function group.rolling(hosts, options, fn)
   end
   if not has_skipped(all) then frame.unwound = unwound end
   unwind_with_items(frame)
-  run.follows_skip = skips.has_pending
+  skips.has_ended_loop = skips.has_pending
   if #all.failed > 0 then frames.mark_incomplete(frame) end
   for _, one in ipairs(fan_out.real_failures(all)) do tolerated.add(fan_out.item_name(one.item), one.error) end
   return all
 end
 
-function group.call(name, params)
-  local main = native.internal("procedure/main")
-  local definition = main.definition_of(native.globals.require(name), name)
+function group.call(name, given)
+  local definition = definitions.of(native.globals.require(name), name)
   native.check_callee_uses(definition.uses)
-  local p = native.internal("library/params").from_table(definition, params)
-  if run.changes and not run.resuming then native.internal("procedure/start/host_names")(definition, p) end
-  lock(main.targets(definition, p, true))
+  local p = params.from_table(definition, given)
+  if run.definition.makes_changes and not run.resuming then
+    native.internal("procedure/start/host_names")(definition, p)
+  end
+  points.call("hosts_reached", definitions.targets(definition, p, true))
   local scope = { uses = definition.uses, procedure = name, forbid_skips = definition.forbid_skips,
     default_timeout = definition.command_timeout }
   local function after_call(...)
-    if run.hook_errors then run.hook_errors.raise(frames.path(name)) end
+    if hook_errors.has_caught() then hook_errors.raise(frames.path(name)) end
     return ...
   end
-  return after_call(frames.within(name, definition.run, scope, main.context,
-    native.internal("library/params").strict(definition, p)))
+  return after_call(frames.within(name, definition.run, scope, definitions.context, params.strict(definition, p)))
 end
 
 return group

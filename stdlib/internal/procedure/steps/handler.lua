@@ -1,13 +1,17 @@
 -- ctx:handler: a step that follows the changes of its body, in a run and also in a rollback.
 local native = ...
 
+local held = native.internal("procedure/locks/held")
+local hooked = native.internal("procedure/steps/hooked")
 local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local planned = native.internal("procedure/plans/planned")
 local recorded = native.internal("procedure/steps/recorded")
 local services = native.internal("procedure/steps/handled_services")
+local site_file = native.internal("site/file")
 local step_kind = native.internal("step_kind")
+local step_result = native.internal("procedure/steps/step_result")
 local steps = native.internal("procedure/steps/step")
 local text = native.internal("front/text")
 local undo_order = native.internal("procedure/records/undo_order")
@@ -43,56 +47,6 @@ local function change_range(paths)
   return first, last
 end
 
----@param path string  of a handler
----@return table?  the native.step_state of its latest step
-function handlers.last_round(path)
-  local record, round = native.step_state(path), 2
-  while record do
-    local next_record = native.step_state(step_kind.round_of(path, round))
-    if not next_record then break end
-    record, round = next_record, round + 1
-  end
-  return record
-end
-
----@class procedure.UnfinishedRound
----@field path string
----@field is_known_failure boolean  it has sent a change, and has failed with a certain result
-
---- The round of a handler that has yet to follow the changes of its body; nil: it has run.
----@param path string  of the handler
----@return procedure.UnfinishedRound?
-function handlers.unfinished_round(path)
-  local number = 1
-  while native.step_state(step_kind.round_of(path, number + 1)) do number = number + 1 end
-  local round_path = step_kind.round_of(path, number)
-  local record = native.step_state(round_path)
-  if record and record.ever_finished or not record and notes.handler_ended(path):read() then return nil end
-  local is_known_failure = false
-  for _, change in ipairs(record and native.attempt_changes(round_path) or {}) do
-    local has_result = change.answered and not (change.error or {}).maybe_applied
-    if change.sent then is_known_failure = has_result and (record.state == "failed" or change.error ~= nil) end
-  end
-  return { path = round_path, is_known_failure = is_known_failure }
-end
-
---- The innermost handler around the frame that no process has finished.
----@param frame table
----@return procedure.Handler?
----@return boolean is_innermost  there is no finished one inside it
-function handlers.unfinished_around(frame)
-  local handler, is_innermost = frame.handler, true
-  while handler do
-    -- A `replace` hook collects its steps as a handler without a path.
-    if handler.path then
-      if handlers.unfinished_round(handler.path) then return handler, is_innermost end
-      is_innermost = false
-    end
-    handler = handler.outer
-  end
-  return nil, false
-end
-
 ---@param handler procedure.Handler
 ---@param fields table
 ---@return table  StepOptions
@@ -118,7 +72,7 @@ local function run_round(handler, name, unless_so)
   local path = frames.path(name)
   table.insert(handler.rounds, path)
   services.watch(path, handler)
-  return steps.step(name, step_options(handler, { run = handler.options.run, verify = handler.options.verify,
+  return hooked.step(name, step_options(handler, { run = handler.options.run, verify = handler.options.verify,
     undo = has_undo(handler) and function() end or nil, unless_so = unless_so }))
 end
 
@@ -137,7 +91,9 @@ end
 ---@return integer?
 local function inherited_at(handler)
   local mark = notes.inherited_handler(handler.path):read()
-  if not mark and run.host_records then return native.internal("procedure/others/foreign_blocks").due_since(handler) end
+  if not mark and held.has_host_records then
+    return native.internal("procedure/others/foreign_blocks").due_since(handler)
+  end
   if not mark or not mark.may_run then return nil end
   return (handler.options.repeatable or not mark.has_begun) and mark.record or nil
 end
@@ -216,7 +172,7 @@ function handlers.run(name, options, body)
   local frame, path = frames.current(), frames.path(name)
   frames.refuse_in_read_only("the handler", path)
   frames.claim("handler", path)
-  if run.site.steps then options = native.internal("procedure/steps/step_hooks").of_handler(name, options) end
+  if site_file.in_use.steps then options = native.internal("procedure/steps/step_hooks").of_handler(name, options) end
   ---@type procedure.Handler
   local handler = { path = path, options = options, steps = {}, rounds = {}, outer = frame.handler,
     depth = frame.handler and frame.handler.depth + 1 or 1, enclosure = frame.enclosure, frame = frame,
@@ -234,14 +190,14 @@ function handlers.run(name, options, body)
   add_protecting_checks(handler)
   frames.with_view({ handler = handler }, body)
   add_protecting_checks(handler)
-  if run.dropped then run.dropped.add_to(handler) end
+  if run.resuming and run.mode ~= "plan" then native.internal("procedure/present/dropped_steps").add_to(handler) end
   local result = (run.mode == "plan" and plan or run.resume_plan and plan_resume or follow_changes)(handler, name)
   handler.has_ended = true
   if run.mode == "run" and not native.step_state(path) and not notes.handler_ended(path):read() then
     notes.handler_ended(path):set()
   end
-  if not result then table.insert(run.skipped_handlers, handler) end
-  return result or steps.new_result(path, false)
+  if not result then table.insert(steps.skipped_handlers, handler) end
+  return result or step_result.new(path, false)
 end
 
 --- False if the service never saw a change: the handler did not run, and the body's undos found nothing to restore.

@@ -1,6 +1,7 @@
 -- The hooks `run` and `undo` of site.lua, which change only what a step sends; and the undo that a `replace` drops.
 local native = ...
 
+local definitions = native.internal("procedure/definitions")
 local file = native.internal("site/file")
 local frames = native.internal("procedure/frame")
 local planned = native.internal("procedure/plans/planned")
@@ -61,7 +62,7 @@ function hook_actions.apply(options, entries, about, is_handler)
   if options.is_ready_step then file.refuse_action(about.name, "ready step") end
   if options.is_wait then file.refuse_action(about.name, "check") end
   if not options.run then file.refuse_action(about.name, "manual task") end
-  local context, scope = native.internal("procedure/main").context, { uses = file.uses_with(frames.current().uses) }
+  local context, scope = definitions.context, { uses = file.uses_with(frames.current().uses) }
   local own = action and not is_handler and for_site(options) or copy_of(options)
   own.for_undo = undo and for_site(options) or options
   if action then

@@ -7,6 +7,7 @@ local doubt = native.internal("procedure/questions/doubt")
 local frames = native.internal("procedure/frame")
 local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
+local points = native.internal("procedure/points")
 local text = native.internal("front/text")
 
 local hook_errors = {}
@@ -60,10 +61,13 @@ local function ask(one)
   notes.accepted_hook_error(one.path):set()
 end
 
+---@return boolean
+function hook_errors.has_caught() return caught[1] ~= nil end
+
 --- Raises a caught error again. In a resume, the operator decides. Inside a ctx:try it would be caught once more.
 ---@param within string?  only those of hooks in this group
 function hook_errors.raise(within)
-  if run.mode ~= "run" or frames.replaying_for_cleanup() then return end
+  if not caught[1] or run.mode ~= "run" or frames.replaying_for_cleanup() then return end
   local frame = frames.current()
   while frame and not frame.caught do frame = frame.parent end
   if frame then return end
@@ -88,12 +92,13 @@ function hook_errors.warn(failure)
   end
 end
 
---- Call it when the procedure has returned. Nothing is left to do, so the run is done, but its exit code is 2.
-function hook_errors.report()
+--- When the procedure has returned, nothing is left to do. So the run is done, but its exit code is 2.
+local function report()
   for _, one in ipairs(open_errors()) do
-    run.found = native.new_error(run.found and run.found.code or "procedure.found",
-      text.join("\n", run.found and run.found.message, ('the hook "%s" has failed: %s'):format(one.path, one.message)))
+    run.add_finding("procedure.found", ('the hook "%s" has failed: %s'):format(one.path, one.message))
   end
 end
+
+points.plug("procedure/steps/hook_errors", { run_done = report })
 
 return hook_errors

@@ -22,6 +22,8 @@ local no_return = {
   passed = nil,
   --- True after any point outside of the skipped hosts.
   is_reached = false,
+  ---@type table<string, true?>  the points after which the script has reached a step
+  has_step_after = {},
   --- What has followed a failure behind a point. Nothing tells whether that has done harm.
   ---@type procedure.DoubtfulPassage[]
   doubtful = {},

@@ -1,5 +1,5 @@
 -- ctx:fact and ctx:require, which are recorded because they decide which steps follow; and ctx:guard, which is checked
--- each time. Also reads the errors of other records back.
+-- each time.
 local native = ...
 
 local notes = native.internal("procedure/records/notes")
@@ -13,17 +13,9 @@ local fail = frames.fail
 
 local recorded = {}
 
---- The `message` of these recorded fields. A record has only the size and the SHA-256 of a very long one.
-function recorded.message(fields)
-  return type(fields.message) == "string" and fields.message or "the message was too long for the journal"
-end
-
---- The error that a record has as `fields`, for a replay: the script may branch on any of them.
-function recorded.error(fields)
-  return native.new_error(fields.code, recorded.message(fields), { op = fields.op, target = fields.target,
-    retryable = fields.retryable, maybe_applied = fields.maybe_applied,
-    detail = native.guard_cut_stdout(fields.detail) })
-end
+-- The plan of a new run loads neither.
+local function tracked(...) return native.internal("procedure/past/tracker")(...) end
+local function variables() return native.internal("procedure/past/variables") end
 
 local function seen_text(seen)
   return seen == nil and "" or "; seen: " .. native.seen_in_error(seen)
@@ -68,7 +60,7 @@ function recorded.fact(name, fn, options)
   local frame = frames.current()
   local function read(entry)
     if run.resume_plan then return planned_fact(path, fn, options.assume) end
-    local value = frames.tracked(path .. " (fact)", { done = fn }, function() return (frames.reading(fn)) end)
+    local value = tracked(path .. " (fact)", { done = fn }, function() return (frames.reading(fn)) end)
     return entry:record_value(value)
   end
   local may_be_stale = can_be_stale(frame, fn, options)
@@ -76,7 +68,7 @@ function recorded.fact(name, fn, options)
     return native.guard_cut_stdout(native.internal("procedure/present/stale_facts").value(path, fn, read))
   end
   if record then
-    frames.restore_variables(path .. " (fact)", { done = fn })
+    variables().restore(path .. " (fact)", { done = fn })
     return native.guard_cut_stdout(record.value)
   end
   if options.if_unrecorded ~= nil and replay.skips(path) then return options.if_unrecorded end
@@ -109,17 +101,16 @@ end
 
 recorded.fail_precondition, recorded.boolean_answer = fail_precondition, boolean_answer
 
+--- Inside a step, only a plan comes here (present/in_step.lua).
 function recorded.require(name, fn, options)
   local path, frame = frames.path(name), frames.current()
-  local is_in_step = native.step_path()
-  if is_in_step and run.mode ~= "plan" then return native.internal("procedure/present/in_step").require(name, fn) end
-  if not is_in_step then frames.claim("require", path) end
+  if not native.step_path() then frames.claim("require", path) end
   local function ask() return boolean_answer("the precondition", name, frames.reading(fn)) end
   local record = run.mode ~= "plan" and native.recorded("require", path)
   if record and options.recheck and (frames.rechecks(frame) or frames.collects_checks(frame)) then
     return native.internal("procedure/present/checks").add_precondition(path, record, fn, ask, options.in_rollback)
   end
-  if record then return frames.restore_variables(path .. " (precondition)", { done = fn }) end
+  if record then return variables().restore(path .. " (precondition)", { done = fn }) end
   if run.mode ~= "plan" and replay.skips(path) then return end
   if planned.lists_changes() then
     planned.describe_check("precondition", path, name, frames.current())
@@ -129,7 +120,7 @@ function recorded.require(name, fn, options)
     if holds == false and not behind then fail_precondition(path, seen) end
     return
   end
-  local holds, seen = frames.tracked(path .. " (precondition)", { done = fn }, ask)
+  local holds, seen = tracked(path .. " (precondition)", { done = fn }, ask)
   if not holds then fail_precondition(path, seen) end
   -- The next intent syncs it. After a power cut before that, a resume checks again.
   native.record("require", { path = path, seen = seen }, false, true)

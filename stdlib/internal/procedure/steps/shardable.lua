@@ -6,6 +6,7 @@ local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local fan_out = native.internal("fan_out")
 local params = native.internal("library/params")
+local points = native.internal("procedure/points")
 
 local raw_pcall, raw_error = native.pcall, error
 
@@ -45,17 +46,27 @@ local function refuse_downloads()
   end
 end
 
+-- Raises for a host that the run would lock now: a lock in a pod keeps nobody out.
+local function check_targets(names)
+  for _, name in ipairs(names) do
+    if not own_hosts[name] and not named_hosts[name] then
+      refuse(("the host %s is not named by a parameter, so a fleet could not lock it; in a shardable procedure name it "
+        .. "with a param.host"):format(native.describe(name)))
+    end
+  end
+end
+
 --- Call it before the procedure runs. In a shard it takes over what the coordinator has sent.
 function shardable.begin(definition, p, request)
-  run.shardable = shardable
   shardable.work_for(p[shardable.parameter(definition)] or {})
   for name, param in pairs(definition.params) do
     if param.kind == "host" and p[name] then named_hosts[p[name]] = true end
   end
   if definition.uses.ssh then refuse_downloads() end
+  points.plug("procedure/steps/shardable", { hosts_reached = check_targets })
   run.shard = request.shard
   if not run.shard then return end
-  request.options, run.given_secrets = run.shard.options, request.secrets
+  request.options, run.shard.secrets = run.shard.options, request.secrets
   if run.shard.inventory then native.internal("inventory/chosen").give(run.shard.inventory, run.shard.hosts) end
 end
 
@@ -64,13 +75,6 @@ function shardable.check_place(what, path)
   if frames.current().host then return end
   refuse(('%s "%s" does not belong to one host, so each shard of a fleet would repeat it; in a shardable procedure '
     .. "put it inside a ctx:each over the hosts of the parameter"):format(what, path))
-end
-
---- Raises for a host that the run would lock now: a lock in a pod keeps nobody out.
-function shardable.check_target(name)
-  if own_hosts[name] or named_hosts[name] then return end
-  refuse(("the host %s is not named by a parameter, so a fleet could not lock it; in a shardable procedure name it "
-    .. "with a param.host"):format(native.describe(name)))
 end
 
 --- Raises for a method of ctx that would mean something else in each shard.
@@ -111,20 +115,16 @@ local function reporting(fn, stops, on_failure)
   end
 end
 
--- --parallel may replace the default. A limit that the author has set may have a reason.
-local function parallel_of(options)
-  local given = run.shard.parallel or options.parallel
-  local is_default = options.parallel == native.internal("procedure/steps/group").DEFAULT_PARALLEL
-  return is_default and given or math.min(given, options.parallel)
-end
-
 --- ctx:each over the hosts, in a shard. in_frame(fn) is the function for an item.
-function shardable.each_host(list, options, fn, in_frame)
+function shardable.each_host(list, options, fn, in_frame, has_default_limit)
   local frame, left_out, has_failed = frames.current(), false, false
   if frames.replaying_for_cleanup() then return fan_out.each(list, options, in_frame(fn)) end
   local work = in_frame(reporting(fn, options.on_error == "stop" and not is_in_try(frame),
     function() has_failed = true end))
-  local results = fan_out.each(list, { parallel = parallel_of(options), on_error = options.on_error },
+  -- --parallel may replace the default. A limit that the author has set may have a reason.
+  local parallel = run.shard.parallel or options.parallel
+  if not has_default_limit then parallel = math.min(parallel, options.parallel) end
+  local results = fan_out.each(list, { parallel = parallel, on_error = options.on_error },
     function(item, index)
       if not native.shard_must_stop() then return work(item, index) end
       left_out = true

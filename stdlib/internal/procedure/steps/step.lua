@@ -5,87 +5,34 @@ local native = ...
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local notes = native.internal("procedure/records/notes")
-local check_pause = native.internal("procedure/steps/pause")
 local continuation = native.internal("procedure/past/continuation")
 local doubt = native.internal("procedure/questions/doubt")
 local no_return = native.internal("procedure/steps/no_return")
+local points = native.internal("procedure/points")
 local replay = native.internal("procedure/past/replay")
 local repair = native.internal("procedure/questions/repair")
 local skips = native.internal("procedure/questions/skips")
+local step_options = native.internal("procedure/steps/step_options")
+local step_result = native.internal("procedure/steps/step_result")
 local try = native.internal("procedure/steps/try")
 local person = native.internal("procedure/questions/person")
-local waiting = native.internal("waiting")
 local tracked = native.internal("procedure/past/tracked")
 
 local raw_pcall, raw_error = native.pcall, error
-local fail = frames.fail
+local ask, await, may_retry = step_options.ask, step_options.await, step_options.may_retry
 
-local steps = {}
-
--- The plan of a new run loads neither.
-local function present() return native.internal("procedure/present/checks") end
-local function unreached() return native.internal("procedure/present/unreached") end
-
-local function seen_text(seen)
-  return seen == nil and "" or "; last seen: " .. native.seen_in_error(seen)
-end
-
--- Results -----------------------------------------------------------------------------------------------------------
-
-local result_metatable = {
-  is_step_result = true,
-  __index = function(result, key)
-    if key ~= "value" then return nil end
-    fail("procedure.no_value", 'the step "' .. rawget(result, "path")
-      .. '" has no value: neither `run` nor the third result of `done` gave one, or it contains a secret, which the '
-      .. 'journal does not store. Use a fact')
-  end,
+local steps = {
+  --- True once this process has begun or continued a step or a block.
+  has_begun = false,
+  ---@type string[]  the paths of the steps with `verify` that had nothing to do
+  skipped_verify = {},
+  ---@type procedure.Handler[]  those that had nothing to do
+  skipped_handlers = {},
 }
 
-local function new_result(path, changed, seen, value)
-  native.guard_cut_stdout(value)
-  return setmetatable({ path = path, changed = changed, seen = seen, value = value }, result_metatable)
-end
-steps.new_result = new_result
-
-function steps.is_result(value)
-  local metatable = type(value) == "table" and getmetatable(value)
-  return type(metatable) == "table" and metatable.is_step_result == true
-end
-
--- Asking ------------------------------------------------------------------------------------------------------------
-
--- `verify_undo` gets the same arguments as the undo.
-local function ask(step, what)
-  local fn = step.options[what]
-  if what == "verify_undo" then fn = function(s) return step.options.verify_undo(step.value, s) end end
-  local reached, seen, value = frames.scoped({ step = false, read_only = true, sensitive = step.options.sensitive },
-    fn, step.s)
-  if type(reached) ~= "boolean" then
-    fail("procedure.not_boolean", (step.options.is_wait and "the condition" or "`" .. what .. "`") .. ' of the step "'
-      .. step.path .. '" returned ' .. type(reached) .. ", not a boolean (a missing return?)")
-  end
-  return reached, seen, value
-end
-steps.ask = ask
-
--- Polls `what` until it returns `wanted`, or until the step's timeout.
-local function await(step, what, wanted, give_up)
-  local function look()
-    local reached, seen, value = ask(step, what)
-    if reached ~= wanted then native.see_step(step.path, seen) end
-    return reached == wanted, seen, value
-  end
-  local reached, seen, value = waiting.until_true(give_up - native.now(), step.options.every, look)
-  if reached then return seen, value end
-  local is_forward_check = step.is_undo and step.options.reuses_verify
-  fail("procedure.goal", 'the step "' .. step.path .. '" waited ' .. native.duration_text(step.options.timeout)
-    .. (step.options.is_wait and " for its condition"
-      or " for its `" .. (is_forward_check and "verify" or what) .. "` to be " .. tostring(wanted)) .. seen_text(seen)
-    .. (is_forward_check and ". If `verify` expects the new state, add a `verify_undo` for the old one, and resume with"
-      .. " --edited" or ""))
-end
-steps.await = await
+-- The plan of a new run loads neither.
+local function with_tracker(...) return native.internal("procedure/past/tracker")(...) end
+local function variables() return native.internal("procedure/past/variables") end
 
 -- Records -----------------------------------------------------------------------------------------------------------
 
@@ -122,9 +69,9 @@ local function finish(step, state, seen, value, by)
   tracked.unended[step.path] = nil
   continuation.delete_reads(step)
   tell(step, state == "already" and "already done" or state)
-  if state == "already" and run.unused_secret then run.unused_secret.note_skipped(step.path, step.options.run) end
+  if state == "already" then points.call("step_idle", step.path, step.options.run) end
   local record = native.step_state(step.path)
-  return new_result(step.path, record.changed, record.seen, record.value)
+  return step_result.new(step.path, record.changed, record.seen, record.value)
 end
 
 -- Records a failed step and adds its path to the error.
@@ -180,18 +127,6 @@ local function act(step, position)
   local value = continuation.attempt(step, position, { unguarded = step.is_unguarded }, step.options.run, step.s)
   return record_with(step, "acted", { path = step.path }, value)
 end
-
-local function may_retry(step, failure, attempts)
-  local retry = step.options.retry
-  if not retry or attempts >= retry.times or native.is_stop(failure) then return false end
-  local code = native.to_error(failure).code
-  for _, prefix in ipairs { "usage.", "script.", "gate.", "procedure.", "journal.", "answer." } do
-    if code:sub(1, #prefix) == prefix and code ~= "procedure.goal" then return false end
-  end
-  return true
-end
-
-steps.may_retry = may_retry
 
 local function pause_before(step, attempt, failure)
   local retry = step.options.retry
@@ -258,9 +193,7 @@ local function after_failure(step, failure, attempts)
 end
 
 function attempt_until_done(step, attempts, position)
-  if run.resuming then native.internal("procedure/questions/ask_first").before_function(step) end
-  if step.frame.block and run.mode == "run" and not step.is_of_block then step.frame.block:begin_work() end
-  if frames.rechecks(step.frame) then present().before_function(step, position) end
+  points.call("before_function", step, position)
   if run.resume_plan then return run.resume_plan.attempt(step, position) end
   local ok, has_returned, value = raw_pcall(continuation.run, step, position, function(from) return act(step, from) end)
   if not ok then
@@ -289,7 +222,7 @@ local function run_from_start(step)
     local reached, seen, value = ask(step, "done")
     if reached then
       local record = native.step_state(step.path)
-      if step.options.verify then table.insert(run.skipped_verify, step.path) end
+      if step.options.verify then table.insert(steps.skipped_verify, step.path) end
       return finish(step, record and record.changed and "done" or "already", seen, value)
     end
   end
@@ -378,13 +311,6 @@ local function take_on(step, record)
   return run_from_start(step)
 end
 
-local function check_time(path)
-  if run.until_at and native.now() >= run.until_at then
-    raw_error(native.new_stop("deadline.exceeded", "--until " .. run.options["until"]
-      .. ' was reached before the step "' .. path .. '" began; it and later steps were not started'), 0)
-  end
-end
-
 -- True for a step that a clean-up reopened, also in a recorded `try`: later steps need it. In settle mode it counts as
 -- done, so that its undo and later ones are registered.
 local function is_done_again(record)
@@ -398,19 +324,6 @@ local function is_guarded(step)
   return block and true
 end
 
---- True for a step with the script's own function: no ready step, handler or wait.
-function steps.is_own(options) return not (options.is_ready_step or options.is_handler or options.is_wait) end
-
---- True if a resume runs the whole function again, and does not continue it at its first unfinished change.
-function steps.is_whole(options) return (options.is_ready_step or options.whole) == true end
-
---- True if a rollback may go past the step although it has no undo. The built-in steps are designed for that.
-function steps.is_harmless(options)
-  if options.undo or options.is_wait or options.is_of_block then return nil end
-  local action = (options.for_undo or options).run
-  return options.needs_no_undo or not native.internal("procedure/records/source_text").is_of_site(action) or nil
-end
-
 -- Runs the step or continues it. The failure is recorded before this returns.
 local function try_to_run(step, record)
   repair.begin_attempt(step)
@@ -421,9 +334,8 @@ local function try_to_run(step, record)
     goal = not step.options.is_ready_step and step.options.done and true or nil,
     may_continue = step.options.may_continue and true, trusts_goal = step.options.trust_done or nil,
     needs_no_undo = step.options.needs_no_undo or nil,
-    own = step.frame.block and not step.is_of_block and steps.is_own(step.options) or nil,
-    harmless = steps.is_harmless(step.options) or native.internal("procedure/steps/cleanup").before(step.path)
-      and true })
+    own = step.frame.block and not step.is_of_block and step_options.is_own(step.options) or nil,
+    harmless = step_options.is_harmless(step.options) or step.follows_cleanup })
   if step.options.irreversible and (step.options.undo or not step.options.needs_no_undo) then
     local mark = step.options.undo and notes.partly_irreversible or notes.irreversible
     mark(step.path):append { what = step.options.irreversible }
@@ -434,7 +346,7 @@ local function try_to_run(step, record)
     if run.resume_plan then return run.resume_plan.take_on(step, record, start) end
     return start(step, record)
   end
-  local ok, result = raw_pcall(frames.tracked, step.path, step.options, work)
+  local ok, result = raw_pcall(with_tracker, step.path, step.options, work)
   step.tracker = nil
   if not ok and native.step_state(step.path).state == "begun" then
     local _, failure = raw_pcall(fail_step, step, result)
@@ -481,21 +393,10 @@ local function runs_in_replay(step, record)
   return repeats
 end
 
---- Raises if the run must not begin or continue this work now.
+--- Raises if the run must not begin or continue this step or block now.
 function steps.check_may_begin(path, is_new, options)
-  if run.confirm_edits then run.confirm_edits() end
-  if run.confirm_variables then native.internal("procedure/lanes").await_others() end
-  if run.confirm_variables then run.confirm_variables() end
-  if run.dropped then
-    native.internal("procedure/present/dropped_check").before_work(is_new and options and not options.is_ready_step
-      and not options.is_wait)
-    if options and not (native.step_state(path) or {}).changed then
-      native.internal("procedure/present/repeated_work")(path, options)
-    end
-  end
-  run.has_begun = true
-  check_time(path)
-  if is_new then check_pause(path) end
+  points.call("before_work", path, is_new, options)
+  steps.has_begun = true
 end
 
 -- Begins or continues a step of the script or of a block. Returns the results of pcall.
@@ -503,7 +404,7 @@ local function begin(step, record)
   native.begin_part(step.path)
   local ok, result = try_to_run(step, record)
   local was_given_up = record and record.given_up and not step.is_of_block
-  step.fails_as_before = not ok and was_given_up and try.is_caught(result, true)
+  step.fails_as_before = not ok and was_given_up and frames.is_caught(result, true)
   if not ok and not step.fails_as_before and not step.is_unguarded then ok, result = repaired(step, result) end
   native.end_part(step.path)
   step.raised = nil
@@ -514,20 +415,13 @@ end
 local function begin_in_order(step, record)
   person.await_decision()
   if frames.replaying_for_cleanup() and not runs_in_replay(step, record) then
-    if record then frames.restore_variables(step.path, step.options) end
+    if record then variables().restore(step.path, step.options) end
     frames.unwind(step.path)
   end
   steps.check_may_begin(step.path, not record, step.options)
-  local has_lane = run.mode == "run"
-  if has_lane then unreached().before_step(step.path, record) end
   local ok, result = begin(step, record)
-  if has_lane and not ok then unreached().note_failure(step.path, result) end
-  if frames.rechecks(step.frame) then present().pass(step.path) end
-  local was_continued = ok and record and step.frame.block and frames.rechecks(step.frame) and not native.is_plan()
-  if was_continued and native.internal("procedure/present/outdated_step").after_continuing(step) then
-    return begin_in_order(step, native.step_state(step.path))
-  end
-  if frames.collects_checks(step.frame) then present().note_step(step, ok) end
+  local runs_again = points.call("after_step", step, record, ok, result)
+  if runs_again then return begin_in_order(step, native.step_state(step.path)) end
   local settled = frames.current().settled
   if ok and settled then settled.handled[step.path] = true end
   if ok then return result end
@@ -537,10 +431,10 @@ end
 
 local function check_place(path)
   frames.refuse_in_read_only("the step", path)
-  if run.shardable then run.shardable.check_place("the step", path) end
+  if run.definition.shardable then native.internal("procedure/steps/shardable").check_place("the step", path) end
   local inside = native.step_path()
   if not inside then return end
-  fail("procedure.step_in_step", 'the step "' .. path .. '" is inside the `run` of the step "' .. inside
+  frames.fail("procedure.step_in_step", 'the step "' .. path .. '" is inside the `run` of the step "' .. inside
     .. '"; steps cannot be nested, because a resume repeats a whole step. Put one after the other')
 end
 
@@ -565,7 +459,7 @@ end
 local function new_step(path, options, record, part)
   local frame = frames.current()
   local step = { path = path, options = options, enclosure = frame.enclosure, frame = frame, part = part,
-    is_whole = steps.is_whole(options),
+    is_whole = step_options.is_whole(options),
     s = { attempt = record and record.attempts or 0, in_doubt = false, began = record and record.began or nil } }
   if part then step.is_of_block, step.is_undo, step.is_unguarded = true, part.prefix ~= "", part.is_unguarded end
   if not (part and run.mode == "rollback") then
@@ -590,26 +484,25 @@ end
 
 -- For a step that an earlier process has finished.
 local function keep(step, record)
-  local collects_checks = frames.collects_checks(step.frame)
-  local may_be_rechecked = step.options.is_wait and step.options.recheck ~= false and record.state ~= "skipped"
-  if may_be_rechecked and (collects_checks or frames.rechecks(step.frame)) then
-    present().add_wait(step, record)
-  else
-    frames.restore_variables(step.path, step.options)
-  end
-  if collects_checks then present().note_step(step, false) end
-  if record.state == "already" and run.mode == "run" and run.unused_secret then
-    run.unused_secret.note_skipped(step.path, step.options.run)
-  end
-  return new_result(step.path, record.changed, record.seen, record.value)
+  if not points.call("step_kept", step, record) then variables().restore(step.path, step.options) end
+  if record.state == "already" and run.mode == "run" then points.call("step_idle", step.path, step.options.run) end
+  return step_result.new(step.path, record.changed, record.seen, record.value)
 end
 
+-- Notes what a rollback needs to know about a step of the script.
+local function register(step)
+  if step.no_return then no_return.has_step_after[step.no_return] = true end
+  if step.frame.is_left_out then return end
+  if step.options.undo then run.undos[step.path] = step end
+  no_return.note_step(step.path, step.no_return)
+end
+
+--- A step of the script. hooked.lua puts the site's hooks around it.
 function steps.without_hooks(name, options)
   local path = frames.path(options.key or name)
   check_place(path)
   frames.claim("step", path)
   frames.notify_handlers(path)
-  if run.dropped then run.dropped.note_position(frames.current(), path) end
   if run.mode == "plan" then return native.internal("procedure/plans/step_plan")(path, options, name) end
   if native.is_plan() then
     native.internal("procedure/plans/planned").replayed[path] = { name = name, frame = frames.current(),
@@ -617,25 +510,13 @@ function steps.without_hooks(name, options)
   end
   local record = native.step_state(path)
   replay.reach("step", path)
-  if record and run.mode == "run" and run.has_lanes then present().pass(path) end
-  native.internal("procedure/steps/cleanup").note_step(path)
-  if not record and replay.must_continue() then return skipped_in_replay(path) end
-  local step = new_step(path, options, record)
-  if step.no_return then run.has_step_after[step.no_return] = true end
+  local step, is_skipped = new_step(path, options, record), not record and replay.must_continue()
+  if not is_skipped then register(step) end
+  record = points.call("step_reached", step, record) or record
+  if is_skipped then return skipped_in_replay(path) end
   if step.frame.is_left_out then
     if not (record and record.ever_finished) then frames.unwind(path) end
     return keep(step, record)
-  end
-  if options.undo then run.undos[path] = step end
-  if options.undo and frames.collects_checks(step.frame) then
-    step.protecting_checks = native.internal("procedure/present/protecting_checks").current()
-  end
-  if not options.undo and (options.irreversible or options.needs_no_undo) then run.without_undo[path] = options end
-  if run.resuming and run.mode == "run" then native.internal("procedure/present/late_work").note_step(step, record) end
-  no_return.note_step(path, step.no_return)
-  if record and record.ever_finished and step.frame.block and frames.rechecks(step.frame) then
-    record = native.internal("procedure/present/outdated_step").check(step, record)
-    if not record.finished then native.internal("procedure/steps/cleanup").renew(step.frame) end
   end
   -- The run had continued after this step before its repetition failed, so a replay has to continue, too.
   local is_passed = record and record.ever_finished and run.mode == "settle"
@@ -646,35 +527,6 @@ function steps.without_hooks(name, options)
     return keep(step, record)
   end
   return try.uncaught_in_replay(begin_in_order, step, record)
-end
-
--- A resumed run may have had a hook that site.lua no longer has.
-local function may_have_hooks(name, options)
-  return run.site.steps or run.resuming and run.mode == "run"
-    and native.group_ended(frames.path("site: instead of " .. (options.key or name)))
-end
-
--- Plans of earlier versions list no such steps, so their runs skip all of them.
-local function is_unplanned(path)
-  local plan = native.saved_plan_inputs()
-  for _, planned in ipairs(plan and plan.inputs.skippable or {}) do
-    if planned == path then return false end
-  end
-  return plan ~= nil or run.options.as_planned ~= nil
-end
-
-function steps.step(name, options)
-  if options.skip_if_unplanned and run.mode ~= "plan" and is_unplanned(frames.path(options.key or name)) then
-    options.done, options.verify = function() return true, "the saved plan has no change of it" end, nil
-  end
-  if not may_have_hooks(name, options) then return steps.without_hooks(name, options) end
-  return steps.hooked(name, options, function(own) return steps.without_hooks(name, own) end)
-end
-
---- Calls original(options), with the site's hooks for that step around it.
-function steps.hooked(name, options, original)
-  if not may_have_hooks(name, options) then return original(options) end
-  return native.internal("procedure/steps/step_hooks").around(name, options, original)
 end
 
 return steps

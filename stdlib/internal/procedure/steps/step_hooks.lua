@@ -3,14 +3,19 @@
 -- records that for a resume.
 local native = ...
 
+local definitions = native.internal("procedure/definitions")
 local file = native.internal("site/file")
 local frames = native.internal("procedure/frame")
 local hook_actions = native.internal("procedure/steps/hook_actions")
+local hook_errors = native.internal("procedure/steps/hook_errors")
 local names = native.internal("names")
+local no_return = native.internal("procedure/steps/no_return")
 local notes = native.internal("procedure/records/notes")
 local planned = native.internal("procedure/plans/planned")
 local run = native.internal("procedure/run")
-local steps = native.internal("procedure/steps/step")
+local points = native.internal("procedure/points")
+local step_options = native.internal("procedure/steps/step_options")
+local step_result = native.internal("procedure/steps/step_result")
 local text = native.internal("front/text")
 
 ---@class procedure.HookedStep
@@ -36,7 +41,7 @@ local entries_by_procedure = {}
 ---@return string[]
 local function entries_for(procedure)
   if entries_by_procedure[procedure] then return entries_by_procedure[procedure] end
-  local entries = native.internal("site/hook_entries")(run.site.steps, procedure)
+  local entries = native.internal("site/hook_entries")(file.in_use.steps, procedure)
   for _, name in ipairs(entries) do matched[name] = matched[name] or {} end
   entries_by_procedure[procedure] = entries
   return entries
@@ -58,10 +63,10 @@ local function hooks_for(name, key, is_tentative)
     frame = frame.parent
   end
   for _, entry in ipairs(entries) do
-    for _, pattern in ipairs(names.sorted(run.site.steps[entry])) do
+    for _, pattern in ipairs(names.sorted(file.in_use.steps[entry])) do
       if names.matches(pattern, name) or names.matches(pattern, key) then
         if not is_tentative then matched[entry][pattern] = true end
-        table.insert(hooks, run.site.steps[entry][pattern])
+        table.insert(hooks, file.in_use.steps[entry][pattern])
       end
     end
   end
@@ -72,7 +77,7 @@ end
 ---@return boolean reached, any seen, any value
 local function ask_goal(step)
   if not step.options.done then return false, nil, nil end
-  return steps.ask({ path = step.path, options = step.options, s = { attempt = 0, in_doubt = false },
+  return step_options.ask({ path = step.path, options = step.options, s = { attempt = 0, in_doubt = false },
     is_hooked = true }, "done")
 end
 
@@ -189,7 +194,7 @@ local function host_of(name, options)
   local frame, targets = frames.current(), names.sorted(run.targets)
   if options.host or options.is_ready_step then return options.host end
   if frame.item_host then return frame.item_host end
-  if frame.procedure == run.procedure and #targets == 1 then return targets[1] end
+  if frame.procedure == run.definition.name and #targets == 1 then return targets[1] end
   local named = text.unique(text.map(text.words(name), function(word) return run.targets[word] and word end))
   return not named[2] and named[1] or nil
 end
@@ -212,10 +217,10 @@ local function call(step, kind, index, argument)
   local name = group_name(step, kind, index)
   local path = frames.path(name)
   local scope = { uses = file.uses_with(frames.current().uses), hook = { is_past = is_past(step, kind, path) } }
-  scope.hook.precedes_no_return = kind == "before" and not run.has_step_after[frames.no_return() or ""]
+  scope.hook.precedes_no_return = kind == "before" and not no_return.has_step_after[frames.no_return() or ""]
   local about = about_step(step.name, step.options)
   local ok, result = native.pcall(frames.within, name, function()
-    local value = step.hooks[kind][index][kind](native.internal("procedure/main").context, about, argument)
+    local value = step.hooks[kind][index][kind](definitions.context, about, argument)
     local frame = frames.current()
     if run.mode == "run" and not frame.settled and not frame.incomplete and not native.group_ended(path) then
       native.record("group", { path = path }, true)
@@ -224,10 +229,7 @@ local function call(step, kind, index, argument)
   end, scope)
   if ok then return result end
   local is_of_hook = not native.is_stop(result) and not rawequal(result, step.failure)
-  if is_of_hook and run.mode == "run" then
-    run.hook_errors = native.internal("procedure/steps/hook_errors")
-    run.hook_errors.note(path, result)
-  end
+  if is_of_hook and run.mode == "run" then hook_errors.note(path, result) end
   error(result, 0)
 end
 
@@ -278,12 +280,12 @@ local function replaced(step, index, original)
   end
   local changed = any_changed(inside.steps)
   -- The hook may return the result of its own step. Use type(), because comparing an unknown raises.
-  if steps.is_result(value) then result = value end
+  if step_result.is(value) then result = value end
   if result and (type(value) == "nil" or rawequal(value, result)) then
     rawset(result, "changed", changed or rawget(result, "changed"))
     return result
   end
-  return steps.new_result(step.path, changed, nil, value)
+  return step_result.new(step.path, changed, nil, value)
 end
 
 --- The options of a handler, which a rollback may run without its step.
@@ -346,19 +348,18 @@ end
 --- Names the keys that no step has matched, at the end of a plan or a run. A key that matches a name in the source may
 --- be for a step of a side branch. Any other key makes the run exit with 2.
 ---@param of_shards procedure.HookMatch[]  in a fleet, whose coordinator has no steps of the procedure
-function step_hooks.report_unmatched(of_shards)
-  entries_for(run.procedure)
+local function report_unmatched(of_shards)
+  entries_for(run.definition.name)
   for _, match in ipairs(of_shards) do
-    matched[match.entry] = run.site.steps[match.entry] and (matched[match.entry] or {})
+    matched[match.entry] = file.in_use.steps[match.entry] and (matched[match.entry] or {})
     for _, key in ipairs(matched[match.entry] and match.patterns or {}) do matched[match.entry][key] = true end
   end
   for _, entry in ipairs(names.sorted(matched)) do
-    for _, key in ipairs(names.sorted(run.site.steps[entry])) do
+    for _, key in ipairs(names.sorted(file.in_use.steps[entry])) do
       local message = ("%s: %q matched no step of %s in this %s"):format(file.path, key, entry, run.mode)
       local is_unmatched = not matched[entry][key]
       if is_unmatched and run.mode == "run" and native.internal("site/validation").is_unconfirmed(entry, key) then
-        run.found = native.new_error(run.found and run.found.code or "procedure.found", text.join("\n",
-          run.found and run.found.message, message .. ", so its hooks have not run. Give the key the name of a step"))
+        run.add_finding("procedure.found", message .. ", so its hooks have not run. Give the key the name of a step")
       elseif is_unmatched then
         native.warn(message)
       end
@@ -370,10 +371,22 @@ end
 
 --- The keys that have matched a step of this process, for each procedure in `steps` that has begun.
 ---@return procedure.HookMatch[]
-function step_hooks.matches()
+local function matches()
   return text.map(names.sorted(matched), function(entry)
     return { entry = entry, patterns = names.sorted(matched[entry]) }
   end)
 end
+
+local function report()
+  if run.shard then
+    notes.shard_hooks():append { note = matches() }
+    return
+  end
+  local of_shards = {}
+  if run.fleet and run.mode ~= "plan" then of_shards = run.fleet.hook_matches() end
+  if of_shards then report_unmatched(of_shards) end
+end
+
+points.plug("procedure/steps/step_hooks", { run_done = report })
 
 return step_hooks

@@ -4,7 +4,8 @@ local native = ...
 local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
-local recorded = native.internal("procedure/steps/recorded")
+local points = native.internal("procedure/points")
+local stored_error = native.internal("procedure/records/stored_error")
 
 local tolerated = {}
 
@@ -33,7 +34,7 @@ end
 --- The error with which the run went on behind this host of the current frame, or nil.
 function tolerated.recorded_error(name)
   local record = notes.tolerated_failure(frames.path(name)):read()
-  return record and recorded.error(record.value)
+  return record and stored_error.restore(record.value)
 end
 
 --- Records the hosts of a `try` that has succeeded, and returns their number for its record; nil: none. A replay of
@@ -58,7 +59,7 @@ function tolerated.add_final(path, count)
   for number = 1, count do
     local host = notes.final_failure(path, number):read().value
     if not known[host.path] then
-      hosts[#hosts + 1] = { path = host.path, name = host.name, message = recorded.message(host), around = around }
+      hosts[#hosts + 1] = { path = host.path, name = host.name, message = stored_error.message(host), around = around }
     end
   end
 end
@@ -72,9 +73,8 @@ function tolerated.end_try(path, ok)
   end
 end
 
---- The error for the end of the run; nil: no host has failed.
-function tolerated.error()
-  if #hosts == 0 then return nil end
+local function fail_run()
+  if #hosts == 0 then return end
   local lines, final, listed = {}, {}, {}
   for _, host in ipairs(hosts) do
     lines[#lines + 1] = "  " .. host.name .. ": " .. host.message:gsub("\n", "\n  ")
@@ -87,9 +87,11 @@ function tolerated.error()
     way_on = ". The outcome of the `try` around ctx:rolling is recorded, so no resume runs these hosts again: "
       .. table.concat(final, ", ") .. ". Repair them, abandon this run, then start a new run"
   end
-  return native.new_error("procedure.tolerated", (#lines == 1 and "1 host" or #lines .. " hosts")
+  error(native.new_error("procedure.tolerated", (#lines == 1 and "1 host" or #lines .. " hosts")
     .. " failed, which max_fail allows:\n" .. table.concat(lines, "\n") .. "\nThe others are done" .. way_on,
-    { detail = { internal = { hosts = listed, needs_new_run = #final > 0 } } })
+    { detail = { internal = { hosts = listed, needs_new_run = #final > 0 } } }), 0)
 end
+
+points.plug("procedure/steps/tolerated", { run_done = fail_run })
 
 return tolerated

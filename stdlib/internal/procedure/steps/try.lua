@@ -2,11 +2,11 @@
 -- its body.
 local native = ...
 
-local notes = native.internal("procedure/records/notes")
+local hook_errors = native.internal("procedure/steps/hook_errors")
 local run = native.internal("procedure/run")
 local frames = native.internal("procedure/frame")
 local doubt = native.internal("procedure/questions/doubt")
-local recorded = native.internal("procedure/steps/recorded")
+local stored_error = native.internal("procedure/records/stored_error")
 local tolerated = native.internal("procedure/steps/tolerated")
 
 local raw_pcall, raw_error = native.pcall, error
@@ -70,36 +70,12 @@ end
 -- that an outer clean-up reopened.
 local function replay_try(record, name, path, body, codes)
   if native.has_steps_within(path) then replay_frame(name, path, body, codes) end
-  if notes.hook_errors(path):read() then
-    run.hook_errors = native.internal("procedure/steps/hook_errors")
-    run.hook_errors.replay(path)
-  end
+  hook_errors.replay(path)
   if record.failed_hosts then tolerated.add_final(path, record.failed_hosts) end
   tolerated.end_try(path, record.ok)
   if record.ok then return record.value end
   -- A journal of 0.1.0 has only `error`, without long texts.
-  return nil, recorded.error(record.value or record.error)
-end
-
--- True if the error has one of the codes; "mysql.*" stands for all of mysql.
-local function fits(failure, codes)
-  for _, pattern in ipairs(codes) do
-    if failure.code == pattern then return true end
-    if pattern:sub(-2) == ".*" and failure.code:sub(1, #pattern - 1) == pattern:sub(1, -2) then return true end
-  end
-  return false
-end
-
---- True if a `try` around the caller lists the error's code. `replayed`: only one with a recorded outcome counts; else
---- only one without.
-function try.is_caught(failure, replayed)
-  if native.is_stop(failure) then return false end
-  local frame, object = frames.current(), native.to_error(failure)
-  while frame do
-    if frame.caught and (frame.settled ~= nil) == replayed and fits(object, frame.caught) then return true end
-    frame = frame.parent
-  end
-  return false
+  return nil, stored_error.restore(record.value or record.error)
 end
 
 -- A plan refuses the same values as the journal of a run; unknowns are accepted.
@@ -139,9 +115,9 @@ function try.run(name, fn, codes)
   end
   if native.is_stop(value) then raw_error(value, 0) end
   local failure = native.to_error(value)
-  if not fits(failure, codes) or failure_of_block(path) then raw_error(value, 0) end
+  if not frames.has_code(failure, codes) or failure_of_block(path) then raw_error(value, 0) end
   tolerated.end_try(path, false)
-  if run.hook_errors then run.hook_errors.catch(path) end
+  hook_errors.catch(path)
   if run.mode ~= "plan" then native.record_failure("try", { path = path, ok = false, error = failure }, failure) end
   return nil, failure
 end

@@ -4,6 +4,8 @@ local native = ...
 
 local doubt = native.internal("procedure/questions/doubt")
 local notes = native.internal("procedure/records/notes")
+local points = native.internal("procedure/points")
+local run = native.internal("procedure/run")
 
 local unused_secret = {}
 
@@ -15,10 +17,17 @@ local generated = {}
 ---@param path string
 function unused_secret.watch(secret, path) generated[secret] = { path = path } end
 
---- Call it for a step whose goal was already reached.
+---@type table<string, string>  a placeholder -> why no change may contain it
+local forbidden = {}
+
+--- Refuses each change that contains this text.
+---@param placeholder string
+---@param reason string
+function unused_secret.forbid(placeholder, reason) forbidden[placeholder] = reason end
+
 ---@param path string
 ---@param fn function  its `run`
-function unused_secret.note_skipped(path, fn)
+local function note_skipped(path, fn)
   for index = 1, native.get_info(fn, "u").nups do
     local entry = generated[select(2, native.get_upvalue(fn, index)) or false]
     if entry and not entry.skipped_by then
@@ -32,7 +41,7 @@ end
 --- Asks before the first change that would store such a secret.
 ---@param step string
 ---@param arguments table  of the change
-function unused_secret.before_change(step, arguments)
+local function ask_if_unused(step, arguments)
   for secret, entry in pairs(generated) do
     local mark = notes.sent_secret(entry.path)
     if not mark:read()
@@ -47,5 +56,20 @@ function unused_secret.before_change(step, arguments)
     end
   end
 end
+
+---@param change string
+---@param ... any
+local function before_change(change, ...)
+  local step, arguments = native.step_path(), { n = select("#", ...), ... }
+  if not step then return end
+  for placeholder, reason in pairs(forbidden) do
+    if native.internal("inputs/secret_use").contains(arguments, placeholder) then
+      error(native.new_error("procedure.refused", change .. " was not sent, because " .. reason), 0)
+    end
+  end
+  if run.mode == "run" and not run.resume_plan then ask_if_unused(step, arguments) end
+end
+
+points.plug("procedure/steps/unused_secret", { step_idle = note_skipped, before_change = before_change })
 
 return unused_secret

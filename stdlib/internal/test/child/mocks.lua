@@ -56,6 +56,8 @@ local function report_ending(main)
     if (request.options or {}).journal_copy or (request.options or {}).fleet then
       link.ask("fail", { text = "a test cannot run a fleet or keep a copy of its journal" })
     end
+    -- A crash test has ended a block by hand, so its site answers the repeated steps.
+    if request.options then request.options.follows_test_repair = link.setup.is_repaired end
     local ok, result = native.pcall(run, procedure, request)
     if ok then
       link.ask("ended", { value = codec.encode(result.value, describe.other) })
@@ -91,7 +93,6 @@ end
 ---@param doubt table
 local function answer_by_default(doubt)
   local choose = doubt.choose
-  native.internal("procedure/run").follows_test_repair = link.setup.is_repaired
   doubt.choose = function(step, question)
     local first = question.choices[1] == "again" and question.choices[3] or question.choices[1]
     if link.setup.is_repaired and (first == "repeat" or first == "follow") then return first end

@@ -84,9 +84,11 @@ end
 context.on_load("procedure/steps/step", function(steps)
   as_part(steps, "without_hooks")
   as_part(steps, "of_block")
+end)
+context.on_load("procedure/steps/step_options", function(step_options)
   -- For a site's hooks, the goal is checked before the step begins.
-  local ask = steps.ask
-  steps.ask = function(step, ...)
+  local ask = step_options.ask
+  step_options.ask = function(step, ...)
     if not step.is_hooked then return ask(step, ...) end
     return context.with({ part = step.path, in_group = false }, ask, step, ...)
   end
@@ -126,10 +128,10 @@ context.on_load("procedure/past/function_reads", function(reads)
   local probe = reads.probe
   reads.probe = function(...) return context.with({ is_comparison = true }, probe, ...) end
 end)
-context.on_load("procedure/present/checks", function(checks)
-  local probe = checks.probe
-  checks.probe = function(path, ...)
-    return context.with({ is_comparison = true, part = path, in_group = false }, probe, path, ...)
+context.on_load("procedure/steps/probe", function(probe)
+  local call = probe.call
+  probe.call = function(path, ...)
+    return context.with({ is_comparison = true, part = path, in_group = false }, call, path, ...)
   end
 end)
 context.on_load("procedure/start/notifications", function(notifications)

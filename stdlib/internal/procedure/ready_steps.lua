@@ -1,0 +1,7 @@
+-- The ready steps that this process has reached. ensure/ adds them, and the rules of resumes and rollbacks read them.
+return {
+  ---@type ensure.Ready[]  without those of a plan and of skipped hosts
+  all = {},
+  ---@type table<string, string?>  by host: the account of its ready steps
+  accounts = {},
+}
