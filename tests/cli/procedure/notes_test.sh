@@ -14,7 +14,8 @@ same "notes that C++ declares differently" "" "$(
     "$OPSHOST_SOURCE/host/runtime/journal/notes.hpp" | grep -vxFf <(sed 's/<[^>]*>$//' declared) || true
 )"
 same "code that uses a fact or a mark without its declaration" "" "$(
-  cd "$OPSHOST_SOURCE" && grep -rnE '\.(recorded|append|record|record_value|record_failure)\("(fact|mark)"' stdlib bindings host || true
+  grep -rnE '\.(recorded|append|record|record_value|record_failure)\("(fact|mark)"' \
+    "$OPSHOST_SOURCE"/{stdlib,bindings,host} || true
 )"
 
 for key in work held copy before ""; do cut -d ' ' -f 3- declared | sed "s/<[^>]*>/$key/g"; done |
@@ -80,5 +81,19 @@ LUA
 BEFORE=$PWD/p.lua run run last.lua
 exits 0 "a later run gets the facts of the script, and no note"
 prints "$(wc -l <paths)"
+
+# The journal masks passwords wherever they appear, but a masked owner would make a resume read the fact again.
+procedure 'require("ops").secret.env("PASSWORD")
+ctx:log(ctx:fact("seen", function() return machine.read_file("seen") end) .. " script_fact")
+ctx:step("gate", function() machine.write_file("seen", "second") assert(machine.exists("open")) end)'
+printf first >seen
+export PASSWORD=script_fact
+run run p.lua
+exits 1 "a password that equals the owner of facts"
+prints "first ***"
+touch open
+run resume last
+exits 0 "its resume"
+same "the recorded values" '["first"]' "$("$OPSHOST" show --json last | jq -c '[.records[] | select(.k == "fact").value]')"
 
 finish

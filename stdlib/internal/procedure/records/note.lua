@@ -113,7 +113,7 @@ function Note:owns(record) return record.k == self.kind and (record.owner or sel
 ---@return string? ...  nil: it is not of this note
 function Note:key_of(record)
   if not self:owns(record) then return nil end
-  self.pattern = self.pattern or "^" .. self.template:gsub("[^%w<> ]", "%%%0"):gsub("<.->", "(.*)") .. "$"
+  self.pattern = self.pattern or ("^" .. self.template:gsub("[^%w<> ]", "%%%0"):gsub("<.->", "(.*)") .. "$")
   return record.path:match(self.pattern)
 end
 
