@@ -53,6 +53,7 @@ end
 local function item_ended(ok, ...)
   local frame, failure = frames.current(), ...
   if ok then
+    frame.has_returned = true
     if not frame.incomplete and not frames.replaying_for_cleanup() then
       native.append("item", { path = frame.path })
       frame.has_finished_item = true
