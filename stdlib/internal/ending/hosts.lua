@@ -52,9 +52,9 @@ end
 
 --- The last outermost ctx:each or ctx:rolling of this process. That of a fleet has run in its shards.
 ---@param run history.Run
----@return { path: string?, names: string[], done: table<string, true?>, are_hosts: boolean? }?
+---@return history.Loop?
 local function last_loop(run)
-  if not run.start.fleet then return native.internal("procedure/frame").last_loop end
+  if not run.start.fleet then return native.internal("history/last_loop").loop end
   local done = {}
   for _, item in ipairs(run:records_of("item")) do done[item.path:match("[^/]*$")] = true end
   return { names = run.start.targets or {}, done = done, are_hosts = true }

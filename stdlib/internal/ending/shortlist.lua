@@ -30,7 +30,7 @@ end
 ---@return string
 local function name_of(one)
   local options = one.options or {}
-  if one.action ~= "skip" then return one.is_answer and (options[#options] or {}).answer or one.action end
+  if one.action ~= "skip" then return one.is_answer and (options[#options] or {}).answer or assert(one.action) end
   local skip = text.find(options, "--skip-host", "name") or text.find(options, "--skip-step", "name") or {}
   return text.join(" ", command.has(one, "--rollback") and "--rollback", skip.name)
 end

@@ -10,11 +10,7 @@ local raw_pcall, raw_error = native.pcall, error
 
 local LONG_INTEGER = ("%d"):rep(15)
 
-local frames = {
-  --- The last outermost loop of a forward run (steps/group.lua).
-  ---@type { path: string, names: string[], done: table<string, true>, are_hosts: boolean }?
-  last_loop = nil,
-}
+local frames = {}
 local by_id, last_id = {}, 0
 
 local function fail(code, message)

@@ -7,9 +7,9 @@ local check = native.internal("procedure/others/check")
 local connect = native.internal("procedure/others/connect")
 local connections = native.internal("connections")
 local foreign_runs = native.internal("procedure/others/foreign_runs")
-local frames = native.internal("procedure/frame")
 local held = native.internal("procedure/locks/held")
 local HostRecord = native.internal("procedure/others/host_record")
+local last_loop = native.internal("history/last_loop")
 local logins = native.internal("ssh/logins")
 local own_work = native.internal("procedure/others/own_work")
 local points = native.internal("procedure/points")
@@ -104,7 +104,7 @@ local function is_skipped(record) return text.find(run.options.skip_hosts or {},
 --- the inventory says.
 ---@return others.HostRecord[]
 local function unreached_records()
-  local loop = frames.last_loop
+  local loop = last_loop.loop
   local of_loop = loop and loop.are_hosts and loop.names or {}
   local names = text.unique(text.append(text.keys(run.targets), of_loop))
   local model = text.map(names, function(name)

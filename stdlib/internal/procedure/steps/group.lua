@@ -1,6 +1,7 @@
 -- ctx:group, ctx:each, ctx:rolling and ctx:call: the parts of a path, and parallel work.
 local native = ...
 
+local last_loop = native.internal("history/last_loop")
 local run = native.internal("procedure/run")
 local definitions = native.internal("procedure/definitions")
 local frames = native.internal("procedure/frame")
@@ -78,7 +79,7 @@ local function run_item(name, scope, fn, item, index)
     end
     return item_ended(raw_pcall(fn, item, index))
   end, scope)
-  local loop = frames.last_loop
+  local loop = last_loop.loop
   if ok and loop and loop.path == parent.path then loop.done[name] = true end
   if ok then return value end
   -- The script has to take the branch that it took after the skip.
@@ -128,7 +129,7 @@ local function announce(frame, list, are_hosts)
   are_hosts = are_hosts or is_host(list[1]) or false
   frame.item_paths = frame.item_paths or {}
   for _, name in ipairs(run.resuming and names or {}) do frame.item_paths[frames.path(name)] = true end
-  if not frame.item then frames.last_loop = { path = frame.path, names = names, done = {}, are_hosts = are_hosts } end
+  if not frame.item then last_loop.loop = { path = frame.path, names = names, done = {}, are_hosts = are_hosts } end
   native.expect_items(frame.path, names, are_hosts)
   points.call("loop_begins", names)
 end
