@@ -2,6 +2,7 @@
 -- runs again without a question.
 local native = ...
 
+local Turns = native.internal("turns")
 local frames = native.internal("procedure/frame")
 local hooked = native.internal("procedure/steps/hooked")
 local ready_steps = native.internal("procedure/ready_steps")
@@ -50,8 +51,8 @@ local steps = native.internal("procedure/steps/step")
 ---@field has_unsure_value boolean?  it wants another state now, perhaps only because of the run's own changes
 ---@field outdated_by string?  the digest of its new wanted state
 
---- target and subject -> the latch of the step that works on it
-local busy = {}
+--- By target and subject.
+local turns = Turns.new()
 
 --- Parallel items may edit one file, such as the configuration of their load balancer.
 ---@param key string
@@ -60,14 +61,7 @@ local busy = {}
 local function exclusively(key, fn)
   -- A step inside of another one is refused, and must not wait for it.
   if native.step_path() or native.is_read_only() then return fn() end
-  while busy[key] do native.wait_latch(busy[key], "another step on " .. key) end
-  local latch = native.latch()
-  busy[key] = latch
-  local ok, result = native.pcall(fn)
-  busy[key] = nil
-  native.open_latch(latch)
-  if not ok then error(result, 0) end
-  return result
+  return turns:take(key, "another step on " .. key, fn)
 end
 
 ---@param ready ensure.Ready

@@ -2,6 +2,7 @@
 -- those that keep the old content.
 local native = ...
 
+local Turns = native.internal("turns")
 local edits = native.internal("inputs/edits")
 local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
@@ -23,8 +24,7 @@ local OTHER_INPUTS = "a value of the script, of its settings or of its environme
 local outdated = {}
 --- The first ones of them are accepted.
 local accepted_count = 0
----@type userdata?
-local open_question
+local turns = Turns.new()
 
 ---@param steps inputs.OldStep[]
 ---@param most number  for each source
@@ -93,16 +93,13 @@ end
 --- Ends the whole run, unless the operator accepts the edits. An error would count as the failure of one item.
 function old_content.confirm()
   if accepted_count == #outdated then return end
-  while open_question do native.wait_latch(open_question, "the answer about edited inputs") end
+  local what = "the answer about edited inputs"
+  turns:await("", what)
   local new = text.map(table.move(outdated, accepted_count + 1, #outdated, 1, {}), function(ready)
     return not acceptance(ready):read() and ready
   end)
   if new[1] and not edits.are_accepted and not run.aborted then
-    local latch = native.latch()
-    open_question = latch
-    local _, failure = native.pcall(old_content.ask, text.map(new, entry_of), ask_in_run)
-    open_question = nil
-    native.open_latch(latch)
+    local _, failure = native.pcall(turns.take, turns, "", what, old_content.ask, text.map(new, entry_of), ask_in_run)
     if native.is_stop(failure) then error(failure, 0) end
     if failure then run.refuse("the inputs of the run have changed", failure) end
   end

@@ -2,6 +2,7 @@
 -- a fact with the keyed digest of the value, and a resume asks before another step stores a different one.
 local native = ...
 
+local Turns = native.internal("turns")
 local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
 local points = native.internal("procedure/points")
@@ -14,12 +15,13 @@ local MOST_NAMED = 3
 ---@field values string[]  what it has given in this process
 ---@field stored { step: string, digest: string, key_id: string }[]?  its facts, once they are read
 ---@field is_noted table<string, true?>  by step and digest, for the facts of this process
----@field latch userdata?  while the operator is asked about it
 ---@field is_accepted boolean?
 
 ---@type inputs.SecretSource[]
 local sources = {}
 local values_read = 0
+--- By the name of a source, while the operator is asked about it.
+local turns = Turns.new(true)
 
 local function add_new_sources()
   for _, read in ipairs(native.secrets_read_after(values_read)) do
@@ -84,17 +86,14 @@ end
 ---@param step string
 ---@param digest string
 local function confirm(source, step, digest)
-  while source.latch do native.wait_latch(source.latch, "the answer about a changed secret", true) end
+  local what = "the answer about a changed secret"
+  turns:await(source.name, what)
   local accepted = notes.accepted_secret(digest, source.name)
   if source.is_accepted or accepted:read() then return end
   local earlier = steps_with_old_value(source, step)
   if not earlier[1] then return end
-  local latch = native.latch()
-  source.latch = latch
-  local ok, failure = native.pcall(ask, source, step, earlier)
-  source.latch, source.is_accepted = nil, ok
-  native.open_latch(latch)
-  if not ok then error(failure, 0) end
+  turns:take(source.name, what, ask, source, step, earlier)
+  source.is_accepted = true
   accepted:set()
 end
 

@@ -1,6 +1,7 @@
 -- The rules of the engine, in the order in which each point of the step machine calls them (points.lua).
 local native = ...
 
+local attempts = native.internal("procedure/steps/attempts")
 local frames = native.internal("procedure/frame")
 local held = native.internal("procedure/locks/held")
 local points = native.internal("procedure/points")
@@ -35,7 +36,7 @@ end
 
 ---@return boolean
 local function has_skipped_work()
-  return not run.shard and (steps.skipped_handlers[1] or held.is_unlocked() and steps.skipped_verify[1]) ~= nil
+  return not run.shard and (steps.skipped_handlers[1] or held.is_unlocked() and attempts.skipped_verify[1]) ~= nil
 end
 
 --- Each rule has its module, and its promise above it. The module is loaded only if `when` holds. A rule without `when`

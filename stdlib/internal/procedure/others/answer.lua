@@ -1,6 +1,7 @@
 -- The operator's answer about an unfinished run that is in the way, of this state directory or of another one.
 local native = ...
 
+local Turns = native.internal("turns")
 local check = native.internal("procedure/others/check")
 local run = native.internal("procedure/run")
 local text = native.internal("front/text")
@@ -66,20 +67,11 @@ function answer.about(other, earlier, question)
     reason)
 end
 
----@type userdata?
-local turn
+local turns = Turns.new(true)
 
 --- Calls fn(...). Fibers take turns, so that only one of them asks about a run.
 ---@param fn function
 ---@param ... any
-function answer.in_turn(fn, ...)
-  while turn do native.wait_latch(turn, "the decision about an unfinished run", true) end
-  local latch = native.latch()
-  turn = latch
-  local ok, failure = native.pcall(fn, ...)
-  turn = nil
-  native.open_latch(latch)
-  if not ok then error(failure, 0) end
-end
+function answer.in_turn(fn, ...) turns:take("", "the decision about an unfinished run", fn, ...) end
 
 return answer

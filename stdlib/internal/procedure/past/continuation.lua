@@ -8,6 +8,7 @@ local call_log = native.internal("procedure/records/call_log")
 local decision = native.internal("procedure/decision")
 local decision_facts = native.internal("procedure/records/decision_facts")
 local doubt = native.internal("procedure/questions/doubt")
+local step_options = native.internal("procedure/steps/step_options")
 local text = native.internal("front/text")
 local tracked = native.internal("procedure/past/tracked")
 
@@ -356,15 +357,12 @@ end
 ---@param ... any
 ---@return any
 function continuation.attempt(step, position, scope, fn, ...)
-  local options = step.options
   step.decided, step.has_failed = nil, nil
   doubt.forget_about_cleanups()
   tracked.note_step(step)
   native.append("attempt", { path = step.path, number = not step.is_undo and step.s.attempt or nil,
     api = not step.is_whole and 2 or nil, continues = position and true })
-  scope.step = { path = step.path, repeatable = options.repeatable, sensitive = options.sensitive,
-    is_whole = step.is_whole, command_timeout = options.command_timeout,
-    default_timeout = frames.default_timeout(step.frame, options) }
+  scope.step = step_options.scope(step.path, step.options, step.frame)
   if step.is_whole then return frames.scoped(scope, fn, ...) end
   return frames.scoped(scope, continuation.watch, step, position, fn, ...)
 end

@@ -17,9 +17,7 @@ local WORDS = { yes = "already in effect", no = "not in effect now", kind = "to 
 ---@param round integer
 ---@param options table  StepOptions
 local function plan(block, kind, prefix, round, options)
-  for _, name in ipairs { "timeout", "command_timeout", "every", "repeatable", "sensitive" } do
-    options[name] = block.options[name]
-  end
+  block:add_own_options(options)
   -- A rollback leaves the state, and a saved plan has to allow it to enter and leave the block again.
   options.undo = prefix == "" and function() end or nil
   local path = prefix .. block:step_path(kind, round)

@@ -1,6 +1,9 @@
 -- Reads in a plan that an earlier planned change may alter: reports their current result, and the plan continues.
 local native = ...
 
+local run = native.internal("procedure/run")
+local frames = native.internal("procedure/frame")
+
 local raw_pcall, raw_error = native.pcall, error
 
 local planned = {
@@ -11,7 +14,7 @@ local planned = {
 local function notes() return native.internal("plan/notes") end
 
 --- True in the plan of a run or a resume, and in that of a rollback after its replay.
-function planned.lists_changes() return native.is_plan() and native.internal("procedure/run").mode ~= "settle" end
+function planned.lists_changes() return native.is_plan() and run.mode ~= "settle" end
 
 function planned.is_unknown(failure)
   return native.is_stop(failure) and failure.code == "plan.unknown"
@@ -33,6 +36,20 @@ function planned.passing(failure, behind)
     notes().lua_errors[stop.message] = (has_line and "" or object.at .. ": ") .. object.message
   end
   return stop
+end
+
+--- In a plan, an unknown ends only its group or block, and the plan continues after it. Returns its value then.
+---@param path string
+---@param noun "group"|"block"
+---@param failure any
+---@return boolean continues
+---@return any value
+function planned.pass_group(path, noun, failure)
+  local stop = planned.lists_changes() and planned.passing(failure, native.change_behind())
+  if not stop then return false, failure end
+  native.plan_unknown(path, stop)
+  if run.resume_plan then native.visit_within(path) end
+  return true, native.unknown(('value of the %s "%s"'):format(noun, path))
 end
 
 --- Calls fn(...) in a scope changed by `scope`. Returns the first planned change that may alter its reads, or nil; the
@@ -102,7 +119,7 @@ end
 function planned.as_one_pass(fn, is_rolling)
   local fan_out = { is_rolling = is_rolling }
   return function(...)
-    local frame = native.internal("procedure/frame").current()
+    local frame = frames.current()
     notes().fan_outs[frame.path] = fan_out
     table.insert(notes().events, { at = native.planned_entries(), groups = groups_of(frame) })
     return fn(...)

@@ -38,11 +38,9 @@ end
 -- Lists the changes of `run`. Returns true, its result, and the planned change that may alter what the result was read
 -- from; or false if the plan of the step ended early.
 local function run(step, unless_so)
-  local options = step.options
-  local behind, look, ended, value = planned.watch({ step = { path = step.path, repeatable = options.repeatable,
-    sensitive = options.sensitive, unless_so = unless_so, command_timeout = options.command_timeout,
-    default_timeout = frames.default_timeout(frames.current(), options),
-    is_whole = step_options.is_whole(options) } }, try, step)
+  local scope = step_options.scope(step.path, step.options, frames.current())
+  scope.unless_so = unless_so
+  local behind, look, ended, value = planned.watch({ step = scope }, try, step)
   if ended then
     local stale = type(value) ~= "nil" and native.stale_read(look) or nil
     if stale then native.rely_on(stale) end

@@ -16,7 +16,6 @@ local renewed_facts = native.internal("procedure/past/renewed_facts")
 local step_kind = native.internal("step_kind")
 local step_options = native.internal("procedure/steps/step_options")
 local text = native.internal("front/text")
-local waiting = native.internal("waiting")
 
 local raw_pcall, raw_error = native.pcall, error
 
@@ -193,15 +192,7 @@ local function poll(check)
     native.plan_remark(check.path, "is checked again" .. result)
     return is_open or ok and holds, seen
   end
-  local is_told = check.timeout == 0
-  return waiting.until_true(check.timeout, check.every, function()
-    local holds, seen = check.ask()
-    if not holds and not is_told then
-      is_told = true
-      native.log("info", ('waiting again for "%s", up to %s'):format(check.path, native.duration_text(check.timeout)))
-    end
-    return holds, seen
-  end)
+  return probe.await(check, check.timeout, check.ask)
 end
 
 --- Ends the run, unless the operator accepts that the check fails.

@@ -2,6 +2,7 @@
 -- the end. Any other finished step needs a confirmation: under a new name it would make its changes a second time.
 local native = ...
 
+local Turns = native.internal("turns")
 local answers = native.internal("procedure/questions/answers")
 local command = native.internal("history/command")
 local dropped = native.internal("procedure/present/dropped_steps")
@@ -32,8 +33,7 @@ local by_parent
 local is_nameless = {}
 --- The operator has confirmed at the terminal, which also covers the other hosts.
 local is_confirmed = false
----@type userdata?
-local open_question
+local turns = Turns.new()
 
 ---@param step procedure.RecordedStep
 ---@return boolean
@@ -90,13 +90,9 @@ end
 ---@param question fun(...): table?
 ---@param ... any
 local function abort_unless_confirmed(question, ...)
-  while open_question do native.wait_latch(open_question, "the answer about the edited script") end
+  turns:await("", "the answer about the edited script")
   if run.aborted then error(run.aborted, 0) end
-  local latch = native.latch()
-  open_question = latch
-  local _, failure = native.pcall(question, ...)
-  open_question = nil
-  native.open_latch(latch)
+  local _, failure = native.pcall(turns.take, turns, "", "the answer about the edited script", question, ...)
   if native.is_stop(failure) then error(failure, 0) end
   if failure then run.refuse("the edited script needs a confirmation", failure) end
 end

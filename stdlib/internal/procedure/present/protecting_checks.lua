@@ -11,7 +11,6 @@ local lanes = native.internal("procedure/lanes")
 local notes = native.internal("procedure/records/notes")
 local probe = native.internal("procedure/steps/probe")
 local text = native.internal("front/text")
-local waiting = native.internal("waiting")
 
 local protecting = {}
 
@@ -112,16 +111,7 @@ function protecting.await(check, action, process, name)
     return nil
   end
   local has_waited = timed_out_at[check] and not native.sent_changes(timed_out_at[check])[1]
-  local timeout = (has_waited or native.seam) and 0 or check.timeout
-  local is_logged = timeout == 0
-  local holds, seen = waiting.until_true(timeout, check.every, function()
-    local holds_now, seen_now = look(check)
-    if not holds_now and not is_logged then
-      is_logged = true
-      native.log("info", ('waiting again for "%s", up to %s'):format(check.path, native.duration_text(timeout)))
-    end
-    return holds_now, seen_now
-  end)
+  local holds, seen = probe.await(check, (has_waited or native.seam) and 0 or check.timeout, look)
   found.seen, timed_out_at[check] = seen, not holds and native.journal_length() or nil
   return not holds and found or nil
 end

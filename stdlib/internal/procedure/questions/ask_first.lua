@@ -2,6 +2,7 @@
 -- service, and then wait for a person. The step later finds the answer under the key of its question.
 local native = ...
 
+local Turns = native.internal("turns")
 local continuation = native.internal("procedure/past/continuation")
 local doubt = native.internal("procedure/questions/doubt")
 local dropped = native.internal("procedure/present/dropped_steps")
@@ -105,20 +106,15 @@ local function about_forward_steps(current)
 end
 
 local has_asked = false
----@type userdata?
-local asking
+local turns = Turns.new(true)
 
 --- Parallel hosts wait, so that none of them makes a change while a question is open.
 ---@param find fun(): procedure.EarlyQuestion[]
 local function ask_alone(find)
-  while asking do native.wait_latch(asking, "the answer to another question", true) end
-  if run.aborted then error(run.aborted, 0) end
-  local latch = native.latch()
-  asking = latch
-  local ok, failure = native.pcall(function() ask_first.ask(find()) end)
-  asking = nil
-  native.open_latch(latch)
-  if not ok then error(failure, 0) end
+  turns:take("", "the answer to another question", function()
+    if run.aborted then error(run.aborted, 0) end
+    ask_first.ask(find())
+  end)
 end
 
 ---@param step table

@@ -2,6 +2,7 @@
 -- the key of its question, so it never reaches another step or a later attempt.
 local native = ...
 
+local Turns = native.internal("turns")
 local decision = native.internal("procedure/decision")
 local notes = native.internal("procedure/records/notes")
 local run = native.internal("procedure/run")
@@ -36,9 +37,8 @@ local of_options = {}
 --- key -> what the person has answered before the script reached the question (ask_first.lua)
 ---@type table<string, string?>
 local early_answers = {}
---- key -> a latch, while a fiber gets that answer
----@type table<string, userdata?>
-local in_progress = {}
+--- By the key of a question.
+local turns = Turns.new(true)
 --- The paths of the steps about which this process has decided.
 ---@type table<string, true?>
 local is_decided = {}
@@ -235,15 +235,8 @@ end
 ---@param question procedure.Asked
 ---@return string
 function doubt.choose(step, question)
-  local key = question.key
-  while in_progress[key] do native.wait_latch(in_progress[key], "the answer to another question", true) end
-  local latch = native.latch()
-  in_progress[key] = latch
-  local ok, answer = native.pcall(choose, step, question)
-  in_progress[key] = nil
-  if ok and step.is_stand_in then early_answers[key] = answer end
-  native.open_latch(latch)
-  if not ok then raw_error(answer, 0) end
+  local answer = turns:take(question.key, "the answer to another question", choose, step, question)
+  if step.is_stand_in then early_answers[question.key] = answer end
   return answer
 end
 
@@ -268,7 +261,7 @@ local OF_ANY_QUESTION = { restart = true, ["skip-rest"] = true, continue = true 
 ---@return string?
 function doubt.ask_early(step, question)
   local key = question.key
-  while in_progress[key] do native.wait_latch(in_progress[key], "the answer to another question", true) end
+  turns:await(key, "the answer to another question")
   local of_option = question.option == "in_doubt" and run.options.in_doubt or nil
   local word = early_answers[key] or given_answer(step, key) or of_option or recorded_answer(key)
   local is_answered = valid_for(question, word) or question.option and OF_ANY_QUESTION[word or ""]

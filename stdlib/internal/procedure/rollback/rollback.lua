@@ -10,7 +10,6 @@ local step_options = native.internal("procedure/steps/step_options")
 local continuation = native.internal("procedure/past/continuation")
 local doubt = native.internal("procedure/questions/doubt")
 local enclosures = native.internal("procedure/steps/enclosures")
-local frames = native.internal("procedure/frame")
 local idle = native.internal("procedure/rollback/idle")
 local irreversible = native.internal("procedure/rollback/irreversible")
 local look_ahead = native.internal("procedure/rollback/look_ahead")
@@ -44,9 +43,7 @@ local function has_worked(undo)
 end
 
 local function scope_of(undo)
-  return { unguarded = true, step = { path = undo.path, repeatable = undo.options.repeatable, is_whole = undo.is_whole,
-    sensitive = undo.options.sensitive, command_timeout = undo.options.command_timeout,
-    default_timeout = frames.default_timeout(undo.frame, undo.options) } }
+  return { unguarded = true, step = step_options.scope(undo.path, undo.options, undo.frame) }
 end
 
 -- A replay does not show the step at which the run ended, so the progress gets it once it is undone.

@@ -3,6 +3,7 @@
 -- locks. A run that is done can have left handlers due, too (due_handlers.lua).
 local native = ...
 
+local attempts = native.internal("procedure/steps/attempts")
 local due_handlers = native.internal("procedure/steps/due_handlers")
 local held = native.internal("procedure/locks/held")
 local index = native.internal("history/index")
@@ -83,7 +84,7 @@ local function find_unhandled()
   for other in other_runs { with = { "unfinished" } } do
     local history = other.unfinished and not other.has_due and read(other)
     local open = history and changes_of(history) or {}
-    for _, path in ipairs(steps.skipped_verify) do
+    for _, path in ipairs(attempts.skipped_verify) do
       local step = history and history.step[path]
       if step and step.changes[1] then table.insert(open, { step = path }) end
     end

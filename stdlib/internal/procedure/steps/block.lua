@@ -215,6 +215,13 @@ function Block:stay(reason)
     :format(self.name, is_in_doubt and "may still be" or "stays", reason)))
 end
 
+---@param options table  StepOptions of one of its steps
+function Block:add_own_options(options)
+  for _, name in ipairs { "timeout", "command_timeout", "every", "repeatable", "sensitive" } do
+    options[name] = self.options[name]
+  end
+end
+
 --- Runs one of its steps in the frame around it.
 ---@param kind "enter"|"verify"|"leave"
 ---@param round integer
@@ -227,9 +234,7 @@ function Block:run_step(kind, round, prefix, options, is_unguarded)
     follows_failure = kind == "leave" and self:phase() ~= "returned", is_unguarded = is_unguarded,
     enters_again = kind == "enter" and round > 1 }
   options.is_of_block = true
-  for _, name in ipairs { "timeout", "command_timeout", "every", "repeatable", "sensitive" } do
-    options[name] = self.options[name]
-  end
+  self:add_own_options(options)
   local function run_it() frames.inside(self.frame, steps.of_block, self:step_name(kind, round), options, part) end
   -- For host/runtime/plan/signed_plan.cpp: a saved plan lists only the first round.
   local rounds = ("%s%s (rounds)"):format(part.prefix, self:step_path(kind, 1))

@@ -26,12 +26,8 @@ local LEAVE_TIMEOUT = 120
 local function call_body(block, body)
   local ok, value = raw_pcall(frames.within, block.name, body, { block = block })
   if ok and run.mode ~= "plan" and block:phase() == "ended" then block:restore_variables("leave") end
-  -- In a plan, an unknown ends only the body, as in a group.
-  local stop = not ok and planned.lists_changes() and planned.passing(value, native.change_behind())
-  if not stop then return ok, value end
-  native.plan_unknown(block.path, stop)
-  if run.resume_plan then native.visit_within(block.path) end
-  return true, native.unknown(('value of the block "%s"'):format(block.path))
+  if ok then return true, value end
+  return planned.pass_group(block.path, "block", value)
 end
 
 ---@param block procedure.Block

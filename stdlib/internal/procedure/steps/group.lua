@@ -14,6 +14,7 @@ local planned = native.internal("procedure/plans/planned")
 local points = native.internal("procedure/points")
 local replay = native.internal("procedure/past/replay")
 local skips = native.internal("procedure/questions/skips")
+local text = native.internal("front/text")
 local tolerated = native.internal("procedure/steps/tolerated")
 local is_host = native.internal("inventory/connect_options").is_host
 
@@ -41,13 +42,9 @@ end
 function group.group(name, fn, options)
   local path = frames.path(name)
   local ok, value = raw_pcall(frames.within, name, run_group, nil, fn, options)
-  if ok then return value end
-  -- In a plan, an unknown ends only the group, and the plan continues after it.
-  local stop = planned.lists_changes() and planned.passing(value, native.change_behind())
-  if not stop then raw_error(value, 0) end
-  native.plan_unknown(path, stop)
-  if run.resume_plan then native.visit_within(path) end
-  return native.unknown('value of the group "' .. path .. '"')
+  if not ok then ok, value = planned.pass_group(path, "group", value) end
+  if not ok then raw_error(value, 0) end
+  return value
 end
 
 -- In a replay the other items continue: a dead host must not hide their undos and clean-ups.
@@ -190,13 +187,6 @@ function group.each(list, options, fn)
   return results
 end
 
--- The next batch of `size` hosts. A batch ends when all its hosts have ended; up to max_fail hosts may fail in total.
-local function next_batch(hosts, from, size)
-  local batch = {}
-  for i = from, math.min(from + size - 1, #hosts) do batch[#batch + 1] = hosts[i] end
-  return batch
-end
-
 local function refuse_option(name, expected, got)
   raw_error(native.new_error("usage.argument", 'Context:rolling: argument 2 "options.' .. name .. '": expected '
     .. expected .. ", got " .. native.describe(got)), 0)
@@ -210,13 +200,8 @@ local function batch_size(serial, count)
   refuse_option("serial", 'a positive number of hosts, or from "1%" to "100%" of them', serial)
 end
 
-local function add_batch(all, batch)
-  for i = 1, #batch do all[#all + 1] = batch[i] end
-  for _, result in ipairs(batch.failed) do all.failed[#all.failed + 1] = result end
-  for _, result in ipairs(batch.succeeded) do all.succeeded[#all.succeeded + 1] = result end
-end
-
--- Runs a batch. If more than max_fail hosts failed, it ends like a group after its first error.
+-- Runs a batch, until all its hosts have ended. If more than max_fail hosts have failed in total, it ends
+-- like a group after its first error.
 local function run_batch(batch, all, options, fn)
   local frame, failed = frames.current(), #fan_out.real_failures(all)
   local guarded = in_frame(fn, false, true)
@@ -235,14 +220,9 @@ local function run_batch(batch, all, options, fn)
     end
     raw_error(value, 0)
   end)
-  add_batch(all, results)
-end
-
-local function has_skipped(results)
-  for i = 1, #results do
-    if results[i].skipped then return true end
-  end
-  return false
+  text.append(all, results)
+  text.append(all.failed, results.failed)
+  text.append(all.succeeded, results.succeeded)
 end
 
 function group.rolling(hosts, options, fn)
@@ -272,7 +252,8 @@ function group.rolling(hosts, options, fn)
     if run.mode == "run" and not native.has_steps_within(first) then pause.check(first) end
     if run.mode ~= "plan" and from > 1 then native.append("log", { path = frame.path, text = "next batch, from "
       .. fan_out.item_name(hosts[from]) }) end
-    local batch = next_batch(hosts, from, size)
+    local batch = {}
+    for i = from, math.min(from + size - 1, #hosts) do batch[#batch + 1] = hosts[i] end
     frame.batch = held.has_inherited and { names = names_of(batch), all = names_of(hosts), size = size } or nil
     run_batch(batch, all, options, fn)
     frame.batch = nil
@@ -282,7 +263,7 @@ function group.rolling(hosts, options, fn)
     end
     from = from + size
   end
-  if not has_skipped(all) then frame.unwound = unwound end
+  if not text.find(all, true, "skipped") then frame.unwound = unwound end
   unwind_with_items(frame)
   skips.has_ended_loop = skips.has_pending
   if #all.failed > 0 then frames.mark_incomplete(frame) end

@@ -88,4 +88,15 @@ function step_options.is_harmless(options)
   return options.needs_no_undo or not native.internal("procedure/records/source_text").is_of_site(action) or nil
 end
 
+--- The field `step` of the scope in which its function runs.
+---@param path string
+---@param options table
+---@param frame table
+---@return table
+function step_options.scope(path, options, frame)
+  return { path = path, repeatable = options.repeatable, sensitive = options.sensitive,
+    is_whole = step_options.is_whole(options), command_timeout = options.command_timeout,
+    default_timeout = frames.default_timeout(frame, options) }
+end
+
 return step_options

@@ -57,7 +57,8 @@ local function report_ending(main)
       link.ask("fail", { text = "a test cannot run a fleet or keep a copy of its journal" })
     end
     -- A crash test has ended a block by hand, so its site answers the repeated steps.
-    if request.options then request.options.follows_test_repair = link.setup.is_repaired end
+    request.options = request.options or {}
+    request.options.follows_test_repair = link.setup.is_repaired
     local ok, result = native.pcall(run, procedure, request)
     if ok then
       link.ask("ended", { value = codec.encode(result.value, describe.other) })
