@@ -6,7 +6,8 @@ local params = native.internal("library/params")
 local text = native.internal("front/text")
 
 --- The fields of procedure.define, and these.
----@class procedure.Definition: table<string, any>
+---@class procedure.Definition
+---@field [string] any
 ---@field name string?  its absolute path, or its name for `require`
 ---@field makes_changes boolean?  only for the procedure of the run itself
 ---@field has_old_rules boolean?  it stands in for the script of an old run (rollback/old_run.lua)

@@ -68,7 +68,8 @@ end
 ---@return any
 function points.call(point, ...)
   local functions = by_point[point]
-  for i = 1, functions and #functions or 0 do
+  if not functions then return nil end
+  for i = 1, #functions do
     local result = functions[i](...)
     if result then return result end
   end

@@ -21,7 +21,9 @@ local skipped_verify = {}
 
 -- Records -----------------------------------------------------------------------------------------------------------
 
--- True if the step's progress can be synced with the next intent. After a power cut before that, a resume repeats it.
+--- True if the step's progress can be synced with the next intent. After a power cut before that, a resume repeats it.
+---@param step table
+---@return boolean?
 local function may_sync_later(step)
   if run.mode ~= "run" or step.is_undo then return false end
   -- The files of a tracker and of stored reads must not get ahead of the journal.
@@ -29,7 +31,12 @@ local function may_sync_later(step)
   return (step.options.is_wait or step.options.repeatable) and native.step_state(step.path).may_repeat
 end
 
--- The change is already made, so drop a value that cannot be recorded instead of failing the step.
+--- The change is already made, so drop a value that cannot be recorded instead of failing the step.
+---@param step table
+---@param kind string
+---@param fields table
+---@param value any
+---@return any
 local function record_with(step, kind, fields, value)
   if value == nil or native.blanked_place(value) then
     native.record(kind, fields, true, fields.state ~= "skipped" and may_sync_later(step))
@@ -38,14 +45,22 @@ local function record_with(step, kind, fields, value)
   return native.record_value(kind, fields, value, true)
 end
 
--- Logs progress: shown at a terminal without a live picture, with --verbose, and in the file of --log.
+--- Logs progress: shown at a terminal without a live picture, with --verbose, and in the file of --log.
+---@param step table
+---@param what string
 local function tell(step, what)
   local seconds = what ~= "begins" and step.began and math.floor(native.now() - step.began) or 0
   local took = seconds > 0 and " after " .. native.duration_text(seconds) or ""
   native.log_step(step.path .. ": " .. what .. took)
 end
 
--- `by`: who skipped the step.
+--- `by`: who skipped the step.
+---@param step table
+---@param state string
+---@param seen any
+---@param value any
+---@param by string?
+---@return table  StepResult
 local function finish(step, state, seen, value, by)
   tracked.release_step(step.path)
   if step.tracker and state == "skipped" and not native.step_state(step.path).acted then step.tracker:note_skipped() end
@@ -59,7 +74,9 @@ local function finish(step, state, seen, value, by)
   return step_result.new(step.path, record.changed, record.seen, record.value)
 end
 
--- Records a failed step and adds its path to the error.
+--- Records a failed step and adds its path to the error.
+---@param step table
+---@param failure any
 local function fail_step(step, failure)
   -- A question about the whole run does not turn a failed step into an interrupted one.
   local question = step.has_failed and rawequal(failure, run.aborted) and failure.is_question and failure.failure
@@ -73,13 +90,20 @@ end
 
 -- Running -----------------------------------------------------------------------------------------------------------
 
--- The step's value is that of `run`, else that of `done`.
+--- The step's value is that of `run`, else that of `done`.
+---@param step table
+---@param value any
+---@param seen any
+---@param own any
+---@return table  StepResult
 local function finish_acted(step, value, seen, own)
   if value ~= nil then own = nil end
   return finish(step, "done", seen, own)
 end
 
--- Checks `done` and `verify` once, if given. Returns a boolean, the observed state and the value of `done`.
+--- Checks `done` and `verify` once, if given. Returns a boolean, the observed state and the value of `done`.
+---@param step table
+---@return boolean, any, any
 local function goal_holds(step)
   local holds, seen, value = true, nil, nil
   if step.options.done then holds, seen, value = ask(step, "done") end
@@ -91,7 +115,10 @@ local function goal_holds(step)
   return holds, seen, value
 end
 
--- Waits for the goal after `run` returned.
+--- Waits for the goal after `run` returned.
+---@param step table
+---@param value any
+---@return table  StepResult
 local function verify(step, value)
   local give_up = native.now() + step.options.timeout
   local seen, own
@@ -103,7 +130,10 @@ local function verify(step, value)
   return finish_acted(step, value, seen, own)
 end
 
--- `position`: where the function continues; nil: at its start.
+--- `position`: where the function continues; nil: at its start.
+---@param step table
+---@param position procedure.Position?
+---@return any
 local function act(step, position)
   repair.begin_attempt(step)
   step.s.attempt = step.s.attempt + 1
@@ -113,6 +143,9 @@ local function act(step, position)
   return record_with(step, "acted", { path = step.path }, value)
 end
 
+---@param step table
+---@param attempt integer
+---@param failure any
 local function pause_before(step, attempt, failure)
   local retry = step.options.retry
   local usual = math.min(retry.max_wait, retry.wait * 2 ^ (attempt - 1))
@@ -121,7 +154,11 @@ end
 
 local attempt_until_done
 
--- For a step that has sent an unrepeatable change. `failure`: of the attempt that has just lost a reply.
+--- For a step that has sent an unrepeatable change. `failure`: of the attempt that has just lost a reply.
+---@param step table
+---@param attempts integer
+---@param failure any
+---@return table  StepResult
 local function decide(step, attempts, failure)
   local record, position = native.step_state(step.path), continuation.decide(step, failure)
   if position == "skipped" then
@@ -132,14 +169,18 @@ local function decide(step, attempts, failure)
   return attempt_until_done(step, attempts, position)
 end
 
--- The result of the step if its `done` holds.
+--- The result of the step if its `done` holds.
+---@param step table
+---@return table?
 local function finish_if_done(step)
   if not step.options.done then return nil end
   local reached, seen, value = ask(step, "done")
   return reached and finish(step, "done", seen, value) or nil
 end
 
--- A `done` that fails does not tell: the step's server may be down, or a later step has removed what it reads.
+--- A `done` that fails does not tell: the step's server may be down, or a later step has removed what it reads.
+---@param step table
+---@return boolean
 local function has_goal(step)
   if not step.options.done then return false end
   local ok, reached = raw_pcall(ask, step, "done")
@@ -147,7 +188,11 @@ local function has_goal(step)
   return ok and reached
 end
 
--- Goes on after a failure if the reply to a change was lost, or if the option `retry` can repeat the function safely.
+--- Goes on after a failure if the reply to a change was lost, or if the option `retry` can repeat the function safely.
+---@param step table
+---@param failure any
+---@param attempts integer
+---@return table  StepResult
 local function after_failure(step, failure, attempts)
   local object = native.to_error(failure)
   if object.maybe_applied then
@@ -177,6 +222,10 @@ local function after_failure(step, failure, attempts)
   return attempt_until_done(step, attempts + 1)
 end
 
+---@param step table
+---@param attempts integer
+---@param position procedure.Position?
+---@return table  StepResult
 function attempt_until_done(step, attempts, position)
   points.call("before_function", step, position)
   if run.resume_plan then return run.resume_plan.attempt(step, position) end
@@ -192,13 +241,18 @@ function attempt_until_done(step, attempts, position)
   return after_failure(step, result, attempts)
 end
 
--- A goal that the first change has reached must not hide that a later change has failed.
+--- A goal that the first change has reached must not hide that a later change has failed.
+---@param step table
+---@param record table?
+---@return boolean?
 local function is_cut_short(step, record)
   if step.options.trust_done then return false end
   return record and record.changed and not record.acted and not record.was_done and not step.options.is_ready_step
     and not (step.is_whole and record.is_whole)
 end
 
+---@param step table
+---@return table  StepResult
 local function run_from_start(step)
   if run.resume_plan and not is_cut_short(step, native.step_state(step.path)) then
     return run.resume_plan.from_start(step)
@@ -216,11 +270,17 @@ end
 
 local SKIPS = { skip = true, ["skip-rest"] = true }
 
+---@param step table
+---@param record table
+---@return boolean?
 local function handles_skip(step, record)
   return step.options.handles_skip and step.options.may_continue and not record.acted and not record.was_done
 end
 
--- True if the step's `may_continue` takes over an attempt that has sent an unrepeatable change.
+--- True if the step's `may_continue` takes over an attempt that has sent an unrepeatable change.
+---@param step table
+---@param record table
+---@return boolean
 local function continues_itself(step, record)
   if not step.options.may_continue or record.was_done then return false end
   -- The operator may have finished the step by hand.
@@ -235,7 +295,10 @@ local function continues_itself(step, record)
     step.options.may_continue, failure, step.s) == true
 end
 
--- Fetches the results of tracked commands. Raises the failure of one, or returns true if `may_continue` takes it.
+--- Fetches the results of tracked commands. Raises the failure of one, or returns true if `may_continue` takes it.
+---@param step table
+---@param cut_off boolean
+---@return boolean
 local function settle(step, cut_off)
   local ok, failure = raw_pcall(tracked.settle, step, cut_off)
   if ok then return false end
@@ -248,9 +311,13 @@ local function settle(step, cut_off)
   return false
 end
 
--- Continues a step whose `run` returned before the interruption, but whose goal was not reached or not checked. The
--- result of `run` may have failed since, so if the goal is not reached, the step runs again. If that is not safe, it
--- first continues the interrupted wait.
+--- Continues a step whose `run` returned before the interruption, but whose goal was not reached or not checked. The
+--- result of `run` may have failed since, so if the goal is not reached, the step runs again. If that is not safe, it
+--- first continues the interrupted wait.
+---@param step table
+---@param record table
+---@param cut_off boolean
+---@return table  StepResult
 local function take_on_acted(step, record, cut_off)
   local holds, seen, value = goal_holds(step)
   if holds then return finish_acted(step, record.value, seen, value) end
@@ -265,7 +332,10 @@ local function take_on_acted(step, record, cut_off)
   return decide(step, 1)
 end
 
--- Continues a step that was interrupted, or that a clean-up reopened.
+--- Continues a step that was interrupted, or that a clean-up reopened.
+---@param step table
+---@param record table
+---@return table  StepResult
 local function take_on(step, record)
   local before, cut_off = record, record.state == "begun"
   step.is_taken_on, step.has_failed = true, record.state == "failed"
