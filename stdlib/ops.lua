@@ -167,7 +167,7 @@ end, { "deadline.exceeded" })
 print(err.code)]],
   run = function(time, fn, ...)
     if native.frame() == 0 then return waiting.deadline(time, fn, ...) end
-    return native.internal("procedure/frame").enclosed({ seconds = time }, waiting.deadline, time, fn, ...)
+    return native.internal("process/frame").enclosed({ seconds = time }, waiting.deadline, time, fn, ...)
   end,
 }
 

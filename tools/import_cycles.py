@@ -8,7 +8,7 @@ An import counts wherever it is, also inside a function. These are imports:
   native.internal("diff")
   native.internal("commands/" .. name)  all modules below commands/
   require "ops.text", require "ssh"     for a binding, its lua/init.lua
-  "procedure/frame"                     any string that names a module in a folder, as in a list of modules
+  "process/frame"                     any string that names a module in a folder, as in a list of modules
 """
 import argparse
 import collections
@@ -17,7 +17,7 @@ import re
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
-RUN = "procedure/run"
+RUN = "process/run"
 MAX_RUN_FIELDS = 20
 
 COMMENT_OR_STRING = re.compile(
@@ -30,7 +30,7 @@ STRING_IN_CALL = re.compile(
 
 
 def find_modules():
-    """Returns the files by module name: "procedure/run", "ssh/init", "ops.text"."""
+    """Returns the files by module name: "process/run", "ssh/init", "ops.text"."""
     files = {"ops": ROOT / "stdlib/ops.lua"}
     for path in ROOT.glob("stdlib/ops/*.lua"):
         files["ops." + path.stem] = path

@@ -1,5 +1,5 @@
 #pragma once
-// The last lines of a run, from stdlib/internal/ending/report.lua. Defined in session.cpp, beside report().
+// The last lines of a run, from stdlib/internal/operator/ending/report.lua. Defined in session.cpp, beside report().
 #include <optional>
 #include <string>
 

@@ -292,7 +292,7 @@ std::optional<EndingText> ending_text(ValueMap facts, const Outcome* failure, co
   const Value argument = present_fields(std::move(facts));
   const auto call = [&](lua_State* inner) {
     add_front_natives(inner, runtime);
-    lua::push_internal(inner, "ending/report");
+    lua::push_internal(inner, "operator/ending/report");
     lua::push_value(inner, argument);
     lua_call(inner, 1, 1);
     return 1;

@@ -1,4 +1,4 @@
--- How a resume queries the interrupted commands of each binding (procedure/past/tracked.lua). A binding adds its entry
+-- How a resume queries the interrupted commands of each binding (engine/replay/tracked.lua). A binding adds its entry
 -- when it is loaded.
 
 --- module -> { ask(note, timeout), forget(note), records_before_sending }, for its journal notes "tracked".

@@ -52,7 +52,7 @@ end
 
 local PLAIN_RESULTS = { boolean = true, string = true, integer = true, number = true }
 
---- A step sees a function that changes something as one call (procedure/past/calls.lua).
+--- A step sees a function that changes something as one call (engine/replay/calls.lua).
 local function as_helper(qualified, spec, fn)
   if spec.effect ~= "change" and spec.effect ~= "destroy" then return fn end
   local is_value = spec.returns and (PLAIN_RESULTS[spec.returns] or spec.returns:find("?$"))

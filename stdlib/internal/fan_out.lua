@@ -349,7 +349,7 @@ end
 --- or nil. Called at the end of the script; clears the list.
 function native.overlooked_failures()
   local failed = overlooked.take()
-  if #failed == 0 then return native.internal("procedure/run").found end
+  if #failed == 0 then return native.internal("process/run").found end
   local them = #failed == 1 and "it" or "them"
   local failure = native.new_error("group.overlooked",
     count_of(#failed, "item") .. " failed, and the script did not check " .. them .. ":\n"

@@ -18,7 +18,7 @@ local is_stop, PARK = native.is_stop, native.park
 -- ops.args. The host fills it in later, possibly after the static check has loaded `ops`.
 native.args = {}
 
--- fiber -> true while its reads are not those of the script (with_local_reads.lua, procedure/past/calls.lua)
+-- fiber -> true while its reads are not those of the script (with_local_reads.lua, engine/replay/calls.lua)
 native.reads_own_files = {}
 
 -- Protected calls of our own -----------------------------------------------------------------------------------------
@@ -115,7 +115,7 @@ end
 ---@field is_helper boolean?  it is written in Lua, and makes its changes with other functions
 
 --- Wraps a function that waits or changes something. While `native.intercept` is set, it gets each call as
---- intercept(called, fn, ...): see procedure/past/calls.lua. procedure/plans/planned_loop.lua sees the reads of a plan.
+--- intercept(called, fn, ...): see engine/replay/calls.lua. engine/plans/planned_loop.lua sees the reads of a plan.
 function native.interceptable(fn, name, access, result, is_repeatable, is_helper)
   local called = { name = name, access = access, result = result, is_repeatable = is_repeatable, is_helper = is_helper }
   local function planned_read(...) return native.around_planned_read(name, fn, ...) end
@@ -126,7 +126,7 @@ function native.interceptable(fn, name, access, result, is_repeatable, is_helper
   end
 end
 
---- Returns the value of the clock or of a random source. In a step, procedure/past/calls.lua records it, or replaces it
+--- Returns the value of the clock or of a random source. In a step, engine/replay/calls.lua records it, or replaces it
 --- by the recorded one.
 function native.varying(source, value)
   if native.on_varying then return native.on_varying(source, value) end
@@ -154,7 +154,7 @@ end
 
 local raw_spawn = native.spawn
 
---- `native.around_fiber` may wrap the function of each new fiber (procedure/lanes.lua).
+--- `native.around_fiber` may wrap the function of each new fiber (process/lanes.lua).
 function native.spawn(group, fn, ...)
   return raw_spawn(group, native.around_fiber and native.around_fiber(fn) or fn, ...)
 end

@@ -2,7 +2,7 @@
 local native = ...
 
 local declare = native.internal("declare")
-local frames = native.internal("procedure/frame")
+local frames = native.internal("process/frame")
 local Target = native.internal("ensure/target")
 
 local module = declare.module("ops.ensure", "Ready steps for files, users, packages and services, with undo", {
@@ -271,7 +271,7 @@ module.record("TargetOptions", "How ready steps work on a target", {
 ---@param ctx any
 ---@param caller string
 local function check_context(ctx, caller)
-  if ctx and rawequal(ctx, native.internal("procedure/definitions").context) then return end
+  if ctx and rawequal(ctx, native.internal("process/definitions").context) then return end
   frames.fail("usage.argument", caller .. ": the first argument must be the `ctx` of a procedure's `run`")
 end
 

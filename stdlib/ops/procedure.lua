@@ -2,16 +2,16 @@
 local native = ...
 
 local declare = native.internal("declare")
-local definitions = native.internal("procedure/definitions")
-local hooked = native.internal("procedure/steps/hooked")
+local definitions = native.internal("process/definitions")
+local hooked = native.internal("engine/hooked")
 local main = native.internal("procedure/main")
 local params = native.internal("library/params")
-local recorded = native.internal("procedure/steps/recorded")
-local run = native.internal("procedure/run")
-local try = native.internal("procedure/steps/try")
-local group = native.internal("procedure/steps/group")
-local cleanup = native.internal("procedure/steps/cleanup")
-local frames = native.internal("procedure/frame")
+local recorded = native.internal("ctx/recorded")
+local run = native.internal("process/run")
+local try = native.internal("engine/try")
+local group = native.internal("engine/group")
+local cleanup = native.internal("engine/cleanup")
+local frames = native.internal("process/frame")
 
 -- Already now, because a script may read at its top level.
 native.internal("inputs/script_reads").watch()
@@ -226,7 +226,7 @@ local function check_definition(definition)
   end
   native.push_scope { uses = definition.uses }
   native.pop_scope()
-  if definition.shardable then native.internal("procedure/steps/shardable").parameter(definition) end
+  if definition.shardable then native.internal("engine/shardable").parameter(definition) end
   return definition
 end
 
@@ -257,7 +257,7 @@ module.fn { "unfinished",
 for _, run in ipairs(require("ops.procedure").unfinished { "web1" }) do print(run.run, run.state) end]],
   run = function(hosts)
     local is_test = native.seam and not native.is_recording
-    if is_test or not native.copy_target then return native.internal("history/locking_runs")(hosts) end
+    if is_test or not native.copy_target then return native.internal("journal/locking_runs")(hosts) end
     return native.internal("team/runs").locking(hosts)
   end,
 }
@@ -324,7 +324,7 @@ module.fn { "sent_changes",
   doc = "List the servers that recent runs have changed, for a script that reports on a site",
   example = [[
 for _, sent in ipairs(require("ops.procedure").sent_changes "1d") do print(sent.run, sent.host) end]],
-  run = function(since) return native.internal("history/sent_changes")(since) end,
+  run = function(since) return native.internal("journal/sent_changes")(since) end,
 }
 module.record("OpenBlock", "A block of `ctx:during` that a run has entered, and has not left", {
   { "path", "string", "of the block", required = true },
@@ -342,7 +342,7 @@ module.fn { "open_blocks",
   example = [[
 local host = require("ssh").connect { host = "web1" }
 for _, block in ipairs(require("ops.procedure").open_blocks(host) or {}) do print(block.run, block.path) end]],
-  run = function(host) return native.internal("procedure/others/open_blocks")(host) end,
+  run = function(host) return native.internal("locks/other_runs/open_blocks")(host) end,
 }
 
 -- The context -------------------------------------------------------------------------------------------------------
@@ -519,7 +519,7 @@ method { "require",
   doc = "Check a precondition. A resume checks it again until a later change has taken effect",
   run = function(name, fn, options)
     if not native.step_path() or run.mode == "plan" then return recorded.require(name, fn, options) end
-    native.internal("procedure/present/in_step").require(name, fn)
+    native.internal("ctx/in_step").require(name, fn)
   end }
 method { "guard",
   params = { { "name", "string", "the condition" }, { "fn", "function", "returns a boolean and the observed state" },
@@ -558,7 +558,7 @@ method { "wait",
       if code == "k8s.cannot_start" or code == "k8s.invalid" then return false, reached.message end
       error(reached, 0)
     end
-    if native.step_path() then return native.internal("procedure/present/in_step").wait(name, options) end
+    if native.step_path() then return native.internal("ctx/in_step").wait(name, options) end
     return hooked.step(name, options)
   end }
 method { "handler",
@@ -568,7 +568,7 @@ method { "handler",
   doc = "Run the body, then the step if the body changed something. A rollback undoes the body, then runs the step"
     .. " again",
   run = function(name, step, body)
-    return native.internal("procedure/steps/handler").run(name, with_timeout(step), body)
+    return native.internal("ctx/handler").run(name, with_timeout(step), body)
   end }
 method { "during",
   params = { { "name", "string", "the state" }, { "state", "DuringOptions", "how to enter, verify and leave it" },
@@ -578,7 +578,7 @@ method { "during",
     "procedure.refused", "answer.needed" },
   doc = "Hold a state, such as a drain or a silence, while the body runs. A resume and a rollback enter it again",
   run = function(name, state, body)
-    return native.internal("procedure/steps/during")(name, with_timeout(state), body)
+    return native.internal("ctx/during")(name, with_timeout(state), body)
   end }
 method { "group",
   params = { { "name", "string", "its name" },
@@ -618,27 +618,27 @@ method { "point_of_no_return",
   params = { { "name", "string", "its name" }, { "reason", "string", "why the run cannot be undone after it" } },
   raises = { "procedure.path_used", "procedure.step_in_step", "procedure.refused", "answer.needed" },
   doc = "Refuse a rollback of the run once a later step may have sent a change. The run can still be resumed",
-  run = function(name, reason) native.internal("procedure/steps/no_return").mark(name, reason) end }
+  run = function(name, reason) native.internal("engine/no_return").mark(name, reason) end }
 method { "allow_beside",
   params = { { "procedures", "string[]", "their names" } },
   doc = "From here on, let these procedures use the run's hosts without --if-locked, also while the run waits at a"
     .. " terminal. All others stay locked out",
-  run = function(procedures) native.internal("procedure/locks/locks").allow_beside(procedures) end }
-native.internal("procedure/questions/people_methods")(module, method)
+  run = function(procedures) native.internal("locks/locks").allow_beside(procedures) end }
+native.internal("ctx/people_methods")(module, method)
 method { "last",
   params = { { "name", "string", "the procedure" }, { "options", "LastOptions?", "which runs count" } },
   returns = "any", returns_doc = "{state, result, facts}, or nil",
   doc = "The state of the latest run that sent a change",
   run = function(name, options)
     if run.definition.shardable then
-      native.internal("procedure/steps/shardable").refuse_method("last", "a pod has no run history")
+      native.internal("engine/shardable").refuse_method("last", "a pod has no run history")
     end
     return native.last_run(name, options.target)
   end }
 method { "log",
   params = { { "text", "string", "the message" } },
   doc = "Write a line to the journal and to stdout",
-  run = function(text) native.internal("procedure/questions/talk").log(text) end }
+  run = function(text) native.internal("ctx/talk").log(text) end }
 module.record("PlanDescription", "What a plan shows about a step", {
   { "diff", "string", "shown below the step's last change; passwords are masked as in the diff of a file" },
   { "irreversible", "string", "replaces the step's option" },
@@ -652,28 +652,28 @@ ctx:step("flush the cache", function()
   host:run { "shopctl", "flush" }
   ctx:describe { diff = require("ops.text").diff("pages: 800\n", "pages: 0\n") }
 end)]],
-  run = function(description) native.internal("procedure/questions/talk").describe(description) end }
+  run = function(description) native.internal("ctx/talk").describe(description) end }
 method { "found",
   params = { { "text", "string", "the problem" }, { "seen", "any", "the observed state" } },
   raises = { "procedure.step_in_step", "procedure.step_in_look" },
   doc = "Report a problem, outside of steps and facts: the run continues, ends as done, and its exit code is 2",
-  run = function(text, seen) native.internal("procedure/questions/talk").found(text, seen) end }
+  run = function(text, seen) native.internal("ctx/talk").found(text, seen) end }
 method { "raise_hook_errors",
   params = {},
   doc = "Stop the run if a ctx:try has caught the error of a site's hook. Call it when the work that must not be cut"
     .. " short has ended, such as a switch. ctx:call and ctx:rolling do the same after their work",
   example = [[
 ctx:raise_hook_errors()]],
-  run = function() native.internal("procedure/steps/hook_errors").raise() end }
+  run = function() native.internal("engine/hook_errors").raise() end }
 method { "fail",
   params = { { "text", "string", "the problem" }, { "seen", "any", "the observed state" } },
   raises = { "procedure.failed" },
   doc = "End the run as failed (exit code 2)",
-  run = function(text, seen) native.internal("procedure/questions/talk").stop("procedure.failed", text, seen) end }
+  run = function(text, seen) native.internal("ctx/talk").stop("procedure.failed", text, seen) end }
 method { "refuse",
   params = { { "text", "string", "the reason" }, { "seen", "any", "the observed state" } },
   raises = { "procedure.refused" },
   doc = "End the run because it must not continue (exit code 5)",
-  run = function(text, seen) native.internal("procedure/questions/talk").stop("procedure.refused", text, seen) end }
+  run = function(text, seen) native.internal("ctx/talk").stop("procedure.refused", text, seen) end }
 
 return module.seal()

@@ -160,7 +160,7 @@ module.fn { "from",
   },
   doc = "Take a secret from a reference, like those in inventories",
   run = function(reference)
-    local given = (native.internal("procedure/run").shard or {}).secrets
+    local given = (native.internal("process/run").shard or {}).secrets
     if given and given[reference] then return native.new_secret(given[reference], reference) end
     local kind, rest = reference:match("^(%l+):(.+)$")
     if kind == "env" then return exports.env(rest) end

@@ -140,7 +140,7 @@ local RESET = "reset the start limit of the service "
 -- The description of a function covers only one change, so each of two needs its own.
 local function described(text, fn, ...)
   if not native.is_plan() then return fn(...) end
-  return native.internal("procedure/frame").scoped({ caller = text, caller_says_all = true }, fn, ...)
+  return native.internal("process/frame").scoped({ caller = text, caller_says_all = true }, fn, ...)
 end
 
 local function start_after_crash(unit, verb, send)
@@ -181,7 +181,7 @@ local function act(requested)
       state, is_dead = found.state, found.seen == DEAD
       return found
     end
-    local handled = native.internal("procedure/steps/handled_services")
+    local handled = native.internal("engine/handled_services")
     local skipped = handled.before_change(place, name, options, current)
     if skipped then return skipped end
     local is_down = state ~= "running" and state ~= "unknown"

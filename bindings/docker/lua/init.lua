@@ -87,7 +87,7 @@ function containers.update(self, options, ...)
       and (value == 0 or type(value) == "string" and value:find(name == "cpuset" and "^$" or "^[0.]+%s*%a*$"))
     local reason = 'the engine ignores 0 and "" in an update. Set a higher limit, or create the container without one'
     if is_empty and native.internal("step_kind").reverts(native.step_path() or "") then
-      native.internal("procedure/rollback/obstacles").cannot_restore(("`%s` of container %s"):format(name, self:name()),
+      native.internal("process/obstacles").cannot_restore(("`%s` of container %s"):format(name, self:name()),
         reason)
     elseif is_empty then
       error(native.new_error("usage.argument", ("`%s` has no effect: %s"):format(name, reason)), 0)

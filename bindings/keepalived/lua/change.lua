@@ -10,7 +10,7 @@ local look = native.internal("keepalived/look")
 local look_script = native.internal("keepalived/look_script")
 local module = native.internal("keepalived/records")
 local nodes = native.internal("keepalived/node")
-local planned = native.internal("procedure/plans/planned")
+local planned = native.internal("engine/plans/planned")
 local status = native.internal("keepalived/status")
 local waiting = native.internal("waiting")
 

@@ -118,7 +118,7 @@ function default_user.connect(connect)
     if type(options) == "table" and not native.is_unknown(options) then
       options, refusal = resolved(options), options.ignored_become
     end
-    local frames, kept = (native.frame() or 0) ~= 0 and native.internal("procedure/frame"), {}
+    local frames, kept = (native.frame() or 0) ~= 0 and native.internal("process/frame"), {}
     local host
     if frames and frames.is_left_out() then
       -- Every call is refused there, but a handle does not connect before its first use.

@@ -1,4 +1,4 @@
--- How the script has connected to each host, so that the engine can reach the host too (procedure/others/).
+-- How the script has connected to each host, so that the engine can reach the host too (locks/other_runs/).
 local native = ...
 
 local connections = native.internal("connections")

@@ -71,7 +71,7 @@ end
 -- stops us until we know its name and can delete it. So everything slow is done before.
 local function enter(hidden, client, path, options, give_up)
   -- A missing `acl` must not block a rollback or a clean-up.
-  local reverts = native.internal("procedure/run").rolls_back or step_kind.reverts(native.step_path() or "")
+  local reverts = native.internal("process/run").rolls_back or step_kind.reverts(native.step_path() or "")
   local acl = options.acl or reverts and "open" or nil
   hidden.lock_prepare(client, path, acl, { timeout = options.timeout })
   local left = give_up - native.now()
@@ -143,7 +143,7 @@ function locking.lock(hidden, client, path, options, fn)
     local is_open = raw_pcall(hidden.spare_client, client)
     return run_locked(hidden, is_open and client or spare, path, options, body)
   end
-  return native.internal("procedure/steps/enclosures").lock(tostring(client) .. path, take, fn)
+  return native.internal("engine/enclosures").lock(tostring(client) .. path, take, fn)
 end
 
 return locking

@@ -22,7 +22,7 @@ void end_host_records(const journal::RunFolder& folder, const Modules& modules) 
     if (recorded != nullptr) inventory.file = text_field(*recorded, "file");
     choose_inventory(inventory);
     Runtime runtime({}, modules);
-    call_front_end(runtime, "procedure/others/abandoned", {ValueMap{{"id", folder.id}, {"path", folder.path}}});
+    call_front_end(runtime, "locks/other_runs/abandoned", {ValueMap{{"id", folder.id}, {"path", folder.path}}});
   } catch (const Error& error) {
     log(Level::warn, "the records on the hosts do not say that the run is abandoned: " + error.message());
   }

@@ -1,5 +1,5 @@
 #pragma once
-// The records that a run has left on its ssh hosts (stdlib/internal/procedure/others).
+// The records that a run has left on its ssh hosts (stdlib/internal/locks/other_runs).
 #include "host/cli/commands.hpp"
 #include "host/runtime/journal/store/run_store.hpp"
 

@@ -63,7 +63,7 @@ bool has_open_block(const journal::History& history) {
 
 bool has_undo(const journal::History& history) {
   const auto of_step = [&history](const auto& step) { return step.second.has_undo && history.changed(step.second); };
-  // stdlib/internal/procedure/questions/manual.lua writes this fact.
+  // stdlib/internal/ctx/manual.lua writes this fact.
   const auto of_task = [&history](const std::string& path) {
     return journal::notes::find(history, journal::notes::kOrderedTask, path) != nullptr;
   };

@@ -21,7 +21,7 @@ std::string block_of(const journal::Cleanup& cleanup);
 const std::string& program_for_runs();
 
 /// The commands that the state of the run allows and that bring it nearer to an end, the usual one first. They are
-/// records; stdlib/internal/history/command.lua describes and prints them.
+/// records; stdlib/internal/operator/command.lua describes and prints them.
 ValueList next_commands(const journal::RunFolder& folder, const journal::History& history);
 
 /// Each as {action, purpose, command}, for JSON. For a report that no Lua writes.

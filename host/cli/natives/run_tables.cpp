@@ -1,4 +1,4 @@
-// Journals as Lua tables; stdlib/internal/history/run.lua describes the fields. A folder is {id, path}.
+// Journals as Lua tables; stdlib/internal/journal/run.lua describes the fields. A folder is {id, path}.
 #include <fnmatch.h>
 
 #include "host/cli/history/abandon.hpp"
@@ -239,7 +239,7 @@ journal::Condensed footprint_records(const RunFolder& folder, bool is_whole) {
   return {.records = journal::records_with_shards(folder), .lacks_calls_until = {}};
 }
 
-/// stdlib/internal/history/footprint.lua describes the fields.
+/// stdlib/internal/journal/footprint.lua describes the fields.
 Any run_footprint(const Any& folder, const std::string& since, std::optional<bool> is_whole) {
   journal::History history;
   std::vector<std::string> targets;
@@ -315,7 +315,7 @@ unsigned traits_named(const Any& query, const char* field) {
   return all;
 }
 
-/// stdlib/internal/history/index.lua describes the query.
+/// stdlib/internal/journal/index.lua describes the query.
 Any queried_runs(const Any& query, std::optional<std::size_t> most) {
   const auto found = journal::find_runs({.with = traits_named(query, "with"),
                                          .without = traits_named(query, "without"),

@@ -190,7 +190,7 @@ int plan_script(const SessionOptions& session, const RunOptions& options, const 
                            .outcome;
   const int exit_code = view.show(planned, command_line());
   if (planned.returned || (planned.error.code() != "interrupted" && planned.error.code() != "script.memory"))
-    call_front_end(*runtime, "procedure/others/warn_of_unfinished", {});
+    call_front_end(*runtime, "locks/other_runs/warn_of_unfinished", {});
   return exit_code;
 }
 

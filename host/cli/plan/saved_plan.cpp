@@ -81,7 +81,7 @@ void hold_to_plan(const RunOptions& options, Runtime& runtime) {
   const auto plan = read_plan_of_new_run(options);
   hold_to(plan, runtime);
   const auto* command = plan->document().field("command");
-  call_front_end(runtime, "history/plan_use",
+  call_front_end(runtime, "operator/plan_use",
                  {plan->name(), plan->sha256(), command == nullptr ? "" : text_field(*command, "saved")});
 }
 

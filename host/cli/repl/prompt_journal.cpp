@@ -51,7 +51,7 @@ Awaitable<journal::ChangeId> PromptJournal::intent(const journal::Intent& intent
   const auto id = ++last_change_;
   if (!begin()) co_return id;
   if (const auto name = server_name_in(intent.subject); !name.empty() && named_.insert(intent.subject).second) {
-    // The subject of a database server has only its address. stdlib/internal/history/server_names.lua reads this.
+    // The subject of a database server has only its address. stdlib/internal/journal/server_names.lua reads this.
     const ValueMap fields{{"subject", redact(intent.subject)}, {"name", name}};
     run_->append_for_the_record("name", fields, journal::Room::none);
   }

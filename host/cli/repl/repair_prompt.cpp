@@ -16,11 +16,11 @@ namespace opshost::cli {
 
 namespace {
 
-/// Calls a function of procedure/questions/repair.lua with the arguments on the stack.
+/// Calls a function of operator/questions/repair.lua with the arguments on the stack.
 Outcome call_repair(Runtime& runtime, const char* function, int arguments,
                     const std::function<void(lua_State*, int)>& on_return = nullptr) {
   lua_State* state = runtime.vm().state();
-  lua::push_internal(state, "procedure/questions/repair");
+  lua::push_internal(state, "operator/questions/repair");
   lua_getfield(state, -1, function);
   lua_remove(state, -2);
   lua_insert(state, -1 - arguments);

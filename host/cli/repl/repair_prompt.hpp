@@ -1,6 +1,6 @@
 #pragma once
 // --on-failure repl: a prompt at the failed step, in the middle of the run.
-// stdlib/internal/procedure/questions/repair.lua says what can be done there.
+// stdlib/internal/operator/questions/repair.lua says what can be done there.
 #include "host/cli/session.hpp"
 
 namespace opshost::cli {

@@ -7,7 +7,7 @@
 namespace opshost::cli {
 
 /// The last words of an error's message if no resume can finish the run
-/// (stdlib/internal/procedure/steps/tolerated.lua).
+/// (stdlib/internal/engine/tolerated.lua).
 inline constexpr std::string_view kNeedsNewRun = ", then start a new run";
 /// A library's message with these words says that no resume helps, and what to do instead.
 inline constexpr std::string_view kAdvisesAbandon = "End this run with `opshost abandon";

@@ -140,7 +140,7 @@ ValueList joined_facts(RunJournal& run, const notes::Note& note, std::string_vie
   return all;
 }
 
-/// A list of the last comparison (stdlib/internal/history/comparison.lua). Empty unless the run has ended with it.
+/// A list of the last comparison (stdlib/internal/journal/last_comparison.lua). Empty unless the run has ended with it.
 ValueList compared(RunJournal& run, std::string_view list) {
   const auto state = run.history().state();
   const bool has_ended = state == "done" || state == "rolled_back" || state == "partial";
@@ -162,7 +162,7 @@ ValueList by_hand(const History& history) {
   return text_list(paths);
 }
 
-/// What a finished rollback has left as it is (stdlib/internal/procedure/rollback/obstacles.lua): {what, reason, step}.
+/// What a finished rollback has left as it is (stdlib/internal/process/obstacles.lua): {what, reason, step}.
 ValueList not_restored(RunJournal& run) {
   return has_ended_rollback(run.history()) ? joined_facts(run, notes::kNotRestored) : ValueList();
 }

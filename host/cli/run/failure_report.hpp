@@ -1,5 +1,5 @@
 #pragma once
-// The report at the end of a run: its JSON, and the facts for its text, which stdlib/internal/ending writes.
+// The report at the end of a run: its JSON, and the facts for its text, which operator/ending/ writes.
 #include "host/cli/session.hpp"
 #include "host/runtime/journal/run_journal.hpp"
 

@@ -30,7 +30,7 @@ struct RunOptions {
   ValueMap fleet;                           ///< --on and the other options of a fleet, by their names
   std::optional<std::string> note;          ///< --note TEXT
   std::vector<std::string> if_locked;       ///< --if-locked WHAT[:RUN]
-  std::optional<std::string> hand_over;     ///< --hand-over: stdlib/internal/procedure/locks/hand_over.lua
+  std::optional<std::string> hand_over;     ///< --hand-over: stdlib/internal/locks/hand_over.lua
   /// If the command line comes from the file of --as-planned: the plan for this checkout, and the file's checksum.
   std::shared_ptr<gate::SignedPlan> whole_plan;
   std::string plan_checksum;

@@ -54,7 +54,7 @@ void check_state_allows(journal::RunJournal& run, const std::string& mode, const
                            : journal::refusal_of(action, run.history(), folder.id);
   if (!refusal) return;
   // The point may be that of the skipped hosts, which only the replay shows
-  // (stdlib/internal/procedure/rollback/undo_list.lua).
+  // (stdlib/internal/rollback/undo_list.lua).
   if (refusal->code() == "procedure.no_return" && !options.skip_hosts.empty() && !journal::is_fleet(run.history()))
     return;
   const bool may_mean_other_run =
@@ -66,7 +66,7 @@ void check_state_allows(journal::RunJournal& run, const std::string& mode, const
 bool has_outdated_library(journal::RunJournal& run, const std::string& mode, Runtime& runtime) {
   const auto& folder = run.folder();
   const auto reason =
-      front_end_text(runtime, "history/outdated_library", {ValueMap{{"id", folder.id}, {"path", folder.path}}});
+      front_end_text(runtime, "journal/outdated_library", {ValueMap{{"id", folder.id}, {"path", folder.path}}});
   if (reason.empty()) return false;
   const auto& history = run.history();
   const bool needs_script = journal::is_fleet(history) || journal::fetched_records(folder) > 0;
@@ -108,7 +108,7 @@ Value check_later_runs(journal::RunJournal& run, const std::string& mode, bool p
 /// True if the rollback has nothing to undo. It then names the run that has made the changes.
 bool report_idle_rollback(journal::RunJournal& run, Runtime& runtime) {
   if (run.history().rolling_back()) return false;
-  return call_front_end(runtime, "history/idle_rollback",
+  return call_front_end(runtime, "operator/idle_rollback",
                         {ValueMap{{"id", run.folder().id}, {"path", run.folder().path}}}) == Value(true);
 }
 
@@ -161,7 +161,7 @@ std::vector<std::string> check_files(journal::RunJournal& run, Runtime& runtime,
 /// Without a terminal the rollback continues, as scripts expect.
 void confirm_rollback(journal::RunJournal& run, const RunOptions& options, Runtime& runtime) {
   const auto& history = run.history();
-  auto text = front_end_text(runtime, "history/rollback_caution",
+  auto text = front_end_text(runtime, "operator/rollback_caution",
                              {ValueMap{{"id", run.folder().id}, {"path", run.folder().path}}});
   if (history.state() == "done") {
     const auto age =
@@ -171,7 +171,7 @@ void confirm_rollback(journal::RunJournal& run, const RunOptions& options, Runti
            (text.empty() ? "" : " " + text);
   }
   if (text.empty()) return;
-  // The menu of a question has already named those steps (stdlib/internal/procedure/questions/menu.lua).
+  // The menu of a question has already named those steps (stdlib/internal/operator/questions/menu.lua).
   const bool is_confirmed = options.yes || std::ranges::count(options.answers, "no undo=yes") > 0;
   const auto answer = is_confirmed ? std::nullopt : confirm(text + "\nUndo its changes?");
   if (!answer) return say(text + " Rolling it back.\n");
@@ -238,7 +238,7 @@ lua::ScriptSource script_of_run(const std::string& name, const Checkout& checkou
   return script;
 }
 
-/// Stands in for the script of a run with old rules. stdlib/internal/procedure/rollback/old_run.lua completes it.
+/// Stands in for the script of a run with old rules. stdlib/internal/rollback/old_run.lua completes it.
 lua::ScriptSource empty_procedure() {
   lua::ScriptSource script;
   script.text = "return require('ops.procedure').define { summary = '', uses = {}, run = function() end }";
@@ -281,7 +281,7 @@ int take_on(const journal::RunFolder& folder, const std::string& asked, const Se
     ignored_runs = check_later_runs(*run, mode, plans, options, runtime);
   } catch (const Error& error) {
     if (mode != "rollback" || error.detail().field("later_runs") == nullptr || journal::is_fleet(run->history())) throw;
-    // A plan finds the further reasons, and then refuses (stdlib/internal/procedure/rollback/all_reasons.lua).
+    // A plan finds the further reasons, and then refuses (stdlib/internal/rollback/all_reasons.lua).
     refusal = ValueMap{{"message", error.message()}, {"detail", error.detail()}};
     mode = "plan rollback";
     plans = true;

@@ -1,6 +1,6 @@
 #pragma once
 // Lets a step see the calls of its function, and answer them from the journal
-// (stdlib/internal/procedure/past/calls.lua).
+// (stdlib/internal/engine/replay/calls.lua).
 #include <lua.hpp>
 
 #include "host/runtime/base/description.hpp"

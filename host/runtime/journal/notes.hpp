@@ -1,5 +1,5 @@
 #pragma once
-// The notes of the engine that C++ reads. stdlib/internal/procedure/records/notes.lua declares and describes all notes.
+// The notes of the engine that C++ reads. stdlib/internal/journal/notes.lua declares and describes all notes.
 #include <string>
 #include <string_view>
 #include <vector>

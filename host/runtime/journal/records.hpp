@@ -46,7 +46,7 @@
 //                                                   `continues`: it keeps the changes of the attempt before it
 //   call      path, number, called, digest, ...     before the intents of one call that changes something
 //   return    path, number, value | error, ...      after that call, if its outcomes do not tell all; both records are
-//                                                   described in stdlib/internal/procedure/records/call_log.lua
+//                                                   described in stdlib/internal/journal/call_log.lua
 //   intent    id, step, function, subject,          durable before the change is sent; a plain script's: written
 //             arguments, repeatable, at, diff,
 //             planned, description
@@ -84,7 +84,7 @@
 //   else                                                 the operator says
 //
 // That holds for ready steps and for those with `whole`. Any other function continues at its first unfinished change
-// (stdlib/internal/procedure/past/continuation.lua).
+// (stdlib/internal/engine/replay/continuation.lua).
 //
 // A change counts as sent if its intent has no outcome (its fate is unknown), or if the outcome is a result, an error
 // with maybe_applied, or the error of a command that ran and failed.
@@ -92,7 +92,7 @@
 // A clean-up that ran before its group ended may have undone steps. It reopens all steps of the group that began after
 // its registration: for finished ones, `done` is checked again. Those without `done` whose changes cannot be repeated
 // are a question of their own: an answer about a step that was cut off says nothing about a step that was done.
-// stdlib/internal/procedure/present/reopened.lua decides whether a repetition could destroy the work of later steps.
+// stdlib/internal/engine/reopened.lua decides whether a repetition could destroy the work of later steps.
 // A step that is unfinished when a `try` around it ends is given up. It runs again only if it sent a change, a clean-up
 // has reopened it, and the operator says so.
 #include <chrono>

@@ -47,7 +47,7 @@ bool state_allows(Action action, const History& history) {
 std::string passed_point(const History& history) {
   for (const auto& [path, step] : history.steps()) {
     if (step.no_return.empty()) continue;
-    // See stdlib/internal/procedure/records/rejected.lua.
+    // See stdlib/internal/journal/rejected.lua.
     const auto* rejection = notes::find(history, notes::kNoChange, path);
     const bool has_changed = history.last_sent(step) > (rejection == nullptr ? 0 : rejection->number);
     if (has_changed || step.state == "skipped") return step.no_return;

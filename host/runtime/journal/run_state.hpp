@@ -19,7 +19,7 @@ bool has_old_rules(const History& history);
 Error refusal_of_old_rules(const History& history, const std::string& id);
 
 /// Why the state of the run `id` does not allow the action; nullopt: it does. A fleet needs its history with the
-/// shards. Later runs can also be in the way: stdlib/internal/procedure/others/later_runs.lua.
+/// shards. Later runs can also be in the way: stdlib/internal/journal/other_runs/later_runs.lua.
 std::optional<Error> refusal_of(Action action, const History& history, const std::string& id);
 
 /// How a process leaves a run.

@@ -7,7 +7,7 @@ local file = native.internal("site/file")
 ---@param replace function
 ---@return boolean
 local function lacks_undo(replace)
-  local source = native.internal("procedure/records/source_text").of { replace } or ""
+  local source = native.internal("journal/source_text").of { replace } or ""
   local tokens = native.internal("source/tokens").list(source)
   local uses = {}
   for _, token in ipairs(tokens) do

@@ -39,7 +39,7 @@ return function(folder)
   native.set_script_folder(folder)
   local site, copies = native.find_script("site"), {}
   local key = site and native.absolute_path(site.file) or ""
-  local scoped, uses = native.internal("procedure/frame").scoped, {}
+  local scoped, uses = native.internal("process/frame").scoped, {}
   for _, module in ipairs(native.own_modules()) do uses[module] = "observe" end
   local sections = scoped({ uses = uses }, registry.all_sections)
   for _, name in ipairs(names.sorted(sections)) do

@@ -1,4 +1,4 @@
--- opshost pause RUN: asks the process of a run to end between two steps (procedure/steps/pause.lua).
+-- opshost pause RUN: asks the process of a run to end between two steps (operator/questions/pause.lua).
 local native = ...
 
 local REFUSED = 5
@@ -7,7 +7,7 @@ local REFUSED = 5
 ---@return integer
 return function(arguments)
   local folder = native.find_unfinished_run(arguments[1])
-  local run = native.internal("history/run").read(folder, 0)
+  local run = native.internal("journal/run").read(folder, 0)
   local start = run.start or {}
   local reason = not run.is_running and "its state is " .. run.state_text
     or run.is_copy and "this journal is a copy; pause it on " .. run.machine

@@ -1,7 +1,7 @@
 -- opshost report RUN [FILE]: writes what a run did as one HTML file.
 local native = ...
 
-local Run = native.internal("history/run")
+local Run = native.internal("journal/run")
 local text = native.internal("front/text")
 
 local BEGINNING = "<!DOCTYPE html>\n<!-- report of opshost -->\n"
@@ -14,7 +14,7 @@ return function(arguments)
   if not run.start then
     text.fail("usage.run", "the run %s was interrupted before it started; there is nothing to report", run.id)
   end
-  local later_runs = native.internal("procedure/others/blocked_commands")(run)
+  local later_runs = native.internal("locks/other_runs/blocked_commands")(run)
   local page = BEGINNING .. native.internal("history/report/page")(run, later_runs)
   local path = arguments[2] or ("opshost-" .. run.id .. ".html")
   -- Each text in the page is redacted. A second pass could remove markup.

@@ -2,7 +2,7 @@
 local native = ...
 
 local filter = native.internal("history/filter")
-local index = native.internal("history/index")
+local index = native.internal("journal/index")
 local list = native.internal("history/list")
 local text = native.internal("front/text")
 
@@ -69,6 +69,6 @@ return function(_, options)
     native.write(("These are the latest %d runs. Add --all to list all, or a filter such as --since 7d.\n"):format(PAGE)
       .. (not options.state and older_unfinished(rows[count].run) or ""))
   end
-  if not options.json then native.internal("history/refusals").report() end
+  if not options.json then native.internal("operator/refusals").report() end
   return is_denied and 1 or 0
 end

@@ -1,14 +1,14 @@
 -- opshost show RUN: shows a run step by step. plan/review.lua shows a saved plan.
 local native = ...
 
-local blocked_commands = native.internal("procedure/others/blocked_commands")
-local command = native.internal("history/command")
-local comparison = native.internal("history/comparison")
-local last_output = native.internal("history/last_output")
-local messages = native.internal("history/messages")
-local next_commands = native.internal("history/next_commands")
-local notes = native.internal("procedure/records/notes")
-local Run = native.internal("history/run")
+local blocked_commands = native.internal("locks/other_runs/blocked_commands")
+local command = native.internal("operator/command")
+local comparison = native.internal("journal/last_comparison")
+local last_output = native.internal("operator/last_output")
+local messages = native.internal("operator/messages")
+local next_commands = native.internal("operator/next_commands")
+local notes = native.internal("journal/notes")
+local Run = native.internal("journal/run")
 local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
 

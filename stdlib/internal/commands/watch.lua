@@ -2,8 +2,8 @@
 -- terminal the steps in progress are redrawn below those lines; elsewhere a step also gets a line when it begins.
 local native = ...
 
-local command = native.internal("history/command")
-local Run = native.internal("history/run")
+local command = native.internal("operator/command")
+local Run = native.internal("journal/run")
 local text = native.internal("front/text")
 
 local POLL_SECONDS = 0.2

@@ -1,7 +1,7 @@
 -- Declares the ready steps of ops.ensure for Docker engines and Kubernetes clusters.
 local native = ...
 
-local frames = native.internal("procedure/frame")
+local frames = native.internal("process/frame")
 
 local STEP_NAME = { "name", "string", "the step's name; default: its kind, its subject and the target" }
 

@@ -1,7 +1,7 @@
 -- The ready steps of ensure.define: a thing with attributes, which the user's functions read and change.
 local native = ...
 
-local frames = native.internal("procedure/frame")
+local frames = native.internal("process/frame")
 local make_step = native.internal("ensure/step")
 local model = native.internal("ensure/model")
 local resource_obstacles = native.internal("ensure/resource_obstacles")

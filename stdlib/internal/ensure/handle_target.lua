@@ -1,7 +1,7 @@
 -- The target of a ready step that sends no scripts: any handle, such as a database, an engine or a cluster.
 local native = ...
 
-local frames = native.internal("procedure/frame")
+local frames = native.internal("process/frame")
 local Target = native.internal("ensure/target")
 
 ---@param place any

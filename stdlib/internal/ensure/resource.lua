@@ -81,7 +81,7 @@ end
 
 ---@param path string  of a step
 ---@return ensure.Attributes?  nil: the step has not begun its change
-function resource.state_before(path) return native.internal("procedure/steps/step_facts").read(path, "state before") end
+function resource.state_before(path) return native.internal("process/step_facts").read(path, "state before") end
 
 ---@param target ensure.Target
 ---@param spec ensure.ResourceSpec

@@ -1,8 +1,8 @@
 -- How the undos of containers, packages, services, accounts and other resources report to
--- procedure/rollback/obstacles.lua.
+-- process/obstacles.lua.
 local native = ...
 
-local obstacles = native.internal("procedure/rollback/obstacles")
+local obstacles = native.internal("process/obstacles")
 local waiting = native.internal("waiting")
 
 local resource_obstacles = {}

@@ -3,13 +3,13 @@
 local native = ...
 
 local Turns = native.internal("turns")
-local frames = native.internal("procedure/frame")
-local hooked = native.internal("procedure/steps/hooked")
-local ready_steps = native.internal("procedure/ready_steps")
+local frames = native.internal("process/frame")
+local hooked = native.internal("engine/hooked")
+local ready_steps = native.internal("process/ready_steps")
 local records = native.internal("ensure/resume/record")
-local run = native.internal("procedure/run")
+local run = native.internal("process/run")
 local Step = native.internal("ensure/step_memory")
-local steps = native.internal("procedure/steps/step")
+local steps = native.internal("engine/step")
 
 ---@class ensure.Goal
 ---@field subject string  steps with the same subject on one target run one at a time
@@ -100,7 +100,7 @@ local function options_of(ready)
     pending = nil
     records.write(ready)
     if run.resuming and run.mode == "run" then native.internal("ensure/resume/later_work")(ready) end
-    if is_reopened then native.internal("procedure/records/undo_order").release(step.path) end
+    if is_reopened then native.internal("journal/undo_order").release(step.path) end
     for _, goal in ipairs(to_apply) do goal.apply(step) end
     is_applied = true
   end
@@ -129,7 +129,7 @@ return function(target, default_name, given, ...)
   local key = target:step_key(default_name, given)
   local trial = records.trials[native.fiber()]
   if trial then return trial(key, goals) end
-  local dropped = given.name and run.id and run.resuming and native.internal("procedure/present/dropped_steps")
+  local dropped = given.name and run.id and run.resuming and native.internal("resume/dropped_steps")
   if dropped and dropped.is_active and dropped.is_edited and goals[1].is_path and not goals[2] then
     key = native.internal("ensure/resume/corrected_path")(key, goals[1].subject)
   end

@@ -1,9 +1,9 @@
 -- What a ready step records for its retries and its undo.
 local native = ...
 
-local facts = native.internal("procedure/steps/step_facts")
-local notes = native.internal("procedure/records/notes")
-local run = native.internal("procedure/run")
+local facts = native.internal("process/step_facts")
+local notes = native.internal("journal/notes")
+local run = native.internal("process/run")
 
 ---@class ensure.Step
 ---@field path string

@@ -3,7 +3,7 @@
 local native = ...
 
 local connections = native.internal("connections")
-local frames = native.internal("procedure/frame")
+local frames = native.internal("process/frame")
 local model = native.internal("ensure/model")
 local place = native.internal("place")
 
@@ -64,10 +64,10 @@ function Target.new(at, options)
   if connection then
     self.name = connection.name or connection.host .. (connection.port and ":" .. connection.port or "")
     if options.as_user == nil then options.as_user = connection.as_user end
-    native.internal("procedure/ready_steps").accounts[connection.name or connection.host] = options.as_user or nil
+    native.internal("process/ready_steps").accounts[connection.name or connection.host] = options.as_user or nil
   elseif self.kind == "Container" or self.kind == "Pod" then
     self.name = self.id:match("([^ ]+)>$")
-    if native.internal("procedure/present/dropped_steps").is_active then table.insert(Target.opened, self) end
+    if native.internal("resume/dropped_steps").is_active then table.insert(Target.opened, self) end
   else
     frames.fail("usage.argument", "ops.ensure.on: expected the module `local`, a host from ssh.connect, a container or"
       .. " a pod, got " .. native.describe(at))

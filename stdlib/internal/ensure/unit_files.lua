@@ -2,9 +2,9 @@
 -- stderr of a command that succeeds.
 local native = ...
 
-local frames = native.internal("procedure/frame")
+local frames = native.internal("process/frame")
 local model = native.internal("ensure/model")
-local obstacles = native.internal("procedure/rollback/obstacles")
+local obstacles = native.internal("process/obstacles")
 local start_limit = native.internal("start_limit")
 local step_kind = native.internal("step_kind")
 

@@ -2,13 +2,13 @@
 -- a round, and a rollback one more: new pods for the shards that have work left. What is left stands in their journals.
 local native = ...
 
-local notes = native.internal("procedure/records/notes")
-local run = native.internal("procedure/run")
-local frames = native.internal("procedure/frame")
-local cleanup = native.internal("procedure/steps/cleanup")
-local record_setup = native.internal("procedure/others/record_setup")
-local shardable = native.internal("procedure/steps/shardable")
-local skips = native.internal("procedure/questions/skips")
+local notes = native.internal("journal/notes")
+local run = native.internal("process/run")
+local frames = native.internal("process/frame")
+local cleanup = native.internal("engine/cleanup")
+local record_setup = native.internal("locks/other_runs/record_setup")
+local shardable = native.internal("engine/shardable")
+local skips = native.internal("operator/questions/skips")
 local fan_out = native.internal("fan_out")
 local ending = native.internal("fleet/ending")
 local supplies = native.internal("fleet/supplies")
@@ -54,7 +54,7 @@ function coordinator.plan(definition, p, plan_one)
     .. "not listed"):format(#fleet.hosts, fleet.options.on))
   local numbers = {}
   for number = 1, #fleet.hosts do numbers[number] = { name = "shard " .. number } end
-  native.internal("procedure/steps/group").each(numbers, { parallel = #numbers, on_error = "stop" }, function(_, number)
+  native.internal("engine/group").each(numbers, { parallel = #numbers, on_error = "stop" }, function(_, number)
     shardable.work_for(fleet.hosts[number])
     plan_one(parameters_of(definition, p, number))
   end)
@@ -171,7 +171,7 @@ local function serve_all(numbers, mode_of, stops_others)
     raw_error(stop, 0)
   end, {})
   if ended then return end
-  if native.is_stop(failure) then native.internal("history/messages").name_group(failure, "the shards") end
+  if native.is_stop(failure) then native.internal("operator/messages").name_group(failure, "the shards") end
   raw_error(failure, 0)
 end
 

@@ -1,7 +1,7 @@
 -- The options of a fleet: checked before the run begins, and kept for a resume.
 local native = ...
 
-local shardable = native.internal("procedure/steps/shardable")
+local shardable = native.internal("engine/shardable")
 
 local options = {}
 

@@ -5,7 +5,7 @@
 -- process starts only when that pod has no shard any more.
 local native = ...
 
-local notes = native.internal("procedure/records/notes")
+local notes = native.internal("journal/notes")
 local pods = native.internal("fleet/pods")
 
 local raw_pcall, raw_error = native.pcall, error

@@ -94,7 +94,7 @@ function Collector:check_roles(files)
     local role = native.internal("template/roles").of(path, host.template_settings)
     for _, file in ipairs(role and role.files or {}) do
       -- A resume cannot add files.
-      if not files[file.path] and not native.internal("procedure/run").resuming then
+      if not files[file.path] and not native.internal("process/run").resuming then
         fail(("the pods would render %s without a file of its role; add --with %s"):format(path, file.path))
       end
     end

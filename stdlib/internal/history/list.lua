@@ -58,11 +58,11 @@ local MEMBERS = { "run", "procedure", "state", "unfinished", "targets", "target_
 local function fields_of(run)
   local start = run.start
   local targets = start.targets and start.targets[1] and start.targets or native.parse_json("[]")
-  local skipped = native.internal("history/run").pending_lines(run)
+  local skipped = native.internal("journal/run").pending_lines(run)
   return { run = run.folder.id, procedure = start.procedure, state = run.state, unfinished = run.unfinished,
     targets = table.concat(targets, " "), target_list = targets, began = start.t, last = run.last_time,
     who = start.who_text or "", by = start.who_text or "", owed = run.owed, process = run.process,
-    refused = run.state ~= "done" and native.internal("history/refusals").of(run.folder) or nil,
+    refused = run.state ~= "done" and native.internal("operator/refusals").of(run.folder) or nil,
     pending = run.pending[1] and run.pending, owes = table.concat(text.append(skipped, run.owed), ", ") }
 end
 

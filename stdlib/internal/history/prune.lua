@@ -4,7 +4,7 @@
 local native = ...
 
 local filter = native.internal("history/filter")
-local index = native.internal("history/index")
+local index = native.internal("journal/index")
 local list = native.internal("history/list")
 local text = native.internal("front/text")
 

@@ -1,7 +1,7 @@
 -- The runs that `opshost resume` offers if its command line names none.
 local native = ...
 
-local index = native.internal("history/index")
+local index = native.internal("journal/index")
 local list = native.internal("history/list")
 local text = native.internal("front/text")
 

@@ -1,7 +1,7 @@
 -- Reads the records of incidents. host/runtime/journal/incident.hpp describes them.
 local native = ...
 
-local Run = native.internal("history/run")
+local Run = native.internal("journal/run")
 local text = native.internal("front/text")
 
 local FORMAT, MOST_BYTES, LONGEST_CHANGE, MOST_TARGETS = 1, 64 * 2 ^ 20, 400, 10

@@ -1,8 +1,8 @@
 -- A run that has moved to another checkout, which host/cli/run/checkout.cpp has chosen. It is `run.checkout`.
 local native = ...
 
-local facts = native.internal("procedure/steps/step_facts")
-local notes = native.internal("procedure/records/notes")
+local facts = native.internal("process/step_facts")
+local notes = native.internal("journal/notes")
 local text = native.internal("front/text")
 
 ---@alias inputs.Move { from: string, to: string }
@@ -141,7 +141,7 @@ end
 function checkout.enter(request)
   moves = request.moves
   local move, history = request.has_new_move and moves[#moves] or nil,
-    native.internal("history/run").read(native.run_folder())
+    native.internal("journal/run").read(native.run_folder())
   checkout.new_move = move
   -- Only a process that may be held to a saved plan has this function.
   for _, one in ipairs(native.move_saved_plan and moves or {}) do native.move_saved_plan(one.from, one.to) end

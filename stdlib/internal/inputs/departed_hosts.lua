@@ -2,13 +2,13 @@
 -- works there.
 local native = ...
 
-local answers = native.internal("procedure/questions/answers")
+local answers = native.internal("operator/questions/answers")
 local chosen = native.internal("inventory/chosen")
-local doubt = native.internal("procedure/questions/doubt")
+local doubt = native.internal("operator/questions/doubt")
 local edits = native.internal("inputs/edits")
-local frames = native.internal("procedure/frame")
-local run = native.internal("procedure/run")
-local points = native.internal("procedure/points")
+local frames = native.internal("process/frame")
+local run = native.internal("process/run")
+local points = native.internal("process/points")
 local text = native.internal("front/text")
 local with_local_reads = native.internal("with_local_reads")
 
@@ -29,7 +29,7 @@ function departed_hosts.find()
   for _, name in ipairs(inventory:names()) do is_listed[name] = true end
   for _, host in ipairs(chosen.outline()) do is_departed[host.name] = not is_listed[host.name] or nil end
   if not next(is_departed) then return end
-  for _, item in ipairs(native.internal("history/run").read(native.run_folder(), 0):records_of("item")) do
+  for _, item in ipairs(native.internal("journal/run").read(native.run_folder(), 0):records_of("item")) do
     has_ended[item.path] = true
   end
 end

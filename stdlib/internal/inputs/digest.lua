@@ -2,7 +2,7 @@
 -- them. So each run has a random key, which is in a file beside its journal and in no record.
 local native = ...
 
-local run = native.internal("procedure/run")
+local run = native.internal("process/run")
 local text = native.internal("front/text")
 
 local digest = {}

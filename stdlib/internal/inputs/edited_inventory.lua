@@ -2,7 +2,7 @@
 -- It does not load the inventory for that, which may be a slow script or need a password.
 local native = ...
 
-local notes = native.internal("procedure/records/notes")
+local notes = native.internal("journal/notes")
 local text = native.internal("front/text")
 local with_local_reads = native.internal("with_local_reads")
 

@@ -4,7 +4,7 @@ local native = ...
 
 local edits = native.internal("inputs/edits")
 local old_content = native.internal("inputs/old_content")
-local run = native.internal("procedure/run")
+local run = native.internal("process/run")
 local source_history = native.internal("inputs/source_history")
 local sources = native.internal("inputs/sources")
 local text = native.internal("front/text")

@@ -13,7 +13,7 @@ local text = native.internal("front/text")
 ---@return inputs.Planned
 return function()
   local planned, loaded = native.internal("inputs/sources").planned, native.globals.package.loaded
-  local notes, changing = native.internal("plan/notes").steps, native.internal("procedure/plans/planned").changing
+  local notes, changing = native.internal("plan/notes").steps, native.internal("engine/plans/planned").changing
   local skippable = text.map(text.keys(changing), function(path) return (notes[path] or {}).is_skippable and path end)
   return {
     skippable = skippable[1] and skippable or nil,

@@ -4,9 +4,9 @@ local native = ...
 
 local Turns = native.internal("turns")
 local edits = native.internal("inputs/edits")
-local notes = native.internal("procedure/records/notes")
-local run = native.internal("procedure/run")
-local points = native.internal("procedure/points")
+local notes = native.internal("journal/notes")
+local run = native.internal("process/run")
+local points = native.internal("process/points")
 local text = native.internal("front/text")
 
 ---@class inputs.OldStep
@@ -77,7 +77,7 @@ function old_content.add(ready, is_repeated)
   ready.outdated_by = ready.wanted_now()
   table.insert(outdated, ready)
   -- A step after a fan-out may use its results, which the resume itself has just completed.
-  if native.internal("procedure/steps/step").has_begun and not ready.frame.item and not is_repeated then
+  if native.internal("engine/step").has_begun and not ready.frame.item and not is_repeated then
     acceptance(ready):set()
   end
   if edits.are_accepted then old_content.confirm() end
@@ -87,7 +87,7 @@ end
 ---@return boolean?
 local function ask_in_run(question)
   if not native.has_terminal() then return nil end
-  return native.internal("procedure/questions/question").choose_at_terminal(question, { "yes", "no" }) == "yes"
+  return native.internal("operator/questions/question").choose_at_terminal(question, { "yes", "no" }) == "yes"
 end
 
 --- Ends the whole run, unless the operator accepts the edits. An error would count as the failure of one item.

@@ -1,7 +1,7 @@
 -- A file of this machine that an own step sends is a source, as in a ready step: a resume asks if it has changed.
 local native = ...
 
-local lanes = native.internal("procedure/lanes")
+local lanes = native.internal("process/lanes")
 local source_history = native.internal("inputs/source_history")
 local sources = native.internal("inputs/sources")
 local with_local_reads = native.internal("with_local_reads")
@@ -34,5 +34,5 @@ return function(change, ...)
     source_history.mark_generated(file.path)
     return
   end
-  sources.note(file, { path = tracker.path, host = native.internal("procedure/frame").current().item_host })
+  sources.note(file, { path = tracker.path, host = native.internal("process/frame").current().item_host })
 end

@@ -3,9 +3,9 @@
 local native = ...
 
 local Turns = native.internal("turns")
-local notes = native.internal("procedure/records/notes")
-local run = native.internal("procedure/run")
-local points = native.internal("procedure/points")
+local notes = native.internal("journal/notes")
+local run = native.internal("process/run")
+local points = native.internal("process/points")
 local text = native.internal("front/text")
 
 local MOST_NAMED = 3
@@ -65,7 +65,7 @@ end
 ---@param step string
 ---@param earlier string[]
 local function ask(source, step, earlier)
-  local question = native.internal("procedure/questions/question")
+  local question = native.internal("operator/questions/question")
   local asked = question.with_choices("changed " .. source.name, ('The secret from %s has another value than the one'
     .. ' that the run has stored in "%s"%s. The step "%s" would store the new value, and finished steps keep the old'
     .. " one. Restore the old value, or roll back, or accept the new one.\nIf the procedure generates this secret,"
@@ -75,7 +75,7 @@ local function ask(source, step, earlier)
   -- The name of a command has quotes and braces, which nobody wants to type.
   asked.path = "changed " .. source.name:gsub('[{}",]', "")
   local answer, by = question.decide(asked)
-  native.internal("procedure/questions/doubt").record_decision(asked.path, answer, by)
+  native.internal("operator/questions/doubt").record_decision(asked.path, answer, by)
   if answer == "accept" then return end
   error(native.new_error("procedure.refused", ('the secret from %s has changed, and the step "%s" has not stored it.'
     .. " Restore its old value, then resume"):format(source.name, step)), 0)

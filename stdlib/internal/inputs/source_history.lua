@@ -1,7 +1,7 @@
 -- Finds the finished steps of the current run that have used another version of a source than the present one.
 local native = ...
 
-local notes = native.internal("procedure/records/notes")
+local notes = native.internal("journal/notes")
 local sources = native.internal("inputs/sources")
 local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
@@ -33,7 +33,7 @@ end
 ---@return history.Run
 ---@return table<string, table>  by step and file
 local function read()
-  local history = native.internal("history/run").read(native.run_folder(), 0)
+  local history = native.internal("journal/run").read(native.run_folder(), 0)
   local uses, rendered = {}, {}
   for _, record in ipairs(history.records) do
     if record.k == "source" then record.file = sources.here(record.file) end

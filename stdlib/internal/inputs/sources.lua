@@ -2,8 +2,8 @@
 local native = ...
 
 local edits = native.internal("inputs/edits")
-local frames = native.internal("procedure/frame")
-local run = native.internal("procedure/run")
+local frames = native.internal("process/frame")
+local run = native.internal("process/run")
 local step_kind = native.internal("step_kind")
 
 --- A `source` record of the journal. One with neither `path` nor `group` says that the operator accepted this version.

@@ -1,22 +1,22 @@
 -- Runs a procedure: parameters, journal, the run itself, clean-ups, rollback.
 local native = ...
 
-local definitions = native.internal("procedure/definitions")
-local doubt = native.internal("procedure/questions/doubt")
-local held = native.internal("procedure/locks/held")
-local hook_errors = native.internal("procedure/steps/hook_errors")
-local notes = native.internal("procedure/records/notes")
-local run = native.internal("procedure/run")
-local frames = native.internal("procedure/frame")
-local pause = native.internal("procedure/steps/pause")
-local points = native.internal("procedure/points")
+local definitions = native.internal("process/definitions")
+local doubt = native.internal("operator/questions/doubt")
+local held = native.internal("process/held_locks")
+local hook_errors = native.internal("engine/hook_errors")
+local notes = native.internal("journal/notes")
+local run = native.internal("process/run")
+local frames = native.internal("process/frame")
+local pause = native.internal("operator/questions/pause")
+local points = native.internal("process/points")
 local rules = native.internal("procedure/rules")
-local inputs = native.internal("procedure/start/inputs")
+local inputs = native.internal("resume/inputs")
 local params = native.internal("library/params")
-local planned = native.internal("procedure/plans/planned")
+local planned = native.internal("engine/plans/planned")
 local registry = native.internal("library/registry")
-local replay = native.internal("procedure/past/replay")
-local skips = native.internal("procedure/questions/skips")
+local replay = native.internal("process/replay")
+local skips = native.internal("operator/questions/skips")
 local site_file = native.internal("site/file")
 
 local raw_pcall, raw_error = native.pcall, error
@@ -52,7 +52,7 @@ local function in_root(uses, fn, ...)
 end
 
 local function run_script(definition, p)
-  if run.resuming then native.internal("procedure/present/dropped_steps").begin() end
+  if run.resuming then native.internal("resume/dropped_steps").begin() end
   return in_root(definition.uses, body, definition, p)
 end
 
@@ -71,7 +71,7 @@ local function check_rollback_allowed()
 end
 
 local function may_roll_back()
-  if run.resuming and native.internal("procedure/present/stale_facts").forbids_own_rollback then
+  if run.resuming and native.internal("resume/stale_facts").forbids_own_rollback then
     native.warn("the run stops instead of rolling back: only `resume --rollback` gives the undos the recorded facts")
     return false
   end
@@ -84,12 +84,12 @@ end
 -- True if the run only lacks an answer, and has either nothing to undo, or an operator who has just given another one.
 local function can_await_answer(failure)
   failure = native.to_error(failure)
-  for _, code in ipairs(native.internal("history/next_commands").codes_of(run.fleet and failure.cause or failure)) do
+  for _, code in ipairs(native.internal("operator/next_commands").codes_of(run.fleet and failure.cause or failure)) do
     if code ~= "answer.needed" then return false end
   end
   if run.resuming and not run.options.on_failure and (run.options.answer_words or {})[1] then return true end
   if run.fleet then return not run.fleet.has_acted() end
-  return not next(run.undos) and native.internal("history/run").read(native.run_folder()).change_count == 0
+  return not next(run.undos) and native.internal("journal/run").read(native.run_folder()).change_count == 0
 end
 
 -- True if the engine has stopped the run for a decision, which a rollback must not take for the operator.
@@ -102,7 +102,7 @@ local function wants_rollback(failure)
   local asks = run.on_failure == "ask" and native.has_terminal()
   if run.on_failure == "rollback" and can_await_answer(failure) then return false end
   if run.on_failure ~= "rollback" and not asks or not may_roll_back() then return false end
-  return not asks or native.internal("procedure/questions/menu").after_failure(failure)
+  return not asks or native.internal("operator/questions/menu").after_failure(failure)
 end
 
 -- The coordinator of a fleet runs `fn` in place of the procedure.
@@ -112,7 +112,7 @@ end
 
 local function roll_back(definition, p)
   if run.fleet then return coordinate(run.fleet.roll_back) end
-  local rollback, after_failure = native.internal("procedure/rollback/rollback"), run.mode == "run"
+  local rollback, after_failure = native.internal("rollback/rollback"), run.mode == "run"
   run.mode = native.is_plan() and "plan" or "rollback"
   local uses = site_file.uses_with(definition.uses)  -- the site's steps are undone too
   native.push_scope { uses = uses, step = false }
@@ -125,7 +125,7 @@ end
 
 -- The rollback after a failure failed, too.
 local function raise_both(first, second)
-  local messages = native.internal("history/messages")
+  local messages = native.internal("operator/messages")
   first = native.to_error(first)
   if native.is_stop(second) then
     native.log("error",
@@ -140,7 +140,7 @@ end
 -- True if the rollback has left something that it had to restore. The coordinator of a fleet tells for its shards.
 local function is_incomplete()
   if run.shard then return false end
-  return native.internal("history/run").read(native.run_folder()):not_restored()[1] ~= nil
+  return native.internal("journal/run").read(native.run_folder()):not_restored()[1] ~= nil
 end
 
 -- `state`, unless the operator has left work pending.
@@ -148,7 +148,7 @@ local function result_of(state, value)
   skips.report_unused()
   if skips.has_pending then return { state = "partial" } end
   local foreign_block = host_records and state ~= "settled"
-    and native.internal("procedure/others/foreign_blocks").left_in_effect()[1]
+    and native.internal("locks/other_runs/foreign_blocks").left_in_effect()[1]
   return { state = state, value = data_or_nil(value), has_foreign_blocks = foreign_block and true or nil,
     is_incomplete = state == "rolled_back" and is_incomplete() or nil }
 end
@@ -156,20 +156,20 @@ end
 -- The change of an unfinished run may have made a precondition false.
 local function is_of_precondition(failure)
   if native.is_stop(failure) or run.shard then return false end
-  local codes = native.internal("history/next_commands").codes_of(native.to_error(failure))
+  local codes = native.internal("operator/next_commands").codes_of(native.to_error(failure))
   return native.internal("front/text").find(codes, "procedure.require") ~= nil
 end
 
 local function after(definition, p, ok, value)
   if not ok and record_key and is_of_precondition(value) then
-    native.internal("procedure/others/warn_of_unfinished")()
+    native.internal("locks/other_runs/warn_of_unfinished")()
   end
   if ok and run.resuming then
     local is_accepted, failure = raw_pcall(native.internal("inputs/old_content").confirm)
     if not is_accepted then ok, value = false, failure end
   end
   if not ok and native.is_stop(value) and value.code == "interrupted" then
-    frames.shielded(native.internal("procedure/past/tracked").warn_of_running)
+    frames.shielded(native.internal("engine/replay/tracked").warn_of_running)
   end
   if run.aborted then ok, value = false, run.aborted.failure end
   if not ok then hook_errors.warn(value) end
@@ -182,7 +182,7 @@ local function after(definition, p, ok, value)
     return result_of("rolled_back")
   end
   local with_old_content = inputs.report(not ok and value)
-  if run.resuming then native.internal("procedure/present/late_work").report() end
+  if run.resuming then native.internal("resume/late_work").report() end
   if not ok then raw_error(value, 0) end
   report_done(with_old_content)
   local result = result_of("done", value)
@@ -202,10 +202,10 @@ local function settle(definition, p, rolls_back)
     -- The script may fail as it did in the run. That matters only if it hides an undo or a clean-up.
     table.insert(replay.failures, { error = failure })
   end
-  for _, command in pairs(native.internal("procedure/past/tracked").unended) do
+  for _, command in pairs(native.internal("engine/replay/tracked").unended) do
     if command.is_running then raw_error(command.failure, 0) end
   end
-  if run.options.hand_over then return native.internal("procedure/locks/hand_over")(definition.uses) end
+  if run.options.hand_over then return native.internal("locks/hand_over")(definition.uses) end
   if replay.unleft then raw_error(replay.unleft, 0) end
   if rolls_back then roll_back(definition, p) end
   for _, path in ipairs(not skips.has_pending and native.owed_cleanups() or {}) do
@@ -232,7 +232,7 @@ local function plan_rollback(definition, p, refusal)
   -- The replay reads the journal, and must leave it and the locks of the hosts as they are.
   native.set_dry_run("no records")
   local ok, failure = raw_pcall(settle, definition, p, true)
-  if refusal then native.internal("procedure/rollback/all_reasons")(refusal, not ok and failure) end
+  if refusal then native.internal("rollback/all_reasons")(refusal, not ok and failure) end
   if not ok then raw_error(failure, 0) end
   return { state = "planned" }
 end
@@ -259,7 +259,7 @@ local function take_options(definition, request)
   run.options = request.options or {}
   run.resuming = request.mode ~= "run"
   run.options.answers = run.options.answers
-    and native.internal("procedure/questions/answers").parse(run.options.answers)
+    and native.internal("operator/questions/answers").parse(run.options.answers)
   if run.options.plan_checksum then
     run.options.answers = native.internal("plan/saved_answers").add_to(run.options.answers,
       (native.saved_plan_inputs() or {}).questions)
@@ -278,9 +278,9 @@ local function take_options(definition, request)
     frames.fail("usage.option", "--obstacles is only for a rollback; add --rollback")
   end
   if run.options.skip_hosts or run.options.skip_steps then
-    native.internal("procedure/start/skip_options")(definition)
+    native.internal("resume/skip_options")(definition)
   end
-  if run.options.on_failure == "repl" then native.internal("procedure/questions/repair").prepare() end
+  if run.options.on_failure == "repl" then native.internal("operator/questions/repair").prepare() end
   run.id = request.run
   if run.id then held.visit_inherited() end
   inputs.find_departed_hosts(request)
@@ -306,10 +306,10 @@ local function prepare_fleet(definition, p, request)
 end
 
 local function begin_host_records(definition)
-  local history = not run.shard and native.internal("history/run").read(native.run_folder(), 0) or nil
-  local setup = native.internal("procedure/others/record_setup").begin(definition, history)
+  local history = not run.shard and native.internal("journal/run").read(native.run_folder(), 0) or nil
+  local setup = native.internal("locks/other_runs/record_setup").begin(definition, history)
   if run.fleet then return end
-  host_records = native.internal("procedure/others/host_records")
+  host_records = native.internal("locks/other_runs/host_records")
   host_records.begin(setup, history)
 end
 
@@ -328,7 +328,7 @@ function main.run(procedure, request)
   run.definition = definition
   native.internal("inputs/stdin").note_procedure()
   if native.chosen_sudo() then native.internal("inventory/sudo_option").check_in_time() end
-  if request.has_old_rules then native.internal("procedure/rollback/old_run").complete(definition) end
+  if request.has_old_rules then native.internal("rollback/old_run").complete(definition) end
   if request.mode ~= "preflight" then read_site(definition, request) end
   local p = request.params or params.parse(definition, request.arguments or {})
   -- A saved plan knows the run by the paths with which it began.
@@ -351,16 +351,16 @@ function main.run(procedure, request)
   inputs.check(definition.name, request)
   if not request.params then native.internal("procedure/start/selection")(definition, p) end
   if native.chosen_limit() then native.internal("inventory/chosen").note_parameters(definition, p) end
-  if definition.shardable then native.internal("procedure/steps/shardable").begin(definition, p, request) end
+  if definition.shardable then native.internal("engine/shardable").begin(definition, p, request) end
   if request.mode == "preflight" then return native.internal("procedure/start/preflight")(definition, p) end
   definitions.context.planning, definition.makes_changes = native.is_plan(), definitions.makes_changes(definition)
   if definition.makes_changes and (request.mode == "run" or request.mode == "plan") then
-    native.internal("procedure/start/host_names")(definition, p)
+    native.internal("engine/host_names")(definition, p)
   end
   for _, name in ipairs(definitions.targets(definition, p)) do run.targets[name] = true end
   held.locks_hosts = definition.makes_changes and not held.is_unlocked()
   local uses = site_file.uses_with(definition.uses)
-  record_key = uses.ssh and native.internal("procedure/others/record_setup").key(definition, uses)
+  record_key = uses.ssh and native.internal("locks/other_runs/record_setup").key(definition, uses)
   local fleet_options = prepare_fleet(definition, p, request)
   take_options(definition, request)
   if not native.is_plan() then
@@ -373,7 +373,7 @@ function main.run(procedure, request)
     about.summary = ("Roll back the run %s: %s"):format(request.run, about.summary)
   end
   if request.mode == "resume" and native.is_plan() then
-    return native.internal("procedure/plans/resume_plan").make(request, about,
+    return native.internal("procedure/start/resume_plan").make(request, about,
       function() run_script(definition, p) end)
   end
   native.about_run(about)
@@ -387,7 +387,7 @@ function main.run(procedure, request)
   if not run.resuming and not host_records then return work(definition, p, request) end
   local ok, result = raw_pcall(work, definition, p, request)
   if host_records and not native.is_stop(result) then host_records.flush(not ok) end
-  if run.resuming then native.internal("procedure/start/leftovers").tell() end
+  if run.resuming then native.internal("resume/leftovers").tell() end
   if not ok then raw_error(result, 0) end
   return result
 end

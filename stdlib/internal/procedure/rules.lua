@@ -1,15 +1,15 @@
 -- The rules of the engine, in the order in which each point of the step machine calls them (points.lua).
 local native = ...
 
-local attempts = native.internal("procedure/steps/attempts")
-local frames = native.internal("procedure/frame")
-local held = native.internal("procedure/locks/held")
-local points = native.internal("procedure/points")
-local ready_steps = native.internal("procedure/ready_steps")
-local run = native.internal("procedure/run")
+local attempts = native.internal("engine/attempts")
+local frames = native.internal("process/frame")
+local held = native.internal("process/held_locks")
+local points = native.internal("process/points")
+local ready_steps = native.internal("process/ready_steps")
+local run = native.internal("process/run")
 local site_file = native.internal("site/file")
-local skips = native.internal("procedure/questions/skips")
-local steps = native.internal("procedure/steps/step")
+local skips = native.internal("operator/questions/skips")
+local steps = native.internal("engine/step")
 
 ---@return boolean
 local function goes_forward() return run.mode == "run" end
@@ -18,7 +18,7 @@ local function goes_forward() return run.mode == "run" end
 local function resumes() return run.resuming and run.mode == "run" end
 
 ---@return boolean
-local function resumes_edited() return resumes() and native.internal("procedure/present/dropped_steps").is_active end
+local function resumes_edited() return resumes() and native.internal("resume/dropped_steps").is_active end
 
 ---@return boolean
 local function may_roll_back() return run.rolls_back or run.mode == "run" and run.on_failure ~= "stop" end
@@ -44,69 +44,69 @@ end
 ---@type { [1]: string, when: (fun(): any)? }[]
 local RULES = {
   -- The steps that an edited script no longer reaches are known, each with its place in the script.
-  { "procedure/present/dropped_steps" },
+  { "resume/dropped_steps" },
   -- A clean-up runs at the end of its group, also after a failure.
-  { "procedure/steps/cleanup" },
+  { "engine/cleanup" },
   -- A shard changes only hosts that its fleet has locked.
-  { "procedure/steps/shardable" },
+  { "engine/shardable" },
 
   -- No change stores a placeholder for a lost secret, or a new secret that an earlier step has not stored.
-  { "procedure/steps/unused_secret" },
+  { "resume/unused_secret" },
   -- A resume asks before it stores another value of a secret than earlier steps have stored.
   { "inputs/sent_secrets", when = sends_changes },
   -- A local file that a step sends counts as an input of the run.
-  { "procedure/start/inputs", when = sends_changes },
+  { "resume/inputs", when = sends_changes },
   -- Runs of other machines see this run on each ssh host before its first change there, and this run sees them.
-  { "procedure/others/host_records", when = has_host_records },
+  { "locks/other_runs/host_records", when = has_host_records },
 
   -- A resume asks before it works on a host that has left the inventory.
   { "inputs/departed_hosts" },
   -- A resume asks before it continues with edited inputs that finished steps have used.
   { "inputs/old_content" },
   -- No work begins with a lost variable, unless the operator accepts that.
-  { "procedure/past/variables", when = function() return run.id end },
+  { "engine/replay/variables", when = function() return run.id end },
   -- A resume asks before it continues without a finished step that an edit has removed or renamed.
-  { "procedure/present/dropped_check", when = resumes_edited },
+  { "resume/dropped_check", when = resumes_edited },
   -- A renamed step does not send its change a second time without a question.
-  { "procedure/present/repeated_work", when = resumes_edited },
+  { "resume/repeated_work", when = resumes_edited },
   -- No step begins after --until or `opshost pause`.
-  { "procedure/steps/pause" },
+  { "operator/questions/pause" },
   -- No run ends as done with a failed step that nobody has handled.
-  { "procedure/present/unreached", when = goes_forward },
+  { "resume/unreached", when = goes_forward },
   -- A resume reaches every finished step, or asks.
-  { "procedure/present/unvisited", when = resumes },
+  { "resume/unvisited", when = resumes },
 
   -- A resume asks the questions that the journal already shows before its first change.
-  { "procedure/questions/ask_first", when = function() return resumes() and not run.resume_plan end },
+  { "resume/ask_first", when = function() return resumes() and not run.resume_plan end },
   -- The function of a step runs only while the blocks around it are in effect.
-  { "procedure/steps/block" },
+  { "engine/block" },
   -- A check lasts until the change that it protects. Otherwise a resume checks again.
-  { "procedure/present/rechecks", when = frames.may_run_again },
+  { "resume/rechecks", when = frames.may_run_again },
   -- A rollback knows the checks before each step whose undo may restart a server.
-  { "procedure/rollback/restarts", when = may_roll_back },
+  { "rollback/restarts", when = may_roll_back },
   -- A rollback asks before it passes an irreversible step.
-  { "procedure/rollback/irreversible", when = may_roll_back },
+  { "rollback/irreversible", when = may_roll_back },
   -- A resume names the finished steps that the late work of a skipped host may have outdated.
-  { "procedure/present/late_work", when = resumes },
+  { "resume/late_work", when = resumes },
   -- A finished step runs again, or the operator keeps it, if its block was left since.
-  { "procedure/present/outdated_step", when = resumes },
+  { "resume/outdated_step", when = resumes },
 
   -- The error of a site's hook counts, also if a library has caught it.
-  { "procedure/steps/hook_errors" },
+  { "engine/hook_errors" },
   -- A hook of the site that matches no step is reported.
-  { "procedure/steps/step_hooks", when = function() return site_file.in_use.steps and not skips.items[1] end },
+  { "engine/step_hooks", when = function() return site_file.in_use.steps and not skips.items[1] end },
   -- A run names the handlers and checks that it skips because an earlier run has made their changes.
-  { "procedure/start/earlier_run", when = has_skipped_work },
+  { "locks/earlier_run", when = has_skipped_work },
   -- A run locks each host that it changes, and answers for the blocks of a run that it has replaced.
-  { "procedure/locks/locks", when = function() return run.mode ~= "plan" end },
+  { "locks/locks", when = function() return run.mode ~= "plan" end },
   -- A run whose hosts have failed within max_fail ends as failed.
-  { "procedure/steps/tolerated", when = goes_forward },
+  { "engine/tolerated", when = goes_forward },
   -- A handler that a caught failure has left out is named.
-  { "procedure/steps/due_handlers", when = has_handlers_to_check },
+  { "locks/due_handlers", when = has_handlers_to_check },
   -- A resume ends by comparing its ready steps with their targets.
   { "ensure/resume/comparison", when = function() return resumes() and ready_steps.all[1] end },
   -- A block that a run of another machine has left in effect is taken over or named.
-  { "procedure/others/foreign_blocks", when = has_host_records },
+  { "locks/other_runs/foreign_blocks", when = has_host_records },
 }
 
 local rules = {}

@@ -109,7 +109,7 @@ function output.page(value, write)
       native.show(("-- %s left; Enter: next page, a: all, q: stop -- "):format(text.counted(#lines - i + 1, "line")))
       local answer = native.read_line()
       -- At a failed step, the live progress would take this for a question, and repeat it after each line.
-      local may_erase = native.globals.os.getenv("TERM") ~= "dumb" and not native.internal("procedure/run").id
+      local may_erase = native.globals.os.getenv("TERM") ~= "dumb" and not native.internal("process/run").id
       if may_erase then native.show(answer and "\27[A\r\27[J" or "\r\27[K") end
       if answer ~= "" and answer ~= "a" then
         native.write(output.note(text.counted(#lines - i + 1, "line") .. " not shown"))

@@ -95,7 +95,7 @@ local function task_source(part, written)
     part.text ~= "" and "\n" .. part.text)
   if part.is_conditional then table.insert(written.conditional, name) end
   if part.undo then table.insert(written.undos, name) end
-  -- These words would make it a fence, which a resume asks about again (procedure/questions/manual.lua).
+  -- These words would make it a fence, which a resume asks about again (ctx/manual.lua).
   local words = (name .. " " .. shown):lower()
   return ('ctx:manual("%s", { %stext = %s%s })'):format(name,
     (words:find("%f[%a]fenc") or words:find("make sure")) and "recheck = false, " or "", long_string(shown, "\n"),

@@ -1,8 +1,8 @@
 -- Runs on the machine with the copies, whose state directory has the runs of the whole team. See machine.ask.
 local native = ...
 
-local index = native.internal("history/index")
-local messages = native.internal("history/messages")
+local index = native.internal("journal/index")
+local messages = native.internal("operator/messages")
 local text = native.internal("front/text")
 
 local answers = {}
@@ -53,7 +53,7 @@ function answers.holders(given) return native.lock_holders_for(given.names, give
 
 ---@param given { hosts: string[] }
 ---@return table[]  UnfinishedRun of ops.procedure
-function answers.locking_runs(given) return native.internal("history/locking_runs")(given.hosts) end
+function answers.locking_runs(given) return native.internal("journal/locking_runs")(given.hosts) end
 
 ---@param given { id: string, options: history.LaterRunOptions }
 ---@return team.LaterRuns

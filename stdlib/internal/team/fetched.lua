@@ -133,7 +133,7 @@ end
 ---@return nil
 function fetched.enter(request)
   local folder = native.run_folder()
-  local history = native.internal("history/run").read(folder)
+  local history = native.internal("journal/run").read(folder)
   checkout, last_record = request.own_checkout, native.fetched_records(folder.path)
   has_continued = history.sessions[#history.sessions].first.n > last_record
   for _, change in ipairs(history.changes) do

@@ -12,7 +12,7 @@ local native = ...
 return function(folder, options)
   local warn, found = native.warn, { warnings = {} }
   native.warn = function(message) table.insert(found.warnings, message) end
-  local ok, result = native.pcall(native.internal("procedure/others/later_runs"), folder, options)
+  local ok, result = native.pcall(native.internal("journal/other_runs/later_runs"), folder, options)
   native.warn = warn
   if not ok and (native.is_stop(result) or not native.is_error(result)) then error(result, 0) end
   found.ignored = ok and result or nil

@@ -1,4 +1,4 @@
--- As procedure/others/later_runs.lua, and also among the runs of the team.
+-- As journal/other_runs/later_runs.lua, and also among the runs of the team.
 local native = ...
 
 local text = native.internal("front/text")
@@ -8,7 +8,7 @@ local text = native.internal("front/text")
 ---@param may_be_unknown boolean?  if the machine with the copies does not answer, warn instead of raising
 ---@return string[]?  the ids of the runs that `ignore` has overridden
 return function(folder, options, may_be_unknown)
-  if not native.copy_target() then return native.internal("procedure/others/later_runs")(folder, options) end
+  if not native.copy_target() then return native.internal("journal/other_runs/later_runs")(folder, options) end
   local machine = native.internal("team/machine")
   local here = native.internal("team/later_run_check")(folder, options)
   local there, failure = machine.try(machine.ask, "later_runs", { id = folder.id, options = options })

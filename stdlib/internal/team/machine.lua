@@ -124,9 +124,9 @@ end
 ---@return boolean
 function machine.use_of_run(folder, given)
   local stored = native.parse_json(native.file_bytes(folder.path .. LOGIN_FILE, 0, 65536) or "null")
-  local start = (native.internal("history/index").summary(folder) or {}).start
+  local start = (native.internal("journal/index").summary(folder) or {}).start
   if not start or not (stored or start.copy) then return false end
-  local run = native.internal("history/run").read(folder, 0)
+  local run = native.internal("journal/run").read(folder, 0)
   if run.is_copy or not run.journal_copy then return false end
   local target = run.journal_copy
   local is_own_choice = run.sessions[#run.sessions].first.n > native.fetched_records(folder.path)

@@ -1,9 +1,9 @@
 -- The runs of the team, as this machine sees them.
 local native = ...
 
-local index = native.internal("history/index")
+local index = native.internal("journal/index")
 local machine = native.internal("team/machine")
-local messages = native.internal("history/messages")
+local messages = native.internal("operator/messages")
 local text = native.internal("front/text")
 
 ---@class team.CopyState
@@ -132,14 +132,14 @@ end
 function runs.locking(hosts)
   local project = native.project or {}
   if not native.copy_target() and project.journal_copy then machine.use(project.journal_copy, native.project) end
-  if not native.copy_target() then return native.internal("history/locking_runs")(hosts) end
+  if not native.copy_target() then return native.internal("journal/locking_runs")(hosts) end
   local there, failure = machine.try(function()
     if native.is_copy_machine_here() then return {} end
     runs.refresh_unfinished()
     return machine.ask("locking_runs", { hosts = hosts })
   end)
   if failure then native.warn("the team's runs are unknown: " .. failure.message) end
-  local found = native.internal("history/locking_runs")(hosts)
+  local found = native.internal("journal/locking_runs")(hosts)
   for _, run in ipairs(there or {}) do
     if not runs.find_here(run.run) then found[#found + 1] = run end
   end

@@ -1,9 +1,9 @@
 -- Gives a run the copy of its journal, and shows it the locks of the team's runs.
 local native = ...
 
-local held = native.internal("procedure/locks/held")
+local held = native.internal("process/held_locks")
 local machine = native.internal("team/machine")
-local run = native.internal("procedure/run")
+local run = native.internal("process/run")
 local runs = native.internal("team/runs")
 local text = native.internal("front/text")
 

@@ -12,7 +12,7 @@ local function shortened(list) return text.first_of(list, MOST_LISTED) end
 ---@param folder history.Folder
 ---@return string
 return function(folder)
-  local run = native.internal("history/run").read(folder)
+  local run = native.internal("journal/run").read(folder)
   local start, last = run.start, run.sessions[#run.sessions].first
   local lines = { ("Taking over the run %s from %s:"):format(run.id, last.who_text) }
   ---@param name string

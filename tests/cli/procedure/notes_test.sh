@@ -7,7 +7,7 @@ export OPSHOST_STATE=$PWD/state
 
 # Each line has the name, the kind and the path of a note.
 sed -nE 's/^notes\.(\w+) = (fact|mark)[ (]"([^"]*)".*/\1 \2 \3/p' \
-  "$OPSHOST_SOURCE/stdlib/internal/procedure/records/notes.lua" >declared
+  "$OPSHOST_SOURCE/stdlib/internal/journal/notes.lua" >declared
 holds "the declarations are found" test "$(wc -l <declared)" -gt 80
 same "notes that C++ declares differently" "" "$(
   sed -nE 's/^inline constexpr Note \w+\{"(\w+)", "(\w+)", "(.*)"\};/\2 \1 \3/p' \

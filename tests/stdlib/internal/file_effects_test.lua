@@ -36,7 +36,7 @@ require "support.with_natives"(function(native, case)
   end)
 
   case("a script's writes are found behind escapes, continued lines and stray quotes", function()
-    local command_paths = native.internal("procedure/records/command_paths")
+    local command_paths = native.internal("journal/command_paths")
     for script, expected in pairs {
       ['echo "a \\" b" >/x'] = { path = "/x" },
       ["rm -f \\\n  /x"] = { path = "/x", deletes = true },

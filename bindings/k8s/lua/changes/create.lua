@@ -51,7 +51,7 @@ local function is_made(item, begun, note)
   if not may_vanish(item.kind) then return false end
   local failure = native.new_error("k8s.not_found", handles.name_of(object)
     .. " is not there, but may have been created, have ended, and been removed", { target = item.cluster.name })
-  return not native.internal("procedure/questions/doubt").repeats_finished(native.step_path(), "vanished", failure)
+  return not native.internal("operator/questions/doubt").repeats_finished(native.step_path(), "vanished", failure)
 end
 
 --- Sends an object, whose address is that of its kind. `object` is the state of its handle.

@@ -3,7 +3,7 @@
 local native = ...
 
 local digest = native.internal("inputs/digest")
-local procedure = native.internal("procedure/run")
+local procedure = native.internal("process/run")
 
 local kept_secrets = {}
 

@@ -3,7 +3,7 @@
 local native = ...
 
 local documents = native.internal("k8s/documents")
-local notes = native.internal("procedure/records/notes")
+local notes = native.internal("journal/notes")
 local step_kind = native.internal("step_kind")
 
 local noted = {}

@@ -45,7 +45,7 @@ local function set(self, fields, options)
   local body = documents.for_server(fields, object.kind, object.name)
   local more = { lists = "merge", timeout = options.timeout }
   if not native.is_plan() then
-    native.internal("procedure/frame").scoped({ filled = { "lists" } }, change.send, self, "set", body, more)
+    native.internal("process/frame").scoped({ filled = { "lists" } }, change.send, self, "set", body, more)
     return
   end
   -- A plan has the call without `lists`, because a value that only the run knows may be a list.

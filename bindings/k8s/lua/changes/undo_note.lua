@@ -10,7 +10,7 @@ local one_way = native.internal("k8s/changes/one_way")
 local owned_fields = native.internal("k8s/changes/owned_fields")
 local ownership = native.internal("k8s/changes/ownership")
 local preview = native.internal("k8s/changes/preview")
-local procedure = native.internal("procedure/run")
+local procedure = native.internal("process/run")
 local secret_values = native.internal("k8s/changes/secret_values")
 
 local undo_note = {}

@@ -2,7 +2,7 @@
 -- not read that, clusters are told apart by their authority and the server's path, else by the server's address.
 local native = ...
 
-local notes = native.internal("procedure/records/notes")
+local notes = native.internal("journal/notes")
 local requests = native.internal("k8s/connection/requests")
 local waiting = native.internal("waiting")
 

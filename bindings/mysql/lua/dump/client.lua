@@ -172,7 +172,7 @@ end
 ---@return any ...
 function client.on_this_machine(fn, ...)
   if native.frame() == 0 or not native.pcall(native.check_callee_uses, { mysql = "change" }) then return fn(...) end
-  local frames = native.internal("procedure/frame")
+  local frames = native.internal("process/frame")
   -- A guard is checked within the call, and needs the procedure's own modules.
   local uses = { mysql = "change" }
   for name, effect in pairs(frames.current().uses or {}) do uses[name] = effect end

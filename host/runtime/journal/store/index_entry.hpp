@@ -14,7 +14,7 @@ namespace trait {
 inline constexpr unsigned kChanging = 1U << 0U;    ///< it may have changed something
 inline constexpr unsigned kUnfinished = 1U << 1U;  ///< it may need a resume or a clean-up
 inline constexpr unsigned kAbandoned = 1U << 2U;
-inline constexpr unsigned kHandlersDue = 1U << 3U;  ///< stdlib/internal/procedure/steps/due_handlers.lua
+inline constexpr unsigned kHandlersDue = 1U << 3U;  ///< stdlib/internal/locks/due_handlers.lua
 inline constexpr unsigned kScript = 1U << 4U;       ///< a plain script or a prompt
 inline constexpr unsigned kPrompt = 1U << 5U;
 inline constexpr unsigned kStatus = 1U << 6U;  ///< see is_status_run

@@ -31,7 +31,7 @@ class TargetLocks {
 /// these locks, too.
 ValueList lock_holders(const std::vector<std::string>& targets, const std::string& id);
 
-/// True for a command that no process has seen to end (stdlib/internal/procedure/locks/hand_over.lua).
+/// True for a command that no process has seen to end (stdlib/internal/locks/hand_over.lua).
 bool blocks_other_runs(const Change& change);
 
 /// Releases the targets of an abandoned run.

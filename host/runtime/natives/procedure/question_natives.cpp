@@ -65,7 +65,7 @@ class LineWait final : public fiber::Waiter, public fiber::PersonWait, public st
   StopReason stopped_ = StopReason::none;
 };
 
-/// The plan of a resume shows each question in place of a person (stdlib/internal/procedure/plans/resume_plan.lua).
+/// The plan of a resume shows each question in place of a person (stdlib/internal/procedure/start/resume_plan.lua).
 bool has_terminal(const Context* context) {
   const bool plans_resume = context->run != nullptr && context->run->destination() == journal::Destination::memory;
   return plans_resume || terminal().has_value();

@@ -2,10 +2,10 @@
 -- provider's id. They start only while it runs, and they lose its network when it stops.
 local native = ...
 
-local facts = native.internal("procedure/steps/step_facts")
+local facts = native.internal("process/step_facts")
 local health = native.internal("ensure/containers/container_health")
 local model = native.internal("ensure/model")
-local notes = native.internal("procedure/records/notes")
+local notes = native.internal("journal/notes")
 local replacement = native.internal("docker/replacement")
 local resource_obstacles = native.internal("ensure/resource_obstacles")
 local text = native.internal("front/text")

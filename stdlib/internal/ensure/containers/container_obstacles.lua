@@ -3,11 +3,11 @@
 local native = ...
 
 local dependents = native.internal("ensure/containers/container_dependents")
-local facts = native.internal("procedure/steps/step_facts")
+local facts = native.internal("process/step_facts")
 local model = native.internal("ensure/model")
-local obstacles = native.internal("procedure/rollback/obstacles")
+local obstacles = native.internal("process/obstacles")
 local resource_obstacles = native.internal("ensure/resource_obstacles")
-local run = native.internal("procedure/run")
+local run = native.internal("process/run")
 local settings = native.internal("ensure/containers/container_settings")
 local text = native.internal("front/text")
 

@@ -81,7 +81,7 @@ function content.edit_goal(target, path, options, is_secret, edit, parts)
   ---@cast undo function
   ---@cast is_undone function
   local function after_skip(action, step)
-    return native.internal("procedure/questions/skips").has_skipped_undos()
+    return native.internal("operator/questions/skips").has_skipped_undos()
       and native.internal("ensure/paths/shared_file")[action]({ target = target, goal = goal, options = options,
         is_secret = is_secret, limit = LARGEST_EDIT, apply = edit, goal_of = content.edit_goal }, step)
   end

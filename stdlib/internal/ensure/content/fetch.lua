@@ -2,7 +2,7 @@
 -- checksum and can read an archive.
 local native = ...
 
-local frames = native.internal("procedure/frame")
+local frames = native.internal("process/frame")
 local model = native.internal("ensure/model")
 local Spool = native.internal("ensure/content/spool")
 local states = native.internal("ensure/paths/states")

@@ -1,7 +1,7 @@
 -- A file of this machine that a step sends. It is read only when the step runs, so a rollback does not need it.
 local native = ...
 
-local frames = native.internal("procedure/frame")
+local frames = native.internal("process/frame")
 local states = native.internal("ensure/paths/states")
 local with_local_reads = native.internal("with_local_reads")
 local machine = native.globals.require("local")

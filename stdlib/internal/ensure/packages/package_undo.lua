@@ -2,7 +2,7 @@
 local native = ...
 
 local backups = native.internal("ensure/paths/backups")
-local handled = native.internal("procedure/steps/handled_services")
+local handled = native.internal("engine/handled_services")
 local model = native.internal("ensure/model")
 local package_plan = native.internal("ensure/packages/package_plan")
 local resource_obstacles = native.internal("ensure/resource_obstacles")

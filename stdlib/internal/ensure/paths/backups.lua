@@ -3,7 +3,7 @@
 local native = ...
 
 local connections = native.internal("connections")
-local facts = native.internal("procedure/steps/step_facts")
+local facts = native.internal("process/step_facts")
 
 local backups = {}
 

@@ -4,8 +4,8 @@ local native = ...
 
 local backups = native.internal("ensure/paths/backups")
 local model = native.internal("ensure/model")
-local notes = native.internal("procedure/records/notes")
-local obstacles = native.internal("procedure/rollback/obstacles")
+local notes = native.internal("journal/notes")
+local obstacles = native.internal("process/obstacles")
 local path_obstacles = native.internal("ensure/paths/path_obstacles")
 local probe = native.internal("ensure/paths/probe")
 local scripts = native.internal("ensure/paths/path_scripts")

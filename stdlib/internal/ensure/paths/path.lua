@@ -3,8 +3,8 @@ local native = ...
 
 local backups = native.internal("ensure/paths/backups")
 local check_arguments = native.internal("ensure/paths/path_arguments")
-local frames = native.internal("procedure/frame")
-local rejected = native.internal("procedure/records/rejected")
+local frames = native.internal("process/frame")
+local rejected = native.internal("journal/rejected")
 local privacy = native.internal("ensure/paths/privacy")
 local probe = native.internal("ensure/paths/probe")
 local states = native.internal("ensure/paths/states")

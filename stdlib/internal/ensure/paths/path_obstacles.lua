@@ -1,12 +1,12 @@
--- The obstacles of the undos of steps on paths, in the form that procedure/rollback/obstacles.lua takes.
+-- The obstacles of the undos of steps on paths, in the form that process/obstacles.lua takes.
 local native = ...
 
-local causes = native.internal("procedure/rollback/obstacle_cause")
+local causes = native.internal("rollback/obstacle_cause")
 local model = native.internal("ensure/model")
-local obstacles = native.internal("procedure/rollback/obstacles")
+local obstacles = native.internal("process/obstacles")
 local probe = native.internal("ensure/paths/probe")
-local run = native.internal("procedure/run")
-local ready_steps = native.internal("procedure/ready_steps")
+local run = native.internal("process/run")
+local ready_steps = native.internal("process/ready_steps")
 local scripts = native.internal("ensure/paths/path_scripts")
 local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
@@ -191,7 +191,7 @@ end
 ---@param timeout number
 ---@return procedure.KeptLink[]
 local function skipped_links(target, timeout)
-  local skipped = native.internal("procedure/questions/skips").steps
+  local skipped = native.internal("operator/questions/skips").steps
   return text.map(next(skipped) and path_obstacles.can_check() and ready_steps.all or {}, function(ready)
     if ready.kind ~= "link" or ready.target.id ~= target.id or not skipped[ready.step.path] then return nil end
     local name = ready.goals[1].subject
@@ -220,7 +220,7 @@ end
 ---@param path string
 ---@return boolean
 local function comes_back(target, path)
-  for _, list in ipairs(native.internal("procedure/records/subjects").changes_on(target.id, { path })) do
+  for _, list in ipairs(native.internal("journal/subjects").changes_on(target.id, { path })) do
     for _, effect in ipairs((list.relation == "at" or list.relation == "above") and list.entries or {}) do
       local is_open = run.undos[effect.step] and not (native.step_state(step_kind.undo_of(effect.step)) or {}).finished
       if effect.deletes and is_open and not model.of(target).paths[effect.subjects[1]] then return true end

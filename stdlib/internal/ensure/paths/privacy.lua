@@ -3,7 +3,7 @@ local native = ...
 
 local classifier = native.internal("secrets/classifier")
 local exposure = native.internal("ensure/exposure")
-local run = native.internal("procedure/run")
+local run = native.internal("process/run")
 local saved_changes = native.internal("plan/saved_changes")
 
 local privacy = {}

@@ -2,8 +2,8 @@
 local native = ...
 
 local fan_out = native.internal("fan_out")
-local index = native.internal("history/index")
-local notes = native.internal("procedure/records/notes")
+local index = native.internal("journal/index")
+local notes = native.internal("journal/notes")
 local text = native.internal("front/text")
 
 -- $1 is the directory of the run, and $2 its nonce: another run with the same id may have backups there too.

@@ -3,7 +3,7 @@
 -- a backup of its own, under the path of the undo.
 local native = ...
 
-local facts = native.internal("procedure/steps/step_facts")
+local facts = native.internal("process/step_facts")
 local line_reversal = native.internal("ensure/content/line_reversal")
 local model = native.internal("ensure/model")
 local path_undo = native.internal("ensure/paths/path_undo")

@@ -1,7 +1,7 @@
 -- A directory of this machine that a step sends: its entries with their checksums, and tar archives of them.
 local native = ...
 
-local frames = native.internal("procedure/frame")
+local frames = native.internal("process/frame")
 local states = native.internal("ensure/paths/states")
 local text = native.internal("front/text")
 local with_local_reads = native.internal("with_local_reads")

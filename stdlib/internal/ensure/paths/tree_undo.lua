@@ -2,9 +2,9 @@
 local native = ...
 
 local backups = native.internal("ensure/paths/backups")
-local facts = native.internal("procedure/steps/step_facts")
+local facts = native.internal("process/step_facts")
 local model = native.internal("ensure/model")
-local obstacles = native.internal("procedure/rollback/obstacles")
+local obstacles = native.internal("process/obstacles")
 local path_obstacles = native.internal("ensure/paths/path_obstacles")
 local probe = native.internal("ensure/paths/probe")
 local resource = native.internal("ensure/resource")

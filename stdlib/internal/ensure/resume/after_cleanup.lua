@@ -2,12 +2,12 @@
 -- steps may have changed its subject or its source on purpose. So it compares with what the run has left there last.
 local native = ...
 
-local effects = native.internal("procedure/records/effects")
+local effects = native.internal("journal/effects")
 local outcomes = native.internal("ensure/resume/outcome")
 local probe = native.internal("ensure/paths/probe")
-local reopened = native.internal("procedure/present/reopened")
+local reopened = native.internal("engine/reopened")
 local states = native.internal("ensure/paths/states")
-local subjects = native.internal("procedure/records/subjects")
+local subjects = native.internal("journal/subjects")
 local text = native.internal("front/text")
 
 -- Seconds. The checksum of a large file takes minutes.
@@ -104,7 +104,7 @@ end
 
 ---@param target ensure.Target
 ---@param goals ensure.Goal[]
----@param step table  as procedure/steps/step.lua has it
+---@param step table  as engine/step.lua has it
 ---@param record table  native.step_state
 ---@return procedure.Reopened
 return function(target, goals, step, record)

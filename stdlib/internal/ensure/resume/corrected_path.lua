@@ -1,13 +1,13 @@
 -- A step with the option `name` keeps its name when the operator corrects its path. Its record and its backup belong to
 -- the old path, so it continues under a new name, and the old step counts as dropped
--- (procedure/present/dropped_steps.lua).
+-- (resume/dropped_steps.lua).
 local native = ...
 
 local backups = native.internal("ensure/paths/backups")
-local dropped = native.internal("procedure/present/dropped_steps")
-local frames = native.internal("procedure/frame")
+local dropped = native.internal("resume/dropped_steps")
+local frames = native.internal("process/frame")
 local records = native.internal("ensure/resume/record")
-local run = native.internal("procedure/run")
+local run = native.internal("process/run")
 local script_reads = native.internal("inputs/script_reads")
 
 --- False if the run itself may have changed the path, as with a directory that the script finds by reading a link.

@@ -2,7 +2,7 @@
 local native = ...
 
 local digest = native.internal("inputs/digest")
-local frames = native.internal("procedure/frame")
+local frames = native.internal("process/frame")
 local text = native.internal("front/text")
 
 --- Empty: the target is as it should be.

@@ -1,8 +1,8 @@
 -- A skip changes the order of a rollback: the undo of an earlier step can finish before the undo of a later one.
 local native = ...
 
-local subjects = native.internal("procedure/records/subjects")
-local undo_order = native.internal("procedure/records/undo_order")
+local subjects = native.internal("journal/subjects")
+local undo_order = native.internal("journal/undo_order")
 
 ---@param path string
 ---@return number

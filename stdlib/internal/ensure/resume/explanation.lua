@@ -1,14 +1,14 @@
 -- Decides whether later work explains a difference that the last comparison has found.
 local native = ...
 
-local cleanup = native.internal("procedure/steps/cleanup")
+local cleanup = native.internal("engine/cleanup")
 local difference = native.internal("ensure/resume/difference")
-local effects = native.internal("procedure/records/effects")
+local effects = native.internal("journal/effects")
 local later_changes = native.internal("ensure/resume/later_changes")
-local notes = native.internal("procedure/records/notes")
-local run = native.internal("procedure/run")
+local notes = native.internal("journal/notes")
+local run = native.internal("process/run")
 local step_kind = native.internal("step_kind")
-local subjects = native.internal("procedure/records/subjects")
+local subjects = native.internal("journal/subjects")
 local text = native.internal("front/text")
 
 --- True if the clean-up that was registered right before the step has reverted it, as for a maintenance flag.

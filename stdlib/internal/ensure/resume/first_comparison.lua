@@ -2,12 +2,12 @@
 -- and somebody may have started the stopped primary, or deployed a newer release.
 local native = ...
 
-local checks = native.internal("procedure/present/checks")
-local doubt = native.internal("procedure/questions/doubt")
+local checks = native.internal("resume/checks")
+local doubt = native.internal("operator/questions/doubt")
 local edits = native.internal("inputs/edits")
-local frames = native.internal("procedure/frame")
+local frames = native.internal("process/frame")
 local repetition = native.internal("ensure/resume/repetition")
-local run = native.internal("procedure/run")
+local run = native.internal("process/run")
 local text = native.internal("front/text")
 
 local MOST_NAMED = 20
@@ -23,7 +23,7 @@ local latch
 ---@param most integer
 ---@return string
 local function listing(entries, most)
-  return text.listing(text.map(entries, native.internal("history/comparison").line), most)
+  return text.listing(text.map(entries, native.internal("journal/last_comparison").line), most)
 end
 
 --- Ends this process. host/cli/run/procedure_run.cpp starts the resume again, which then reaches the steps.
@@ -69,7 +69,7 @@ local function compare(steps)
 end
 
 local function compare_waiting()
-  while latch do native.internal("procedure/lanes").await_shared(latch, "the comparison of the finished steps") end
+  while latch do native.internal("process/lanes").await_shared(latch, "the comparison of the finished steps") end
   if run.aborted then error(run.aborted, 0) end
   local steps, own = waiting, native.latch()
   waiting, latch = {}, own

@@ -1,8 +1,8 @@
 -- Finds the changes that can explain why a subject is not as its ready step has left it.
 local native = ...
 
-local effects = native.internal("procedure/records/effects")
-local subjects = native.internal("procedure/records/subjects")
+local effects = native.internal("journal/effects")
+local subjects = native.internal("journal/subjects")
 local text = native.internal("front/text")
 
 ---@class ensure.LaterChanges
@@ -78,7 +78,7 @@ local other_runs
 --- The runs that have worked since this one began. A damaged one was already reported by the check for later runs.
 ---@return history.Footprint[]
 local function read_other_runs()
-  local footprint, own = native.internal("history/footprint"), native.run_folder()
+  local footprint, own = native.internal("journal/footprint"), native.run_folder()
   local start = (native.run_summary(own) or {}).start
   return text.map(start and footprint.runs_after(own, start) or {}, function(folder)
     return (footprint.try_read(folder, ""))

@@ -2,9 +2,9 @@
 -- step before its change.
 local native = ...
 
-local footprint = native.internal("history/footprint")
+local footprint = native.internal("journal/footprint")
 local records = native.internal("ensure/resume/record")
-local run = native.internal("procedure/run")
+local run = native.internal("process/run")
 local text = native.internal("front/text")
 
 ---@type history.Obstacle[]?
@@ -16,14 +16,14 @@ return function(ready)
   if run.options.ignore_later_runs or run.shard or native.is_plan() then return end
   local folder = native.run_folder()
   later_runs = later_runs
-    or native.internal("procedure/others/stored_runs")(folder, { rolls_back = false, with_all = true })
+    or native.internal("journal/other_runs/stored_runs")(folder, { rolls_back = false, with_all = true })
   if not later_runs[1] then return end
   local own = footprint.of_ready_step { subjects = ready.subjects, left = records.read(ready.step.path) }
   for _, later in ipairs(later_runs) do
     local change = later.overlap and later.overlap:on_subjects(own, false)[1]
     if change then
       local message = text.join("\n", ('the step "%s" would overwrite a change of the later run %s: %s'):format(
-        ready.step.path, later.id, native.printable(native.internal("history/run").without_checksums(change.call))),
+        ready.step.path, later.id, native.printable(native.internal("journal/run").without_checksums(change.call))),
         "Check that change and add --ignore-later-runs, or abandon this run")
       -- An error would be caught by ctx:try, or counted as one failed item.
       run.refuse(message, native.new_error("procedure.refused", message,

@@ -3,20 +3,20 @@
 local native = ...
 
 local difference = native.internal("ensure/resume/difference")
-local doubt = native.internal("procedure/questions/doubt")
+local doubt = native.internal("operator/questions/doubt")
 local edits = native.internal("inputs/edits")
-local effects = native.internal("procedure/records/effects")
-local frames = native.internal("procedure/frame")
-local handler_rounds = native.internal("procedure/records/handler_rounds")
+local effects = native.internal("journal/effects")
+local frames = native.internal("process/frame")
+local handler_rounds = native.internal("journal/handler_rounds")
 local later_changes = native.internal("ensure/resume/later_changes")
-local notes = native.internal("procedure/records/notes")
+local notes = native.internal("journal/notes")
 local old_content = native.internal("inputs/old_content")
 local records = native.internal("ensure/resume/record")
-local run = native.internal("procedure/run")
+local run = native.internal("process/run")
 local script_reads = native.internal("inputs/script_reads")
 local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
-local undo_order = native.internal("procedure/records/undo_order")
+local undo_order = native.internal("journal/undo_order")
 
 ---@class ensure.Finished
 ---@field ready ensure.Ready
@@ -181,7 +181,7 @@ function Finished:is_removed_by(position, commands)
 end
 
 --- True if a clean-up names the subject, as one that removes a maintenance flag does. That clean-up would not run a
---- second time. What a clean-up has reverted after a failure is reopened by procedure/present/reopened.lua.
+--- second time. What a clean-up has reverted after a failure is reopened by engine/reopened.lua.
 ---@param position integer
 ---@param commands procedure.Effect[]
 ---@return boolean

@@ -2,9 +2,9 @@
 local native = ...
 
 local digest = native.internal("inputs/digest")
-local effects = native.internal("procedure/records/effects")
-local frames = native.internal("procedure/frame")
-local notes = native.internal("procedure/records/notes")
+local effects = native.internal("journal/effects")
+local frames = native.internal("process/frame")
+local notes = native.internal("journal/notes")
 local script_reads = native.internal("inputs/script_reads")
 local text = native.internal("front/text")
 

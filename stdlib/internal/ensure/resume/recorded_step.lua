@@ -2,9 +2,9 @@
 local native = ...
 
 local backups = native.internal("ensure/paths/backups")
-local facts = native.internal("procedure/steps/step_facts")
-local notes = native.internal("procedure/records/notes")
-local ready_steps = native.internal("procedure/ready_steps")
+local facts = native.internal("process/step_facts")
+local notes = native.internal("journal/notes")
+local ready_steps = native.internal("process/ready_steps")
 local text = native.internal("front/text")
 
 ---@class ensure.RecordedPath
@@ -76,7 +76,7 @@ end
 ---@return ensure.RecordedPath?  nil: it is no step on a path
 function recorded_step.read(step)
   -- Its path and its login would come from a fetched journal.
-  local fetched = native.internal("procedure/run").fetched
+  local fetched = native.internal("process/run").fetched
   if fetched and fetched.steps[step.path] then return nil end
   if known[step.path] == nil then known[step.path] = read(step) or false end
   return known[step.path] or nil

@@ -4,7 +4,7 @@ local native = ...
 local later_changes = native.internal("ensure/resume/later_changes")
 local records = native.internal("ensure/resume/record")
 local repetition = native.internal("ensure/resume/repetition")
-local run = native.internal("procedure/run")
+local run = native.internal("process/run")
 local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
 

@@ -3,20 +3,20 @@
 -- and handlers then follow as for any other unfinished step.
 local native = ...
 
-local checks = native.internal("procedure/present/checks")
+local checks = native.internal("resume/checks")
 local difference = native.internal("ensure/resume/difference")
 local digest = native.internal("inputs/digest")
 local edits = native.internal("inputs/edits")
-local facts = native.internal("procedure/steps/step_facts")
-local frames = native.internal("procedure/frame")
-local lanes = native.internal("procedure/lanes")
-local notes = native.internal("procedure/records/notes")
-local probe = native.internal("procedure/steps/probe")
+local facts = native.internal("process/step_facts")
+local frames = native.internal("process/frame")
+local lanes = native.internal("process/lanes")
+local notes = native.internal("journal/notes")
+local probe = native.internal("engine/probe")
 local records = native.internal("ensure/resume/record")
-local run = native.internal("procedure/run")
-local subjects = native.internal("procedure/records/subjects")
+local run = native.internal("process/run")
+local subjects = native.internal("journal/subjects")
 local text = native.internal("front/text")
-local undo_order = native.internal("procedure/records/undo_order")
+local undo_order = native.internal("journal/undo_order")
 
 local repetition = {
   --- The ready steps that this resume or its plan has reached, in that order.
@@ -128,7 +128,7 @@ end
 local function is_answered(key)
   local mark = notes.answer(key):read() or {}
   -- A plan does not record its options.
-  local given = native.is_plan() and native.internal("procedure/questions/answers").given(key)
+  local given = native.is_plan() and native.internal("operator/questions/answers").given(key)
   return (given or mark.answer) == "repeat"
 end
 

@@ -3,9 +3,9 @@ local native = ...
 
 local classifier = native.internal("secrets/classifier")
 local content = native.internal("ensure/content/content")
-local frames = native.internal("procedure/frame")
+local frames = native.internal("process/frame")
 local line_match = native.internal("ensure/content/line_match")
-local run = native.internal("procedure/run")
+local run = native.internal("process/run")
 local saved_changes = native.internal("plan/saved_changes")
 local split_lines = native.internal("ensure/content/split_lines")
 local step = native.internal("ensure/step")

@@ -4,8 +4,8 @@ local native = ...
 
 local jobs = native.internal("ensure/steps/manifest_jobs")
 local make_step = native.internal("ensure/step")
-local obstacles = native.internal("procedure/rollback/obstacles")
-local ready_steps = native.internal("procedure/ready_steps")
+local obstacles = native.internal("process/obstacles")
+local ready_steps = native.internal("process/ready_steps")
 local step_kind = native.internal("step_kind")
 local target_of = native.internal("ensure/handle_target")
 local text = native.internal("front/text")

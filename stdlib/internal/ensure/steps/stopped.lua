@@ -1,15 +1,15 @@
 -- Ensure:stopped: a ctx:during block in which a service is stopped.
 local native = ...
 
-local during = native.internal("procedure/steps/during")
-local frames = native.internal("procedure/frame")
-local notes = native.internal("procedure/records/notes")
+local during = native.internal("ctx/during")
+local frames = native.internal("process/frame")
+local notes = native.internal("journal/notes")
 local other_units = native.internal("ensure/other_units")
 local resource = native.internal("ensure/resource")
-local run = native.internal("procedure/run")
+local run = native.internal("process/run")
 local service_log = native.internal("service_log")
 local start_limit = native.internal("start_limit")
-local step_facts = native.internal("procedure/steps/step_facts")
+local step_facts = native.internal("process/step_facts")
 local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
 local waiting = native.internal("waiting")

@@ -1,8 +1,8 @@
 -- The end of a report: questions, facts, who worked on the run, and what was run.
 local native = ...
 
-local notes = native.internal("procedure/records/notes")
-local Run = native.internal("history/run")
+local notes = native.internal("journal/notes")
+local Run = native.internal("journal/run")
 local text = native.internal("front/text")
 
 local MODES = { resume = "Resumed", cleanup = "Clean-ups run", rollback = "Rollback begun" }

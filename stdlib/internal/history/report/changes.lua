@@ -1,7 +1,7 @@
 -- The changes in a report: each call with its diff, output and error.
 local native = ...
 
-local Run = native.internal("history/run")
+local Run = native.internal("journal/run")
 local text = native.internal("front/text")
 
 local changes = {}

@@ -1,8 +1,8 @@
 -- An HTML page in which no text of a server can become markup: markup is a literal format, and text is its argument.
 local native = ...
 
-local messages = native.internal("history/messages")
-local Run = native.internal("history/run")
+local messages = native.internal("operator/messages")
+local Run = native.internal("journal/run")
 
 ---@class report.Html
 ---@field run history.Run

@@ -1,10 +1,10 @@
 -- The HTML report of a run: its summary, what failed, and the other sections in their order.
 local native = ...
 
-local command = native.internal("history/command")
+local command = native.internal("operator/command")
 local Html = native.internal("history/report/html")
-local next_commands = native.internal("history/next_commands")
-local Run = native.internal("history/run")
+local next_commands = native.internal("operator/next_commands")
+local Run = native.internal("journal/run")
 local text = native.internal("front/text")
 
 local MOST_HOSTS, MOST_STEPS = 4, 10
@@ -129,7 +129,7 @@ end
 local function add_trouble(page)
   local run = page.run
   local last, is_done = run.sessions[#run.sessions], run.state == "done" and not overlooked_code(run)
-  local differences = text.map(run:comparison().differences, native.internal("history/comparison").line)
+  local differences = text.map(run:comparison().differences, native.internal("journal/last_comparison").line)
   local due = run:handlers_left_due()
   if is_done and #run.owed == 0 and not differences[1] and not due[1] then return end
   local open = text.map(run.steps, function(step) return step.is_open and step end)

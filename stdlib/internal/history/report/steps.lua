@@ -1,7 +1,7 @@
 -- The steps in a report, as a tree of their groups.
 local native = ...
 
-local Run = native.internal("history/run")
+local Run = native.internal("journal/run")
 local changes = native.internal("history/report/changes")
 local text = native.internal("front/text")
 

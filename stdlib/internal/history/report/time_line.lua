@@ -1,7 +1,7 @@
 -- The time line of a report: a lane for each host, with a bar for each step.
 local native = ...
 
-local Run = native.internal("history/run")
+local Run = native.internal("journal/run")
 local text = native.internal("front/text")
 
 -- In units of the drawing, which the browser scales.

@@ -2,7 +2,7 @@
 -- Tab must not do anything: each call that waits, reads or changes something is refused, and loading may take 2 s.
 local native = ...
 
-local definitions = native.internal("procedure/definitions")
+local definitions = native.internal("process/definitions")
 
 return function(load_file, name)
   native.deadline_begin(2)

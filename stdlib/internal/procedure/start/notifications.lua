@@ -2,7 +2,7 @@
 local native = ...
 
 local file = native.internal("site/file")
-local frames = native.internal("procedure/frame")
+local frames = native.internal("process/frame")
 
 local notifications = {}
 
@@ -51,7 +51,7 @@ end
 function notifications.finish(ending)
   about.id, about.state, about.exit_code = ending.id, ending.state, ending.exit_code
   if ending.error then
-    about.error = native.redact(native.internal("procedure/records/stored_error").message(ending.error))
+    about.error = native.redact(native.internal("journal/stored_error").message(ending.error))
     about.error_code = ending.error.code
   end
   return call("on_finish")

@@ -1,12 +1,12 @@
 -- Takes the locks, and writes the first record of a new run or of a resume.
 local native = ...
 
-local definitions = native.internal("procedure/definitions")
-local doubt = native.internal("procedure/questions/doubt")
-local held = native.internal("procedure/locks/held")
-local run = native.internal("procedure/run")
-local inputs = native.internal("procedure/start/inputs")
-local locks = native.internal("procedure/locks/locks")
+local definitions = native.internal("process/definitions")
+local doubt = native.internal("operator/questions/doubt")
+local held = native.internal("process/held_locks")
+local run = native.internal("process/run")
+local inputs = native.internal("resume/inputs")
+local locks = native.internal("locks/locks")
 local registry = native.internal("library/registry")
 
 --- The machine for the copy of a new run's journal; nil: it has none.
@@ -75,5 +75,5 @@ return function(definition, p, request, fleet_options)
   inputs.begin(request)
   doubt.record_given()
   native.internal("plan/downloads").has_journal = not run.shard
-  if run.resuming then native.internal("procedure/start/leftovers").delete() end
+  if run.resuming then native.internal("resume/leftovers").delete() end
 end

@@ -1,7 +1,7 @@
 -- opshost preflight: checks the needs of a procedure before it runs. Each check is {what, fine, seen}.
 local native = ...
 
-local definitions = native.internal("procedure/definitions")
+local definitions = native.internal("process/definitions")
 local inventory_host = native.internal("inventory/connect_options")
 local text = native.internal("front/text")
 

@@ -102,10 +102,10 @@ local function run_procedure(path, argv)
   native.show(("Run %s? [y/N] "):format(native.printable(line)))
   local answer = (native.read_line() or ""):lower()
   if answer ~= "y" and answer ~= "yes" then text.fail("gate.not_confirmed", "%s was not confirmed", path) end
-  local latest = (native.internal("history/index").latest() or {}).id
+  local latest = (native.internal("journal/index").latest() or {}).id
   local exit_code = native.run_opshost("run", arguments)
   -- For an incident that gets its name later.
-  local run = native.internal("history/index").latest()
+  local run = native.internal("journal/index").latest()
   local summary = run and run.id ~= latest and native.run_summary(run)
   if summary and summary.start.procedure == path then native.add_incident_run(run.id) end
   if exit_code ~= 0 then text.fail("script.error", "%s ended with exit code %s", path, tostring(exit_code)) end

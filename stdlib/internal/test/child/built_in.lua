@@ -29,7 +29,7 @@ for _, kind in ipairs { "env", "file", "input", "command" } do
 end
 
 -- A crash test compares the changes of several runs, and a replay those of its recording.
-context.on_load("procedure/steps/generated_secret", function(generated)
+context.on_load("ctx/generated_secret", function(generated)
   local secret_of, drawn = generated.secret_of, {}
   generated.random_bytes = function(count, path)
     local bytes = {}

@@ -43,7 +43,7 @@ local function stop_error(info, timeout)
   return native.new_error("cancelled", "the test has not answered yet", { maybe_applied = info.effect ~= "observe" })
 end
 
---- Without its note a resume would conclude that a command was never sent (stdlib/internal/procedure/past/tracked.lua).
+--- Without its note a resume would conclude that a command was never sent (stdlib/internal/engine/replay/tracked.lua).
 ---@param state table
 ---@param info table
 ---@param options table

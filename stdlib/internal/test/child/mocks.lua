@@ -75,7 +75,7 @@ local function ask_test_in_doubt(doubt)
   local choose = doubt.choose
   doubt.choose = function(step, question)
     if question.is_whole and step.options then
-      native.internal("procedure/run").options.in_doubt = link.ask("doubt", { part = step.path }).answer
+      native.internal("process/run").options.in_doubt = link.ask("doubt", { part = step.path }).answer
     end
     if question.is_whole or not question.option then return choose(step, question) end
     -- The question is about the last unrepeatable change. A function that cannot continue gets no answer.
@@ -146,9 +146,9 @@ return function(socket)
     function privacy.argument(name, plain) return name .. plain end
   end)
   context.on_load("ensure/steps/manifest_jobs", function(jobs) jobs.may_be_unanswered = true end)
-  context.on_load("procedure/questions/doubt", answer_by_default)
-  context.on_load("procedure/records/reads", function(reads) reads.delete = function() end end)
-  if link.setup.decides_doubts then context.on_load("procedure/questions/doubt", ask_test_in_doubt) end
+  context.on_load("operator/questions/doubt", answer_by_default)
+  context.on_load("process/reads", function(reads) reads.delete = function() end end)
+  if link.setup.decides_doubts then context.on_load("operator/questions/doubt", ask_test_in_doubt) end
   if link.setup.coverage then native.count_lines(true) end
   native.end_seam = function() link.ask("bye", { lines = native.take_line_counts() }) end
 end

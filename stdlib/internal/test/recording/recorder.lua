@@ -221,7 +221,7 @@ local function watch_run()
     if kind == "answer" and fields.by == "terminal" then header.answers[fields.path] = value end
     return record(kind, fields, value, ...)
   end
-  context.on_load("procedure/questions/answers", function(answers)
+  context.on_load("operator/questions/answers", function(answers)
     local given = answers.given
     answers.given = function(path)
       local answer, by = given(path)
@@ -229,7 +229,7 @@ local function watch_run()
       return answer, by
     end
   end)
-  context.on_load("procedure/steps/generated_secret", function(generated)
+  context.on_load("ctx/generated_secret", function(generated)
     local secret_of = generated.secret_of
     generated.secret_of = function(value, path)
       header.secrets["generated " .. path] = scrubber:add(value)
@@ -249,7 +249,7 @@ end
 
 ---@param path string
 local function write(path)
-  local options = native.internal("procedure/run").options or {}
+  local options = native.internal("process/run").options or {}
   header.mode, header.yes = native.is_plan() and "plan" or "run", options.yes
   header.sudo = native.chosen_sudo()
   for question, answer in pairs(type(options.answers) == "table" and options.answers or {}) do

@@ -76,16 +76,16 @@ local function as_part(module, field)
   local plain = module[field]
   module[field] = function(name, options, ...)
     if native.step_path() or not context.current().in_group then return plain(name, options, ...) end
-    local path = native.internal("procedure/frame").path(type(options) == "table" and options.key or name)
+    local path = native.internal("process/frame").path(type(options) == "table" and options.key or name)
     return context.with({ part = path, in_group = field == "within" }, plain, name, options, ...)
   end
 end
 
-context.on_load("procedure/steps/step", function(steps)
+context.on_load("engine/step", function(steps)
   as_part(steps, "without_hooks")
   as_part(steps, "of_block")
 end)
-context.on_load("procedure/steps/step_options", function(step_options)
+context.on_load("engine/step_options", function(step_options)
   -- For a site's hooks, the goal is checked before the step begins.
   local ask = step_options.ask
   step_options.ask = function(step, ...)
@@ -93,7 +93,7 @@ context.on_load("procedure/steps/step_options", function(step_options)
     return context.with({ part = step.path, in_group = false }, ask, step, ...)
   end
 end)
-context.on_load("procedure/frame", function(frames)
+context.on_load("process/frame", function(frames)
   as_part(frames, "within")
   local scoped = frames.scoped
   frames.scoped = function(change, ...)
@@ -101,7 +101,7 @@ context.on_load("procedure/frame", function(frames)
     return scoped(change, ...)
   end
 end)
-context.on_load("procedure/steps/recorded", function(recorded)
+context.on_load("ctx/recorded", function(recorded)
   as_part(recorded, "fact")
   as_part(recorded, "require")
   local guard = recorded.guard
@@ -124,11 +124,11 @@ context.on_load("mysql/replication", function(replication)
     replication[name] = function(...) return context.with({ is_mysql_check = true }, check, ...) end
   end
 end)
-context.on_load("procedure/past/function_reads", function(reads)
+context.on_load("engine/replay/function_reads", function(reads)
   local probe = reads.probe
   reads.probe = function(...) return context.with({ is_comparison = true }, probe, ...) end
 end)
-context.on_load("procedure/steps/probe", function(probe)
+context.on_load("engine/probe", function(probe)
   local call = probe.call
   probe.call = function(path, ...)
     return context.with({ is_comparison = true, part = path, in_group = false }, call, path, ...)

@@ -104,7 +104,7 @@ function sending.run(line, describe)
     live[host], has_streamed = nil, own.is_streaming == true
     return answer
   end)
-  native.internal("procedure/frame").shielded(show_partial, line.hosts, live)
+  native.internal("process/frame").shielded(show_partial, line.hosts, live)
   if not ok then error(results, 0) end
   for _, result in ipairs(results) do without_output(result) end
   if has_streamed then

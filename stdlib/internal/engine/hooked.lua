@@ -1,0 +1,52 @@
+-- The steps of a script, with the hooks of site.lua around them. Most sites have none, and never load step_hooks.lua.
+local native = ...
+
+local frames = native.internal("process/frame")
+local run = native.internal("process/run")
+local site_file = native.internal("site/file")
+local steps = native.internal("engine/step")
+
+local hooked = {}
+
+--- A resumed run may have had a hook that site.lua no longer has.
+---@param name string
+---@param options table
+---@return any
+local function may_have_hooks(name, options)
+  return site_file.in_use.steps or run.resuming and run.mode == "run"
+    and native.group_ended(frames.path("site: instead of " .. (options.key or name)))
+end
+
+--- Plans of earlier versions list no such steps, so their runs skip all of them.
+---@param path string
+---@return boolean
+local function is_unplanned(path)
+  local plan = native.saved_plan_inputs()
+  for _, planned in ipairs(plan and plan.inputs.skippable or {}) do
+    if planned == path then return false end
+  end
+  return plan ~= nil or run.options.as_planned ~= nil
+end
+
+--- Calls original(options), with the site's hooks for that step around it.
+---@param name string
+---@param options table
+---@param original fun(options: table): table?
+---@return table?  StepResult
+function hooked.around(name, options, original)
+  if not may_have_hooks(name, options) then return original(options) end
+  return native.internal("engine/step_hooks").around(name, options, original)
+end
+
+---@param name string
+---@param options table  StepOptions
+---@return table?  StepResult
+function hooked.step(name, options)
+  if options.skip_if_unplanned and run.mode ~= "plan" and is_unplanned(frames.path(options.key or name)) then
+    options.done, options.verify = function() return true, "the saved plan has no change of it" end, nil
+  end
+  if not may_have_hooks(name, options) then return steps.without_hooks(name, options) end
+  return hooked.around(name, options, function(own) return steps.without_hooks(name, own) end)
+end
+
+return hooked

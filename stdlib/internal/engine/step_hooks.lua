@@ -1,0 +1,392 @@
+-- Runs the `before`, `replace` and `after` functions of site.lua around a step. The step keeps its path, and each
+-- function has a group beside it. Without `always`, they run only if the step is a check or has work to do; a fact
+-- records that for a resume.
+local native = ...
+
+local definitions = native.internal("process/definitions")
+local file = native.internal("site/file")
+local frames = native.internal("process/frame")
+local hook_actions = native.internal("engine/hook_actions")
+local hook_errors = native.internal("engine/hook_errors")
+local names = native.internal("names")
+local no_return = native.internal("engine/no_return")
+local notes = native.internal("journal/notes")
+local planned = native.internal("engine/plans/planned")
+local run = native.internal("process/run")
+local points = native.internal("process/points")
+local step_options = native.internal("engine/step_options")
+local step_result = native.internal("engine/step_result")
+local text = native.internal("front/text")
+
+---@class procedure.HookedStep
+---@field name string the last part of its path
+---@field path string
+---@field options table
+---@field hooks table<string, procedure.HookEntry[]>  by the kind of function that they have
+---@field frame integer
+---@field failure any  of the original, which is no error of a `replace` that passes it on
+---@field is_check boolean?  its hooks run also if it passes at once
+---@field is_idle boolean?  this process has found its goal reached
+
+local step_hooks = {}
+
+--- procedure in `steps` -> key -> whether it has matched; only procedures that have begun
+---@type table<string, table<string, boolean>?>
+local matched = {}
+---@type table<string, string[]?>
+local entries_by_procedure = {}
+
+--- The names in `steps` that mean this procedure, which is a module name or an absolute path.
+---@param procedure string
+---@return string[]
+local function entries_for(procedure)
+  if entries_by_procedure[procedure] then return entries_by_procedure[procedure] end
+  local entries = native.internal("site/hook_entries")(file.in_use.steps, procedure)
+  for _, name in ipairs(entries) do matched[name] = matched[name] or {} end
+  entries_by_procedure[procedure] = entries
+  return entries
+end
+
+--- The entries for a step, those for the outermost procedure first.
+---@param name string
+---@param key string
+---@param is_tentative boolean?  the step may not be reached, so its keys have not matched yet
+---@return procedure.HookEntry[]
+local function hooks_for(name, key, is_tentative)
+  local frame, entries, seen, hooks = frames.current(), {}, {}, {}
+  -- A hook's own steps have no hooks, but those of a procedure that it calls have.
+  while frame and not frame.hook do
+    for _, entry in ipairs(frame.is_procedure and entries_for(frame.procedure) or {}) do
+      if not seen[entry] then table.insert(entries, 1, entry) end
+      seen[entry] = true
+    end
+    frame = frame.parent
+  end
+  for _, entry in ipairs(entries) do
+    for _, pattern in ipairs(names.sorted(file.in_use.steps[entry])) do
+      if names.matches(pattern, name) or names.matches(pattern, key) then
+        if not is_tentative then matched[entry][pattern] = true end
+        table.insert(hooks, file.in_use.steps[entry][pattern])
+      end
+    end
+  end
+  return hooks
+end
+
+---@param step procedure.HookedStep
+---@return boolean reached, any seen, any value
+local function ask_goal(step)
+  if not step.options.done then return false, nil, nil end
+  return step_options.ask({ path = step.path, options = step.options, s = { attempt = 0, in_doubt = false },
+    is_hooked = true }, "done")
+end
+
+---@param step procedure.HookedStep
+---@return boolean
+local function has_planned_work(step)
+  if step.is_check then return true end
+  local behind, _, ok, reached = planned.look(ask_goal, step)
+  if not ok and not planned.passing(reached, behind) then error(reached, 0) end
+  step.is_idle = ok and reached and behind == nil
+  return not step.is_idle
+end
+
+--- Makes the step use this result of `done`. A second check could find work, which would then run without its hooks.
+---@param step procedure.HookedStep
+---@param seen any
+---@param value any
+local function keep_reached(step, seen, value)
+  local options = setmetatable({}, { __index = step.options })
+  function options.done()
+    options.done = nil
+    return true, seen, value
+  end
+  step.options = options
+end
+
+---@param step procedure.HookedStep
+---@return boolean
+local function has_work(step)
+  local decision = notes.hooks_apply(step.path)
+  if decision:read() then return true end
+  local record = native.step_state(step.path)
+  if run.mode ~= "run" or record and record.settled or native.answer(step.path) then return false end
+  if record and record.changed then
+    native.warn(("the step %q made changes before %s had a hook for it, so it continues without the hook")
+      :format(step.path, file.path))
+    return false
+  end
+  local is_replay = frames.replaying_for_cleanup()
+  if is_replay and not (record and record.reopened and not record.given_up) then return false end
+  if run.resume_plan and not is_replay then return has_planned_work(step) end
+  if step.is_check and not is_replay then return decision:record_value(true) end
+  local reached, seen, value = ask_goal(step)
+  if reached then
+    step.is_idle = true
+    keep_reached(step, seen, value)
+    return false
+  end
+  if is_replay then
+    frames.fail("procedure.refused", ("the step %q has to run now, but its hooks in %s cannot run inside a finished "
+      .. "ctx:try; do the step's work by hand, then resume"):format(step.path, file.path))
+  end
+  return decision:record_value(true)
+end
+
+---@param step procedure.HookedStep
+---@param kind string
+---@param index integer
+---@return string
+local function group_name(step, kind, index)
+  return ("site: %s %s%s"):format(kind == "replace" and "instead of" or kind, step.name,
+    index > 1 and (" (%d)"):format(index) or "")
+end
+
+--- Records which hooks the step has, and drops those that were added after it or its replacement did the work.
+---@param step procedure.HookedStep
+local function drop_late_hooks(step)
+  local record = native.step_state(step.path) or {}
+  local is_late = run.mode ~= "run" or record.settled or record.changed or native.answer(step.path)
+    or native.group_ended(frames.path(group_name(step, "replace", 1)))
+  for _, kind in ipairs { "before", "replace", "after" } do
+    local fact = notes.has_hook(step.path, kind)
+    if step.hooks[kind][1] and not fact:read() then
+      if is_late then step.hooks[kind] = {} else fact:record_value(true) end
+      if is_late and run.mode == "run" then
+        native.warn(("the step %q ran before %s had `%s` for it, so that hook is skipped")
+          :format(step.path, file.path, kind))
+      end
+    end
+  end
+end
+
+--- Refuses a step whose work was done by a `replace` that site.lua no longer has.
+---@param key string
+local function refuse_if_replaced(key)
+  if not run.resuming or run.mode ~= "run" then return end
+  local path = frames.path(key)
+  if not native.group_ended(frames.path("site: instead of " .. key)) then return end
+  if native.step_state(path) or native.answer(path) then return end
+  frames.fail("procedure.refused", ("the step %q was replaced in this run, but site.lua no longer replaces it, so its"
+    .. " work would be done twice; restore the `replace` function, then resume"):format(path))
+end
+
+--- True if the run is past a hook, so that a resume does not ask its questions again.
+---@param step procedure.HookedStep
+---@param kind string
+---@param path string of the hook's group
+---@return boolean
+local function is_past(step, kind, path)
+  if run.mode == "plan" then return false end
+  if kind ~= "before" and native.group_ended(path) then return true end
+  if kind == "after" then return false end
+  local record, instead = native.step_state(step.path), frames.path(group_name(step, "replace", 1))
+  if record then return record.settled or record.changed and not record.reopened end
+  return native.answer(step.path) ~= nil or native.group_ended(instead) or native.has_steps_within(instead)
+end
+
+--- The host in the step's options; else that of the item around it, or the only target of the run's own procedure, or
+--- the only target in the step's name.
+---@param name string
+---@param options table
+---@return string?
+local function host_of(name, options)
+  local frame, targets = frames.current(), names.sorted(run.targets)
+  if options.host or options.is_ready_step then return options.host end
+  if frame.item_host then return frame.item_host end
+  if frame.procedure == run.definition.name and #targets == 1 then return targets[1] end
+  local named = text.unique(text.map(text.words(name), function(word) return run.targets[word] and word end))
+  return not named[2] and named[1] or nil
+end
+
+--- The second argument of a hook.
+---@param name string
+---@param options table
+---@return table
+local function about_step(name, options)
+  return { name = name, path = frames.path(name), done = options.done, host = host_of(name, options),
+    subject = options.subject }
+end
+
+---@param step procedure.HookedStep
+---@param kind string
+---@param index integer
+---@param argument any the hook's third one
+---@return any
+local function call(step, kind, index, argument)
+  local name = group_name(step, kind, index)
+  local path = frames.path(name)
+  local scope = { uses = file.uses_with(frames.current().uses), hook = { is_past = is_past(step, kind, path) } }
+  scope.hook.precedes_no_return = kind == "before" and not no_return.has_step_after[frames.no_return() or ""]
+  local about = about_step(step.name, step.options)
+  local ok, result = native.pcall(frames.within, name, function()
+    local value = step.hooks[kind][index][kind](definitions.context, about, argument)
+    local frame = frames.current()
+    if run.mode == "run" and not frame.settled and not frame.incomplete and not native.group_ended(path) then
+      native.record("group", { path = path }, true)
+    end
+    return value
+  end, scope)
+  if ok then return result end
+  local is_of_hook = not native.is_stop(result) and not rawequal(result, step.failure)
+  if is_of_hook and run.mode == "run" then hook_errors.note(path, result) end
+  error(result, 0)
+end
+
+---@param paths string[]
+---@return boolean
+local function any_changed(paths)
+  for _, path in ipairs(paths) do
+    if planned.changing[path] or run.mode ~= "plan" and (native.step_state(path) or {}).changed then return true end
+  end
+  return false
+end
+
+--- Runs the `replace` functions from `index` on. The original of each is the next one, and at last the step.
+---@param step procedure.HookedStep
+---@param index integer
+---@param original fun(options: table): table?
+---@return table? StepResult
+local function replaced(step, index, original)
+  if not step.hooks.replace[index] then return original(step.options) end
+  local outer, path = frames.current(), frames.path(group_name(step, "replace", index))
+  local result, is_called
+  local function call_original()
+    local inner = frames.current()
+    if is_called or inner.path ~= path or native.step_path() then
+      file.fail("call the original of %q at most once, and not inside a step, group or ctx:try. In place of "
+        .. "ctx:during, use a step and ctx:cleanup", step.name)
+    end
+    is_called = true
+    -- For a saved plan the step is outside of this group, and follows its end.
+    native.end_part(path)
+    local ok
+    ok, result = native.pcall(frames.scoped, { frame = step.frame }, frames.with_view,
+      { enclosure = inner.enclosure, handler = inner.handler }, replaced, step, index + 1, original)
+    if not ok then
+      step.failure, result = result, nil
+      error(step.failure, 0)
+    end
+    native.begin_part(path)
+    return result
+  end
+  -- Collects the paths of the steps inside, as a handler does.
+  local inside = { steps = {}, outer = outer.handler, depth = outer.handler and outer.handler.depth or 0 }
+  hook_actions.watch_lost_undo(step, inside.steps, path, ask_goal)
+  local value = frames.with_view({ handler = inside }, call, step, "replace", index, call_original)
+  if planned.lists_changes() and not is_called then
+    native.plan_remark(step.path, "replaced by the site")
+    hook_actions.warn_of_lost_undo(step, inside.steps)
+  end
+  local changed = any_changed(inside.steps)
+  -- The hook may return the result of its own step. Use type(), because comparing an unknown raises.
+  if step_result.is(value) then result = value end
+  if result and (type(value) == "nil" or rawequal(value, result)) then
+    rawset(result, "changed", changed or rawget(result, "changed"))
+    return result
+  end
+  return step_result.new(step.path, changed, nil, value)
+end
+
+--- The options of a handler, which a rollback may run without its step.
+---@param name string
+---@param options table
+---@return table
+function step_hooks.of_handler(name, options)
+  return hook_actions.apply(options, hooks_for(name, name, true), about_step(name, options), true)
+end
+
+---@param step procedure.HookedStep
+local function name_skipped_hooks(step)
+  local kinds = text.map({ "before", "after" }, function(kind)
+    return text.map(step.hooks[kind], function(entry) return entry.always == nil end)[1] and kind
+  end)
+  if not kinds[1] then return end
+  file.warn_once(("the step %q has nothing to do, so it skips `%s`. To run such a hook anyway, add always = true; to "
+    .. "skip it quietly, always = false"):format(step.name, table.concat(kinds, "` and `")))
+end
+
+--- Runs a step or a manual step with its hooks.
+---@param name string
+---@param options table
+---@param original fun(options: table): table? runs the step itself
+---@return table? StepResult
+function step_hooks.around(name, options, original)
+  local key = options.key or name
+  local entries = not native.step_path() and not native.is_read_only() and hooks_for(name, key) or {}
+  local hooks = {}
+  for _, kind in ipairs { "before", "replace", "after" } do
+    hooks[kind] = text.map(entries, function(entry) return entry[kind] and entry end)
+  end
+  local try = native.internal("engine/try")
+  if not hooks.replace[1] then try.uncaught_in_replay(refuse_if_replaced, key) end
+  if entries[1] and not options.is_handler then
+    options = hook_actions.apply(options, entries, about_step(key, options))
+  end
+  if not (hooks.before[1] or hooks.replace[1] or hooks.after[1]) then return original(options) end
+  local step = { name = key, path = frames.path(key), options = options, hooks = hooks, frame = native.frame() }
+  step.is_check = options.is_wait and text.map(entries, function(entry) return entry.always == nil end)[1]
+  if run.mode ~= "plan" and text.find(entries, true, "always") then drop_late_hooks(step) end
+  -- These come before the look at the goal, because they may change it.
+  for index, entry in ipairs(hooks.before) do
+    if entry.always then call(step, "before", index) end
+  end
+  local works = try.uncaught_in_replay(run.mode == "plan" and has_planned_work or has_work, step)
+  if step.is_idle then name_skipped_hooks(step) end
+  if works and run.mode ~= "plan" then drop_late_hooks(step) end
+  for index, entry in ipairs(hooks.before) do
+    if works and not entry.always then call(step, "before", index) end
+  end
+  if not works then hooks.replace = {} end
+  local result = replaced(step, 1, original)
+  for index, entry in ipairs(hooks.after) do
+    if works or entry.always then call(step, "after", index, result) end
+  end
+  return result
+end
+
+--- Names the keys that no step has matched, at the end of a plan or a run. A key that matches a name in the source may
+--- be for a step of a side branch. Any other key makes the run exit with 2.
+---@param of_shards procedure.HookMatch[]  in a fleet, whose coordinator has no steps of the procedure
+local function report_unmatched(of_shards)
+  entries_for(run.definition.name)
+  for _, match in ipairs(of_shards) do
+    matched[match.entry] = file.in_use.steps[match.entry] and (matched[match.entry] or {})
+    for _, key in ipairs(matched[match.entry] and match.patterns or {}) do matched[match.entry][key] = true end
+  end
+  for _, entry in ipairs(names.sorted(matched)) do
+    for _, key in ipairs(names.sorted(file.in_use.steps[entry])) do
+      local message = ("%s: %q matched no step of %s in this %s"):format(file.path, key, entry, run.mode)
+      local is_unmatched = not matched[entry][key]
+      if is_unmatched and run.mode == "run" and native.internal("site/validation").is_unconfirmed(entry, key) then
+        run.add_finding("procedure.found", message .. ", so its hooks have not run. Give the key the name of a step")
+      elseif is_unmatched then
+        native.warn(message)
+      end
+    end
+  end
+end
+
+---@alias procedure.HookMatch { entry: string, patterns: string[] }
+
+--- The keys that have matched a step of this process, for each procedure in `steps` that has begun.
+---@return procedure.HookMatch[]
+local function matches()
+  return text.map(names.sorted(matched), function(entry)
+    return { entry = entry, patterns = names.sorted(matched[entry]) }
+  end)
+end
+
+local function report()
+  if run.shard then
+    notes.shard_hooks():append { note = matches() }
+    return
+  end
+  local of_shards = {}
+  if run.fleet and run.mode ~= "plan" then of_shards = run.fleet.hook_matches() end
+  if of_shards then report_unmatched(of_shards) end
+end
+
+points.plug("engine/step_hooks", { run_done = report })
+
+return step_hooks

@@ -1,0 +1,51 @@
+-- Ends a run between two steps, after `opshost pause` or at the time of --until.
+local native = ...
+
+local frames = native.internal("process/frame")
+local points = native.internal("process/points")
+local run = native.internal("process/run")
+
+local pause = {}
+
+--- The time of --until.
+---@type number?
+local until_at
+
+--- Raises the stop if a pause is requested. Steps in progress, and the current batch of ctx:rolling, finish.
+---@param path string of what would begin next
+function pause.check(path)
+  if native.is_plan() or run.fleet or native.step_path() or frames.replaying_for_cleanup() then return end
+  local person = not frames.current().in_batch and native.pause_request()
+  if not person then return end
+  error(native.new_stop("procedure.paused", ('%s paused the run before "%s"'):format(person, path)), 0)
+end
+
+--- Calls fn(...), with the deadline of --until if given.
+---@param fn function
+---@param ... any
+---@return any
+function pause.until_deadline(fn, ...)
+  if not run.options["until"] then return fn(...) end
+  local seconds = native.seconds_until(run.options["until"])
+  if not seconds then
+    frames.fail("usage.option", '--until takes a time of day ("05:00"), got "' .. run.options["until"] .. '"')
+  end
+  until_at = native.now() + seconds
+  native.deadline_begin(seconds)
+  local ok, value = native.pcall(fn, ...)
+  native.deadline_end()
+  if not ok then error(value, 0) end
+  return value
+end
+
+points.plug("operator/questions/pause", {
+  before_work = function(path, is_new)
+    if until_at and native.now() >= until_at then
+      error(native.new_stop("deadline.exceeded", "--until " .. run.options["until"]
+        .. ' was reached before the step "' .. path .. '" began; it and later steps were not started'), 0)
+    end
+    if is_new then pause.check(path) end
+  end,
+})
+
+return pause
