@@ -7,7 +7,6 @@
 #include "host/cli/natives/front_end.hpp"
 #include "host/runtime/base/text/call_text.hpp"
 #include "host/runtime/base/text/json_text.hpp"
-#include "host/runtime/journal/change_text.hpp"
 #include "host/runtime/journal/copy/receiver.hpp"
 #include "host/runtime/journal/doubt.hpp"
 #include "host/runtime/journal/fleet/shard_journal.hpp"
@@ -96,6 +95,7 @@ Value step_table(const journal::History& history, const journal::Step& step) {
                          {"earlier_changes", step.first_of_attempt},
                          {"is_whole", step.is_whole},
                          {"has_undo", step.has_undo},
+                         {"lacks_undo", journal::lacks_undo(history, step)},
                          {"given_up", step.given_up},
                          {"attempted", step.attempted},
                          {"reopened_at", step.reopened_at},
@@ -109,7 +109,7 @@ Value step_table(const journal::History& history, const journal::Step& step) {
                          {"by", step.by},
                          {"seen", step.seen ? Value(ValueList{decoded(step.seen)}) : Value()},
                          {"error", decoded(step.error)},
-                         {"is_coordinator", journal::is_fleet(history) && journal::is_coordinator_step(step.path)}});
+                         {"is_coordinator", journal::is_coordinator_step(history, step.path)}});
 }
 
 Any read_run_table(const Any& table, std::optional<std::size_t> last_of_script) {
@@ -203,17 +203,17 @@ bool list_calls(const journal::History& history, const std::string& since, Value
   for (auto at = history.changes().rbegin(); at != history.changes().rend(); ++at) {
     const auto& change = at->second;
     if (!change.sent() || change.order_time <= since) continue;
-    if (journal::is_fleet(history) && journal::is_coordinator_step(change.step)) continue;
+    if (journal::is_coordinator_step(history, change.step)) continue;
     const bool is_of_server = change.subject.starts_with("mysql ") || change.subject.starts_with("ensemble ");
     if (!known.insert(change.step + "\n" + change.subject + "\n" + (is_of_server ? "" : call_text(change))).second)
       continue;
     if (is_script(history) && calls.size() == journal::kMostCalls) return false;
-    const auto step = history.steps().find(change.step);
+    const auto* step = history.step(change.step);
     auto call = change_table(change, "");
     auto& fields = *call.get_if<ValueMap>();
     fields.emplace_back("called", change.function);
     fields.emplace_back("arguments", journal::from_journal_form(change.arguments));
-    fields.emplace_back("has_undo", step != history.steps().end() && step->second.has_undo);
+    fields.emplace_back("has_undo", step != nullptr && step->has_undo);
     calls.push_back(std::move(call));
   }
   return true;
@@ -261,7 +261,7 @@ Any run_footprint(const Any& folder, const std::string& since, std::optional<boo
   ValueList changes;
   for (const auto& [id, change] : history.changes()) {
     if (!change.sent() || change.order_time <= since) continue;
-    if (journal::is_fleet(history) && journal::is_coordinator_step(change.step)) continue;
+    if (journal::is_coordinator_step(history, change.step)) continue;
     if (servers.insert(change.subject.substr(0, change.subject.find(kWithin))).second)
       changes.push_back(change_table(change, ""));
   }
@@ -340,7 +340,6 @@ void replace_run(const Any& folder, const std::string& successor) {
   log_for_run(successor);  // opening the other journal has changed that
 }
 
-Any all_folders() { return list_of(journal::list_runs(), folder_table); }
 Any found_folder(const std::string& name) { return folder_table(journal::find_run(name)); }
 Any unfinished_folder(const std::string& name) { return folder_table(find_unfinished_run(name)); }
 Any hosts_of_run(const Any& folder) { return text_list(journal::condensed_history(folder_of(folder)).hosts()); }
@@ -355,7 +354,6 @@ bool matches_glob(const std::string& glob, const std::string& name) {
 }  // namespace
 
 void declare_run_tables(lua::Module& natives) {
-  natives.observe("list_runs", all_folders, {}, "The folders of all runs, latest first");
   natives.observe("find_runs", queried_runs, {{"query"}, {"most"}}, "The folders of the runs that may match");
   natives.observe("state_folder", journal::state_folder, {}, "The state directory");
   natives.observe("find_run", found_folder, {{"name"}}, "The folder for an id, a part of one, or \"last\"");

@@ -8,9 +8,9 @@
 #include "host/cli/run/advice.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
 #include "host/runtime/base/text/json_text.hpp"
-#include "host/runtime/journal/change_text.hpp"
 #include "host/runtime/journal/fleet/shard_journal.hpp"
 #include "host/runtime/journal/notes.hpp"
+#include "host/runtime/journal/run_state.hpp"
 #include "host/runtime/journal/store/run_summary.hpp"
 #include "host/runtime/terminal/output.hpp"
 
@@ -53,7 +53,7 @@ const Step* step_at_fault(const History& history, const Error& error) {
   const Step* under_way = nullptr;
   for (const auto& [path, step] : history.steps()) {
     if (step.finished() || journal::is_cleanup(path)) continue;
-    if (journal::is_fleet(history) && journal::is_coordinator_step(path)) continue;
+    if (journal::is_coordinator_step(history, path)) continue;
     if (failed_with(history, step, error) && later(step, failed)) failed = &step;
     if ((in_many || step.state != "failed") && later(step, under_way)) under_way = &step;
   }
@@ -107,15 +107,11 @@ ValueList not_taken_back(const History& history) {
   ValueList paths;
   if (!has_ended_rollback(history)) return paths;
   for (const auto& [path, step] : history.steps()) {
-    const bool is_own = !journal::is_undo(path) && !journal::is_cleanup(path) &&
-                        !(journal::is_fleet(history) && journal::is_coordinator_step(path));
-    const bool undone = history.steps().contains(std::string(journal::kUndoStep) + path);
     const std::string undo_path = std::string(journal::kUndoStep) + step.path;
     const bool is_pending = std::ranges::any_of(history.pending(), [&undo_path](const journal::Pending& work) {
       return journal::is_within(undo_path, work.path);
     });
-    const bool is_settled = undone || is_pending || notes::find(history, notes::kNeedsNoUndo, path) != nullptr;
-    if (is_own && !step.is_of_block && !is_settled && history.changed(step)) paths.emplace_back(path);
+    if (!is_pending && journal::lacks_undo(history, step)) paths.emplace_back(path);
   }
   return paths;
 }
@@ -155,8 +151,8 @@ ValueList handlers_left_due(RunJournal& run) {
 ValueList by_hand(const History& history) {
   auto paths = history.done_by_hand();
   std::erase_if(paths, [&history](const std::string& path) {
-    const auto undo = history.steps().find(journal::is_undo(path) ? path : std::string(journal::kUndoStep) + path);
-    return undo != history.steps().end() && undo->second.state == "done";
+    const auto* undo = journal::is_undo(path) ? history.step(path) : history.undo_of(path);
+    return undo != nullptr && undo->state == "done";
   });
   std::ranges::sort(paths, {}, [&history](const std::string& path) { return history.answer(path)->record; });
   return text_list(paths);

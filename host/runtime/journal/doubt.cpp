@@ -2,45 +2,22 @@
 
 #include <algorithm>
 
-#include "host/runtime/journal/change_text.hpp"
-
 namespace opshost::journal {
 
 bool may_repeat(const History& history, const Step& step) {
-  const auto changes = history.attempt_changes(step);
-  return std::all_of(changes.begin(), changes.end(),
-                     [](const Change* change) { return change->repeatable || !change->sent(); });
+  return std::ranges::all_of(history.attempt_changes(step),
+                             [](const Change* change) { return change->repeatable || !change->sent(); });
 }
 
-Verdict verdict_of(const History& history, const Step& step) {
-  const auto runs_again = may_repeat(history, step) ? Verdict::run : Verdict::ask;
+std::string verdict_of(const History& history, const Step& step) {
   // A step that a clean-up may have undone runs again instead of waiting for its goal.
-  if (step.reopened || step.finished()) return runs_again;
-  if (step.acted) return Verdict::verify;
-  return runs_again;
-}
-
-const char* verdict_name(Verdict verdict) {
-  switch (verdict) {
-    case Verdict::run:
-      return "run";
-    case Verdict::verify:
-      return "verify";
-    case Verdict::ask:
-      return "ask";
-  }
-  return "";
+  if (step.acted && !step.reopened && !step.finished()) return "verify";
+  return may_repeat(history, step) ? "run" : "ask";
 }
 
 bool is_in_doubt(const History& history, const Step& step) {
   if (step.given_up) return step.reopened && history.changed(step);
   return !step.settled() && !may_repeat(history, step);
-}
-
-std::string changes_text(const History& history, const Step& step) {
-  std::string text;
-  for (const auto* change : history.attempt_changes(step)) text += "  " + change_text(*change) + "\n";
-  return text;
 }
 
 }  // namespace opshost::journal

@@ -1,32 +1,23 @@
 #pragma once
 // Decides whether an unfinished step may run again.
-#include <cstdint>
 #include <string>
-#include <vector>
 
 #include "host/runtime/journal/history.hpp"
 
 namespace opshost::journal {
 
-enum class Verdict : std::uint8_t {
-  run,     ///< no change was sent, or only repeatable ones
-  verify,  ///< `run` returned: check the goal first, then may_repeat
-  ask,     ///< an unrepeatable change was or may have been sent: `done` decides, else the operator
-};
-
 /// True if the current attempt sent no change, or only repeatable ones.
 bool may_repeat(const History& history, const Step& step);
 
 /// Applies the rule of records.hpp to the current attempt's changes, for a resume, a retry and a lost reply.
-Verdict verdict_of(const History& history, const Step& step);
-const char* verdict_name(Verdict verdict);
+///   run      no change was sent, or only repeatable ones
+///   verify   `run` returned: check the goal first, then may_repeat
+///   ask      an unrepeatable change was or may have been sent: `done` decides, else the operator
+std::string verdict_of(const History& history, const Step& step);
 
 /// True if a resume may have to ask the operator about the step. A step that was given up is in doubt only if a
 /// clean-up may have undone its changes, and then also if they are repeatable: the run has taken the branch for its
 /// failure.
 bool is_in_doubt(const History& history, const Step& step);
-
-/// The attempt's changes with their states, one a line, for the operator.
-std::string changes_text(const History& history, const Step& step);
 
 }  // namespace opshost::journal

@@ -14,82 +14,36 @@ std::optional<Value> copy_of(const Value* value) {
   return *value;
 }
 
-const std::string* text_of(const Value& value, std::string_view name) {
-  const auto* field = value.field(name);
-  return field == nullptr ? nullptr : field->get_if<std::string>();
-}
-
-bool may_be_applied(const Value& error) {
-  const auto* maybe = error.field("maybe_applied");
-  const auto* flag = maybe == nullptr ? nullptr : maybe->get_if<bool>();
-  return flag != nullptr && *flag;
-}
-
-/// A timeout or a stop proves nothing about the host, unless the client has seen the command end. The message decides,
-/// because a sensitive step records no detail.
-bool was_killed(const Value& tracked, const Value& error) {
-  const auto code = text_field(error, "code");
-  if (code != "cancelled" && !code.ends_with(".timeout")) return false;
-  if (tracked.field("is_always_killed") != nullptr) return true;
-  const auto message = bytes_field(error, "message");
-  const auto has = [&message](std::string_view words) { return message.find(words) != std::string::npos; };
-  return (has(" was killed") || has(" and killed")) && !has("could not be killed");
-}
-
 constexpr std::string_view kManual = "manual";
+
+void apply_to_change(Change& change, const Record& record) {
+  if (record.kind == "outcome") {
+    change.answered = true;
+    change.error = copy_of(record.field("error"));
+    change.result = copy_of(record.field("result"));
+  } else if (const auto* value = record.field("value")) {
+    change.notes.emplace_back(record.text("key"), *value);
+  }
+}
+
+void begin_attempt(Step& step, const Record& record) {
+  ++step.attempts;
+  step.attempted = record.number;
+  if (!record.flag("continues")) {
+    step.first_of_attempt = step.changes.size();
+    step.calls.clear();
+  }
+  step.is_whole = record.field("api") == nullptr;
+  step.acted = false;
+  step.was_done = false;
+  step.state = "begun";
+}
 
 }  // namespace
 
 bool is_within(const std::string& path, const std::string& group) {
   if (group.empty()) return !reverts(path);
   return path.starts_with(group) && (path.size() == group.size() || path[group.size()] == '/');
-}
-
-bool Change::sent() const {
-  if (!answered || !error) return true;
-  if (may_be_applied(*error)) return true;
-  // A command that ran counts as sent, whatever its exit code was.
-  const auto* code = text_of(*error, "code");
-  return code != nullptr && (code->ends_with(".exit") || code->ends_with(".signal"));
-}
-
-const Value* Change::note(std::string_view key) const {
-  for (const auto& [name, value] : notes) {
-    if (name == key) return &value;
-  }
-  return nullptr;
-}
-
-bool Change::can_be_asked() const {
-  const Value* tracked = note(kTracked);
-  if (tracked == nullptr || note(kUntracked) != nullptr) return false;
-  if (!answered) return true;
-  const auto* kind = text_of(*tracked, "kind");
-  if (kind != nullptr && *kind == "job") return sent();
-  if (!error || !may_be_applied(*error)) return false;
-  const auto* code = text_of(*error, "code");
-  return code == nullptr || !code->ends_with(".timeout") || !was_killed(*tracked, *error);
-}
-
-bool Change::may_be_running() const {
-  if (!can_be_asked() || text_field(*note(kTracked), "kind") != "run") return false;
-  return !error || !was_killed(*note(kTracked), *error);
-}
-
-std::vector<std::string> Change::hosts() const {
-  auto [address, name] = host_in(subject);
-  std::vector<std::string> hosts{std::move(address), std::move(name)};
-  std::erase(hosts, "");
-  return hosts;
-}
-
-std::string Change::state() const {
-  if (!answered) return "no answer was recorded";
-  if (!error) return "sent";
-  const auto* code = text_of(*error, "code");
-  const bool unsure = may_be_applied(*error);
-  const std::string what = !sent() ? "not applied: " : unsure ? "may have been applied: " : "it ran and failed: ";
-  return what + (code == nullptr ? std::string() : *code);
 }
 
 // A step may have the name of a group beside it, so the group's own path is left out.
@@ -99,49 +53,49 @@ void History::for_each_within(const std::string& group, const std::function<void
   }
 }
 
+History::History(const std::vector<Record>& records) {
+  for (const auto& record : records) apply(record);
+}
+
 void History::apply(const Record& record) {
   last_number_ = record.number;
   last_time_ = record.time;
   last_order_time_ = record.order_time();
   const auto& kind = record.kind;
-  if (kind == "start") return apply_start(record);
-  if (kind == "session") return apply_session(record);
-  if (kind == "file") {
-    files_.emplace_back(record.fields);
+  const auto path = record.text("path");
+  if (kind == "attempt" || kind == "call" || kind == "return" || kind == "acted" || kind == "end") {
+    if (auto* known = step(path)) apply_to_step(*known, record);
     return;
   }
-  if (kind == "fact" || kind == "try" || kind == "require" || kind == "mark") {
-    // Each owner has its own paths (notes.hpp).
-    const auto owner = record.text("owner");
-    recorded_[kind + (owner.empty() ? "" : " " + owner) + ":" + record.text("path")] = record;
-    if (kind == "try") apply_try(record);
+  if (kind == "note" || kind == "outcome") {
+    if (const auto found = changes_.find(record.count("id")); found != changes_.end())
+      apply_to_change(found->second, record);
     return;
   }
   if (kind == "step") return apply_step(record);
-  if (kind == "attempt") return apply_attempt(record);
-  if (kind == "call" || kind == "return") return apply_call(record);
   if (kind == "intent") return apply_intent(record);
-  if (kind == "note") return apply_note(record);
-  if (kind == "outcome") return apply_outcome(record);
-  if (kind == "acted") return apply_acted(record);
-  if (kind == "end") return apply_end(record);
+  if (kind == "fact" || kind == "try" || kind == "require" || kind == "mark") {
+    // Each owner has its own paths (notes.hpp).
+    const auto owner = record.text("owner");
+    recorded_[kind + (owner.empty() ? "" : " " + owner) + ":" + path] = record;
+  }
+  if (kind == "group" || kind == "try") return apply_group(record);
+  if (kind == "start") start_ = record;
+  if (kind == "start") return apply_process(record);
+  if (kind == "session") return apply_session(record);
   if (kind == "cleanup") return apply_cleanup(record);
-  if (kind == "group") return apply_group(record);
-  if (kind == "answer") return apply_answer(record);
-  if (kind == "log") return logs_.push_back(record);
-  if (kind == "target") later_targets_.insert(record.text("name"));
   if (kind == "rollback") return apply_rollback(record);
   if (kind == "result") return apply_result(record);
-  if (kind == "skip") pending_.push_back({record.text("path"), record.text("host"), record.text("by")});
+  if (kind == "answer")
+    answers_[path] = {record.text("kind"), record.value("value"), record.number, record.text("no_return")};
+  if (kind == "file") files_.emplace_back(record.fields);
+  if (kind == "log") logs_.emplace(path, record.text("text"));
+  if (kind == "target") later_targets_.insert(record.text("name"));
+  if (kind == "skip") pending_.push_back({path, record.text("host"), record.text("by")});
   if (kind == "skippable" && record.field("host") != nullptr) process_.skippable.hosts.insert(record.text("host"));
   if (kind == "skippable" && record.field("step") != nullptr) process_.skippable.steps.insert(record.text("step"));
   if (kind == "abandon") abandoned_ = record;
   if (kind == "copy") journal_copy_ = record.text("copy");
-}
-
-void History::apply_start(const Record& record) {
-  apply_process(record);
-  start_ = record;
 }
 
 void History::apply_process(const Record& record) {
@@ -149,7 +103,6 @@ void History::apply_process(const Record& record) {
   if (files != nullptr && files->get_if<ValueList>() != nullptr) files_ = *files->get_if<ValueList>();
   journal_copy_ = record.text("copy");
   if (const auto* who = record.field("who")) who_ = *who;
-  machine_ = text_field(who_, "host");
   if (record.flag("without_plan")) plan_.reset();
   const auto* plan = record.field("plan");
   if (plan == nullptr) return;
@@ -162,9 +115,8 @@ std::vector<std::size_t> History::made_before_leaving_plan() const {
   std::vector<std::size_t> made;
   for (const auto& [id, change] : changes_) {
     const bool is_of_plan = change.planned != 0 && change.record > planned_since_;
-    const auto step = steps_.find(change.step);
-    const bool stays = step != steps_.end() && step->second.settled();
-    if (left_plan_ && is_of_plan && stays && change.sent()) made.push_back(change.planned);
+    const auto* own = step(change.step);
+    if (left_plan_ && is_of_plan && own != nullptr && own->settled() && change.sent()) made.push_back(change.planned);
   }
   return made;
 }
@@ -191,23 +143,27 @@ void History::apply_step(const Record& record) {
   step.state = "begun";
 }
 
-void History::apply_attempt(const Record& record) {
-  auto* step = this->step(record.text("path"));
-  if (step == nullptr) return;
-  ++step->attempts;
-  step->attempted = record.number;
-  if (!record.flag("continues")) {
-    step->first_of_attempt = step->changes.size();
-    step->calls.clear();
+void History::apply_to_step(Step& step, const Record& record) const {
+  if (record.kind == "attempt") return begin_attempt(step, record);
+  if (record.kind == "call" || record.kind == "return") return step.calls.push_back(record);
+  if (record.kind == "acted") {
+    step.acted = true;
+    step.value = copy_of(record.field("value"));
+    return;
   }
-  step->is_whole = record.field("api") == nullptr;
-  step->acted = false;
-  step->was_done = false;
-  step->state = "begun";
-}
-
-void History::apply_call(const Record& record) {
-  if (auto* step = this->step(record.text("path"))) step->calls.push_back(record);
+  step.state = record.text("state");
+  step.ended = record.number;
+  step.ended_at = record.time;
+  step.spans_resume = step.first_begun < process_.first_record;
+  step.seen = copy_of(record.field("seen"));
+  step.by = record.text("by");
+  step.error = copy_of(record.field("error"));
+  if (!step.finished()) return;
+  step.ever_finished = true;
+  step.calls.clear();
+  if (const auto* value = record.field("value")) step.value = *value;
+  step.reopened = false;
+  step.was_done = false;
 }
 
 void History::apply_intent(const Record& record) {
@@ -219,56 +175,13 @@ void History::apply_intent(const Record& record) {
                 .function = record.text("function"),
                 .subject = record.text("subject"),
                 .at = record.text("at"),
-                .arguments = record.field("arguments") == nullptr ? Value() : *record.field("arguments"),
+                .arguments = record.value("arguments"),
                 .repeatable = record.flag("repeatable"),
                 .diff = record.text("diff"),
                 .planned = static_cast<std::size_t>(record.count("planned")),
-                .description = record.text("description"),
-                .notes = {},
-                .answered = false,
-                .error = {},
-                .result = {}};
+                .description = record.text("description")};
   if (auto* step = this->step(change.step)) step->changes.push_back(change.id);
   changes_[change.id] = std::move(change);
-}
-
-void History::apply_note(const Record& record) {
-  const auto found = changes_.find(record.count("id"));
-  if (found == changes_.end() || record.field("value") == nullptr) return;
-  found->second.notes.emplace_back(record.text("key"), *record.field("value"));
-}
-
-void History::apply_outcome(const Record& record) {
-  const auto found = changes_.find(record.count("id"));
-  if (found == changes_.end()) return;
-  found->second.answered = true;
-  found->second.error = copy_of(record.field("error"));
-  found->second.result = copy_of(record.field("result"));
-}
-
-void History::apply_acted(const Record& record) {
-  auto* step = this->step(record.text("path"));
-  if (step == nullptr) return;
-  step->acted = true;
-  step->value = copy_of(record.field("value"));
-}
-
-void History::apply_end(const Record& record) {
-  auto* step = this->step(record.text("path"));
-  if (step == nullptr) return;
-  step->state = record.text("state");
-  step->ended = record.number;
-  step->ended_at = record.time;
-  step->spans_resume = step->first_begun < process_.first_record;
-  step->seen = copy_of(record.field("seen"));
-  step->by = record.text("by");
-  step->error = copy_of(record.field("error"));
-  if (!step->finished()) return;
-  step->ever_finished = true;
-  step->calls.clear();
-  if (record.field("value") != nullptr) step->value = copy_of(record.field("value"));
-  step->reopened = false;
-  step->was_done = false;
 }
 
 void History::apply_cleanup(const Record& record) {
@@ -300,29 +213,15 @@ void History::reopen_after(const Cleanup& cleanup) {
   }
 }
 
+// A finished `try` has its outcome, so its own clean-ups no longer reopen its steps. Those of an outer group still do.
 void History::apply_group(const Record& record) {
   const auto path = record.text("path");
   groups_[path] = record.number;
   for_each_within(path, [&](Step& step) {
     if (step.reopened) step.kept = record.number;
     step.reopened = step.was_done = false;
+    if (record.kind == "try" && !step.finished()) step.given_up = true;
   });
-}
-
-// A finished `try` has its outcome, so its own clean-ups no longer reopen its steps. Those of an outer group still do.
-void History::apply_try(const Record& record) {
-  apply_group(record);
-  for_each_within(record.text("path"), [](Step& step) { step.given_up = step.given_up || !step.finished(); });
-}
-
-void History::apply_answer(const Record& record) {
-  const auto* value = record.field("value");
-  answers_[record.text("path")] = {.kind = record.text("kind"),
-                                   .text = record.text("text"),
-                                   .value = value == nullptr ? Value() : *value,
-                                   .by = record.text("by"),
-                                   .record = record.number,
-                                   .no_return = record.text("no_return")};
 }
 
 void History::forget_change(ChangeId id) {
@@ -333,6 +232,11 @@ void History::forget_change(ChangeId id) {
 }
 
 Step* History::step(const std::string& path) {
+  const auto found = steps_.find(path);
+  return found == steps_.end() ? nullptr : &found->second;
+}
+
+const Step* History::step(const std::string& path) const {
   const auto found = steps_.find(path);
   return found == steps_.end() ? nullptr : &found->second;
 }
@@ -348,8 +252,6 @@ std::vector<const Change*> History::attempt_changes(const Step& step) const {
   return changes;
 }
 
-bool History::changed(const Step& step) const { return last_sent(step) != 0; }
-
 std::uint64_t History::last_sent(const Step& step) const {
   for (auto i = step.changes.size(); i-- > 0;) {
     if (const auto* one = change(step.changes[i]); one->sent()) return one->record;
@@ -358,10 +260,8 @@ std::uint64_t History::last_sent(const Step& step) const {
 }
 
 bool History::sent_any_change(std::uint64_t after_record) const {
-  for (const auto& [id, change] : changes_) {
-    if (change.record > after_record && change.sent()) return true;
-  }
-  return false;
+  return std::ranges::any_of(changes_,
+                             [&](const auto& one) { return one.second.record > after_record && one.second.sent(); });
 }
 
 std::vector<std::string> History::done_by_hand() const {
@@ -371,8 +271,6 @@ std::vector<std::string> History::done_by_hand() const {
   }
   return paths;
 }
-
-bool History::has_acted() const { return sent_any_change() || !done_by_hand().empty(); }
 
 const Record* History::recorded(const std::string& kind, const std::string& path) const {
   const auto found = recorded_.find(kind + ":" + path);
@@ -427,19 +325,13 @@ std::vector<std::string> History::reopened(const std::string& group) {
 
 std::set<std::string> History::hosts() const {
   auto hosts = later_targets_;
-  const auto* targets = start_ ? start_->field("targets") : nullptr;
-  const auto* list = targets == nullptr ? nullptr : targets->get_if<ValueList>();
-  if (list != nullptr) {
-    for (const auto& target : *list) {
-      if (const auto* name = target.get_if<std::string>()) hosts.insert(*name);
-    }
-  }
+  for (auto& target : start_ ? start_->texts("targets") : std::vector<std::string>()) hosts.insert(std::move(target));
   for (const auto& [id, change] : changes_) {
-    for (auto& host : change.hosts()) hosts.insert(std::move(host));
+    const auto [address, name] = host_in(change.subject);
+    if (!address.empty()) hosts.insert(address);
+    if (!name.empty()) hosts.insert(name);
   }
   return hosts;
 }
-
-ValueList History::files() const { return files_; }
 
 }  // namespace opshost::journal

@@ -8,50 +8,11 @@
 #include <string>
 #include <vector>
 
-#include "host/runtime/journal/journal.hpp"
+#include "host/runtime/journal/change.hpp"
 #include "host/runtime/journal/records.hpp"
 #include "host/runtime/journal/step_kind.hpp"
 
 namespace opshost::journal {
-
-/// Journal keys of changes that run a command. `tracked` says how to query the command after a crash: {module, kind,
-/// ...}, with kind "run" or "job". `untracked` says why that is impossible.
-inline constexpr std::string_view kTracked = "tracked";
-inline constexpr std::string_view kUntracked = "untracked";
-
-struct Change {
-  ChangeId id = 0;
-  std::uint64_t record = 0;  ///< number of its intent record
-  std::string time;
-  std::string order_time;
-  std::string step;
-  std::string function;
-  std::string subject;
-  std::string at;
-  Value arguments;
-  bool repeatable = false;
-  std::string diff;         ///< of the text it changed; empty: none was recorded
-  std::size_t planned = 0;  ///< its number in the saved plan; 0: none
-  std::string description;  ///< see Intent
-  ValueMap notes;
-  bool answered = false;        ///< it has an outcome
-  std::optional<Value> error;   ///< of the outcome: {code, message, maybe_applied, ...}
-  std::optional<Value> result;  ///< of the outcome
-
-  /// True if it was sent, or may have been.
-  [[nodiscard]] bool sent() const;
-  /// nullptr: no such note.
-  [[nodiscard]] const Value* note(std::string_view key) const;
-  /// True if the command can be queried: its result is unknown, but its pid, output and exit code are stored where it
-  /// runs. A started job can always be queried.
-  [[nodiscard]] bool can_be_asked() const;
-  /// True for a tracked command, but not a job, that was not seen to end. Only its host knows more.
-  [[nodiscard]] bool may_be_running() const;
-  /// The address of the host that it changes, and the host's name, as far as `subject` has them.
-  [[nodiscard]] std::vector<std::string> hosts() const;
-  /// "sent", "not sent", "no answer", "may have been applied": for a person.
-  [[nodiscard]] std::string state() const;
-};
 
 struct Step {
   std::string path;
@@ -104,9 +65,7 @@ struct Cleanup {
 
 struct Answer {
   std::string kind;
-  std::string text;
   Value value;
-  std::string by;
   std::uint64_t record = 0;
   std::string no_return;  ///< see Step
 };
@@ -140,6 +99,9 @@ struct LastProcess {
 
 class History {
  public:
+  History() = default;
+  explicit History(const std::vector<Record>& records);
+
   void apply(const Record& record);
 
   /// True if the last process has no result, and is in a rollback that has sent nothing.
@@ -156,19 +118,22 @@ class History {
   [[nodiscard]] const std::string& last_time() const { return last_time_; }
   [[nodiscard]] const std::string& last_order_time() const { return last_order_time_; }
 
+  /// nullptr: it has never begun.
   Step* step(const std::string& path);
+  [[nodiscard]] const Step* step(const std::string& path) const;
+  [[nodiscard]] const Step* undo_of(const std::string& path) const { return step(std::string(kUndoStep) + path); }
   [[nodiscard]] const std::map<std::string, Step>& steps() const { return steps_; }
   [[nodiscard]] const Change* change(ChangeId id) const;
   [[nodiscard]] const std::map<ChangeId, Change>& changes() const { return changes_; }
   [[nodiscard]] std::vector<const Change*> attempt_changes(const Step& step) const;
-  [[nodiscard]] bool changed(const Step& step) const;
+  [[nodiscard]] bool changed(const Step& step) const { return last_sent(step) != 0; }
   /// The record of the step's last change that was or may have been sent; 0: none.
   [[nodiscard]] std::uint64_t last_sent(const Step& step) const;
   [[nodiscard]] bool sent_any_change(std::uint64_t after_record = 0) const;
   /// `manual` steps that a person did. Their effects are in no record of a change.
   [[nodiscard]] std::vector<std::string> done_by_hand() const;
   /// True if the run may have changed something: a change was or may have been sent, or a person did a manual step.
-  [[nodiscard]] bool has_acted() const;
+  [[nodiscard]] bool has_acted() const { return sent_any_change() || !done_by_hand().empty(); }
   /// A fact, try, require or mark; nullptr: not recorded.
   [[nodiscard]] const Record* recorded(const std::string& kind, const std::string& path) const;
   [[nodiscard]] const std::map<std::string, Record>& recorded() const { return recorded_; }
@@ -184,7 +149,9 @@ class History {
   [[nodiscard]] std::vector<std::string> unvisited(const std::string& group) const;
   /// The steps of the group that a clean-up may have undone.
   [[nodiscard]] std::vector<std::string> reopened(const std::string& group);
-  [[nodiscard]] const std::vector<Record>& logs() const { return logs_; }
+  [[nodiscard]] bool has_logged(const std::string& path, const std::string& text) const {
+    return logs_.contains({path, text});
+  }
 
   [[nodiscard]] const LastProcess& last_process() const { return process_; }
   [[nodiscard]] const std::vector<Pending>& pending() const { return pending_; }
@@ -195,7 +162,7 @@ class History {
   /// The machine that has the copy of this journal; empty: none.
   [[nodiscard]] const std::string& journal_copy() const { return journal_copy_; }
   /// The machine of the process that began or last continued the run.
-  [[nodiscard]] const std::string& machine() const { return machine_; }
+  [[nodiscard]] std::string machine() const { return text_field(who_, "host"); }
   /// The field `who` of that process.
   [[nodiscard]] const Value& who() const { return who_; }
   [[nodiscard]] const Record* abandoned() const { return abandoned_ ? &*abandoned_ : nullptr; }
@@ -218,24 +185,16 @@ class History {
   /// else none: a resume may make up for steps that failed before later ones.
   [[nodiscard]] std::vector<std::size_t> made_before_leaving_plan() const;
   /// All Lua files of the run: {name, sha256, origin}.
-  [[nodiscard]] ValueList files() const;
+  [[nodiscard]] const ValueList& files() const { return files_; }
 
  private:
-  void apply_start(const Record& record);
   void apply_session(const Record& record);
   void apply_process(const Record& record);
   void apply_step(const Record& record);
-  void apply_attempt(const Record& record);
-  void apply_call(const Record& record);
+  void apply_to_step(Step& step, const Record& record) const;
   void apply_intent(const Record& record);
-  void apply_note(const Record& record);
-  void apply_outcome(const Record& record);
-  void apply_acted(const Record& record);
-  void apply_end(const Record& record);
   void apply_cleanup(const Record& record);
   void apply_group(const Record& record);
-  void apply_try(const Record& record);
-  void apply_answer(const Record& record);
   void apply_rollback(const Record& record);
   void apply_result(const Record& record);
   void withdraw_rollback();
@@ -252,8 +211,8 @@ class History {
   std::map<std::string, Cleanup> cleanups_;
   std::map<std::string, Answer> answers_;
   std::map<std::string, std::uint64_t> groups_;
-  std::vector<Record> logs_;
-  std::set<std::string> later_targets_;  ///< locked after the start
+  std::set<std::pair<std::string, std::string>> logs_;  ///< path and text
+  std::set<std::string> later_targets_;                 ///< locked after the start
   ValueList files_;
   std::optional<Value> plan_;
   std::uint64_t planned_since_ = 0;  ///< the record that brought the plan
@@ -267,7 +226,6 @@ class History {
   std::string last_order_time_;
   Value who_;
   std::string journal_copy_;
-  std::string machine_;
   bool rolling_back_ = false;
   bool rolled_back_ = false;
   bool has_skipped_undos_ = false;

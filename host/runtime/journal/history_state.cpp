@@ -1,4 +1,5 @@
 // The transitions between the states of a run; run_state.hpp says what each state allows.
+#include <algorithm>
 #include <utility>
 
 #include "host/runtime/journal/fleet/shard_journal.hpp"
@@ -100,10 +101,7 @@ bool History::is_bound_to_rollback() const {
   for (const auto& [path, step] : steps_) {
     if (is_undo(path) && changed(step)) return true;
   }
-  for (const auto& path : done_by_hand()) {
-    if (is_undo(path)) return true;
-  }
-  return false;
+  return std::ranges::any_of(done_by_hand(), is_undo);
 }
 
 std::string History::state() const {

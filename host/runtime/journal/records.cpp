@@ -124,7 +124,7 @@ ValueMap members_of(const ValueMap& form) {
   return mark == "$pairs" && pairs != nullptr ? members_from(*pairs).value_or(form) : form;
 }
 
-const Value* Record::field(std::string_view name) const {
+const Value* field_in(const ValueMap& fields, std::string_view name) {
   for (const auto& [known, value] : fields) {
     if (known == name) return &value;
   }

@@ -118,6 +118,9 @@ inline constexpr std::size_t kMostOfRecord = 32UL * 1024;
 /// Maximum size, as JSON, of a value that a resume needs.
 inline constexpr std::size_t kLargestValue = 16UL * 1024 * 1024;
 
+/// nullptr: no such field.
+const Value* field_in(const ValueMap& fields, std::string_view name);
+
 struct Record {
   std::uint64_t number = 0;
   std::string time;  ///< UTC, "2026-03-01T05:02:11.250Z"
@@ -127,8 +130,9 @@ struct Record {
 
   /// Compare this, and print `time`.
   [[nodiscard]] const std::string& order_time() const { return later_order_time.empty() ? time : later_order_time; }
-  /// nullptr: no such field.
-  [[nodiscard]] const Value* field(std::string_view name) const;
+  [[nodiscard]] const Value* field(std::string_view name) const { return field_in(fields, name); }
+  /// A copy; null if there is no such field.
+  [[nodiscard]] Value value(std::string_view name) const { return field(name) == nullptr ? Value() : *field(name); }
   /// Not in journal form; "" if there is no such text.
   [[nodiscard]] std::string text(std::string_view name) const;
   /// The same for a list of texts.

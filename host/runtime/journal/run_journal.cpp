@@ -29,11 +29,10 @@ namespace {
 constexpr std::size_t kLongText = 4UL * 1024;
 
 Descriptor open_journal(const RunFolder& folder) {
-  const auto path = folder.path + "/journal.jsonl";
-  Descriptor file(open_state_file(path, O_WRONLY | O_APPEND));
+  Descriptor file(open_state_file(folder.journal(), O_WRONLY | O_APPEND));
   if (!file) {
     throw Error("journal.not_writable",
-                "the journal " + path + " cannot be written (" + errno_text(errno) +
+                "the journal " + folder.journal() + " cannot be written (" + errno_text(errno) +
                     "); use the account that owns it, or share the state directory (`opshost help teams`)");
   }
   return file;
@@ -148,9 +147,8 @@ std::shared_ptr<RunJournal> RunJournal::reopen(asio::io_context& io, const RunFo
   auto file = open_journal(folder);
   make_private_folder(folder.path + "/values");  // a run that has only read does not keep it
   if (read.torn && ::ftruncate(file.get(), static_cast<off_t>(read.good_bytes)) != 0) {
-    throw Error("journal.not_writable", "the incomplete last line of " + folder.path +
-                                            "/journal.jsonl cannot be removed (" + errno_text(errno) +
-                                            "); repair the disk");
+    throw Error("journal.not_writable", "the incomplete last line of " + folder.journal() + " cannot be removed (" +
+                                            errno_text(errno) + "); repair the disk");
   }
   return std::shared_ptr<RunJournal>(new RunJournal(io, folder, std::move(*lock), std::move(file), std::move(read)));
 }
@@ -173,20 +171,16 @@ Record RunJournal::new_record(std::string kind, ValueMap fields) {
   return record;
 }
 
-void RunJournal::append(std::string kind, ValueMap fields) {
-  append(std::move(kind), std::move(fields), Room::none, {});
-}
-
 void RunJournal::append(std::string kind, ValueMap fields, Room room, Writer::Done done, Until until) {
   if (destination_ == Destination::nowhere) return;
   for (auto& [name, value] : fields) {
     if (name == "error") value = sensitive_output_.left_out_of(value);
   }
-  auto record = new_record(std::move(kind), std::move(fields));
+  const auto record = new_record(std::move(kind), std::move(fields));
   history_.apply(record);
   if (is_dry()) return;
   if (see_) see_(record);
-  writer_->append({.record = std::move(record),
+  writer_->append({.text = encode_unnumbered(record),
                    .room = room,
                    .done = std::move(done),
                    .until = until,
@@ -195,7 +189,7 @@ void RunJournal::append(std::string kind, ValueMap fields, Room room, Writer::Do
 
 Awaitable<void> RunJournal::write_for_the_record(std::string kind, ValueMap fields, Room room) {
   Recorded written(io_.get_executor());
-  writer_->append({.record = new_record(std::move(kind), std::move(fields)),
+  writer_->append({.text = encode_unnumbered(new_record(std::move(kind), std::move(fields))),
                    .room = room,
                    .done = written.done(),
                    .until = Until::written});
@@ -203,7 +197,7 @@ Awaitable<void> RunJournal::write_for_the_record(std::string kind, ValueMap fiel
 }
 
 void RunJournal::append_for_the_record(std::string kind, ValueMap fields, Room room) {
-  writer_->append({.record = new_record(std::move(kind), std::move(fields)), .room = room});
+  writer_->append({.text = encode_unnumbered(new_record(std::move(kind), std::move(fields))), .room = room});
 }
 
 Value RunJournal::keep(const Value& value, std::size_t most) {

@@ -42,10 +42,10 @@ class RunJournal final : public Journal {
   [[nodiscard]] Destination destination() const { return destination_; }
   [[nodiscard]] bool is_dry() const { return destination_ != Destination::file; }
 
-  /// Writes a record with the next durable one.
-  void append(std::string kind, ValueMap fields);
-  /// Writes a record; `done` runs on the loop when it has got as far as `until`. `room`: see Writer.
-  void append(std::string kind, ValueMap fields, Room room, Writer::Done done, Until until = Until::durable);
+  /// Writes a record; `done` runs on the loop when it has got as far as `until`. Without `done`, it is written with the
+  /// next durable one. `room`: see Writer.
+  void append(std::string kind, ValueMap fields, Room room = Room::none, Writer::Done done = {},
+              Until until = Until::durable);
   /// Writes a record that no resume needs; it is not added to the history. Returns once it is in the file, and it
   /// becomes durable later. Throws if it cannot be written.
   Awaitable<void> write_for_the_record(std::string kind, ValueMap fields, Room room);

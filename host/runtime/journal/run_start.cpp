@@ -3,10 +3,8 @@
 #include <syslog.h>
 
 #include <filesystem>
-#include <fstream>
 #include <random>
 #include <set>
-#include <sstream>
 
 #include "host/runtime/base/build_info.hpp"
 #include "host/runtime/base/digest.hpp"
@@ -23,23 +21,10 @@ namespace opshost::journal {
 
 namespace {
 
-ValueList list_of(const std::vector<FileHash>& files) {
-  ValueList list;
-  for (const auto& file : files) list.push_back(file_fields(file));
-  return list;
-}
-
 void to_syslog(const std::string& text) {
   ::openlog("opshost", LOG_PID, LOG_USER);
   ::syslog(LOG_NOTICE, "%s", redact(text).c_str());
   ::closelog();
-}
-
-std::string text_of(const ValueMap& fields, std::string_view name) {
-  for (const auto& [known, value] : fields) {
-    if (known == name) return bytes_from(value);
-  }
-  return {};
 }
 
 void write(RunJournal& run, std::string kind, ValueMap fields) {
@@ -49,14 +34,14 @@ void write(RunJournal& run, std::string kind, ValueMap fields) {
 }
 
 ValueMap with_session(RunJournal& run, ValueMap fields, const std::vector<FileHash>& files) {
-  const bool has_copy = !run.copy_target().empty();
-  if (has_copy) fields.emplace_back("copy", run.copy_target());
+  if (!run.copy_target().empty()) fields.emplace_back("copy", run.copy_target());
   fields.emplace_back("format", kFormat);
   fields.emplace_back("version", std::string(build_info().version));
   fields.emplace_back("who", identity());
+  ValueList loaded;
+  for (const auto& file : files) loaded.push_back(file_fields(file));
   // The rollback of such a run loads no script, and the opshost that finishes it has to notice an edit.
-  const bool has_no_script = std::ranges::count(fields, "without_script", &ValueMap::value_type::first) > 0;
-  fields.emplace_back("files", has_no_script ? run.history().files() : list_of(files));
+  fields.emplace_back("files", field_in(fields, "without_script") != nullptr ? run.history().files() : loaded);
   return fields;
 }
 
@@ -80,7 +65,7 @@ Value file_fields(const FileHash& file) {
 }
 
 void write_start(RunJournal& run, ValueMap fields, const std::vector<FileHash>& files) {
-  const auto procedure = text_of(fields, "procedure");
+  const auto procedure = bytes_field(fields, "procedure");
   // Record the current folder: a resume may start elsewhere, and relative paths refer to this folder. A deleted folder
   // has no name.
   std::error_code deleted;
@@ -93,7 +78,7 @@ void write_start(RunJournal& run, ValueMap fields, const std::vector<FileHash>& 
 }
 
 void write_session(RunJournal& run, ValueMap fields, const std::vector<FileHash>& files) {
-  const auto mode = text_of(fields, "mode");
+  const auto mode = bytes_field(fields, "mode");
   write(run, "session", with_session(run, std::move(fields), files));
   update_index(run.folder());
   record_in_incident("run", {{"id", run.folder().id}});
@@ -101,7 +86,7 @@ void write_session(RunJournal& run, ValueMap fields, const std::vector<FileHash>
 }
 
 void write_result(RunJournal& run, ValueMap fields) {
-  const auto state = text_of(fields, "state");
+  const auto state = bytes_field(fields, "state");
   fields.emplace_back("syncs", run.syncs());
   run.append("result", std::move(fields), Room::reserved, [](const std::optional<Error>&) {});
   const auto failure = run.flush();
@@ -111,13 +96,7 @@ void write_result(RunJournal& run, ValueMap fields) {
   update_index(run.folder());
 }
 
-bool is_unchanged(const std::string& path, const std::string& sha256) {
-  const std::ifstream file(path, std::ios::binary);
-  if (!file) return false;
-  std::ostringstream text;
-  text << file.rdbuf();
-  return sha256_hex(std::move(text).str()) == sha256;
-}
+bool is_unchanged(const std::string& path, const std::string& sha256) { return sha256_of_file(path) == sha256; }
 
 std::vector<std::string> changed_libraries(const ValueList& files) {
   std::set<std::string> libraries;

@@ -88,10 +88,9 @@ bool failure_keeps_state(const ProcessEnd& end, const History& history) {
 std::uint64_t last_round(const History& history, const std::string& handler) {
   std::uint64_t last = 0;
   const auto add = [&](const std::string& path) {
-    const auto found = history.steps().find(path);
-    if (found == history.steps().end()) return false;
-    if (found->second.finished()) last = std::max(last, found->second.attempted);
-    return true;
+    const auto* step = history.step(path);
+    if (step != nullptr && step->finished()) last = std::max(last, step->attempted);
+    return step != nullptr;
   };
   add(std::string(kUndoStep) + handler);
   add(handler);
@@ -180,11 +179,20 @@ bool keeps_lock(const History& history, const std::string& host) {
   return std::ranges::any_of(history.pending(), concerns_host) || std::ranges::any_of(history.owed(), may_concern_host);
 }
 
+bool needs_undo(const History& history, const Step& step) {
+  return !reverts(step.path) && !step.is_of_block && !is_coordinator_step(history, step.path) && history.changed(step);
+}
+
+bool lacks_undo(const History& history, const Step& step) {
+  return needs_undo(history, step) && history.undo_of(step.path) == nullptr &&
+         notes::find(history, notes::kNeedsNoUndo, step.path) == nullptr;
+}
+
 std::vector<std::string> due_handlers(const History& history) {
   std::set<std::string> due;
   for (const auto& [path, step] : history.steps()) {
-    const auto undo = history.steps().find(std::string(kUndoStep) + path);
-    const auto undone = undo == history.steps().end() ? 0 : history.last_sent(undo->second);
+    const auto* undo = history.undo_of(path);
+    const auto undone = undo == nullptr ? 0 : history.last_sent(*undo);
     for (const auto& handler : step.handlers) {
       if (std::max(history.last_sent(step), undone) > last_round(history, handler)) due.insert(handler);
     }

@@ -39,6 +39,11 @@ NextState state_after(const ProcessEnd& end, const History& history);
 /// True if no other run may use this host, which the run has locked.
 bool keeps_lock(const History& history, const std::string& host);
 
+/// True for a step of the procedure that has sent a change. Undos, clean-ups and the steps of a block do not count.
+bool needs_undo(const History& history, const Step& step);
+/// True for such a step whose undo has not begun, unless a rollback has found that it needs none.
+bool lacks_undo(const History& history, const Step& step);
+
 /// The handlers that have not run since the last change in their body, or since its undo.
 std::vector<std::string> due_handlers(const History& history);
 

@@ -49,11 +49,7 @@ Writer::~Writer() {
 }
 
 void Writer::append(Line line) {
-  queued_.push_back({.text = encode_unnumbered(line.record),
-                     .room = line.room,
-                     .done = std::move(line.done),
-                     .until = line.until,
-                     .files = std::move(line.files)});
+  queued_.push_back(std::move(line));
   if (hand_over_posted_) return;
   // Post the hand-over after the fibers that are ready now: their lines go with the same sync.
   hand_over_posted_ = true;
@@ -132,7 +128,7 @@ void Writer::work() {
     sync_when_due(lock);
     wait_for_lines(lock);
     if (inbox_.empty()) return;
-    std::vector<Queued> lines = std::exchange(inbox_, {});
+    std::vector<Line> lines = std::exchange(inbox_, {});
     busy_ = true;
     lock.unlock();
     write_batch(lines);
@@ -142,7 +138,7 @@ void Writer::work() {
   }
 }
 
-void Writer::write_batch(std::vector<Queued>& lines) {
+void Writer::write_batch(std::vector<Line>& lines) {
   std::vector<Told> told;
   std::vector<std::size_t> need_copy;  // in `told`
   bool wants_sync = false;
@@ -198,7 +194,7 @@ void Writer::report(std::vector<Told> told) {
   });
 }
 
-std::optional<Error> Writer::write_line(const Queued& line) {
+std::optional<Error> Writer::write_line(const Line& line) {
   if (line.text.empty() || broken_) return broken_;
   const auto text = numbered(last_number_ + 1, line.text);
   if (!has_room(line, text.size())) {
@@ -229,7 +225,7 @@ std::optional<Error> Writer::write_gathered() {
   return std::nullopt;
 }
 
-bool Writer::has_room(const Queued& line, std::size_t size) {
+bool Writer::has_room(const Line& line, std::size_t size) {
   if (line.room == Room::reserved || !can_reserve_) return true;
   const auto outcomes = outcomes_awaited_ + (line.room == Room::outcome ? 1 : 0);
   const auto needed = end_ + size + outcomes * kLargestRecord + kReserveForEnds;

@@ -48,7 +48,10 @@ class Writer {
   };
 
   struct Line {
-    Record record;  ///< numbered by the writer, so that a failed line leaves no gap
+    /// Of encode_unnumbered: the writer numbers it, so that a failed line leaves no gap. It is no Record, because
+    /// freeing the many small blocks of one on the writer's thread costs more than writing it. Empty: the marker of
+    /// flush().
+    std::string text{};
     Room room = Room::none;
     Done done{};  ///< empty: nobody waits, so the line is synced with the next one that has `done`
     Until until = Until::durable;
@@ -78,36 +81,26 @@ class Writer {
   [[nodiscard]] std::uint64_t syncs() const { return syncs_.load(); }
 
  private:
-  /// A line for the thread, already encoded: freeing the many small blocks of a Record there costs more than writing
-  /// it.
-  struct Queued {
-    std::string text{};  ///< without the number; empty: marker of flush()
-    Room room = Room::none;
-    Done done{};
-    Until until = Until::durable;
-    std::vector<ValueFile> files{};
-  };
-
   using Told = std::pair<Done, std::optional<Error>>;  ///< the callback of a line, and its result
 
   void hand_over();
   void work();
-  void write_batch(std::vector<Queued>& lines);
-  std::optional<Error> write_line(const Queued& line);
+  void write_batch(std::vector<Line>& lines);
+  std::optional<Error> write_line(const Line& line);
   std::optional<Error> write_gathered();
   std::optional<Error> write_value(const ValueFile& value);
   void sync();
   void sync_when_due(std::unique_lock<std::mutex>& lock);
   void send_to_copy();
   void wait_for_lines(std::unique_lock<std::mutex>& lock);
-  bool has_room(const Queued& line, std::size_t size);
+  bool has_room(const Line& line, std::size_t size);
   bool reserve(std::uint64_t until);
   void report(std::vector<Told> told);
   Error broken(const std::string& what, int number);
 
   asio::io_context& io_;
   std::shared_ptr<const bool> alive_ = std::make_shared<const bool>(true);
-  std::vector<Queued> queued_;  ///< lines of the loop's current turn
+  std::vector<Line> queued_;  ///< lines of the loop's current turn
   bool hand_over_posted_ = false;
 
   // Only the writer's thread uses these.
@@ -127,7 +120,7 @@ class Writer {
   std::atomic<std::uint64_t> syncs_{0};
   std::mutex mutex_;
   std::condition_variable changed_;
-  std::vector<Queued> inbox_;
+  std::vector<Line> inbox_;
   std::optional<Error> copy_failure_;  ///< set only by the writer's thread
   bool busy_ = false;
   bool ending_ = false;

@@ -294,9 +294,7 @@ function Run:remains()
   local lines = {}
   if not self.rolled_back then return lines end
   for _, step in ipairs(self.steps) do
-    local is_own = not (step.is_undo or step.is_coordinator or step_kind.is_cleanup(step.path))
-      and not notes.needs_no_undo(step.path):last_in(self)
-    if is_own and not step.is_of_block and step.changed and not self.step[step_kind.undo_of(step.path)] then
+    if step.lacks_undo then
       lines[#lines + 1] = step.path .. ": no undo ran; its changes remain, unless a clean-up reverted them"
     end
     for _, id in ipairs(step.is_undo and step.changes or {}) do

@@ -10,7 +10,6 @@
 #include <sstream>
 
 #include "host/runtime/base/os/replace_file.hpp"
-#include "host/runtime/base/text/output_text.hpp"
 #include "host/runtime/journal/copy/machine.hpp"
 #include "host/runtime/journal/store/run_index.hpp"
 #include "host/runtime/journal/store/shared_files.hpp"
@@ -55,10 +54,6 @@ Fetched& all_fetched() {
   return fetched;
 }
 
-void check_stored(const std::string& path, int failure) {
-  if (failure != 0) throw Error("journal.not_writable", "cannot write " + path + ": " + errno_text(failure));
-}
-
 FetchedFiles receive_files(CopyLink& link, const std::string& id) {
   link.send(copy_request("fetch", "", id));
   FetchedFiles files;
@@ -95,12 +90,12 @@ std::uint64_t checked_count(const RunFolder& folder, const std::string& target) 
 }
 
 RunFolder write_temporary(const std::string& id, const FetchedFiles& files) {
-  if (!is_run_id(id)) throw Error("usage.run", "\"" + one_line(id, 80) + "\" is not the id of a run");
+  check_run_id(id);
   auto& temporary = all_fetched().temporary;
   std::error_code failed;
   if (temporary.empty()) {
     auto path = (fs::absolute(fs::temp_directory_path(failed) / "opshost-fetched.XXXXXX")).string();
-    if (::mkdtemp(path.data()) == nullptr) check_stored(path, errno);
+    if (::mkdtemp(path.data()) == nullptr) check_written(path, errno);
     temporary = path;
   }
   RunFolder folder{id, temporary + "/" + id};
@@ -110,21 +105,20 @@ RunFolder write_temporary(const std::string& id, const FetchedFiles& files) {
   for (const auto& [name, text] : files) {
     if (is_private_name(name)) continue;
     if (!(std::ofstream(folder.path + "/" + name, std::ios::binary) << text << std::flush))
-      check_stored(folder.path + "/" + name, errno);
+      check_written(folder.path + "/" + name, errno);
   }
   return folder;
 }
 
 /// The mark comes first and the journal last, so that no crash leaves a fetched journal that counts as an own one.
 void write_durably(const RunFolder& folder, const FetchedFiles& files, std::uint64_t count) {
-  check_stored(folder.path, replace_state_file(folder.path + kFetchedMark, std::to_string(count) + "\n"));
+  check_written(folder.path, replace_state_file(folder.path + kFetchedMark, std::to_string(count) + "\n"));
   for (const auto& [name, text] : files) {
     const auto path = folder.path + "/" + name;
-    if (is_private_name(name)) check_stored(path, replace_file(path, text));
-    if (is_value_name(name)) check_stored(path, replace_state_file(path, text));
+    if (is_private_name(name)) check_written(path, replace_file(path, text));
+    if (is_value_name(name)) check_written(path, replace_state_file(path, text));
   }
-  const auto path = folder.path + "/" + kFetchedJournal;
-  check_stored(path, replace_state_file(path, files.at(kFetchedJournal)));
+  check_written(folder.journal(), replace_state_file(folder.journal(), files.at(kFetchedJournal)));
 }
 
 }  // namespace
@@ -148,7 +142,7 @@ RunFolder fetch_into_state(CopyLink& link, const std::string& id, bool is_connec
   if (!lock) throw Error("procedure.run_busy", "another process is using the run " + id + "; wait until it has ended");
   // It may have the outcomes of changes that were on their way at the takeover.
   std::error_code ignored;
-  if (!is_new) fs::copy_file(folder.path + "/" + kFetchedJournal, folder.path + "/journal.replaced", ignored);
+  if (!is_new) fs::copy_file(folder.journal(), folder.path + "/journal.replaced", ignored);
   fs::remove(folder.path + "/condensed.jsonl", ignored);
   write_durably(folder, files, count);
   update_index(folder);

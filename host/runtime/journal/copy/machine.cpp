@@ -71,16 +71,16 @@ std::string place_of_state() {
   return boot + "/" + std::to_string(folder.st_dev) + "/" + std::to_string(folder.st_ino);
 }
 
-bool is_run_id(const std::string& id) {
-  return !id.empty() && id.find_first_not_of("0123456789-") == std::string::npos;
+void check_run_id(const std::string& id) {
+  if (id.empty() || id.find_first_not_of("0123456789-") != std::string::npos)
+    throw Error("usage.run", "\"" + one_line(id, 80) + "\" is not the id of a run");
 }
 
 bool CopyState::is_beginning_of(const RunFolder& own) const {
-  const auto path = own.path + "/journal.jsonl";
   std::error_code failed;
-  if (size > std::filesystem::file_size(path, failed) || failed) return false;
+  if (size > std::filesystem::file_size(own.journal(), failed) || failed) return false;
   std::string text(size, '\0');
-  std::ifstream file(path, std::ios::binary);
+  std::ifstream file(own.journal(), std::ios::binary);
   return file.read(text.data(), static_cast<std::streamsize>(size)) && sha256_hex(text) == sha256;
 }
 

@@ -25,7 +25,8 @@ std::unique_ptr<CopyLink> take_idle_link(const std::string& target);
 
 /// Equal only for one state directory on one machine.
 std::string place_of_state();
-bool is_run_id(const std::string& id);
+/// For an id from the other machine, before it becomes part of a path. Throws Error("usage.run").
+void check_run_id(const std::string& id);
 
 /// What the receiver says about a run.
 struct CopyState {

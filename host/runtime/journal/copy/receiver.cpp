@@ -46,11 +46,6 @@ constexpr int kIdleMs = 3'600'000;
 constexpr const char* kTeamFolder = "/var/lib/opshost";
 
 std::string mark_path(const RunFolder& folder) { return folder.path + "/copy"; }
-std::string journal_path(const RunFolder& folder) { return folder.path + "/journal.jsonl"; }
-
-void check_written(const std::string& path, int failure) {
-  if (failure != 0) throw Error("journal.not_writable", "cannot write " + path + ": " + errno_text(failure));
-}
 
 void tell_sender(const std::string& line) {
   check_written("the answer", write_all(STDOUT_FILENO, std::string(kCopyAnswer) + line + "\n"));
@@ -105,7 +100,7 @@ struct Stored {
 };
 
 Stored stored_journal(const RunFolder& folder) {
-  if (!fs::exists(journal_path(folder))) return {};
+  if (!fs::exists(folder.journal())) return {};
   const auto end = read_journal_lines(folder, {}, [](std::uint64_t, std::string_view) {});
   return {read_run_file(folder, "journal.jsonl").substr(0, end.bytes), is_copy(folder, condensed_history(folder))};
 }
@@ -113,7 +108,7 @@ Stored stored_journal(const RunFolder& folder) {
 /// A receiver that was killed may have left a torn record, and records that are not synced. The sender will not send
 /// those again.
 void cut_and_sync(const RunFolder& folder, std::size_t size) {
-  const auto path = journal_path(folder);
+  const auto path = folder.journal();
   const Descriptor file(::open(path.c_str(), O_WRONLY | O_CLOEXEC));
   if (!file || ::ftruncate(file.get(), static_cast<off_t>(size)) != 0 || ::fdatasync(file.get()) != 0)
     check_written(path, errno);
@@ -157,7 +152,7 @@ void prefer_team_folder() {
 /// they may be all of a run that had no copy, and a part of them would lack changes that were made.
 void add_records(const RunFolder& folder, std::optional<std::string>& kept, const std::string& text) {
   if (text.empty()) return;
-  const auto path = journal_path(folder);
+  const auto path = folder.journal();
   if (const auto before = std::exchange(kept, std::nullopt)) {
     check_written(path, replace_state_file(path, *before + text));
     return update_index(folder);
@@ -170,7 +165,7 @@ void add_records(const RunFolder& folder, std::optional<std::string>& kept, cons
 
 void remove_copy(const RunFolder& folder) {
   // The journal first: without it the rest is no run.
-  fs::remove(journal_path(folder));
+  fs::remove(folder.journal());
   check_written(folder.path, sync_folder(folder.path));
   fs::remove_all(folder.path);
 }
@@ -182,7 +177,7 @@ void remove_copy(const RunFolder& folder) {
 }
 
 RunFolder folder_of_copy(const std::string& id) {
-  if (!is_run_id(id)) throw Error("usage.run", "\"" + one_line(id, 80) + "\" is not the id of a run");
+  check_run_id(id);
   return {.id = id, .path = state_folder() + "/runs/" + id};
 }
 
@@ -229,7 +224,7 @@ class Receiver {
       if (!serve_any(request) && !(lock_ && serve_run(request))) not_understood(*line);
     }
     // The run was refused before its first record.
-    if (lock_ && !fs::exists(journal_path(run_))) fs::remove_all(run_.path);
+    if (lock_ && !fs::exists(run_.journal())) fs::remove_all(run_.path);
     if (lock_ && fs::exists(run_.path)) update_index(run_);
   }
 
@@ -250,7 +245,7 @@ class Receiver {
       send_run(folder_of_copy(request.name));
     } else if (request.word == "state") {
       const auto folder = folder_of_copy(request.name);
-      const bool is_busy = fs::exists(journal_path(folder)) && !lock_soon(folder, std::chrono::milliseconds(50));
+      const bool is_busy = fs::exists(folder.journal()) && !lock_soon(folder, std::chrono::milliseconds(50));
       const auto [text, is_copy] = stored_journal(folder);
       text.empty() ? tell_sender("missing") : tell_state(is_busy ? "busy" : is_copy ? "free" : "taken", folder, text);
     } else if ((request.word == "open" || request.word == "create") && !lock_) {
@@ -267,7 +262,7 @@ class Receiver {
 
   void open(const RunFolder& folder, bool creates) {
     if (!is_marked_as_copy(folder)) {
-      if (fs::exists(journal_path(folder))) return refuse("taken", folder);
+      if (fs::exists(folder.journal())) return refuse("taken", folder);
       if (!creates) return tell_sender("missing");
     }
     make_private_folder(folder.path + "/values");
@@ -275,7 +270,7 @@ class Receiver {
     if (!lock) return refuse("busy", folder);
     auto [text, is_copy] = stored_journal(folder);
     if (!is_copy) return refuse("taken", folder);
-    if (fs::exists(journal_path(folder))) cut_and_sync(folder, text.size());
+    if (fs::exists(folder.journal())) cut_and_sync(folder, text.size());
     // The sync of the first records makes its name durable.
     if (!open_state_file(mark_path(folder), O_WRONLY | O_TRUNC)) check_written(mark_path(folder), errno);
     tell_state("ready", folder, text);
@@ -301,7 +296,7 @@ class Receiver {
     } else if (word == "forget" && is_private_name(name)) {
       fs::remove(path);
     } else if (word == "lock") {
-      tell_result([&] { return lock_targets({.number = 0, .time = "", .kind = "", .fields = fields_of(request)}); });
+      tell_result([&] { return lock_targets(request); });
     } else if (word == "unlock") {
       targets_ = {};
     } else if (word == "remove") {
@@ -313,12 +308,10 @@ class Receiver {
     return true;
   }
 
-  static ValueMap fields_of(const Request& request) {
+  Value lock_targets(const Request& request) {
     const auto value = parse_json(request.text).value_or(Value());
-    return value.get_if<ValueMap>() == nullptr ? ValueMap() : *value.get_if<ValueMap>();
-  }
-
-  Value lock_targets(const Record& wanted) {
+    Record wanted;
+    if (const auto* fields = value.get_if<ValueMap>()) wanted.fields = *fields;
     const auto beside = wanted.texts("beside");
     for (const auto& target : wanted.texts("targets")) targets_.take(target, run_.id, beside);
     targets_.sync();

@@ -20,10 +20,8 @@ namespace {
 /// Keeps the ids of changes apart in merged records.
 constexpr std::uint64_t kIdsOfShard = 1'000'000'000;
 
-std::string journal_of(const RunFolder& shard) { return shard.path + "/journal.jsonl"; }
-
 /// Only "no such file" means that a shard has not begun: else its hosts would be changed again.
-bool has_begun(const RunFolder& shard) { return ::access(journal_of(shard).c_str(), F_OK) == 0 || errno != ENOENT; }
+bool has_begun(const RunFolder& shard) { return ::access(shard.journal().c_str(), F_OK) == 0 || errno != ENOENT; }
 
 void check_kept(const std::string& path, int failure) {
   if (failure == 0) return;
@@ -56,9 +54,9 @@ void mark_as_of_shard(Record& record, std::uint64_t number) {
 
 }  // namespace
 
-bool is_coordinator_step(std::string_view path) {
+bool is_coordinator_step(const History& history, std::string_view path) {
   if (is_cleanup(path)) path.remove_prefix(kCleanupStep.size());
-  return path.starts_with(kCoordinatorStep);
+  return path.starts_with(kCoordinatorStep) && is_fleet(history);
 }
 
 bool is_fleet(const History& history) {
@@ -73,7 +71,7 @@ History shard_history(const RunFolder& shard) { return has_begun(shard) ? read_r
 
 std::vector<Message> ShardJournal::open() {
   make_private_folder(folder_.path + "/values");
-  const auto path = journal_of(folder_);
+  const auto path = folder_.journal();
   file_ = open_state_file(path, O_WRONLY | O_APPEND);
   if (!file_) check_kept(path, errno);
   const auto read = read_run(folder_);
@@ -110,8 +108,8 @@ std::vector<Record> ShardJournal::add_records(const std::string& lines) {
     at = end + 1;
   }
   if (records.empty()) return records;
-  check_kept(journal_of(folder_), write_file(file_.get(), lines));
-  if (::fdatasync(file_.get()) != 0) check_kept(journal_of(folder_), errno);
+  check_kept(folder_.journal(), write_file(file_.get(), lines));
+  if (::fdatasync(file_.get()) != 0) check_kept(folder_.journal(), errno);
   last_number_ += records.size();
   return records;
 }
@@ -137,8 +135,7 @@ std::vector<Record> records_with_shards(const RunFolder& run) {
     for (auto& record : records) mark_as_of_shard(record, number);
     add(std::move(records));
   }
-  std::stable_sort(timed.begin(), timed.end(),
-                   [](const auto& one, const auto& other) { return one.first < other.first; });
+  std::ranges::stable_sort(timed, {}, &std::pair<std::string, Record>::first);
   std::vector<Record> merged;
   merged.reserve(timed.size());
   for (auto& [time, record] : timed) {
@@ -149,12 +146,6 @@ std::vector<Record> records_with_shards(const RunFolder& run) {
     merged.push_back(std::move(record));
   }
   return merged;
-}
-
-History history_with_shards(const RunFolder& run) {
-  History history;
-  for (const auto& record : records_with_shards(run)) history.apply(record);
-  return history;
 }
 
 }  // namespace opshost::journal

@@ -15,7 +15,7 @@ namespace opshost::journal {
 inline constexpr std::string_view kCoordinatorStep = "fleet: ";
 
 /// True for such a step, or its clean-up, in the history of a fleet.
-bool is_coordinator_step(std::string_view path);
+bool is_coordinator_step(const History& history, std::string_view path);
 
 /// True for the run of a coordinator.
 bool is_fleet(const History& history);
@@ -47,6 +47,6 @@ class ShardJournal {
 /// field `shard`; those about its process have "shard " before their kind, so that they make one History.
 std::vector<Record> records_with_shards(const RunFolder& run);
 /// The history of these records. No resume may use it.
-History history_with_shards(const RunFolder& run);
+inline History history_with_shards(const RunFolder& run) { return History(records_with_shards(run)); }
 
 }  // namespace opshost::journal

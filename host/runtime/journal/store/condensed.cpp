@@ -195,7 +195,7 @@ std::string condensed_path(const RunFolder& folder) { return folder.path + "/con
 
 bool journal_has(const RunFolder& folder, const CondensedPart& part) {
   if (part.end.bytes <= part.last_line.size()) return false;
-  std::ifstream journal(folder.path + "/journal.jsonl", std::ios::binary);
+  std::ifstream journal(folder.journal(), std::ios::binary);
   journal.seekg(static_cast<std::streamoff>(part.end.bytes - part.last_line.size() - 1));
   std::string line;
   return std::getline(journal, line) && !journal.eof() && line == part.last_line;
@@ -241,7 +241,7 @@ void store_condensed(const RunFolder& folder, const CondensedPart& part, const N
 
 Condensed read_condensed(const RunFolder& folder) {
   std::error_code unreadable;
-  const auto size = std::filesystem::file_size(folder.path + "/journal.jsonl", unreadable);
+  const auto size = std::filesystem::file_size(folder.journal(), unreadable);
   if (unreadable || size < kLargeJournal) return {.records = read_records(folder), .lacks_calls_until = {}};
 
   Condenser condenser;
@@ -262,8 +262,7 @@ Condensed read_condensed(const RunFolder& folder) {
 }
 
 History condensed_history(const RunFolder& folder) {
-  History history;
-  for (const auto& record : read_condensed(folder).records) history.apply(record);
+  History history(read_condensed(folder).records);
   check_process(folder, history);
   return history;
 }

@@ -28,7 +28,7 @@ std::uint64_t journal_digest(const struct stat& status) {
 
 /// Stops at the first one, so a large journal with changes is not read.
 bool has_intent(const RunFolder& folder) {
-  std::ifstream file(folder.path + "/journal.jsonl", std::ios::binary);
+  std::ifstream file(folder.journal(), std::ios::binary);
   for (std::string line; std::getline(file, line);) {
     if (line.find(R"("k":"intent")") != std::string::npos) return true;
   }
@@ -38,15 +38,13 @@ bool has_intent(const RunFolder& folder) {
 unsigned traits_from_last(const std::optional<Record>& last) {
   if (last && last->kind == "abandon") return trait::kAbandoned;
   if (!last || last->kind != "result") return trait::kNoResult | trait::kUnfinished;
-  const bool is_done = last->text("state") == "done";
-  const bool is_unfinished = last->field("unfinished") != nullptr ? last->flag("unfinished") : !is_done;
-  return is_unfinished || last->field("owed") != nullptr ? trait::kUnfinished : is_done ? trait::kDone : 0;
+  if (!needs_no_resume(*last)) return trait::kUnfinished;
+  return last->text("state") == "done" ? trait::kDone : 0;
 }
 
 /// Not with read_run, whose test for a live process could make a resume find the run busy.
 unsigned traits_from_records(const RunFolder& folder, const Record& start) {
-  History history;
-  for (const auto& record : read_condensed(folder).records) history.apply(record);
+  const History history(read_condensed(folder).records);
   return (history.has_acted() ? trait::kChanging : 0) | (history.unfinished() ? trait::kUnfinished : 0) |
          (is_status_run(start, history) ? trait::kStatus : 0);
 }
@@ -95,7 +93,7 @@ bool trim(const RunFolder& folder) {
 
 IndexEntry described(const RunFolder& folder, const IndexEntry* known, bool trims) {
   struct stat status{};
-  const int failure = ::stat((folder.path + "/journal.jsonl").c_str(), &status) == 0 ? 0 : errno;
+  const int failure = ::stat(folder.journal().c_str(), &status) == 0 ? 0 : errno;
   IndexEntry entry;
   entry.journal = journal_digest(status);
   if (failure == 0 && known != nullptr && known->journal == entry.journal && !known->has(trait::kUnreadable)) {
@@ -154,6 +152,11 @@ std::uint64_t time_number(std::string_view time) {
   }
   for (; count < kDigits; ++count) number *= 10;
   return number;
+}
+
+bool needs_no_resume(const Record& last) {
+  if (last.kind != "result" || last.field("owed") != nullptr) return false;
+  return last.field("unfinished") != nullptr ? !last.flag("unfinished") : last.text("state") == "done";
 }
 
 bool is_status_run(const Record& start, const History& history) {

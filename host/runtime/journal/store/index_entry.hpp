@@ -53,6 +53,9 @@ std::uint32_t target_bit(std::string_view target);
 /// The digits of a record's time, or of its beginning, as a number that compares as the text does.
 std::uint64_t time_number(std::string_view time);
 
+/// True if the last record of a run says that it has ended, and needs no resume.
+bool needs_no_resume(const Record& last);
+
 /// True for a run that only observes and has only observed. `last` passes over it.
 bool is_status_run(const Record& start, const History& history);
 

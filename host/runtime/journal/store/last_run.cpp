@@ -11,24 +11,10 @@ namespace opshost::journal {
 
 namespace {
 
-bool has_target(const Record& start, const std::string& target) {
-  const auto* targets = start.field("targets");
-  const auto* list = targets == nullptr ? nullptr : targets->get_if<ValueList>();
-  return list != nullptr && std::find(list->begin(), list->end(), Value(target)) != list->end();
-}
-
-/// With the shards of a fleet.
-History whole_history(const RunFolder& folder) {
-  auto history = read_run(folder).history;
-  if (is_fleet(history)) return history_with_shards(folder);
-  return history;
-}
-
 /// The pods of a fleet do not count.
 bool has_changed_hosts(const History& history) {
-  if (!is_fleet(history)) return history.has_acted();
-  return !history.done_by_hand().empty() || std::ranges::any_of(history.changes(), [](const auto& entry) {
-    return entry.second.sent() && !is_coordinator_step(entry.second.step);
+  return !history.done_by_hand().empty() || std::ranges::any_of(history.changes(), [&history](const auto& entry) {
+    return entry.second.sent() && !is_coordinator_step(history, entry.second.step);
   });
 }
 
@@ -56,8 +42,9 @@ std::optional<History> changes_of(const RunFolder& folder, const std::string& pr
   const auto start = read_first(folder);
   if (!start) read_run(folder);  // throws, unless the run was killed before its first record was written
   if (!start || start->text("procedure") != procedure) return std::nullopt;
-  if (!target.empty() && !has_target(*start, target)) return std::nullopt;
-  auto history = whole_history(folder);
+  if (!target.empty() && std::ranges::count(targets_of(*start), target) == 0) return std::nullopt;
+  auto history = read_run(folder).history;
+  if (is_fleet(history)) history = history_with_shards(folder);
   return has_changed_hosts(history) ? std::optional(std::move(history)) : std::nullopt;
 }
 

@@ -45,6 +45,11 @@ Descriptor open_latest_start() {
   return open_state_file(path.string(), O_RDWR | O_NOFOLLOW | O_NONBLOCK);
 }
 
+std::string& latest_elsewhere() {
+  static std::string time;
+  return time;
+}
+
 }  // namespace
 
 std::string id_at(std::string_view time) { return with_digits_of(time, kIdForm); }
@@ -53,15 +58,6 @@ std::string time_of_id(std::string_view id) {
   auto time = with_digits_of(id, kTimeForm);
   return time.starts_with('2') && parse_timestamp(time) ? time : std::string();
 }
-
-namespace {
-
-std::string& latest_elsewhere() {
-  static std::string time;
-  return time;
-}
-
-}  // namespace
 
 void order_after(const std::string& latest) { latest_elsewhere() = latest; }
 

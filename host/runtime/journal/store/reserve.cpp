@@ -10,7 +10,7 @@ bool has_reserve(const struct stat& journal) {
 }
 
 void release_reserve(const RunFolder& folder) {
-  const Descriptor file(::open((folder.path + "/journal.jsonl").c_str(), O_WRONLY | O_NOFOLLOW | O_CLOEXEC));
+  const Descriptor file(::open(folder.journal().c_str(), O_WRONLY | O_NOFOLLOW | O_CLOEXEC));
   struct stat status{};
   if (!file || ::fstat(file.get(), &status) != 0) return;
   const auto size = status.st_size;

@@ -34,10 +34,8 @@ std::vector<std::string> names_in(const std::string& runs) {
     if (entry == nullptr) break;
     if (const std::string_view name = entry->d_name; name != "." && name != "..") names.emplace_back(name);
   }
-  if (errno == 0 || errno == ENOENT) return names;
-  throw Error("journal.not_readable",
-              "cannot read " + runs + ": " + errno_text(errno) +
-                  "; use the account that owns it, or share the state directory (`opshost help teams`)");
+  if (errno != 0 && errno != ENOENT) not_readable(runs, errno);
+  return names;
 }
 
 bool can_change_unseen(const IndexEntry& entry) {
@@ -159,39 +157,25 @@ class OpenIndex {
   std::size_t first_changed_ = kNoChange;
 };
 
-/// The part of a query that is about the content of a run.
-class EntryFilter {
- public:
-  explicit EntryFilter(const RunQuery& query)
-      : with_(query.with),
-        without_(query.without | trait::kNoJournal),
-        targets_(query.target.empty() ? 0 : target_bit(query.target)),
-        project_(query.project.empty() ? std::nullopt : std::optional(name_hash(query.project))),
-        after_(time_number(query.active_after)),
-        before_(time_number(query.ended_before)) {
-    for (const auto& name : query.procedures) procedures_.push_back(name_hash(name));
-  }
-
-  [[nodiscard]] bool accepts(const IndexEntry& entry) const {
-    if (entry.has(without_)) return false;
+/// Tests an entry against the part of the query that is about the content of a run.
+auto entry_filter(const RunQuery& query) {
+  std::vector<std::uint32_t> procedures;
+  for (const auto& name : query.procedures) procedures.push_back(name_hash(name));
+  const auto targets = query.target.empty() ? 0 : target_bit(query.target);
+  const auto project = name_hash(query.project);
+  const auto after = time_number(query.active_after);
+  const auto before = time_number(query.ended_before);
+  return [=, &query](const IndexEntry& entry) {
+    if (entry.has(query.without | trait::kNoJournal)) return false;
     if (entry.has(trait::kUnreadable)) return true;
     // The shards of a fleet in progress write journals of their own, so its last record may be old.
-    const bool is_active = after_ == 0 || entry.last_time > after_ || entry.has(trait::kNoResult);
-    const bool has_ended = before_ == 0 || entry.last_time < before_ || entry.has(trait::kAheadOfClock);
-    return (with_ == 0 || entry.has(with_)) && is_active && has_ended && (entry.targets & targets_) == targets_ &&
-           (!project_ || entry.project == *project_) &&
-           (procedures_.empty() || std::ranges::find(procedures_, entry.procedure) != procedures_.end());
-  }
-
- private:
-  unsigned with_;
-  unsigned without_;
-  std::uint32_t targets_;
-  std::optional<std::uint32_t> project_;
-  std::uint64_t after_;
-  std::uint64_t before_;
-  std::vector<std::uint32_t> procedures_;
-};
+    const bool is_active = after == 0 || entry.last_time > after || entry.has(trait::kNoResult);
+    const bool has_ended = before == 0 || entry.last_time < before || entry.has(trait::kAheadOfClock);
+    return (query.with == 0 || entry.has(query.with)) && is_active && has_ended &&
+           (entry.targets & targets) == targets && (query.project.empty() || entry.project == project) &&
+           (procedures.empty() || std::ranges::find(procedures, entry.procedure) != procedures.end());
+  };
+}
 
 bool has_part(std::string_view id, std::string_view part) {
   return id.starts_with(part) || (id.ends_with(part) && id[id.size() - part.size() - 1] == '-');
@@ -210,11 +194,11 @@ std::vector<FoundRun> find_runs(const RunQuery& query) {
   } else if (!key.empty()) {
     end = std::ranges::lower_bound(first, end, std::string_view(key), {}, &IndexEntry::name);
   }
-  const EntryFilter filter(query);
+  const auto accepts = entry_filter(query);
   std::vector<FoundRun> found;
   while (first != end && found.size() < query.most) {
     const auto& entry = query.oldest_first ? *first++ : *--end;
-    if (!filter.accepts(entry)) continue;
+    if (!accepts(entry)) continue;
     const auto& part = query.part_of_id;
     if (part.empty() ||
         (entry.has(trait::kLongName) ? has_part(index.folder_of(entry).id, part) : has_part(entry.name(), part)))

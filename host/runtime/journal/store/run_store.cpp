@@ -28,7 +28,6 @@ namespace fs = std::filesystem;
 
 namespace {
 
-constexpr const char* kJournal = "/journal.jsonl";
 constexpr const char* kGivenUp = "/abandoned.json";
 
 std::string wanted_state_folder() {
@@ -48,12 +47,6 @@ std::string wanted_state_folder() {
   throw Error("journal.not_writable",
               "the journal's folder " + path + " cannot be used (" + errno_text(number) +
                   "); free disk space, take ownership of the folder, or set another one with OPSHOST_STATE");
-}
-
-[[noreturn]] void not_readable(const std::string& path, int number) {
-  throw Error("journal.not_readable",
-              "cannot read " + path + ": " + errno_text(number) +
-                  "; use the account that owns it, or share the state directory (`opshost help teams`)");
 }
 
 std::ifstream open_file(const std::string& path) {
@@ -82,49 +75,10 @@ std::string whole_file(const std::string& path) {
 }
 
 [[noreturn]] void damaged_at(const RunFolder& folder, std::uint64_t number) {
-  throw Error("journal.damaged", "record " + std::to_string(number) + " of " + folder.path + kJournal +
+  throw Error("journal.damaged", "record " + std::to_string(number) + " of " + folder.journal() +
                                      " is damaged and others follow it; the run cannot be resumed. Restore the "
                                      "file, or repair its targets by hand and `opshost abandon` it");
 }
-
-}  // namespace
-
-JournalPlace read_journal_lines(const RunFolder& folder, JournalPlace from,
-                                const std::function<void(std::uint64_t, std::string_view)>& each) {
-  auto file = open_file(folder.path + kJournal);
-  file.seekg(static_cast<std::streamoff>(from.bytes));
-  // At the end of the file, a line has no line break: it is torn, or is being written.
-  for (std::string line; std::getline(file, line) && !file.eof();) {
-    if (intact_number(line) != from.records + 1) {
-      if (file.peek() == std::ifstream::traits_type::eof()) break;
-      damaged_at(folder, from.records + 1);
-    }
-    each(++from.records, line);
-    from.bytes += line.size() + 1;
-  }
-  if (file.bad()) not_readable(folder.path + kJournal, errno);
-  return from;
-}
-
-Record record_in(const RunFolder& folder, std::uint64_t number, std::string_view line) {
-  auto record = decode(line);
-  if (!record) damaged_at(folder, number);
-  refuse_newer(folder, *record);
-  return std::move(*record);
-}
-
-void refuse_newer(const RunFolder& folder, const Record& record) {
-  const auto format = record.count("format");
-  if (format <= kFormat || (record.kind != "start" && record.kind != "session")) return;
-  const auto version = record.text("version");
-  throw Error("journal.newer", "the journal of the run " + folder.id + " has format " + std::to_string(format) +
-                                   ", written by opshost " + version + ", and this is opshost " +
-                                   std::string(build_info().version) + ", which reads formats up to " +
-                                   std::to_string(kFormat) + "; nothing was changed. Resume it with opshost " +
-                                   version + " or newer");
-}
-
-namespace {
 
 void share_folder(const std::string& path) {
   if (const int failure = share_with_group(path); failure != 0) not_writable(path, failure);
@@ -147,21 +101,6 @@ void make_with_parents(const std::string& path, bool shares) {
   if (!S_ISDIR(status.st_mode)) not_writable(path, ENOTDIR);
 }
 
-}  // namespace
-
-void make_private_folder(const std::string& path) {
-  make_with_parents(path, true);
-  share_folder(path);
-}
-
-std::string state_folder() {
-  auto folder = wanted_state_folder();
-  make_with_parents(folder, false);
-  return folder;
-}
-
-namespace {
-
 RunFolder make_run_folder(const std::string& runs, std::string latest) {
   while (true) {
     latest = order_time_after(latest);
@@ -178,7 +117,71 @@ RunFolder make_run_folder(const std::string& runs, std::string latest) {
   }
 }
 
+bool has_no_process(const RunFolder& folder) {
+  try {
+    return lock_run(folder).has_value();
+  } catch (const Error&) {  // the file system has no locks; a resume reports that
+    return false;
+  }
+}
+
 }  // namespace
+
+void check_written(const std::string& path, int failure) {
+  if (failure != 0) throw Error("journal.not_writable", "cannot write " + path + ": " + errno_text(failure));
+}
+
+void not_readable(const std::string& path, int number) {
+  throw Error("journal.not_readable",
+              "cannot read " + path + ": " + errno_text(number) +
+                  "; use the account that owns it, or share the state directory (`opshost help teams`)");
+}
+
+JournalPlace read_journal_lines(const RunFolder& folder, JournalPlace from,
+                                const std::function<void(std::uint64_t, std::string_view)>& each) {
+  auto file = open_file(folder.journal());
+  file.seekg(static_cast<std::streamoff>(from.bytes));
+  // At the end of the file, a line has no line break: it is torn, or is being written.
+  for (std::string line; std::getline(file, line) && !file.eof();) {
+    if (intact_number(line) != from.records + 1) {
+      if (file.peek() == std::ifstream::traits_type::eof()) break;
+      damaged_at(folder, from.records + 1);
+    }
+    each(++from.records, line);
+    from.bytes += line.size() + 1;
+  }
+  if (file.bad()) not_readable(folder.journal(), errno);
+  return from;
+}
+
+Record record_in(const RunFolder& folder, std::uint64_t number, std::string_view line) {
+  auto record = decode(line);
+  if (!record) damaged_at(folder, number);
+  refuse_newer(folder, *record);
+  return std::move(*record);
+}
+
+void refuse_newer(const RunFolder& folder, const Record& record) {
+  const auto format = record.count("format");
+  if (format <= kFormat || (record.kind != "start" && record.kind != "session")) return;
+  const auto version = record.text("version");
+  throw Error("journal.newer", "the journal of the run " + folder.id + " has format " + std::to_string(format) +
+                                   ", written by opshost " + version + ", and this is opshost " +
+                                   std::string(build_info().version) + ", which reads formats up to " +
+                                   std::to_string(kFormat) + "; nothing was changed. Resume it with opshost " +
+                                   version + " or newer");
+}
+
+void make_private_folder(const std::string& path) {
+  make_with_parents(path, true);
+  share_folder(path);
+}
+
+std::string state_folder() {
+  auto folder = wanted_state_folder();
+  make_with_parents(folder, false);
+  return folder;
+}
 
 RunFolder new_run_folder() {
   const auto runs = state_folder() + "/runs";
@@ -195,14 +198,8 @@ std::optional<RunFolder> run_with_id(const std::string& id) {
   // A run that this account cannot read counts: it may hold the lock of a host.
   std::error_code hidden;
   const bool is_run =
-      fs::exists(folder.path + kJournal, hidden) || (hidden && id.starts_with('2') && fs::exists(folder.path, hidden));
+      fs::exists(folder.journal(), hidden) || (hidden && id.starts_with('2') && fs::exists(folder.path, hidden));
   return is_run ? std::optional(std::move(folder)) : std::nullopt;
-}
-
-std::vector<RunFolder> list_runs() {
-  std::vector<RunFolder> runs;
-  for (auto& run : find_runs({})) runs.push_back(std::move(run.folder));
-  return runs;
 }
 
 RunFolder find_run(const std::string& name) {
@@ -224,23 +221,11 @@ RunFolder find_run(const std::string& name) {
                                  fits[0].folder.id + ", " + fits[1].folder.id + ", ...); give more of the id");
   }
   std::vector<std::string> ids;
-  for (auto& run : list_runs()) ids.push_back(std::move(run.id));
+  for (auto& run : find_runs({})) ids.push_back(std::move(run.folder.id));
   throw Error("usage.run", "there is no run \"" + name + "\"" + did_you_mean(name, ids) +
                                "; `opshost runs` lists those in " + wanted_state_folder())
       .with(unknown);
 }
-
-namespace {
-
-bool has_no_process(const RunFolder& folder) {
-  try {
-    return lock_run(folder).has_value();
-  } catch (const Error&) {  // the file system has no locks; a resume reports that
-    return false;
-  }
-}
-
-}  // namespace
 
 void check_process(const RunFolder& folder, History& history) {
   if (history.is_in_empty_rollback() && has_no_process(folder)) history.note_process_gone();
@@ -252,7 +237,7 @@ ReadRun read_run(const RunFolder& folder) {
     run.history.apply(record_in(folder, number, line));
   };
   std::error_code unreadable;
-  const auto size = fs::file_size(folder.path + kJournal, unreadable);  // first, because a live journal grows
+  const auto size = fs::file_size(folder.journal(), unreadable);  // first, because a live journal grows
   run.good_bytes = read_journal_lines(folder, {}, apply).bytes;
   run.torn = run.good_bytes < size;
   check_process(folder, run.history);
@@ -268,13 +253,13 @@ std::vector<Record> read_records(const RunFolder& folder) {
 }
 
 std::optional<Record> read_first(const RunFolder& folder) {
-  const auto text = part_of_file(folder.path + kJournal, std::ios::beg);
+  const auto text = part_of_file(folder.journal(), std::ios::beg);
   const auto end = text.find('\n');
   return end == std::string::npos ? std::nullopt : decode(std::string_view(text).substr(0, end));
 }
 
 std::optional<Record> read_last(const RunFolder& folder) {
-  const auto text = part_of_file(folder.path + kJournal, std::ios::end);
+  const auto text = part_of_file(folder.journal(), std::ios::end);
   if (!text.ends_with('\n')) return std::nullopt;
   const auto before = text.size() < 2 ? std::string::npos : text.rfind('\n', text.size() - 2);
   return decode(std::string_view(text).substr(before == std::string::npos ? 0 : before + 1));

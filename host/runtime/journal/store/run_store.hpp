@@ -20,6 +20,8 @@ std::string state_folder();
 struct RunFolder {
   std::string id;
   std::string path;
+
+  [[nodiscard]] std::string journal() const { return path + "/journal.jsonl"; }
 };
 
 /// Creates an empty folder for a new run. Its id is greater than those of all earlier runs (order_time.hpp).
@@ -27,9 +29,6 @@ RunFolder new_run_folder();
 
 /// Finds a run by its id, the first or last part of an id, or "last". Throws Error("usage.run") with the nearest ids.
 RunFolder find_run(const std::string& name);
-
-/// Every run, latest first.
-std::vector<RunFolder> list_runs();
 
 /// A run as read from its journal.
 struct ReadRun {
@@ -86,6 +85,10 @@ std::optional<Descriptor> lock_run(const RunFolder& folder);
 
 /// Creates `path` and missing parent folders inside the state folder. Throws Error("journal.not_writable").
 void make_private_folder(const std::string& path);
+
+/// Throws Error("journal.not_writable") unless the errno `failure` is 0.
+void check_written(const std::string& path, int failure);
+[[noreturn]] void not_readable(const std::string& path, int number);
 
 /// Calls History::note_process_gone if that matters and no process works on the run. read_run does it itself.
 void check_process(const RunFolder& folder, History& history);

@@ -7,19 +7,8 @@ namespace opshost::journal {
 
 namespace {
 
-/// True if the run has ended and needs no resume. The few others are read completely, which also detects damage.
-bool has_ended(const Record& last) {
-  if (last.kind != "result" || last.field("owed") != nullptr) return false;
-  return last.field("unfinished") != nullptr ? !last.flag("unfinished") : last.text("state") == "done";
-}
-
 RunSummary from_ends(Record start, const Record& last, const std::string& state) {
-  return {.start = std::move(start),
-          .state = state,
-          .unfinished = false,
-          .owed = {},
-          .last_time = last.time,
-          .last_order_time = last.order_time()};
+  return {.start = std::move(start), .state = state, .last_time = last.time, .last_order_time = last.order_time()};
 }
 
 std::optional<RunSummary> from_history(const RunFolder& folder) {
@@ -28,7 +17,6 @@ std::optional<RunSummary> from_history(const RunFolder& folder) {
   RunSummary summary{.start = *history.start(),
                      .state = state_text(folder, history),
                      .unfinished = history.unfinished(),
-                     .owed = {},
                      .last_time = history.last_time(),
                      .last_order_time = history.last_order_time(),
                      .pending = history.pending(),
@@ -48,7 +36,8 @@ std::optional<RunSummary> read_summary(const RunFolder& folder) {
   auto start = read_first(folder);
   if (start) refuse_newer(folder, *start);
   const auto last = read_last(folder);
-  if (start && last && has_ended(*last)) return from_ends(std::move(*start), *last, last->text("state"));
+  // The few other runs are read completely, which also detects damage.
+  if (start && last && needs_no_resume(*last)) return from_ends(std::move(*start), *last, last->text("state"));
   try {
     return from_history(folder);
   } catch (const Error&) {

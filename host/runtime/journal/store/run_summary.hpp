@@ -10,10 +10,10 @@ namespace opshost::journal {
 
 struct RunSummary {
   Record start;
-  std::string state;              ///< see state_text
-  bool unfinished = false;        ///< see History::unfinished
-  std::vector<std::string> owed;  ///< paths of clean-ups
-  std::string last_time;          ///< of its last record
+  std::string state;                ///< see state_text
+  bool unfinished = false;          ///< see History::unfinished
+  std::vector<std::string> owed{};  ///< paths of clean-ups
+  std::string last_time;            ///< of its last record
   std::string last_order_time;
   std::vector<Pending> pending{};
   Value who{};  ///< see History::who; only of a run that has not ended

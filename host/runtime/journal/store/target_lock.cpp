@@ -13,6 +13,7 @@
 #include <system_error>
 #include <thread>
 
+#include "host/runtime/base/digest.hpp"
 #include "host/runtime/base/os/signals_held.hpp"
 #include "host/runtime/base/os/write_all.hpp"
 #include "host/runtime/journal/notes.hpp"
@@ -27,17 +28,11 @@ namespace {
 
 /// A file name for the target, with special characters escaped.
 std::string file_name(const std::string& target) {
-  constexpr std::string_view kHex = "0123456789abcdef";
   std::string name;
   for (const char c : target) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (std::isalnum(byte) != 0 || c == '-' || c == '_' || (c == '.' && !name.empty())) {
-      name += c;
-    } else {
-      name += '%';
-      name += kHex[byte >> 4U];
-      name += kHex[byte & 0xFU];
-    }
+    const bool is_plain =
+        std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '-' || c == '_' || (c == '.' && !name.empty());
+    name += is_plain ? std::string(1, c) : "%" + to_hex({&c, 1});
   }
   return name;
 }
@@ -105,27 +100,17 @@ int sync_files(std::span<const Descriptor> files) {
   return failure;
 }
 
-std::string name_of(const History& history) {
-  return history.start() == nullptr ? std::string("a procedure") : history.start()->text("procedure");
-}
-
-std::string owed_text(const std::vector<const Cleanup*>& owed) {
-  std::string text;
-  for (const auto* cleanup : owed) text += (text.empty() ? "" : ", ") + std::string("\"") + cleanup->path + "\"";
-  return text;
-}
-
 [[noreturn]] void throw_unfinished(const std::string& target, const std::string& id, const History& history) {
-  const auto owed = history.owed();
+  std::string owed;
+  for (const auto* cleanup : history.owed()) owed += (owed.empty() ? "\"" : ", \"") + cleanup->path + "\"";
   const bool only_owed = refusal_of(Action::resume, history, id).has_value();
   // The caller holds the target's lock, so no process works on that run.
   const auto state = (history.result() == nullptr ? "killed while " : "") + history.state();
-  const auto what = owed.empty() ? std::string("is not finished (" + state + ")")
-                                 : (only_owed ? "has the pending clean-up "
-                                              : "is not finished (" + state + ") and has the pending clean-up ") +
-                                       owed_text(owed);
+  auto what = "is not finished (" + state + ")";
+  if (!owed.empty()) what = (only_owed ? "" : what + " and ") + "has the pending clean-up " + owed;
+  const auto procedure = history.start() == nullptr ? "a procedure" : history.start()->text("procedure");
   const auto resume = only_owed ? ". Run" : ". Resume it: `opshost resume " + id + "`; run only";
-  const auto summary = "the run " + id + " of " + name_of(history) + " on " + target + " " + what;
+  const auto summary = "the run " + id + " of " + procedure + " on " + target + " " + what;
   throw Error("procedure.unfinished", summary + resume + " its pending clean-ups: `opshost cleanup " + id +
                                           "`; or abandon it: `opshost abandon " + id + " --reason TEXT`")
       .on(target)

@@ -5,7 +5,6 @@
 #include "host/runtime/base/secrets/command_patterns.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
 #include "host/runtime/base/text/json_text.hpp"
-#include "host/runtime/journal/change_text.hpp"
 #include "host/runtime/journal/run_journal.hpp"
 #include "host/runtime/lua/returned_lists.hpp"
 #include "host/runtime/natives/declared.hpp"
@@ -65,12 +64,6 @@ std::vector<Fields> attempt_calls(const std::string& path, const Context* contex
   return calls;
 }
 
-Fields change_intent(std::size_t id, const Context* context) {
-  const auto* change = run_of(context).history().change(id);
-  check_native_use(change != nullptr, "change_intent of a change that the journal does not have");
-  return {{"at", change->at}, {"subject", change->subject}, {"arguments", stored(&change->arguments, context)}};
-}
-
 std::vector<std::string> steps_with_open_commands(const std::string& prefix, const Context* context) {
   std::vector<std::string> paths;
   const auto& history = run_of(context).history();
@@ -97,7 +90,6 @@ void declare_attempt_natives(Module& natives) {
   natives.observe("attempt_changes", attempt_changes, {{"path"}},
                   "The changes of a step's current attempt, and its earlier commands that may be running");
   natives.observe("attempt_calls", attempt_calls, {{"path"}}, "The `call` and `return` records of that attempt");
-  natives.observe("change_intent", change_intent, {{"id"}}, "{at, subject, arguments} of one of those changes");
   natives.observe("steps_with_open_commands", steps_with_open_commands, {{"prefix"}},
                   "The unfinished steps whose paths begin so, and that have a command that may be running");
   natives.observe("masked_arguments", masked_arguments, {{"arguments"}},

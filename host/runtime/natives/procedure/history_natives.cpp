@@ -47,7 +47,7 @@ std::optional<Fields> step_state(const std::string& path, const Context* context
   return Fields{{"state", step->state},
                 {"began", step->began_at},
                 {"order_time", step->first_order_time},
-                {"verdict", journal::verdict_name(journal::verdict_of(history, *step))},
+                {"verdict", journal::verdict_of(history, *step)},
                 {"finished", step->finished()},
                 {"settled", step->settled()},
                 {"reopened", step->reopened},
@@ -94,17 +94,24 @@ std::vector<Fields> recorded_steps(const std::string& prefix, const Context* con
   return list;
 }
 
+/// What the intent of a change says.
+Fields intent_of(const journal::Change& change, const Context* context) {
+  return {{"record", change.record},   {"step", change.step},
+          {"called", change.function}, {"subject", change.subject},
+          {"at", change.at},           {"arguments", run_of(context).value_of(change.arguments)}};
+}
+
+Fields change_intent(std::size_t id, const Context* context) {
+  const auto* change = history_of(context).change(id);
+  check_native_use(change != nullptr, "change_intent of a change that the journal does not have");
+  return intent_of(*change, context);
+}
+
 std::vector<Fields> sent_changes(std::size_t after_record, const Context* context) {
   std::vector<Fields> list;
   const auto& changes = history_of(context).changes();
   for (auto at = changes.rbegin(); at != changes.rend() && at->second.record > after_record; ++at) {
-    const auto& change = at->second;
-    if (!change.sent()) continue;
-    list.push_back({{"record", change.record},
-                    {"step", change.step},
-                    {"called", change.function},
-                    {"subject", change.subject},
-                    {"arguments", whole(change.arguments, context)}});
+    if (at->second.sent()) list.push_back(intent_of(at->second, context));
   }
   for (const auto& path : history_of(context).done_by_hand()) {
     const auto record = history_of(context).answer(path)->record;
@@ -126,7 +133,10 @@ void check_rollback_allowed(const Context* context) {
 std::string attempt_text(const std::string& path, const Context* context) {
   auto& history = history_of(context);
   const auto* step = history.step(path);
-  return step == nullptr ? std::string() : journal::changes_text(history, *step);
+  std::string text;
+  if (step == nullptr) return text;
+  for (const auto* change : history.attempt_changes(*step)) text += "  " + change_text(*change) + "\n";
+  return text;
 }
 
 std::vector<Fields> completed_changes(const std::string& path, const Context* context) {
@@ -136,11 +146,8 @@ std::vector<Fields> completed_changes(const std::string& path, const Context* co
   if (step == nullptr) return changes;
   for (const auto id : step->changes) {
     const auto* change = history.change(id);
-    if (!change->answered || change->error || change->record < step->ended) continue;
-    changes.push_back({{"record", change->record},
-                       {"called", change->function},
-                       {"subject", change->subject},
-                       {"arguments", whole(change->arguments, context)}});
+    if (change->answered && !change->error && change->record >= step->ended)
+      changes.push_back(intent_of(*change, context));
   }
   return changes;
 }
@@ -150,10 +157,8 @@ std::vector<Fields> unanswered_changes(const Context* context) {
   for (const auto& [id, change] : history_of(context).changes()) {
     const auto* step = history_of(context).step(change.step);
     if (change.answered || (step != nullptr && step->finished())) continue;
-    changes.push_back({{"called", change.function},
-                       {"subject", change.subject},
-                       {"key", run_of(context).key_of(id)},
-                       {"arguments", whole(change.arguments, context)}});
+    changes.push_back(intent_of(change, context));
+    changes.back().emplace("key", run_of(context).key_of(id));
   }
   return changes;
 }
@@ -213,22 +218,14 @@ std::vector<std::string> steps_to_undo(const Context* context) {
   auto& history = history_of(context);
   std::vector<std::string> paths;
   for (const auto& [path, step] : history.steps()) {
-    const bool is_of_procedure =
-        journal::is_within(path, "") && !(journal::is_fleet(history) && journal::is_coordinator_step(path));
-    if (!is_of_procedure || step.is_of_block || !history.changed(step)) continue;
-    const auto* undo = history.step(std::string(journal::kUndoStep) + path);
-    if (undo == nullptr || !undo->finished()) paths.push_back(path);
+    const auto* undo = history.undo_of(path);
+    if (journal::needs_undo(history, step) && (undo == nullptr || !undo->finished())) paths.push_back(path);
   }
   return paths;
 }
 
-bool has_acted(const Context* context) { return history_of(context).has_acted(); }
-
 bool is_logged(const std::string& path, const std::string& text, const Context* context) {
-  const auto& logs = history_of(context).logs();
-  return std::any_of(logs.begin(), logs.end(), [&](const journal::Record& record) {
-    return record.text("path") == path && record.text("text") == text;
-  });
+  return history_of(context).has_logged(path, text);
 }
 
 std::vector<std::string> manual_tasks(const Context* context) { return history_of(context).done_by_hand(); }
@@ -247,6 +244,7 @@ void declare_history_natives(Module& natives) {
   natives.observe("recorded_steps", recorded_steps, {{"prefix"}},
                   "The steps whose paths begin so; marks none as reached");
   natives.observe("sent_changes", sent_changes, {{"after_record"}}, "The later changes and manual steps, in any order");
+  natives.observe("change_intent", change_intent, {{"id"}}, "The same fields for one change");
   natives.observe("pending_work", pending_work, {}, "{path, host, by} of all that the operator has skipped");
   natives.observe("check_rollback_allowed", check_rollback_allowed, {}, "Raise if the run's state allows no rollback");
   natives.observe("attempt_text", attempt_text, {{"path"}}, "The changes of a step's current attempt, one a line");
@@ -265,7 +263,6 @@ void declare_history_natives(Module& natives) {
   natives.observe("has_steps_within", has_steps_within, {{"path"}}, "True if a step of the group has begun");
   natives.observe("owed_cleanups", owed_cleanups, {}, "The paths of the clean-ups that have yet to run");
   natives.observe("steps_to_undo", steps_to_undo, {}, "The paths of the steps that sent a change and are not undone");
-  natives.observe("has_acted", has_acted, {}, "True if the run may have changed something");
   natives.observe("is_logged", is_logged, {{"path"}, {"text"}}, "True if an earlier process has logged this text");
   natives.observe("manual_tasks", manual_tasks, {}, "The paths of the manual tasks that a person has confirmed");
   natives.observe("journal_length", journal_length, {}, "The number of the run's last record");

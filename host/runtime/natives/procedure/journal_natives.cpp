@@ -21,7 +21,7 @@ journal::RunJournal& run_of(lua_State* state) { return lua::run_of(&context_of(s
 /// Parks a fiber until its record is durable. A stop does not end this wait, because the record must be written.
 class RecordWait final : public fiber::Waiter {
  public:
-  explicit RecordWait(fiber::Scheduler& scheduler) : scheduler_(scheduler) {}
+  RecordWait(fiber::Scheduler& scheduler, Value returns) : scheduler_(scheduler), value_(std::move(returns)) {}
   void stop(StopReason) override {}
   [[nodiscard]] std::string what() const override { return "the journal"; }
 
@@ -29,7 +29,6 @@ class RecordWait final : public fiber::Waiter {
     failure_ = failure;
     scheduler_.wake(*this);
   }
-  void returns(Value value) { value_ = std::move(value); }
 
   int push_outcome(lua_State* state) override {
     lua_pushboolean(state, failure_ ? 0 : 1);
@@ -105,8 +104,7 @@ int park_on_record(lua_State* state, std::string kind, ValueMap fields, journal:
   }
   check_may_wait(state);
   auto& scheduler = *context_of(state).scheduler;
-  const auto wait = std::make_shared<RecordWait>(scheduler);
-  wait->returns(std::move(returns));
+  const auto wait = std::make_shared<RecordWait>(scheduler, std::move(returns));
   scheduler.park(wait);
   const bool syncs_later = may_sync_later && run_of(state).copy_target().empty();
   run_of(state).append(
@@ -143,9 +141,7 @@ int record_value(lua_State* state) {
     }
     refuse_secrets(value);
     auto fields = read_fields(state, 2);
-    auto& run = run_of(state);
-    auto kept = run.keep(value);
-    fields.emplace_back("value", std::move(kept));
+    fields.emplace_back("value", run_of(state).keep(value));
     return park_on_record(state, luaL_checkstring(state, 1), std::move(fields), room_for(lua_toboolean(state, 4) != 0),
                           journal::from_journal_form(journal::to_journal_form(value)), lua_toboolean(state, 5) != 0);
   });

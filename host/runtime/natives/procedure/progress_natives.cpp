@@ -10,7 +10,7 @@ namespace opshost::lua {
 
 namespace {
 
-char observer_key;
+constexpr const char* kObserverKey = "opshost.run_observer";
 
 void log_step(const RawString& text) {
   const auto* run = context_of(text.state).run;
@@ -62,14 +62,12 @@ std::string person() {
 }  // namespace
 
 void set_run_observer(lua_State* state, RunObserver* observer) {
-  lua_pushlightuserdata(state, &observer_key);
   lua_pushlightuserdata(state, observer);
-  lua_rawset(state, LUA_REGISTRYINDEX);
+  lua_setfield(state, LUA_REGISTRYINDEX, kObserverKey);
 }
 
 RunObserver* run_observer(lua_State* state) {
-  lua_pushlightuserdata(state, &observer_key);
-  lua_rawget(state, LUA_REGISTRYINDEX);
+  lua_getfield(state, LUA_REGISTRYINDEX, kObserverKey);
   auto* observer = static_cast<RunObserver*>(lua_touserdata(state, -1));
   lua_pop(state, 1);
   return observer;

@@ -33,8 +33,9 @@ namespace opshost::lua {
 
 namespace {
 
-char procedure_key;
-char defined_at_key;
+/// Keys in the registry of Lua.
+constexpr const char* kProcedureMetatable = "opshost.procedure";
+constexpr const char* kProcedurePosition = "opshost.procedure.at";
 
 void begin_copy(journal::RunJournal& run, const std::string& target, bool needs_copy) {
   try {
@@ -102,7 +103,7 @@ void begin_run(const RawValue& about, const std::vector<std::string>& targets, c
   fields.emplace_back("targets", ValueList(targets.begin(), targets.end()));
   auto run = is_new ? journal::RunJournal::create(context.scheduler->io())
                     : std::static_pointer_cast<journal::RunJournal>(context.gate->journal);
-  const bool needs_copy = std::ranges::count(fields, "copy_is_optional", &ValueMap::value_type::first) == 0;
+  const bool needs_copy = journal::field_in(fields, "copy_is_optional") == nullptr;
   take_targets(*run, targets, is_new, copy, needs_copy, beside);
   if (auto* observer = run_observer(about.state)) observer->follow(*run);
   keep_field(*run, fields, "params", params);
@@ -146,20 +147,12 @@ Value other_holders(const std::vector<std::string>& names, const Context* contex
 /// Gives the table the metatable by which is_procedure knows it.
 OnStack mark_procedure(const RawValue& table) {
   lua_State* state = table.state;
-  lua_pushlightuserdata(state, &defined_at_key);
   lua_pushstring(state, script_position(state).c_str());
-  lua_rawset(state, LUA_REGISTRYINDEX);
+  lua_setfield(state, LUA_REGISTRYINDEX, kProcedurePosition);
   lua_pushvalue(state, table.index);
-  lua_pushlightuserdata(state, &procedure_key);
-  lua_rawget(state, LUA_REGISTRYINDEX);
-  if (lua_isnil(state, -1)) {
-    lua_pop(state, 1);
-    lua_createtable(state, 0, 1);
+  if (luaL_newmetatable(state, kProcedureMetatable) != 0) {
     lua_pushliteral(state, "procedure");
     lua_setfield(state, -2, "__metatable");
-    lua_pushlightuserdata(state, &procedure_key);
-    lua_pushvalue(state, -2);
-    lua_rawset(state, LUA_REGISTRYINDEX);
   }
   lua_setmetatable(state, -2);
   return {};
@@ -207,8 +200,7 @@ std::optional<std::string> pause_request(const Context* context) {
 }
 
 void request_pause(const std::string& folder, const std::string& person) {
-  if (const int failure = journal::replace_state_file(folder + "/pause", person + "\n"); failure != 0)
-    throw Error("journal.not_writable", "cannot write " + folder + "/pause: " + errno_text(failure));
+  journal::check_written(folder + "/pause", journal::replace_state_file(folder + "/pause", person + "\n"));
 }
 
 struct DetachedRun {
@@ -273,16 +265,14 @@ std::optional<std::string> habit(const std::string& option) {
 
 bool is_procedure(lua_State* state, int index) {
   if (lua_type(state, index) != LUA_TTABLE || lua_getmetatable(state, index) == 0) return false;
-  lua_pushlightuserdata(state, &procedure_key);
-  lua_rawget(state, LUA_REGISTRYINDEX);
+  luaL_getmetatable(state, kProcedureMetatable);
   const bool same = lua_rawequal(state, -1, -2) != 0;
   lua_pop(state, 2);
   return same;
 }
 
 std::string procedure_defined_at(lua_State* state) {
-  lua_pushlightuserdata(state, &defined_at_key);
-  lua_rawget(state, LUA_REGISTRYINDEX);
+  lua_getfield(state, LUA_REGISTRYINDEX, kProcedurePosition);
   const char* position = lua_tostring(state, -1);
   std::string text = position == nullptr ? "" : position;
   lua_pop(state, 1);

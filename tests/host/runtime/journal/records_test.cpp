@@ -37,7 +37,7 @@ class Run {
     return add("intent", {{"id", id}, {"step", path}, {"function", "local.run"}, {"repeatable", repeatable}});
   }
   Run& end(const std::string& path, const std::string& state) { return add("end", {{"path", path}, {"state", state}}); }
-  Verdict verdict(const std::string& path) { return verdict_of(history, *history.step(path)); }
+  std::string verdict(const std::string& path) { return verdict_of(history, *history.step(path)); }
 
   History history;
 
@@ -126,27 +126,27 @@ TEST_CASE("no secret is written, as value or as name") {
 TEST_CASE("doubt: nothing sent, only repeatable sent, something else sent, acted") {
   Run run;
   run.begin("a");
-  CHECK(run.verdict("a") == Verdict::run);
+  CHECK(run.verdict("a") == "run");
   run.intent(1, "a", true);
-  CHECK(run.verdict("a") == Verdict::run);
+  CHECK(run.verdict("a") == "run");
   run.intent(2, "a", false);
-  CHECK(run.verdict("a") == Verdict::ask);
+  CHECK(run.verdict("a") == "ask");
   run.add("outcome", {{"id", 2}, {"error", failure("local.not_found", false)}});
-  CHECK(run.verdict("a") == Verdict::run);
+  CHECK(run.verdict("a") == "run");
   run.intent(3, "a", false).add("outcome", {{"id", 3}, {"result", Value()}});
-  CHECK(run.verdict("a") == Verdict::ask);
+  CHECK(run.verdict("a") == "ask");
   run.add("acted", {{"path", "a"}});
-  CHECK(run.verdict("a") == Verdict::verify);
+  CHECK(run.verdict("a") == "verify");
   run.end("a", "failed");
-  CHECK(run.verdict("a") == Verdict::verify);
+  CHECK(run.verdict("a") == "verify");
   CHECK(run.history.changed(*run.history.step("a")));
 }
 
 TEST_CASE("doubt: a command that ran and ended was sent, whatever its exit code") {
-  for (const auto& [code, maybe, verdict] : {std::tuple{"local.exit", false, Verdict::ask},
-                                             {"ssh.signal", false, Verdict::ask},
-                                             {"local.not_found", false, Verdict::run},
-                                             {"local.timeout", true, Verdict::ask}}) {
+  for (const auto& [code, maybe, verdict] : {std::tuple{"local.exit", false, "ask"},
+                                             {"ssh.signal", false, "ask"},
+                                             {"local.not_found", false, "run"},
+                                             {"local.timeout", true, "ask"}}) {
     Run run;
     run.begin("a").intent(1, "a", false).add("outcome", {{"id", 1}, {"error", failure(code, maybe)}});
     CHECK(run.verdict("a") == verdict);
@@ -156,9 +156,9 @@ TEST_CASE("doubt: a command that ran and ended was sent, whatever its exit code"
 TEST_CASE("a new attempt leaves the doubt of the one before behind") {
   Run run;
   run.begin("a").intent(1, "a", false);
-  CHECK(run.verdict("a") == Verdict::ask);
+  CHECK(run.verdict("a") == "ask");
   run.add("decided", {{"path", "a"}, {"answer", "retry"}}).add("attempt", {{"path", "a"}});
-  CHECK(run.verdict("a") == Verdict::run);
+  CHECK(run.verdict("a") == "run");
   CHECK(run.history.step("a")->attempts == 2);
 }
 
@@ -176,7 +176,7 @@ TEST_CASE("a clean-up that ran before its group ended reopens the steps after it
   CHECK(run.history.step("gg")->settled());
   CHECK_FALSE(run.history.step("g/after")->settled());
   CHECK_FALSE(run.history.step("g/inner/deep")->settled());
-  CHECK(run.verdict("g/after") == Verdict::run);
+  CHECK(run.verdict("g/after") == "run");
 
   SUBCASE("until they are done again") {
     run.add("cleanup", {{"path", "g/c"}, {"group", "g"}, {"state", "registered"}});
@@ -190,7 +190,7 @@ TEST_CASE("a clean-up that ran before its group ended reopens the steps after it
     run.add("cleanup", {{"path", "g/c"}, {"group", "g"}, {"state", "registered"}});
     run.begin("g/late").intent(3, "g/late", false).end("g/late", "done");
     run.add("cleanup", {{"path", "g/c"}, {"group", "g"}, {"state", "ran"}});
-    CHECK(run.verdict("g/late") == Verdict::ask);
+    CHECK(run.verdict("g/late") == "ask");
   }
 }
 

@@ -1,5 +1,6 @@
 // A plain script's journal: from its first change on, and nothing of it stays in memory.
 #include "host/runtime/journal/script_journal.hpp"
+#include "host/runtime/journal/store/run_index.hpp"
 
 #include <doctest/doctest.h>
 #include <sys/resource.h>
@@ -11,8 +12,8 @@
 
 using namespace opshost;
 using opshost::journal::FileHash;
+using opshost::journal::find_runs;
 using opshost::journal::Intent;
-using opshost::journal::list_runs;
 using opshost::journal::ScriptJournal;
 
 namespace {
@@ -62,7 +63,7 @@ TEST_CASE("a script that changes nothing leaves no run; a change is in the file,
   test::Loop loop;
   ScriptJournal journal(loop.context, "script.lua", {"--flag"}, [] { return std::vector<FileHash>(); });
   CHECK(journal.run() == nullptr);
-  CHECK(list_runs().empty());
+  CHECK(find_runs({}).empty());
   for (int number = 1; number <= 3; ++number) loop.run(change(journal, number));
   REQUIRE(journal.run() != nullptr);
   CHECK(journal.run()->history().changes().empty());

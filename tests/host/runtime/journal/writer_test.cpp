@@ -21,8 +21,9 @@ std::string content_of(const std::string& path) {
   return text.str();
 }
 
-journal::Record line(const std::string& text) {
-  return {.number = 0, .time = "2026-03-01T05:02:11.250Z", .kind = "log", .fields = {{"text", text}}};
+std::string line(const std::string& text) {
+  return encode_unnumbered(
+      {.number = 0, .time = "2026-03-01T05:02:11.250Z", .kind = "log", .fields = {{"text", text}}});
 }
 
 /// The texts of the records, with their numbers.
@@ -60,7 +61,7 @@ TEST_CASE("lines of one turn share one sync, and stand in order") {
   Writer writer(fixture.io, std::move(fixture.file), 0, 0, "run");
   int told = 0;
   for (int i = 0; i < 200; ++i) {
-    writer.append({.record = line("line " + std::to_string(i)), .done = [&told](const std::optional<Error>& failure) {
+    writer.append({.text = line("line " + std::to_string(i)), .done = [&told](const std::optional<Error>& failure) {
                      CHECK_FALSE(failure);
                      ++told;
                    }});
@@ -75,9 +76,9 @@ TEST_CASE("lines of one turn share one sync, and stand in order") {
 TEST_CASE("a line nobody waits for goes out with the next that somebody does, before it") {
   Fixture fixture;
   Writer writer(fixture.io, std::move(fixture.file), 0, 0, "run");
-  writer.append({.record = line("quiet")});
+  writer.append({.text = line("quiet")});
   bool told = false;
-  writer.append({.record = line("durable"), .done = [&](const std::optional<Error>&) { told = true; }});
+  writer.append({.text = line("durable"), .done = [&](const std::optional<Error>&) { told = true; }});
   fixture.turn_until([&] { return told; });
   CHECK(written() == "1 quiet\n2 durable\n");
   CHECK(writer.syncs() == 1);
@@ -87,10 +88,10 @@ TEST_CASE("flush needs no loop; the writer's end writes what is queued") {
   Fixture fixture;
   {
     Writer writer(fixture.io, std::move(fixture.file), 0, 0, "run");
-    writer.append({.record = line("one")});
+    writer.append({.text = line("one")});
     CHECK_FALSE(writer.flush());
     CHECK(written() == "1 one\n");
-    writer.append({.record = line("two")});
+    writer.append({.text = line("two")});
   }
   CHECK(written() == "1 one\n2 two\n");
 }
@@ -99,7 +100,7 @@ TEST_CASE("a value's file is there before the line that names it") {
   Fixture fixture;
   Writer writer(fixture.io, std::move(fixture.file), 0, 0, "run");
   bool told = false;
-  writer.append({.record = line("see values/1.json"),
+  writer.append({.text = line("see values/1.json"),
                  .done = [&](const std::optional<Error>& failure) { told = !failure; },
                  .files = {{"values/1.json", "[1]"}}});
   fixture.turn_until([&] { return told; });
@@ -116,9 +117,9 @@ TEST_CASE("a write that fails is final") {
   const auto note = [&codes](const std::optional<Error>& failure) {
     codes.push_back(failure ? failure->code() : "fine");
   };
-  writer.append({.record = line("lost"), .done = note});
+  writer.append({.text = line("lost"), .done = note});
   fixture.turn_until([&] { return codes.size() == 1; });
-  writer.append({.record = line("later"), .done = note});
+  writer.append({.text = line("later"), .done = note});
   fixture.turn_until([&] { return codes.size() == 2; });
   CHECK(codes == std::vector<std::string>{"journal.broken", "journal.broken"});
 }
@@ -127,7 +128,7 @@ TEST_CASE("who waits for a line to be written does not wait for the disk") {
   Fixture fixture;
   Writer writer(fixture.io, std::move(fixture.file), 0, 0, "run");
   bool told = false;
-  writer.append({.record = line("written"),
+  writer.append({.text = line("written"),
                  .done = [&](const std::optional<Error>& failure) { told = !failure; },
                  .until = Until::written});
   fixture.turn_until([&] { return told; });
@@ -141,7 +142,7 @@ TEST_CASE("lines that share a write are all told of its failure") {
   std::vector<std::string> codes;
   const auto note = [&](const std::optional<Error>& failure) { codes.emplace_back(failure ? failure->code() : ""); };
   for (int i = 0; i < 3; ++i) {
-    writer.append({.record = line("lost"), .room = Room::reserved, .done = note, .until = Until::written});
+    writer.append({.text = line("lost"), .room = Room::reserved, .done = note, .until = Until::written});
   }
   fixture.turn_until([&] { return codes.size() == 3; });
   CHECK(codes == std::vector<std::string>(3, "journal.broken"));
@@ -151,7 +152,7 @@ TEST_CASE("a line that is due soon is synced although no other line follows") {
   Fixture fixture;
   Writer writer(fixture.io, std::move(fixture.file), 0, 0, "run");
   bool told = false;
-  writer.append({.record = line("soon"),
+  writer.append({.text = line("soon"),
                  .done = [&](const std::optional<Error>& failure) { told = !failure; },
                  .until = Until::soon});
   fixture.turn_until([&] { return told; });
