@@ -64,8 +64,10 @@ end
 ---@param change string
 ---@param ... any
 local function before_change(change, ...)
-  local repeats, frame = watched[native.step_path() or ""], frames.current()
-  if not repeats then return end
+  local repeats = watched[native.step_path() or ""]
+  -- The site's `on_finish` has no frame, and a step may have that name.
+  if not repeats or native.frame() == 0 then return end
+  local frame = frames.current()
   native.internal("resume/dropped_check").before_repetition(text.unique(text.map(repeats(change, ...),
     function(step)
     -- The same step of another host may send the same change.

@@ -37,6 +37,16 @@ exits 143 "an interruption"
 traced "start run refused 5 procedure.target_busy interrupted 143 interrupted"
 
 fresh
+cp p.lua original.lua
+sed -i 's/mark(ctx, "a")/& error("typo")/' p.lua
+run run p.lua
+sed -i 's/error("typo")/mark(ctx, "b")/' p.lua
+run resume last --edited
+exits 0 "a resume after an edit"
+traced "start run +a failed 1 script.error start resume +b done 0 web1"
+mv original.lua p.lua
+
+fresh
 site 'on_start = function() error("no chat") end, on_finish = function() os.exit(9) end'
 run run p.lua
 exits 0 "both fail"
