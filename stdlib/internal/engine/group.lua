@@ -102,15 +102,16 @@ local function in_frame(fn, is_of_hosts, in_batch)
   end
 end
 
+local function reach_hosts(names)
+  if run.definition.shardable then shardable().check_targets(names) end
+  points.call("hosts_reached", names)
+end
+
 -- Call it before the first item. Hosts of an inventory are locked for this run, like those of its parameters.
 local function check_items(list)
   if next(skips.hosts) then native.internal("operator/questions/skipped_loops").check_items(list) end
   if not run.definition.makes_changes then return end
-  local names = {}
-  for _, host in ipairs(list) do
-    if is_host(host) then names[#names + 1] = host.name end
-  end
-  points.call("hosts_reached", names)
+  reach_hosts(text.map(list, function(host) return is_host(host) and host.name end))
 end
 
 local function names_of(list)
@@ -232,7 +233,7 @@ function group.rolling(hosts, options, fn)
   end
   local given = hosts
   if native.chosen_inventory() then hosts = native.internal("inventory/selection").expand(given) end
-  if hosts ~= given and run.definition.makes_changes then points.call("hosts_reached", hosts) end
+  if hosts ~= given and run.definition.makes_changes then reach_hosts(hosts) end
   local all = fan_out.new_results()
   local size = batch_size(options.serial, #hosts)
   if options.max_fail < 0 then refuse_option("max_fail", "at least 0", options.max_fail) end
@@ -278,7 +279,7 @@ function group.call(name, given)
   if run.definition.makes_changes and not run.resuming then
     native.internal("engine/host_names")(definition, p)
   end
-  points.call("hosts_reached", definitions.targets(definition, p, true))
+  reach_hosts(definitions.targets(definition, p, true))
   local scope = { uses = definition.uses, procedure = name, forbid_skips = definition.forbid_skips,
     default_timeout = definition.command_timeout }
   local function after_call(...)

@@ -7,7 +7,6 @@ local doubt = native.internal("operator/questions/doubt")
 local frames = native.internal("process/frame")
 local notes = native.internal("journal/notes")
 local run = native.internal("process/run")
-local points = native.internal("process/points")
 local text = native.internal("front/text")
 
 local hook_errors = {}
@@ -48,7 +47,7 @@ function hook_errors.replay(path)
 end
 
 ---@return procedure.HookError[]
-local function open_errors()
+function hook_errors.open()
   return text.map(caught, function(one) return not notes.accepted_hook_error(one.path):read() and one end)
 end
 
@@ -71,7 +70,7 @@ function hook_errors.raise(within)
   local frame = frames.current()
   while frame and not frame.caught do frame = frame.parent end
   if frame then return end
-  for _, one in ipairs(open_errors()) do
+  for _, one in ipairs(hook_errors.open()) do
     if (within or "") == "" or text.starts(one.path, within .. "/") then
       if one.failure then
         native.warn(('the run stops here because of the earlier error of the hook "%s"'):format(one.path))
@@ -85,20 +84,11 @@ end
 --- Call it when the run has failed. The library's own error may have another cause, or name none.
 ---@param failure any
 function hook_errors.warn(failure)
-  for _, one in ipairs(open_errors()) do
+  for _, one in ipairs(hook_errors.open()) do
     if one.failure and not rawequal(one.failure, failure) then
       native.warn(('the hook "%s" has failed: %s'):format(one.path, one.message))
     end
   end
 end
-
---- When the procedure has returned, nothing is left to do. So the run is done, but its exit code is 2.
-local function report()
-  for _, one in ipairs(open_errors()) do
-    run.add_finding("procedure.found", ('the hook "%s" has failed: %s'):format(one.path, one.message))
-  end
-end
-
-points.plug("engine/hook_errors", { run_done = report })
 
 return hook_errors

@@ -6,7 +6,6 @@ local run = native.internal("process/run")
 local frames = native.internal("process/frame")
 local fan_out = native.internal("fan_out")
 local params = native.internal("library/params")
-local points = native.internal("process/points")
 
 local raw_pcall, raw_error = native.pcall, error
 
@@ -46,8 +45,8 @@ local function refuse_downloads()
   end
 end
 
--- Raises for a host that the run would lock now: a lock in a pod keeps nobody out.
-local function check_targets(names)
+--- Raises for a host that the run would lock now: a lock in a pod keeps nobody out.
+function shardable.check_targets(names)
   for _, name in ipairs(names) do
     if not own_hosts[name] and not named_hosts[name] then
       refuse(("the host %s is not named by a parameter, so a fleet could not lock it; in a shardable procedure name it "
@@ -63,7 +62,6 @@ function shardable.begin(definition, p, request)
     if param.kind == "host" and p[name] then named_hosts[p[name]] = true end
   end
   if definition.uses.ssh then refuse_downloads() end
-  points.plug("engine/shardable", { hosts_reached = check_targets })
   run.shard = request.shard
   if not run.shard then return end
   request.options, run.shard.secrets = run.shard.options, request.secrets

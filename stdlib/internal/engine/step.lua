@@ -9,6 +9,7 @@ local notes = native.internal("journal/notes")
 local continuation = native.internal("engine/replay/continuation")
 local doubt = native.internal("operator/questions/doubt")
 local no_return = native.internal("engine/no_return")
+local pause = native.internal("operator/questions/pause")
 local points = native.internal("process/points")
 local replay = native.internal("process/replay")
 local repair = native.internal("operator/questions/repair")
@@ -119,6 +120,8 @@ end
 function steps.check_may_begin(path, is_new, options)
   points.call("before_work", path, is_new, options)
   steps.has_begun = true
+  pause.check_time(path)
+  if is_new then pause.check(path) end
 end
 
 -- Begins or continues a step of the script or of a block. Returns the results of pcall.
@@ -141,6 +144,7 @@ local function begin_in_order(step, record)
     frames.unwind(step.path)
   end
   steps.check_may_begin(step.path, not record, step.options)
+  points.call("before_step", step, record)
   local ok, result = begin(step, record)
   local runs_again = points.call("after_step", step, record, ok, result)
   if runs_again then return begin_in_order(step, native.step_state(step.path)) end

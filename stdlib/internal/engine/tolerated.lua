@@ -1,10 +1,9 @@
--- Hosts of ctx:rolling that fail within max_fail: the run continues, and ends as failed with their names.
+-- Hosts of ctx:rolling that fail within max_fail: the run continues. procedure/failed_hosts.lua names them at its end.
 local native = ...
 
 local notes = native.internal("journal/notes")
 local run = native.internal("process/run")
 local frames = native.internal("process/frame")
-local points = native.internal("process/points")
 local stored_error = native.internal("journal/stored_error")
 
 local tolerated = {}
@@ -13,6 +12,7 @@ local tolerated = {}
 --   around    path -> true for the frames around the host. Its own path does not tell them: a name may have a "/"
 --   is_final  a `try` around it has its outcome, so no resume runs it again
 local hosts = {}
+tolerated.hosts = hosts
 
 local function frames_around()
   local paths, frame = {}, frames.current()
@@ -72,26 +72,5 @@ function tolerated.end_try(path, ok)
     end
   end
 end
-
-local function fail_run()
-  if #hosts == 0 then return end
-  local lines, final, listed = {}, {}, {}
-  for _, host in ipairs(hosts) do
-    lines[#lines + 1] = "  " .. host.name .. ": " .. host.message:gsub("\n", "\n  ")
-    listed[#listed + 1] = { name = host.name, message = host.message }
-    if host.is_final then final[#final + 1] = host.name end
-  end
-  local way_on = "; a resume runs " .. (#lines == 1 and "it" or "these") .. " again"
-  if #final > 0 then
-    -- host/cli/run/advice.hpp knows the last words.
-    way_on = ". The outcome of the `try` around ctx:rolling is recorded, so no resume runs these hosts again: "
-      .. table.concat(final, ", ") .. ". Repair them, abandon this run, then start a new run"
-  end
-  error(native.new_error("procedure.tolerated", (#lines == 1 and "1 host" or #lines .. " hosts")
-    .. " failed, which max_fail allows:\n" .. table.concat(lines, "\n") .. "\nThe others are done" .. way_on,
-    { detail = { internal = { hosts = listed, needs_new_run = #final > 0 } } }), 0)
-end
-
-points.plug("engine/tolerated", { run_done = fail_run })
 
 return tolerated

@@ -4,12 +4,14 @@ local native = ...
 local attempts = native.internal("engine/attempts")
 local frames = native.internal("process/frame")
 local held = native.internal("process/held_locks")
+local hook_errors = native.internal("engine/hook_errors")
 local points = native.internal("process/points")
 local ready_steps = native.internal("process/ready_steps")
 local run = native.internal("process/run")
 local site_file = native.internal("site/file")
 local skips = native.internal("operator/questions/skips")
 local steps = native.internal("engine/step")
+local tolerated = native.internal("engine/tolerated")
 
 ---@return boolean
 local function goes_forward() return run.mode == "run" end
@@ -47,8 +49,6 @@ local RULES = {
   { "resume/dropped_steps" },
   -- A clean-up runs at the end of its group, also after a failure.
   { "engine/cleanup" },
-  -- A shard changes only hosts that its fleet has locked.
-  { "engine/shardable" },
 
   -- No change stores a placeholder for a lost secret, or a new secret that an earlier step has not stored.
   { "resume/unused_secret" },
@@ -64,13 +64,11 @@ local RULES = {
   -- A resume asks before it continues with edited inputs that finished steps have used.
   { "inputs/old_content" },
   -- No work begins with a lost variable, unless the operator accepts that.
-  { "engine/replay/variables", when = function() return run.id end },
+  { "resume/variable_question", when = function() return run.id end },
   -- A resume asks before it continues without a finished step that an edit has removed or renamed.
   { "resume/dropped_check", when = resumes_edited },
   -- A renamed step does not send its change a second time without a question.
   { "resume/repeated_work", when = resumes_edited },
-  -- No step begins after --until or `opshost pause`.
-  { "operator/questions/pause" },
   -- No run ends as done with a failed step that nobody has handled.
   { "resume/unreached", when = goes_forward },
   -- A resume reaches every finished step, or asks.
@@ -92,7 +90,7 @@ local RULES = {
   { "resume/outdated_step", when = resumes },
 
   -- The error of a site's hook counts, also if a library has caught it.
-  { "engine/hook_errors" },
+  { "procedure/failed_hooks", when = hook_errors.has_caught },
   -- A hook of the site that matches no step is reported.
   { "engine/step_hooks", when = function() return site_file.in_use.steps and not skips.items[1] end },
   -- A run names the handlers and checks that it skips because an earlier run has made their changes.
@@ -100,7 +98,7 @@ local RULES = {
   -- A run locks each host that it changes, and answers for the blocks of a run that it has replaced.
   { "locks/locks", when = function() return run.mode ~= "plan" end },
   -- A run whose hosts have failed within max_fail ends as failed.
-  { "engine/tolerated", when = goes_forward },
+  { "procedure/failed_hosts", when = function() return goes_forward() and tolerated.hosts[1] end },
   -- A handler that a caught failure has left out is named.
   { "locks/due_handlers", when = has_handlers_to_check },
   -- A resume ends by comparing its ready steps with their targets.

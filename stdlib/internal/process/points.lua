@@ -15,6 +15,7 @@
 ---@field step_kept (fun(step: table, record: table): boolean?)?  it was finished; true: its variables are restored
 ---@field step_idle fun(path: string, action: function)?  its goal was reached without its `run`
 ---@field before_work fun(path: string, is_new: boolean, options: table?)?  of a step or, without options, of a block
+---@field before_step fun(step: table, record: table?)?  nothing holds it back any more
 ---@field before_function fun(step: table, position: procedure.Position?)?  its `run` is about to be called
 ---@field before_change fun(name: string, ...: any)?  gets each change with its arguments, before the gate
 ---@field after_step (fun(step: table, record: table?, ok: boolean, result: any): boolean?)?  true: it runs again

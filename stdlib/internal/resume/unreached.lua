@@ -98,12 +98,11 @@ local function check(group, next_step)
 end
 
 points.plug("resume/unreached", {
-  before_work = function(path, is_new, options)
-    if not options then return end
+  before_step = function(step, record)
     local lane = lanes.current()
     note_handled(lane, frames.current().path)
-    has_late_work = has_late_work or not is_new and (native.step_state(path).ever_finished or handling_of(path) ~= nil)
-    if is_new and not has_late_work and lane.scope and lane.children == 0 then check(lane.scope, path) end
+    has_late_work = has_late_work or record ~= nil and (record.ever_finished or handling_of(step.path) ~= nil)
+    if not record and not has_late_work and lane.scope and lane.children == 0 then check(lane.scope, step.path) end
   end,
   after_step = function(step, _, ok, failure)
     if ok then return end

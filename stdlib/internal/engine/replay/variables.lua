@@ -6,7 +6,6 @@ local doubt = native.internal("operator/questions/doubt")
 local lanes = native.internal("process/lanes")
 local notes = native.internal("journal/notes")
 local run = native.internal("process/run")
-local points = native.internal("process/points")
 local source_text = native.internal("journal/source_text")
 local text = native.internal("front/text")
 
@@ -248,15 +247,5 @@ function variables.restore(path, options)
   variables.require_complete(restoration)
   if restoration then variables.reconcile_attempts(path, roots) end
 end
-
-points.plug("engine/replay/variables", {
-  before_work = function()
-    if variables.has_open_question then lanes.await_others() end
-    variables.confirm()
-  end,
-  after_body = function(_, ok)
-    if ok and variables.has_open_question and not lanes.current().parent then variables.confirm() end
-  end,
-})
 
 return variables

@@ -2,7 +2,6 @@
 local native = ...
 
 local frames = native.internal("process/frame")
-local points = native.internal("process/points")
 local run = native.internal("process/run")
 
 local pause = {}
@@ -38,14 +37,12 @@ function pause.until_deadline(fn, ...)
   return value
 end
 
-points.plug("operator/questions/pause", {
-  before_work = function(path, is_new)
-    if until_at and native.now() >= until_at then
-      error(native.new_stop("deadline.exceeded", "--until " .. run.options["until"]
-        .. ' was reached before the step "' .. path .. '" began; it and later steps were not started'), 0)
-    end
-    if is_new then pause.check(path) end
-  end,
-})
+--- Raises the stop if the time of --until has come.
+---@param path string  of what would begin or continue next
+function pause.check_time(path)
+  if not until_at or native.now() < until_at then return end
+  error(native.new_stop("deadline.exceeded", "--until " .. run.options["until"]
+    .. ' was reached before the step "' .. path .. '" began; it and later steps were not started'), 0)
+end
 
 return pause
