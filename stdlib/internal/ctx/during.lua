@@ -56,8 +56,7 @@ local function replay_block(block, body)
   no_return.note_leave(block)
   local is_interrupted = not ok and native.is_stop(value) and not frames.is_unwinding(value)
   if not run.rolls_back and not run.options.hand_over and not is_interrupted and block:is_pending() then
-    local is_left, failure = raw_pcall(block.release, block)
-    if not is_left and native.is_stop(failure) then raw_error(failure, 0) end
+    local is_left, failure = frames.catch(block.release, block)
     replay.unleft = replay.unleft or not is_left and failure or nil
   end
   if not ok then raw_error(value, 0) end

@@ -120,12 +120,7 @@ local function follow_changes(handler, name)
       if change.is_current and change.sent then ran = math.min(ran, change.record) end
     end
     if not ran or ran > last and not native.step_state(frames.path(next_name)) then return result end
-    -- For host/runtime/plan/signed_plan.cpp: a saved plan lists only the first round.
-    native.begin_part(handler.path .. " (rounds)")
-    local ok, value = native.pcall(run_round, handler, next_name)
-    native.end_part(handler.path .. " (rounds)")
-    if not ok then error(value, 0) end
-    result = value
+    result = frames.in_rounds(handler.path, run_round, handler, next_name)
   end
 end
 

@@ -17,9 +17,7 @@ local recorded = {}
 local function tracked(...) return native.internal("engine/replay/tracker")(...) end
 local function variables() return native.internal("engine/replay/variables") end
 
-local function seen_text(seen)
-  return seen == nil and "" or "; seen: " .. native.seen_in_error(seen)
-end
+local function seen_text(seen) return seen == nil and "" or "; seen: " .. native.seen_in_error(seen) end
 
 --- The value of a fact in a plan. If it is unknown, `assume` is used; nil: the unknown is passed on.
 local function planned_fact(path, fn, assume)
@@ -49,15 +47,10 @@ end
 
 function recorded.fact(name, fn, options)
   local path = frames.path(name)
-  local in_step = native.step_path() ~= nil
-  if run.mode == "plan" then
-    if not in_step then frames.claim("fact", path) end
-    return planned_fact(path, fn, options.assume)
-  end
-  local record = notes.script_fact(path):read()
   -- Inside a step, a second attempt reaches the same facts again.
-  if not in_step then frames.claim("fact", path) end
-  local frame = frames.current()
+  if not native.step_path() then frames.claim("fact", path) end
+  if run.mode == "plan" then return planned_fact(path, fn, options.assume) end
+  local record, frame = notes.script_fact(path):read(), frames.current()
   local function read(entry)
     if run.resume_plan then return planned_fact(path, fn, options.assume) end
     local value = tracked(path .. " (fact)", { done = fn }, function() return (frames.reading(fn)) end)
@@ -134,12 +127,8 @@ end
 local function planned_guard(path, ask, refuse)
   local look, told, behind, ok, holds, seen = nil, false, nil, nil, nil, nil
   return function(change)
-    if look then
-      behind = native.change_behind(look)
-    end
-    if not look or behind and not told then
-      behind, look, ok, holds, seen = planned.look(ask)
-    end
+    if look then behind = native.change_behind(look) end
+    if not look or behind and not told then behind, look, ok, holds, seen = planned.look(ask) end
     local stop = not ok and planned.passing(holds, behind)
     if not ok and not stop then raw_error(holds, 0) end
     if ok and not holds and not behind then refuse(change, seen) end

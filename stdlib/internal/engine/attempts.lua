@@ -183,8 +183,7 @@ end
 ---@return boolean
 local function has_goal(step)
   if not step.options.done then return false end
-  local ok, reached = raw_pcall(ask, step, "done")
-  if not ok and native.is_stop(reached) then raw_error(reached, 0) end
+  local ok, reached = frames.catch(ask, step, "done")
   return ok and reached
 end
 
@@ -229,15 +228,13 @@ end
 function attempt_until_done(step, attempts, position)
   points.call("before_function", step, position)
   if run.resume_plan then return run.resume_plan.attempt(step, position) end
-  local ok, has_returned, value = raw_pcall(continuation.run, step, position, function(from) return act(step, from) end)
-  if not ok then
-    if native.is_stop(has_returned) then raw_error(has_returned, 0) end
-    return after_failure(step, has_returned, attempts)
-  end
+  local function attempt(from) return act(step, from) end
+  local ok, has_returned, value = frames.catch(continuation.run, step, position, attempt)
+  if not ok then return after_failure(step, has_returned, attempts) end
   if not has_returned then return finish(step, "skipped", nil, nil, doubt.by(step)) end
   local verified, result = raw_pcall(verify, step, value)
   if verified then return result end
-  if native.is_stop(result) or not may_retry(step, result, attempts) then fail_step(step, result) end
+  if not may_retry(step, result, attempts) then fail_step(step, result) end
   return after_failure(step, result, attempts)
 end
 
@@ -254,18 +251,13 @@ end
 ---@param step table
 ---@return table  StepResult
 local function run_from_start(step)
-  if run.resume_plan and not is_cut_short(step, native.step_state(step.path)) then
-    return run.resume_plan.from_start(step)
-  end
-  if step.options.done and not is_cut_short(step, native.step_state(step.path)) then
-    local reached, seen, value = ask(step, "done")
-    if reached then
-      local record = native.step_state(step.path)
-      if step.options.verify then table.insert(skipped_verify, step.path) end
-      return finish(step, record and record.changed and "done" or "already", seen, value)
-    end
-  end
-  return attempt_until_done(step, 1)
+  local checks_goal = (step.options.done or run.resume_plan) and not is_cut_short(step, native.step_state(step.path))
+  if not checks_goal then return attempt_until_done(step, 1) end
+  if run.resume_plan then return run.resume_plan.from_start(step) end
+  local reached, seen, value = ask(step, "done")
+  if not reached then return attempt_until_done(step, 1) end
+  if step.options.verify then table.insert(skipped_verify, step.path) end
+  return finish(step, native.step_state(step.path).changed and "done" or "already", seen, value)
 end
 
 local SKIPS = { skip = true, ["skip-rest"] = true }
@@ -300,9 +292,9 @@ end
 ---@param cut_off boolean
 ---@return boolean
 local function settle(step, cut_off)
-  local ok, failure = raw_pcall(tracked.settle, step, cut_off)
+  local ok, failure = frames.catch(tracked.settle, step, cut_off)
   if ok then return false end
-  local is_exit = not native.is_stop(failure) and native.to_error(failure).code:find("%.exit$")
+  local is_exit = native.to_error(failure).code:find("%.exit$")
   if is_exit and continues_itself(step, native.step_state(step.path)) then return true end
   -- A person sees the failure in the question, and needs no second resume.
   local may_ask = is_exit and not step.is_whole and native.has_terminal() and not native.is_plan()
@@ -324,9 +316,9 @@ local function take_on_acted(step, record, cut_off)
   step.s.in_doubt = not record.may_repeat
   -- A handler waits too: its service may still be starting.
   if cut_off and not doubt.word_for(step) and (not record.may_repeat or step.options.is_handler) then
-    local reached, result = raw_pcall(verify, step, record.value)
+    local reached, result = frames.catch(verify, step, record.value)
     if reached then return result end
-    if native.is_stop(result) or native.to_error(result).code ~= "procedure.goal" then raw_error(result, 0) end
+    if native.to_error(result).code ~= "procedure.goal" then raw_error(result, 0) end
   end
   if record.may_repeat or continues_itself(step, record) then return attempt_until_done(step, 1) end
   return decide(step, 1)

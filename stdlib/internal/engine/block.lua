@@ -236,12 +236,8 @@ function Block:run_step(kind, round, prefix, options, is_unguarded)
   options.is_of_block = true
   self:add_own_options(options)
   local function run_it() frames.inside(self.frame, steps.of_block, self:step_name(kind, round), options, part) end
-  -- For host/runtime/plan/signed_plan.cpp: a saved plan lists only the first round.
-  local rounds = ("%s%s (rounds)"):format(part.prefix, self:step_path(kind, 1))
-  native.begin_part(rounds)
-  local ok, failure = raw_pcall(enclosures.guarded, run.mode == "rollback" and self.frame.enclosure or nil, run_it)
-  native.end_part(rounds)
-  if not ok then raw_error(failure, 0) end
+  local enclosure = run.mode == "rollback" and self.frame.enclosure or nil
+  frames.in_rounds(part.prefix .. self:step_path(kind, 1), enclosures.guarded, enclosure, run_it)
 end
 
 ---@return boolean
@@ -331,8 +327,7 @@ end
 function Block:is_healthy_now()
   local options = self.options
   if not options.verify or options.verify_after_leave or options.on_failure == "leave" then return true end
-  local ok, is_healthy = raw_pcall(frames.reading, options.verify, { attempt = 0, in_doubt = false })
-  if not ok and native.is_stop(is_healthy) then raw_error(is_healthy, 0) end
+  local ok, is_healthy = frames.catch(frames.reading, options.verify, { attempt = 0, in_doubt = false })
   return ok and is_healthy == true
 end
 

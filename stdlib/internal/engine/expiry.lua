@@ -7,6 +7,7 @@ local frames = native.internal("process/frame")
 local notes = native.internal("journal/notes")
 local run = native.internal("process/run")
 local probe = native.internal("engine/probe")
+local text = native.internal("front/text")
 
 local expiry = {}
 
@@ -46,12 +47,8 @@ end
 ---@return boolean
 local function has_ended(block)
   local is_active
-  local ok, failure = native.pcall(probe.call, block.path, function()
-    is_active = block:is_active()
-  end)
-  if not ok and (native.is_stop(failure) or native.to_error(failure).code ~= "test.no_answer") then
-    error(failure, 0)
-  end
+  local ok, failure = frames.catch(probe.call, block.path, function() is_active = block:is_active() end)
+  if not ok and native.to_error(failure).code ~= "test.no_answer" then error(failure, 0) end
   return is_active == false
 end
 
@@ -82,11 +79,8 @@ end
 --- Call it after `verify` in a rollback, or in the clean-up of a stopped one.
 ---@param block procedure.Block
 function expiry.confirm_undos(block)
-  local has_undone = false
-  for _, undo in ipairs(expiry.is_recorded(block) and block:sent_undos() or {}) do
-    has_undone = has_undone or undo.attempted > last_entry(block)
-  end
-  if not has_undone then return end
+  if not expiry.is_recorded(block) then return end
+  if not text.map(block:sent_undos(), function(undo) return undo.attempted > last_entry(block) end)[1] then return end
   doubt.halt { path = block.path, key = ("%s (ended in the rollback)@%d"):format(block.path, last_entry(block)),
     text = ('The state of "%s" has ended before its `verify` had passed, and may have reverted the undos inside it.\n')
       :format(block.path), frame = block.frame, choices = { "continue" }, in_tests = "continue",

@@ -276,9 +276,7 @@ function group.call(name, given)
   local definition = definitions.of(native.globals.require(name), name)
   native.check_callee_uses(definition.uses)
   local p = params.from_table(definition, given)
-  if run.definition.makes_changes and not run.resuming then
-    native.internal("engine/host_names")(definition, p)
-  end
+  if run.definition.makes_changes and not run.resuming then native.internal("engine/host_names")(definition, p) end
   reach_hosts(definitions.targets(definition, p, true))
   local scope = { uses = definition.uses, procedure = name, forbid_skips = definition.forbid_skips,
     default_timeout = definition.command_timeout }

@@ -109,8 +109,7 @@ function hook_actions.watch_lost_undo(step, paths, group, ask_goal)
     if any_has_undo(paths) or not has_changed and not has_ended then return end
     local reason = ("its `replace` in %s has no undo"):format(file.path)
     if step.options.done then
-      local is_known, holds, seen = native.pcall(frames.inside, frame, ask_goal, step)
-      if not is_known and native.is_stop(holds) then error(holds, 0) end
+      local is_known, holds, seen = frames.catch(frames.inside, frame, ask_goal, step)
       if is_known and not holds then return end
       if is_known then
         reason = text.join(": ", reason .. ", and its goal still holds", seen and native.seen_in_error(seen))

@@ -5,6 +5,7 @@ local frames = native.internal("process/frame")
 local run = native.internal("process/run")
 local site_file = native.internal("site/file")
 local steps = native.internal("engine/step")
+local text = native.internal("front/text")
 
 local hooked = {}
 
@@ -22,10 +23,8 @@ end
 ---@return boolean
 local function is_unplanned(path)
   local plan = native.saved_plan_inputs()
-  for _, planned in ipairs(plan and plan.inputs.skippable or {}) do
-    if planned == path then return false end
-  end
-  return plan ~= nil or run.options.as_planned ~= nil
+  if plan then return not text.find(plan.inputs.skippable or {}, path) end
+  return run.options.as_planned ~= nil
 end
 
 --- Calls original(options), with the site's hooks for that step around it.

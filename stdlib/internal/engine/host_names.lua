@@ -44,8 +44,7 @@ return function(definition, p)
     { parallel = PARALLEL, on_error = "collect" }, function(host) look_up({ host = host.name }) end)
   if #results.failed == 0 then return end
   check_listed(results.failed)
-  local lines = {}
-  for i, result in ipairs(results.failed) do lines[i] = result.item.flag .. ": " .. result.error.message end
+  local lines = text.map(results.failed, function(result) return result.item.flag .. ": " .. result.error.message end)
   error(native.new_error("procedure.unreachable", table.concat(lines, "\n")
     .. "\nNothing was started: a run keeps its hosts, so it could never finish"), 0)
 end

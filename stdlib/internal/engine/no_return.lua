@@ -7,6 +7,7 @@ local frames = native.internal("process/frame")
 local rejected = native.internal("journal/rejected")
 local skips = native.internal("operator/questions/skips")
 local step_kind = native.internal("step_kind")
+local text = native.internal("front/text")
 
 ---@class procedure.DoubtfulPassage
 ---@field path string  of a block or a clean-up
@@ -155,15 +156,13 @@ end
 --- The questions before a rollback that may pass a point.
 ---@return procedure.Asked[]
 function no_return.questions()
-  local questions = {}
-  for _, one in ipairs(native.rolling_back() and {} or no_return.doubtful) do
-    questions[#questions + 1] = { path = one.path, key = ("%s (no return)@%d"):format(one.path, one.record),
+  return text.map(native.rolling_back() and {} or no_return.doubtful, function(one)
+    return { path = one.path, key = ("%s (no return)@%d"):format(one.path, one.record),
       text = ("The run had reached the point of no return %s. It then failed, and %s. A rollback would discard what has"
         .. " happened since.\n"):format(one.point, one.what),
       choices = { "continue" }, in_tests = "continue", frame = one.frame,
       meanings = { continue = "you have checked that nothing is lost: roll back" } }
-  end
-  return questions
+  end)
 end
 
 return no_return

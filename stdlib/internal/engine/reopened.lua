@@ -3,6 +3,7 @@
 local native = ...
 
 local connections = native.internal("connections")
+local frames = native.internal("process/frame")
 local place = native.internal("place")
 local subjects = native.internal("journal/subjects")
 
@@ -53,11 +54,10 @@ local function has_other_content(effect, path)
   for host in pairs(machine and {} or connections) do
     if tostring(host) == effect.target then machine = host end
   end
-  local ok, differs = native.pcall(function()
+  local ok, differs = frames.catch(function()
     return not machine or place.call(machine, "exists", path) ~= nil
       and not (effect.sha256 and effect.sha256 == place.call(machine, "checksum", path))
   end)
-  if not ok and native.is_stop(differs) then error(differs, 0) end
   return not ok or differs
 end
 

@@ -71,8 +71,7 @@ local function try_to_run(step, record)
   local ok, result = raw_pcall(with_tracker, step.path, step.options, work)
   step.tracker = nil
   if not ok and native.step_state(step.path).state == "begun" then
-    local _, failure = raw_pcall(attempts.fail, step, result)
-    result = failure
+    result = select(2, raw_pcall(attempts.fail, step, result))
   end
   return ok, result
 end

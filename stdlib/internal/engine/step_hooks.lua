@@ -367,24 +367,20 @@ local function report_unmatched(of_shards)
   end
 end
 
+--- The keys that have matched a step of a shard, for a procedure in `steps` that has begun.
 ---@alias procedure.HookMatch { entry: string, patterns: string[] }
-
---- The keys that have matched a step of this process, for each procedure in `steps` that has begun.
----@return procedure.HookMatch[]
-local function matches()
-  return text.map(names.sorted(matched), function(entry)
-    return { entry = entry, patterns = names.sorted(matched[entry]) }
-  end)
-end
 
 local function report()
   if run.shard then
-    notes.shard_hooks():append { note = matches() }
-    return
+    notes.shard_hooks():append { note = text.map(names.sorted(matched), function(entry)
+      return { entry = entry, patterns = names.sorted(matched[entry]) }
+    end) }
+  elseif run.fleet and run.mode ~= "plan" then
+    local of_shards = run.fleet.hook_matches()
+    if of_shards then report_unmatched(of_shards) end
+  else
+    report_unmatched {}
   end
-  local of_shards = {}
-  if run.fleet and run.mode ~= "plan" then of_shards = run.fleet.hook_matches() end
-  if of_shards then report_unmatched(of_shards) end
 end
 
 points.plug("engine/step_hooks", { run_done = report })

@@ -8,12 +8,6 @@ local fail = frames.fail
 
 local step_options = {}
 
----@param seen any
----@return string
-local function seen_text(seen)
-  return seen == nil and "" or "; last seen: " .. native.seen_in_error(seen)
-end
-
 --- `verify_undo` gets the same arguments as the undo.
 ---@param step table
 ---@param what "done"|"verify"|"verify_undo"
@@ -50,7 +44,8 @@ function step_options.await(step, what, wanted, give_up)
   local is_forward_check = step.is_undo and step.options.reuses_verify
   fail("procedure.goal", 'the step "' .. step.path .. '" waited ' .. native.duration_text(step.options.timeout)
     .. (step.options.is_wait and " for its condition"
-      or " for its `" .. (is_forward_check and "verify" or what) .. "` to be " .. tostring(wanted)) .. seen_text(seen)
+      or " for its `" .. (is_forward_check and "verify" or what) .. "` to be " .. tostring(wanted))
+    .. (seen == nil and "" or "; last seen: " .. native.seen_in_error(seen))
     .. (is_forward_check and ". If `verify` expects the new state, add a `verify_undo` for the old one, and resume with"
       .. " --edited" or ""))
 end

@@ -97,15 +97,13 @@ function try.run(name, fn, codes)
   native.check_error_codes(codes)
   local path = frames.path(name)
   frames.claim("try", path)
-  if run.mode ~= "plan" then
-    local record = native.recorded("try", path)
-    if record then return replay_try(record, name, path, fn, codes) end
-  end
+  local record = run.mode ~= "plan" and native.recorded("try", path)
+  if record then return replay_try(record, name, path, fn, codes) end
   local ok, value = raw_pcall(frames.within, name, fn, { caught = codes })
   -- In settle mode only the clean-ups and undos of its steps count, not the outcome.
   if run.mode ~= "plan" and frames.replaying_for_cleanup() and not native.is_stop(value) then frames.unwind(path) end
-  if ok and failure_of_block(path) then raw_error(failure_of_block(path), 0) end
   if ok then
+    if failure_of_block(path) then raw_error(failure_of_block(path), 0) end
     if run.mode == "plan" then return planned_value(value) end
     local fields = { path = path, ok = true, failed_hosts = tolerated.record_final(path) }
     -- The next intent syncs a plain success. After a power cut before that, a resume passes through the body again.

@@ -75,8 +75,7 @@ local function may_roll_back()
     native.warn("the run stops instead of rolling back: only `resume --rollback` gives the undos the recorded facts")
     return false
   end
-  local is_allowed, refusal = raw_pcall(check_rollback_allowed)
-  if native.is_stop(refusal) then raw_error(refusal, 0) end
+  local is_allowed, refusal = frames.catch(check_rollback_allowed)
   if not is_allowed then native.warn("the run stops instead of rolling back: " .. native.to_error(refusal).message) end
   return is_allowed
 end
@@ -277,9 +276,7 @@ local function take_options(definition, request)
   if run.options.obstacles and not run.rolls_back and not run.shard then
     frames.fail("usage.option", "--obstacles is only for a rollback; add --rollback")
   end
-  if run.options.skip_hosts or run.options.skip_steps then
-    native.internal("resume/skip_options")(definition)
-  end
+  if run.options.skip_hosts or run.options.skip_steps then native.internal("resume/skip_options")(definition) end
   if run.options.on_failure == "repl" then native.internal("operator/questions/repair").prepare() end
   run.id = request.run
   if run.id then held.visit_inherited() end

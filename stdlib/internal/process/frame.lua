@@ -125,24 +125,37 @@ function frames.claim(kind, path)
   run.claimed[key] = true
 end
 
+-- Calls at_end(), then returns or raises what pcall has caught.
+local function finally(at_end, ok, ...)
+  at_end()
+  if not ok then raw_error((...), 0) end
+  return ...
+end
+
+local function unless_stop(ok, ...)
+  if not ok and native.is_stop((...)) then raw_error((...), 0) end
+  return ok, ...
+end
+
+--- Like pcall, but it catches only errors. A stop goes on.
+function frames.catch(fn, ...) return unless_stop(raw_pcall(fn, ...)) end
+
 --- Runs fn(...) in a scope changed by `change`.
 function frames.scoped(change, fn, ...)
   native.push_scope(change)
-  return (function(...)
-    native.pop_scope()
-    if not (...) then raw_error((select(2, ...)), 0) end
-    return select(2, ...)
-  end)(raw_pcall(fn, ...))
+  return finally(native.pop_scope, raw_pcall(fn, ...))
+end
+
+--- Runs the further rounds of a step. A saved plan lists only the first one (host/runtime/plan/signed_plan.cpp).
+function frames.in_rounds(path, fn, ...)
+  native.begin_part(path .. " (rounds)")
+  return finally(function() native.end_part(path .. " (rounds)") end, raw_pcall(fn, ...))
 end
 
 --- Calls fn(...) so that no stop ends it. In a stopped fiber, even a pattern match would raise.
 function frames.shielded(fn, ...)
   native.shield()
-  return (function(ok, ...)
-    native.unshield()
-    if not ok then raw_error((...), 0) end
-    return ...
-  end)(raw_pcall(fn, ...))
+  return finally(native.unshield, raw_pcall(fn, ...))
 end
 
 --- Calls fn(...) in a block without a path of its own: a view of the current frame that differs only in `fields`.

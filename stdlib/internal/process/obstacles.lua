@@ -84,15 +84,6 @@ local reverts = {}
 ---@return procedure.NotRestored[]  what a rollback has left for good
 function obstacles.not_restored(step) return notes.not_restored(step):value() or {} end
 
----@return procedure.NotRestored[]  of all steps
-function obstacles.all_not_restored()
-  local all = {}
-  for _, undo in ipairs(native.recorded_steps(step_kind.UNDO)) do
-    text.append(all, obstacles.not_restored(step_kind.forward(undo.path)))
-  end
-  return all
-end
-
 ---@param step string
 ---@param entry table  the other fields of a procedure.NotRestored
 local function record(step, entry)
@@ -248,8 +239,11 @@ end
 
 --- Call it before each pass through the undos: it forgets what a plan has assumed.
 function obstacles.begin_pass()
-  withheld, reverts = {}, {}
-  kept_links = text.map(obstacles.all_not_restored(), function(entry) return entry.needs and entry end)
+  withheld, reverts, kept_links = {}, {}, {}
+  for _, undo in ipairs(native.recorded_steps(step_kind.UNDO)) do
+    local entries = obstacles.not_restored(step_kind.forward(undo.path))
+    text.append(kept_links, text.map(entries, function(entry) return entry.needs and entry end))
+  end
 end
 
 return obstacles

@@ -28,16 +28,6 @@ local function plan(block, kind, prefix, round, options)
   notes.steps[path].host = prefix ~= "" and block.frame.item_host or nil
 end
 
---- Returns the result of `active`, and whether a planned change may alter it.
----@param block procedure.Block
----@param path string
----@return boolean? is_active
----@return boolean may_change
-function block_plan.is_active(block, path)
-  local behind, _, is_active = planned.ask(path, WORDS, function() return block:is_active() end)
-  return is_active, behind ~= nil
-end
-
 --- Lists the changes of `enter`. Returns its result; nil: the state is in effect already, and stays.
 ---@param block procedure.Block
 ---@param prefix string
@@ -45,9 +35,11 @@ end
 ---@return { value: any }?
 function block_plan.enter(block, prefix, round)
   local path = prefix .. block:step_path("enter", round)
-  local is_active, may_change
+  local behind, _, is_active
   planned.describe_step(path, block:step_name("enter", 1), block.frame, true)
-  if block.options.active then is_active, may_change = block_plan.is_active(block, path) end
+  if block.options.active then
+    behind, _, is_active = planned.ask(path, WORDS, function() return block:is_active() end)
+  end
   if is_active and prefix == "" and block:has_crashed() then
     local answer = native.internal("operator/questions/answers").given(block:crash_question_key())
     local remark = "the service has failed, so the run asks whether to start it at the end of the block"
@@ -58,7 +50,7 @@ function block_plan.enter(block, prefix, round)
   -- An interrupted repeatable `enter` starts afresh, whatever `active` says.
   local begun = prefix ~= "" and block.options.repeatable and block:recorded_step("enter", round)
   if begun and begun.changed and not begun.finished and not begun.acted then is_active = false end
-  if is_active and not may_change then
+  if is_active and behind == nil then
     local is_own = prefix ~= "" and block:is_pending()
     planned.tell(path, is_own and "still in effect" or block.is_found_in_effect and "already in effect"
       or "already in effect, so the run neither enters nor leaves it")

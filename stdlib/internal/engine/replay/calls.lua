@@ -396,13 +396,10 @@ function calls.watch(step, position, fn, ...)
     step.obstacle.position, step.obstacle.follows_replay = position, watch.has_replayed_read
     watch:stop(step.obstacle)
   end
-  if not ok then
-    watch.has_ended = true
-    raw_error(value, 0)
-  end
   -- Reading the value as data shows whether it contains a partial result.
-  if log.finished > 0 and value ~= nil then raw_pcall(native.blanked_place, value) end
+  if ok and log.finished > 0 and value ~= nil then raw_pcall(native.blanked_place, value) end
   watch.has_ended = true
+  if not ok then raw_error(value, 0) end
   if watch.obstacle then return nil end
   return value
 end

@@ -36,10 +36,6 @@ local MOST_LISTED = 20
 ---@return procedure.CallLog
 local function log_of(path) return call_log.of(native.attempt_calls(path), native.attempt_changes(path)) end
 
----@param step table
----@return string?  what has run since the attempt, and may have reverted its finished changes
-local function reverter_of(step) return decision_facts.reverter(journal, step.path) end
-
 --- True if the function can get the recorded results of its reads up to this call.
 ---@param step table
 ---@param log procedure.CallLog
@@ -132,7 +128,7 @@ local function position_in(step, log, reads_live, keeps_all)
   if reads_live or not has_reads(step, log, log.finished) then return position end
   local longer = call_log.with_reads(log, step.has_failed, keeps_all)
   -- After a clean-up, a repeatable change such as a stop has to be sent again.
-  local is_reverted = not keeps_all and reverter_of(step)
+  local is_reverted = not keeps_all and decision_facts.reverter(journal, step.path)
   if not is_reverted and has_reads(step, longer, longer.finished) then position.log = longer end
   position.replays = true
   return position
@@ -328,7 +324,7 @@ local function fresh_position(step)
   if not log.calls[1] or log.is_parallel or not native.internal("journal/source_text").is_of_site(own) then
     return nil
   end
-  step.was_reverted = reverter_of(step) ~= nil
+  step.was_reverted = decision_facts.reverter(journal, step.path) ~= nil
   return { fresh = native.internal("engine/replay/fresh_start").new(step.path, log.calls,
     step.has_failed or not step.is_taken_on) }
 end

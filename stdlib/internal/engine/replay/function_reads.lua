@@ -9,7 +9,7 @@ local frames = native.internal("process/frame")
 local place = native.internal("place")
 local reads = native.internal("process/reads")
 
-local raw_pcall, raw_error = native.pcall, error
+local raw_error = error
 
 local function_reads = {}
 
@@ -32,7 +32,7 @@ end
 --- True while reads get their recorded results. A check before the unfinished change is always made again.
 ---@param watch procedure.Watch
 ---@return boolean
-function function_reads.are_replayed(watch)
+local function are_replayed(watch)
   if not watch.position.replays then return false end
   return watch.count < watch.log.finished
     or watch.position.resends ~= nil and watch.count < watch.expected and not native.is_read_only()
@@ -53,9 +53,7 @@ end
 ---@return procedure.Outcome
 function function_reads.probe(fn, ...)
   local scope = native.is_plan() and { watched = true, filled = { "preview" } } or {}
-  local outcome = pack(raw_pcall(frames.scoped, scope, frames.reading, fn, ...))
-  if not outcome[1] and native.is_stop(outcome[2]) then raw_error(outcome[2], 0) end
-  return outcome
+  return pack(frames.catch(frames.scoped, scope, frames.reading, fn, ...))
 end
 
 --- The same for a function of this machine or a host. nil: it has failed.
@@ -118,15 +116,6 @@ function function_reads.has_taken_effect(name, arguments)
   return (found.value ~= nil) == (declared.action == "mkdir")
 end
 
----@param fn function
----@param ... any
----@return procedure.Outcome
-local function read_live(fn, ...)
-  local outcome = pack(raw_pcall(fn, ...))
-  if not outcome[1] and native.is_stop(outcome[2]) then raw_error(outcome[2], 0) end
-  return outcome
-end
-
 --- Lets stale_reads.lua check the read before the function writes its path.
 ---@param watch procedure.Watch
 ---@param read { name: string, key: string?, fn: function, arguments: table, number: integer? }
@@ -158,7 +147,7 @@ local function read_past(watch, name, key, fn, ...)
     watch.added_read = ("it now calls %s before a finished change, and that read is not recorded"):format(name)
     if watch.position.may_differ or not key or inputs.queues[key] then watch:stop { text = watch.added_read } end
   end
-  local outcome = read_live(fn, ...)
+  local outcome = pack(frames.catch(fn, ...))
   if recorded and reads.digest_of(outcome) ~= recorded.digest then
     if not outcome[1] and native.to_error(outcome[2]).retryable then
       watch.has_new_input = true
@@ -182,7 +171,7 @@ local function read_present(watch, name, key, fn, ...)
   end
   if next(watch.temps) then function_reads.check_temps(watch, { ... }) end
   watch.has_new_input, watch.has_live_read = true, true
-  local outcome = read_live(fn, ...)
+  local outcome = pack(frames.catch(fn, ...))
   local recorded = watch.fresh and not native.is_read_only()
     and watch.fresh:before_own_write(name, key, { ... }, outcome)
   if recorded then return replayed(watch, { name = name, key = key, fn = fn, arguments = pack(...) }, recorded) end
@@ -203,7 +192,7 @@ function function_reads.read(watch, name, fn, ...)
   if outcome then
     watch.temps[outcome[2]] = outcome[1] and native.globals.require("local") or nil
   else
-    outcome = (function_reads.are_replayed(watch) and read_past or read_present)(watch, name, key, fn, ...)
+    outcome = (are_replayed(watch) and read_past or read_present)(watch, name, key, fn, ...)
   end
   watch.first_read = watch.first_read or name
   if is_temp and outcome[1] and not native.is_plan() then
@@ -230,7 +219,7 @@ function function_reads.varying(watch, source, value)
   local inputs = next_inputs(watch)
   local outcome = inputs and inputs:take(source)
   -- A check that is made again needs the real time. A poll that takes longer now goes on from its recorded start.
-  if native.is_read_only() and not function_reads.are_replayed(watch) then
+  if native.is_read_only() and not are_replayed(watch) then
     outcome = pack(true, value)
   elseif not outcome or outcome.digest then
     outcome = pack(true, value + (source == "time" and inputs and watch.clock_offset or 0))

@@ -7,6 +7,7 @@ local command_stores = native.internal("command_stores")
 local run = native.internal("process/run")
 local frames = native.internal("process/frame")
 local step_kind = native.internal("step_kind")
+local text = native.internal("front/text")
 
 local raw_pcall, raw_error = native.pcall, error
 
@@ -49,13 +50,7 @@ end
 
 -- Deletes the stored data. Ignores errors, because the outcome is recorded.
 local function forget(change)
-  if native.is_plan() then return end
-  local ok, failure = raw_pcall(command_stores[change.note.module].forget, change.note)
-  if not ok and native.is_stop(failure) then raw_error(failure, 0) end
-end
-
-local function is_failed_command(code)
-  return code:find("%.exit$") ~= nil or code:find("%.signal$") ~= nil
+  if not native.is_plan() then frames.catch(command_stores[change.note.module].forget, change.note) end
 end
 
 -- Handles a job. It continues under its name, so the step runs again and finds it.
@@ -92,7 +87,7 @@ local function state_of_command(change, ok, answer)
   if not ok then
     local object = not native.is_stop(answer) and native.to_error(answer)
     if not object or object.code == "wait.timeout" then return "may be running", answer end
-    if is_failed_command(object.code) then
+    if object.code:find("%.exit$") or object.code:find("%.signal$") then
       outcome(change, { error = object })
       forget(change)
       return "ended", answer
@@ -124,10 +119,10 @@ end
 local function await(keeper, note, step, timeout)
   -- A busy host may need more than the first wait to name the process.
   for round = 1, timeout > SHORT_WAIT and 2 or 0 do
-    local ok, answer = raw_pcall(keeper.ask, note, math.min(QUIET_WAIT ^ round, timeout))
+    local ok, answer = frames.catch(keeper.ask, note, math.min(QUIET_WAIT ^ round, timeout))
     if ok then return answer end
-    local failure = not native.is_stop(answer) and native.to_error(answer)
-    if not failure or not failure.code:find("%.timeout$") then raw_error(answer, 0) end
+    local failure = native.to_error(answer)
+    if not failure.code:find("%.timeout$") then raw_error(answer, 0) end
     if round == 2 or (failure.detail or {}).seen ~= "no answer" and failure.code == "wait.timeout" then
       native.warn(('the command of the step "%s" has not ended yet; waiting up to %s for it. It is %s'):format(
         step.path, native.duration_text(timeout), keeper.locate(note, failure)))
@@ -224,9 +219,7 @@ end
 ---@param path string
 ---@param timeout number?
 local function refresh(path, timeout)
-  local step = known_steps[path] or { path = path, options = { timeout = 60 } }
-  local ok, failure = raw_pcall(tracked.settle, step, false, timeout)
-  if not ok and native.is_stop(failure) then raw_error(failure, 0) end
+  frames.catch(tracked.settle, known_steps[path] or { path = path, options = { timeout = 60 } }, false, timeout)
 end
 
 --- Waits for the commands of a clean-up or a `leave` that an earlier process has left running.
@@ -268,9 +261,7 @@ function tracked.may_run_within(group, prefixes)
     for _, path in ipairs(native.steps_with_open_commands(prefix .. group .. (group == "" and "" or "/"))) do
       local own = path:sub(#prefix + 1)
       local is_skipped = skips.steps[own]
-      for _, item in ipairs(skips.items) do
-        is_skipped = is_skipped or own:sub(1, #item.path + 1) == item.path .. "/"
-      end
+      for _, item in ipairs(skips.items) do is_skipped = is_skipped or text.starts(own, item.path .. "/") end
       if not is_skipped and not step_kind.reverts(own) then paths[#paths + 1] = path end
     end
   end
