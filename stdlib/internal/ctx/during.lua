@@ -1,4 +1,4 @@
--- ctx:during: a state that holds while a block of steps runs. block.lua has the state, block_undos.lua the rollback.
+-- ctx:during: a state that holds while a block of steps runs. block.lua changes it, block_undos.lua in a rollback.
 local native = ...
 
 local notes = native.internal("journal/notes")

@@ -141,7 +141,7 @@ function messages.useful_advice(one, advice, is_rolled_back)
   return advice
 end
 
---- True if a block stays in effect only because of a failure inside it (Block:stay in engine/block.lua).
+--- True if a block stays in effect only because of a failure inside it (engine/block_state.lua).
 ---@param one table  the stored error of its clean-up
 ---@return boolean
 function messages.blames_body(one)

@@ -103,7 +103,7 @@ local function failed_items(one)
   end) or nil
 end
 
---- The error of engine/tolerated.lua, with the hosts that have failed alike in one line.
+--- The error of procedure/failed_hosts.lua, with the hosts that have failed alike in one line.
 ---@param run history.Run
 ---@param one ending.Error
 ---@return string[]
