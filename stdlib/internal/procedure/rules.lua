@@ -38,7 +38,8 @@ end
 
 ---@return boolean
 local function has_skipped_work()
-  return not run.shard and (steps.skipped_handlers[1] or held.is_unlocked() and attempts.skipped_verify[1]) ~= nil
+  local has_skipped_verify = held.is_unlocked() and attempts.skipped_verify[1] ~= nil
+  return not run.shard and (steps.skipped_handlers[1] ~= nil or has_skipped_verify)
 end
 
 --- Each rule has its module, and its promise above it. The module is loaded only if `when` holds. A rule without `when`

@@ -20,10 +20,12 @@ function unused_secret.watch(secret, path) generated[secret] = { path = path } e
 ---@type table<string, string>  a placeholder -> why no change may contain it
 local forbidden = {}
 
---- Refuses each change that contains this text.
+--- Refuses each change that contains this text. A plan sends nothing, so it lists such a change.
 ---@param placeholder string
 ---@param reason string
-function unused_secret.forbid(placeholder, reason) forbidden[placeholder] = reason end
+function unused_secret.forbid(placeholder, reason)
+  if not native.is_plan() then forbidden[placeholder] = reason end
+end
 
 ---@param path string
 ---@param fn function  its `run`

@@ -77,8 +77,8 @@ end
 function own_work.note(path, change, ...)
   local step = tracked.step(path) or { options = {} }
   local options = step.options
-  local timeout = options.command_timeout or frames.default_timeout(step.frame or run, options)
-  local found = { subjects = {}, timeout = timeout }
+  local frame = step.frame or { default_timeout = run.definition.command_timeout }
+  local found = { subjects = {}, timeout = options.command_timeout or frames.default_timeout(frame, options) }
   if run.mode ~= "run" then return found end
   found.is_unrepeatable = not options.repeatable and not options.is_ready_step and change == "Host:run"
   if step.is_of_block or options.is_handler then return found end
