@@ -4,18 +4,22 @@ local native = ...
 ---@class Turns
 ---@field private latches table<string, userdata?>  by key, while a fiber has its turn
 ---@field private is_for_person boolean?
+---@field private wait function
 local Turns = {}
 Turns.__index = Turns
 
 ---@param is_for_person boolean?  the third argument of native.wait_latch
+---@param wait function?  in place of native.wait_latch
 ---@return Turns
-function Turns.new(is_for_person) return setmetatable({ latches = {}, is_for_person = is_for_person }, Turns) end
+function Turns.new(is_for_person, wait)
+  return setmetatable({ latches = {}, is_for_person = is_for_person, wait = wait or native.wait_latch }, Turns)
+end
 
 --- Waits until no fiber has the turn for this key.
 ---@param key string
 ---@param what string  for messages about the wait
 function Turns:await(key, what)
-  while self.latches[key] do native.wait_latch(self.latches[key], what, self.is_for_person) end
+  while self.latches[key] do self.wait(self.latches[key], what, self.is_for_person) end
 end
 
 --- Waits for the turn, and calls fn(...) in it.

@@ -24,6 +24,45 @@ function text.find(list, value, field)
   end
 end
 
+--- The first result of fn(element) that is neither nil nor false. It does not look at the elements after that one.
+---@param list any[]
+---@param fn fun(element: any): any
+---@return any
+function text.first(list, fn)
+  for _, element in ipairs(list) do
+    local result = fn(element)
+    if result then return result end
+  end
+end
+
+---@param list any[]
+---@param fn fun(element: any): any
+---@return boolean
+function text.any(list, fn) return text.first(list, fn) ~= nil end
+
+--- The elements by their keys, each group in the order of the list. Those without a key are dropped.
+---@param list any[]
+---@param key_of fun(element: any): any
+---@return table<any, any[]?>
+function text.grouped(list, key_of)
+  local groups = {}
+  for _, element in ipairs(list) do
+    local key = key_of(element)
+    if key then groups[key] = text.append(groups[key] or {}, { element }) end
+  end
+  return groups
+end
+
+--- The elements of a linked list: text.chain(block, "outer") is that block with those around it.
+---@param first table|false|nil
+---@param link string
+---@return any[]
+function text.chain(first, link)
+  local list = {}
+  while first do list[#list + 1], first = first, first[link] end
+  return list
+end
+
 ---@param list any[]
 ---@param more any[]
 ---@param most integer?  how many of `more`

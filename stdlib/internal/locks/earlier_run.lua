@@ -28,15 +28,16 @@ local function other_runs(query)
   local own = run.mode ~= "plan" and native.run_folder().id
   -- After a move to another checkout, the procedure has several names.
   query.procedures = not run.checkout and { run.definition.name } or nil
-  query.target = next(run.targets) and not next(run.targets, (next(run.targets))) and next(run.targets) or nil
+  local hosts = text.keys(run.targets)
+  query.target = #hosts == 1 and hosts[1] or nil
   local next_folder = index.each(query)
   return function()
     for folder in next_folder do
       local summary = folder.id ~= own and index.summary(folder)
       local procedure = summary and summary.start.procedure
-      if summary and (run.checkout and run.checkout.here(procedure) or procedure) == run.definition.name
-        and (not next(run.targets)
-          or text.map(summary.start.targets or {}, function(name) return run.targets[name] end)[1]) then
+      local is_same = summary and (run.checkout and run.checkout.here(procedure) or procedure) == run.definition.name
+      local targets = is_same and summary.start.targets or {}
+      if summary and is_same and (not hosts[1] or text.any(targets, function(name) return run.targets[name] end)) then
         return { folder = folder, unfinished = summary.unfinished, is_abandoned = summary.state == "abandoned",
           has_due = summary.state == "done" and due_handlers.is_marked(folder) }
       end

@@ -37,8 +37,6 @@ end
 ---@return history.Run
 local function read(id) return Run.read(native.find_run(id)) end
 
-local quoted = text.quoted
-
 ---@param old history.Run
 ---@return boolean
 local function is_same_procedure(old)
@@ -73,7 +71,7 @@ end
 local function no_replacement(old)
   if run.rolls_back or run.options.resume_command then return "a rollback or a clean-up replaces no run" end
   if old.has_old_rules then return "it began under older rules; finish it with opshost 0.7.0, or abandon it" end
-  local has_same_hosts = quoted(old.start.targets) == quoted(text.keys(run.targets))
+  local has_same_hosts = text.quoted(old.start.targets) == text.quoted(text.keys(run.targets))
   for _, block in ipairs(is_same_procedure(old) and inherited.blocks(old) or {}) do
     local variable = inherited.lost_variable(old, block)
     local reason = variable and ("its `enter` has set the variable %s"):format(variable)
@@ -107,8 +105,8 @@ local function describe(holder)
   local place = holder.target and "on " .. holder.target or "with the same parameters"
   return ("the run %s of %s %s %s"):format(old.id, old.start.procedure, place, text.join(" and ",
     not has_ended and ("is not finished (%s)"):format(old.state_text),
-    blocks[1] and ("has left %s in effect"):format(quoted(blocks)),
-    owed[1] and "has the pending clean-up " .. quoted(owed)))
+    blocks[1] and ("has left %s in effect"):format(text.quoted(blocks)),
+    owed[1] and "has the pending clean-up " .. text.quoted(owed)))
 end
 
 --- LINES.locked of operator/ending/report.lua prints the details. A run that has begun has another report.
@@ -195,9 +193,9 @@ local function replace(holder, ids)
   held.visit_inherited()
   native.replace_run({ id = old.id, path = old.path }, run.id)
   native.warn(text.join(". ", ("this run replaces the run %s, which is abandoned"):format(old.id),
-    blocks[1] and "Inherited, and still in effect: " .. quoted(blocks),
+    blocks[1] and "Inherited, and still in effect: " .. text.quoted(blocks),
     handlers[1] and (runs_handlers and "Inherited, and still due: " or "Its due handlers run only after a new change: ")
-      .. quoted(handlers)))
+      .. text.quoted(handlers)))
 end
 
 ---@param found procedure.Holder[]  of native.lock_holders
@@ -209,7 +207,7 @@ return function(found, take)
   for _, holder in ipairs(holders) do
     holder.old, holder.has_others = read(holder.run), holders[2] and true
     local allowed = notes.allows:keys_in(holder.old)
-    holder.has_allowed = text.map(allowed, is_this_procedure)[1] ~= nil
+    holder.has_allowed = text.any(allowed, is_this_procedure)
     if holder.old.is_running and not holder.has_allowed then
       -- Its process holds the lock files, unless it has allowed some other procedure.
       if holder.target and not allowed[1] then return take {} end

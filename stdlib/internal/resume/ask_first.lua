@@ -17,9 +17,8 @@ local tracked = native.internal("engine/replay/tracked")
 
 local ask_first = {}
 
---- A question, with the step that will have it.
 ---@class procedure.EarlyQuestion
----@field step table
+---@field step table?  that will have the question; nil: it is about no step
 ---@field question procedure.Asked
 
 ---@type history.Run?
@@ -88,7 +87,8 @@ end
 function ask_first.ask(list)
   local missing
   for _, one in ipairs(list) do
-    local ok, answer = native.pcall(doubt.ask_early, one.step, one.question)
+    local step = one.step or { path = one.question.path, frame = one.question.frame }
+    local ok, answer = native.pcall(doubt.ask_early, step, one.question)
     if native.is_stop(answer) then error(answer, 0) end
     if ok and answer == "stop" then doubt.end_run(one.question) end
     if not ok and native.to_error(answer).code ~= "answer.needed" then run.abort(answer) end
@@ -124,15 +124,6 @@ local function before_function(step)
   has_asked = true
 end
 
---- The script's own questions. An edit may have removed them.
----@param block procedure.Block
-local function ask_those_of_script(block)
-  for _, path in ipairs(dropped.is_active and {} or notes.asked_in_block:keys_in(earlier_processes())) do
-    local is_inside = text.starts(path, block.path .. "/")
-    if is_inside then native.internal("operator/questions/question").ask_early(notes.asked_in_block(path):read()) end
-  end
-end
-
 ---@param block procedure.Block
 ---@param round integer
 local function before_enter(block, round)
@@ -145,7 +136,11 @@ local function before_enter(block, round)
     end)
     return text.append(outdated, about_forward_steps(nil))
   end)
-  ask_those_of_script(block)
+  -- The script's own questions. An edit may have removed them.
+  for _, path in ipairs(dropped.is_active and {} or notes.asked_in_block:keys_in(earlier_processes())) do
+    local is_inside = text.starts(path, block.path .. "/")
+    if is_inside then native.internal("operator/questions/question").ask_early(notes.asked_in_block(path):read()) end
+  end
 end
 
 points.plug("resume/ask_first", { before_function = before_function, before_enter = before_enter })

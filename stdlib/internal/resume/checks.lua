@@ -3,6 +3,7 @@
 -- A resume also repeats all checks of a block whose state was left in between.
 local native = ...
 
+local Turns = native.internal("turns")
 local as_then = native.internal("resume/check_variables")
 local doubt = native.internal("operator/questions/doubt")
 local frames = native.internal("process/frame")
@@ -17,8 +18,6 @@ local step_kind = native.internal("step_kind")
 local step_options = native.internal("engine/step_options")
 local text = native.internal("front/text")
 
-local raw_pcall, raw_error = native.pcall, error
-
 local checks = {}
 
 ---@class procedure.Check
@@ -31,7 +30,6 @@ local checks = {}
 ---@field frame table
 ---@field is_current boolean?  this process has checked it
 ---@field in_rollback boolean?  false: it protects no restart of a rollback
----@field latch userdata?  while a fiber does
 
 -- What follows a check ------------------------------------------------------------------------------------------------
 
@@ -235,18 +233,16 @@ local function check_now(check, occasion)
 end
 
 --- Parallel items share the checks before their fan-out.
+local turns = Turns.new(true, lanes.await_shared)
+
 ---@param check procedure.Check
 ---@param occasion procedure.Occasion
 function check_once(check, occasion)
-  while check.latch do lanes.await_shared(check.latch, ('the check "%s"'):format(check.path)) end
-  if run.aborted then raw_error(run.aborted, 0) end
-  if check.is_current then return end
-  local latch = native.latch()
-  check.latch = latch
-  local ok, failure = raw_pcall(check_now, check, occasion)
-  check.latch, check.is_current = nil, ok
-  native.open_latch(latch)
-  if not ok then raw_error(failure, 0) end
+  turns:take(check.noun .. check.path, ('the check "%s"'):format(check.path), function()
+    if run.aborted then error(run.aborted, 0) end
+    if not check.is_current then check_now(check, occasion) end
+    check.is_current = true
+  end)
 end
 
 ---@param lane procedure.Lane?
@@ -310,10 +306,7 @@ end
 ---@return string?
 local function failed_handler(step)
   local paths = text.append({ step.options.is_handler and step.path or nil }, frames.handler_paths() or {})
-  return text.map(paths, function(path)
-    local round = awaiting_handler[path] or {}
-    return round.is_known_failure and path
-  end)[1]
+  return text.first(paths, function(path) return (awaiting_handler[path] or {}).is_known_failure and path end)
 end
 
 --- Call it before the function of a step runs or continues.

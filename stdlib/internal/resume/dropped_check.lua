@@ -10,13 +10,12 @@ local frames = native.internal("process/frame")
 local handler_rounds = native.internal("journal/handler_rounds")
 local late_work = native.internal("resume/late_work")
 local notes = native.internal("journal/notes")
+local recorded_step = native.internal("ensure/resume/recorded_step")
 local run = native.internal("process/run")
 local points = native.internal("process/points")
 local ready_steps = native.internal("process/ready_steps")
 local skips = native.internal("operator/questions/skips")
 local text = native.internal("front/text")
-
-local recorded_step = native.internal("ensure/resume/recorded_step")
 
 local check = {}
 
@@ -145,21 +144,20 @@ end
 --- script may yet reach a step that it has moved, so there have to be two signs: the name is gone from the file, and
 --- the script has reached a later step, or is about to run a new one beside it. For a changed built-in library the new
 --- step is enough, because its files may have moved, and the operator has not seen the change.
----@param is_new_command boolean  a step of the script's own begins, which the journal does not have
-local function before_work(is_new_command)
+---@param _ string
+---@param is_new boolean
+---@param options table?  of a step
+local function before_work(_, is_new, options)
+  local is_new_command = is_new and options and not options.is_ready_step and not options.is_wait
   if not by_parent then
-    by_parent = {}
-    for _, step in ipairs(dropped.changed) do
+    by_parent = text.grouped(dropped.changed, function(step)
       local is_own_step = step.finished and not recorded_step.read(step)
       is_nameless[step] = is_own_step and check.has_lost_name(step)
-      if is_nameless[step] or is_own_step and is_of_changed_library(step) then
-        by_parent[step.parent] = text.append(by_parent[step.parent] or {}, { step })
-      end
-    end
+      return (is_nameless[step] or is_own_step and is_of_changed_library(step)) and step.parent
+    end)
   end
   local current = frames.current()
-  local frame = current
-  while frame do
+  for _, frame in ipairs(text.chain(current, "parent")) do
     -- The fibers of a ctx:group reach their steps in any order.
     local is_ordered = frame.collects == nil and not frame.settled
     confirm(text.map(by_parent[frame.path] or {}, function(step)
@@ -169,7 +167,6 @@ local function before_work(is_new_command)
       return (is_passed or is_replaced) and dropped.is_missing(step) and not is_explained(step)
         and needs_confirmation(step) and step
     end), frame)
-    frame = frame.parent
   end
 end
 
@@ -220,6 +217,7 @@ end
 --- may still be out of its pool: with this one, more hosts would be out than `serial` allows.
 ---@param block procedure.Block
 local function before_reentry(block)
+  if block:phase() ~= "ended" then return end
   local item = block.frame.in_batch and block.options.on_failure ~= "leave" and block.frame
   if not item then return end
   while item.parent.in_batch do item = item.parent end
@@ -263,12 +261,8 @@ local function report()
 end
 
 points.plug("resume/dropped_check", {
-  before_work = function(_, is_new, options)
-    before_work(is_new and options and not options.is_ready_step and not options.is_wait)
-  end,
-  block_needed = function(block)
-    if block:phase() == "ended" then before_reentry(block) end
-  end,
+  before_work = before_work,
+  block_needed = before_reentry,
   frame_ends = function(frame)
     if not frame.parent then frames.shielded(report) end
   end,

@@ -89,10 +89,9 @@ end
 local function note_position(view, path)
   local step = by_path[path]
   table.insert(trails[view.path], { view = view, order = step and step.first_begun })
-  local frame = step and view
-  while step and frame do
+  for _, frame in ipairs(text.chain(step and view, "parent")) do
     local key = step.process .. " " .. frame.path
-    latest[key], frame = math.max(latest[key] or 0, step.first_begun), frame.parent
+    latest[key] = math.max(latest[key] or 0, step.first_begun)
   end
 end
 
@@ -103,9 +102,6 @@ local function note_frame(frame, is_view)
   -- A rollback has a root frame of its own, which has none of the script's state.
   if not reached[frame.path] then reached[frame.path], trails[frame.path] = frame, {} end
 end
-
----@param step table
-local function note_step(step) note_position(step.frame, step.path) end
 
 --- Call it before a resume or a replay runs the script. It follows the script, if the run was edited or rolls back.
 function dropped.begin()
@@ -126,7 +122,8 @@ function dropped.begin()
   -- The undo of a dropped step wants the script's connection, to which nothing else may refer any more.
   if run.rolls_back then setmetatable(native.internal("connections"), nil) end
   dropped.is_active = true
-  points.plug("resume/dropped_steps", { frame_begins = note_frame, step_reached = note_step })
+  points.plug("resume/dropped_steps",
+    { frame_begins = note_frame, step_reached = function(step) note_position(step.frame, step.path) end })
 end
 
 --- What to do if a rollback refuses because of a step that it has not reached.

@@ -60,25 +60,17 @@ function inputs.confirm_hosts(definition, p)
   end), false)
 end
 
----@param ... any
-local function note_sent_file(...) native.internal("inputs/sent_files")(...) end
-
 --- Called when the journal is open.
 ---@param request table
 function inputs.begin(request)
   for _, record in ipairs(accepted) do native.append("source", record) end
-  if goes_forward(request) then
-    native.internal("inputs/rendered_files").begin(function(...)
-      native.internal("inputs/sources").note_rendered(...)
-    end)
-  end
-  if goes_forward(request) and not native.seam then
-    points.plug("resume/inputs", { before_change = note_sent_file })
-  end
-  -- A test or a recording would see these reads.
+  if not goes_forward(request) then return end
+  native.internal("inputs/rendered_files").begin(function(...) native.internal("inputs/sources").note_rendered(...) end)
+  -- A test or a recording would see the following reads.
+  if native.seam then return end
+  points.plug("resume/inputs", { before_change = function(...) native.internal("inputs/sent_files")(...) end })
   local has_inventory = native.chosen_inventory() and run.definition.makes_changes and not request.shard
-    and not native.seam
-  if has_inventory and goes_forward(request) and not request.corrects_hosts then
+  if has_inventory and not request.corrects_hosts then
     native.internal("inputs/edited_inventory")[run.resuming and "warn" or "record"]()
   end
 end

@@ -70,9 +70,8 @@ function late_work.first_end(path) return timeline().first_end[path] end
 ---@param early integer
 ---@return boolean
 local function is_of_later_process(late, early)
-  return late > early and text.map(timeline().sessions, function(session)
-    return early < session.first.n and session.first.n < late
-  end)[1] ~= nil
+  return late > early
+    and text.any(timeline().sessions, function(session) return early < session.first.n and session.first.n < late end)
 end
 
 --- The earlier steps of the procedure that have written or read a subject of this one.

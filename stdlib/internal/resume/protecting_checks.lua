@@ -141,9 +141,7 @@ function protecting.refuse(list)
   -- The report shows the text of the first question.
   questions[1].text = table.concat(lines) .. (questions[MOST_NAMED + 1] and ("%d more checks do not hold.\n")
     :format(#questions - MOST_NAMED) or "")
-  native.internal("resume/ask_first").ask(text.map(questions, function(question)
-    return { step = { path = question.path, frame = question.frame }, question = question }
-  end))
+  native.internal("resume/ask_first").ask(text.map(questions, function(question) return { question = question } end))
 end
 
 --- Call it in a resume before the `enter` of a block that was entered before.

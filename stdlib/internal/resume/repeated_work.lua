@@ -32,13 +32,9 @@ local sent
 ---@param ... any  its arguments
 ---@return procedure.RecordedStep[]
 local function steps_with_change(change, ...)
-  if not sent then
-    sent = {}
-    for _, old in ipairs(native.sent_changes(0)) do
-      local key = old.called and old.called .. summary_of(old.arguments[1], old.arguments[2])
-      if key and dropped.recorded(old.step) then sent[key] = text.append(sent[key] or {}, { old }) end
-    end
-  end
+  sent = sent or text.grouped(native.sent_changes(0), function(old)
+    return old.called and dropped.recorded(old.step) and old.called .. summary_of(old.arguments[1], old.arguments[2])
+  end)
   local handle = change:find(":", 1, true) and tostring((...))
   return text.map(sent[change .. summary_of(select(handle and 2 or 1, ...))] or {}, function(old)
     local is_same_server = not handle or handle == "<" .. (old.subject or ""):gsub(" > .*", "") .. ">"
@@ -68,12 +64,12 @@ local function before_change(change, ...)
   -- The site's `on_finish` has no frame, and a step may have that name.
   if not repeats or native.frame() == 0 then return end
   local frame = frames.current()
-  native.internal("resume/dropped_check").before_repetition(text.unique(text.map(repeats(change, ...),
-    function(step)
+  local missing = text.map(repeats(change, ...), function(step)
     -- The same step of another host may send the same change.
     local is_own_item = not frame.item or ("/" .. step.path):find("/" .. frame.item .. "/", 1, true)
     return is_own_item and step.counts and dropped.is_missing(step) and step
-  end)), frame)
+  end)
+  native.internal("resume/dropped_check").before_repetition(text.unique(missing), frame)
 end
 
 local is_watching = false

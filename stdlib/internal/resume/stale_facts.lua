@@ -122,9 +122,6 @@ local function asks_to_follow(fact, cause, difference, use)
       keep = "continue with the recorded value: it describes the state before this run's changes" } } == "follow"
 end
 
----@param fact procedure.Fact
-local function note_kept(fact) notes.kept_fact(fact.path):set() end
-
 --- A finished block is entered again only when one of its steps has to run, so the script has passed the fact by then.
 ---@param fact procedure.Fact
 local function check_passed(fact)
@@ -136,17 +133,7 @@ local function check_passed(fact)
     run.abort(native.new_error("procedure.refused", "the resume starts again, to use the new value",
       { detail = { continues_with = { ("--answer=%s (stale)@%d=follow"):format(fact.path, fact.last_read) } } }))
   end
-  if cause then note_kept(fact) end
-end
-
----@param fact procedure.Fact
----@param read fun(entry: notes.Entry): any
----@param entry notes.Entry
----@return any
-local function read_afresh(fact, read, entry)
-  local mark = notes.variables(variables_path(fact))
-  if mark:read() then mark:set() end
-  return read(entry)
+  if cause then notes.kept_fact(fact.path):set() end
 end
 
 --- True if the fact gets a new value; the second result is that value.
@@ -176,8 +163,10 @@ local function renew(fact, cause, read)
   local entry = (use or fact.is_followed) and notes.followed_fact(fact.path) or notes.script_fact(fact.path)
   native.log("info", ('the fact "%s" has a new value, because %s'):format(fact.path, cause))
   notes.renewed_fact(fact.path):set()
-  if not new then return true, read_afresh(fact, read, entry) end
-  return true, entry:record_value(new.value)
+  if new then return true, entry:record_value(new.value) end
+  local of_variables = notes.variables(variables_path(fact))
+  if of_variables:read() then of_variables:set() end
+  return true, read(entry)
 end
 
 --- The value of a recorded fact in a forward resume.
@@ -189,7 +178,7 @@ function stale_facts.value(path, fn, read)
   local fact = recorded_fact(path, fn)
   local cause, is_new, value = cause_of(fact), false, nil
   if cause then is_new, value = renew(fact, cause, read) end
-  if cause and not is_new then note_kept(fact) end
+  if cause and not is_new then notes.kept_fact(path):set() end
   if not is_new then variables.restore(variables_path(fact), { done = fn }) end
   local current, block = recorded_fact(path, fn), fact.frame.block
   -- The undos of this process would get the new value, so only a later process may roll back.

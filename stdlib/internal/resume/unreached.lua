@@ -33,15 +33,6 @@ end
 ---@type table<any, string?>
 local failed_steps = {}
 
---- A failure that the script has raised again is not handled.
----@param failure any
-local function fail_frame(failure)
-  local path = failed_steps[failure or false]
-  if not path or not handling_of(path) or text.find(lanes.current().failures, path) then return end
-  notes.handled(path):set(true)
-  table.insert(lanes.current().failures, path)
-end
-
 --- The script continues, so pcall, `collect` or max_fail has handled the failures of the lane so far.
 ---@param lane procedure.Lane?
 ---@param group string
@@ -73,9 +64,7 @@ local function ask(path, group, next_step)
       continue = "the script will reach the step later" } }
   if answer ~= "skip-rest" then return end
   -- The branch that the script no longer takes may have finished steps, too.
-  for _, missed in ipairs(text.append(native.unvisited(group), { path })) do
-    notes.not_reached(missed):set()
-  end
+  for _, missed in ipairs(text.append(native.unvisited(group), { path })) do notes.not_reached(missed):set() end
   native.record("end", { path = path, state = "skipped", by = native.person() }, true)
 end
 
@@ -110,10 +99,15 @@ points.plug("resume/unreached", {
     failed_steps[failure or false] = step.path
   end,
   after_body = function(frame, ok, failure)
-    if not ok and not native.is_stop(failure) then fail_frame(failure) end
-    if not ok then return end
-    note_handled(lanes.current(), frame.path)
-    if not frame.settled and not frame.is_left_out then check(frame.path, nil) end
+    local lane, path = lanes.current(), failed_steps[failure or false]
+    if ok then
+      note_handled(lane, frame.path)
+      if not frame.settled and not frame.is_left_out then check(frame.path, nil) end
+    elseif path and not native.is_stop(failure) and handling_of(path) and not text.find(lane.failures, path) then
+      -- A failure that the script has raised again is not handled.
+      notes.handled(path):set(true)
+      table.insert(lane.failures, path)
+    end
   end,
 })
 

@@ -46,8 +46,7 @@ end
 local function ask_if_unused(step, arguments)
   for secret, entry in pairs(generated) do
     local mark = notes.sent_secret(entry.path)
-    if not mark:read()
-      and native.internal("inputs/secret_use").contains(arguments, native.reveal(secret)) then
+    if not mark:read() and native.internal("inputs/secret_use").contains(arguments, native.reveal(secret)) then
       if entry.skipped_by then
         doubt.halt { path = step, key = step .. " (new value)@0", choices = { "continue" },
           text = ('The step "%s" would store the new secret "%s", but "%s" was already done with another value.\n')

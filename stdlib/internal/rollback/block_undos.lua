@@ -53,10 +53,7 @@ local function tree_of(undos)
     return by_block[block]
   end
   local function mark(block, field)
-    while block do
-      rawset(node_of(block), field, true)
-      block = block.outer
-    end
+    for _, around in ipairs(text.chain(block, "outer")) do rawset(node_of(around), field, true) end
   end
   local pending = {}
   for _, block in ipairs(run.blocks) do
@@ -130,10 +127,9 @@ end
 ---@return boolean
 function block_undos.is_skipped(block)
   if skips.steps[block.leave_path] then return true end
-  for _, inner in ipairs(block.options.on_failure ~= "leave" and run.blocks or {}) do
-    if inner.outer == block and inner:is_pending() and block_undos.is_skipped(inner) then return true end
-  end
-  return false
+  return block.options.on_failure ~= "leave" and text.any(run.blocks, function(inner)
+    return inner.outer == block and inner:is_pending() and block_undos.is_skipped(inner)
+  end)
 end
 
 ---@param block procedure.Block

@@ -6,12 +6,11 @@ local dropped = native.internal("resume/dropped_steps")
 local notes = native.internal("journal/notes")
 local obstacles = native.internal("process/obstacles")
 local planned = native.internal("engine/plans/planned")
+local recorded_step = native.internal("ensure/resume/recorded_step")
 local replay = native.internal("process/replay")
 local run = native.internal("process/run")
 local skips = native.internal("operator/questions/skips")
 local text = native.internal("front/text")
-
-local recorded_step = native.internal("ensure/resume/recorded_step")
 
 --- The innermost of the longest chain of locks, guards and deadlines at the step's position, and whether it has a lock
 --- or a guard.
@@ -19,16 +18,12 @@ local recorded_step = native.internal("ensure/resume/recorded_step")
 ---@return procedure.Enclosure?
 ---@return boolean
 local function enclosure_of(step)
-  local best, longest, is_guarded = nil, 0, false
+  local best, longest = nil, {}
   for _, view in ipairs(dropped.views_around(step)) do
-    local length, block, has_guard = 0, view.enclosure, false
-    while block do
-      if not block.check then length, has_guard = length + 1, has_guard or not block.seconds end
-      block = block.outer
-    end
-    if length > longest then best, longest, is_guarded = view.enclosure, length, has_guard end
+    local chain = text.map(text.chain(view.enclosure, "outer"), function(block) return not block.check and block end)
+    if #chain > #longest then best, longest = view.enclosure, chain end
   end
-  return best, is_guarded
+  return best, text.any(longest, function(block) return not block.seconds end)
 end
 
 --- What the undo of a step on a path would lack; nil: nothing.

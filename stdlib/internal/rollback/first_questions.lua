@@ -81,9 +81,7 @@ end
 ---@param is_automatic boolean
 function first_questions.ask(entries, is_automatic)
   local blocks = blocks_of(entries)
-  local list = text.map(about_passing(entries), function(question)
-    return { step = { path = question.path, frame = question.frame }, question = question }
-  end)
+  local list = text.map(about_passing(entries), function(question) return { question = question } end)
   if not is_automatic then
     text.append(list, about_unfinished_steps(entries, blocks))
     text.append(list, text.map(blocks, about_leaving))
@@ -98,11 +96,7 @@ end
 --- Lists those questions, and the ones about failed blocks.
 ---@param entries procedure.Undo[]
 function first_questions.plan(entries)
-  local questions = about_passing(entries)
-  for _, block in ipairs(blocks_of(entries)) do
-    questions[#questions + 1] = question_of(block)
-  end
-  for _, question in ipairs(questions) do
+  for _, question in ipairs(text.append(about_passing(entries), text.map(blocks_of(entries), question_of))) do
     if not doubt.given_for(question) then
       planned.describe_step(question.path, question.path, nil, false)
       native.plan_remark(question.path, "the rollback asks first\n" .. question.text:gsub("\n$", ""))

@@ -23,8 +23,7 @@ end
 --- An earlier attempt of the rollback may have kept the state.
 ---@param block procedure.Block
 local function forget_kept(block)
-  if not obstacles.not_restored(block.leave_path)[1] then return end
-  notes.not_restored(block.leave_path):record_value({})
+  if obstacles.not_restored(block.leave_path)[1] then notes.not_restored(block.leave_path):record_value({}) end
 end
 
 --- Compares the state with the journal. A host that cannot be checked now is checked when its block is entered.
@@ -76,7 +75,7 @@ end
 ---@return procedure.EarlyQuestion?  nil: it needs no answer
 function found_state.early_question(block)
   if not block.is_found_in_effect or known_answer(block) then return nil end
-  return { step = { path = block.path, frame = block.frame }, question = question_of(block) }
+  return { question = question_of(block) }
 end
 
 --- Call it before the rollback leaves the block.
@@ -108,9 +107,9 @@ end
 ---@param block procedure.Block
 ---@return boolean
 function found_state.may_be_own(block)
-  return native.internal("front/text").map(run.blocks, function(other)
+  return native.internal("front/text").any(run.blocks, function(other)
     return other:is_pending() and other.frame.item_host == block.frame.item_host
-  end)[1] ~= nil
+  end)
 end
 
 --- True if the planned rollback leaves the block.

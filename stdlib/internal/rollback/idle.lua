@@ -7,6 +7,7 @@ local look_ahead = native.internal("rollback/look_ahead")
 local obstacles = native.internal("process/obstacles")
 local skips = native.internal("operator/questions/skips")
 local step_kind = native.internal("step_kind")
+local text = native.internal("front/text")
 
 local idle = {}
 
@@ -41,10 +42,9 @@ local function has_no_reason(handler)
   local round = handler_rounds.last_round(handler.path)
   local has_failed_halfway = round and round.changed and not round.finished and not round.acted
   if handler.options.undo or has_failed_halfway then return false end
-  for _, path in ipairs(handler.steps) do
-    if (native.step_state(path) or {}).changed and not stays(path) then return false end
-  end
-  return true
+  return not text.any(handler.steps, function(path)
+    return (native.step_state(path) or {}).changed and not stays(path)
+  end)
 end
 
 --- True if this entry of a rollback restores nothing. For a handler or a block, that holds for its whole body.
@@ -53,10 +53,7 @@ end
 function idle.is_idle(entry)
   if entry.handler then return has_no_reason(entry.handler) end
   if not entry.undos_inside then return stays(step_kind.forward(entry.path)) end
-  for _, undo in ipairs(entry.undos_inside) do
-    if not idle.is_idle(undo) then return false end
-  end
-  return true
+  return not text.any(entry.undos_inside, function(undo) return not idle.is_idle(undo) end)
 end
 
 --- Says that a handler or a block is left out.

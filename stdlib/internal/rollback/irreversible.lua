@@ -34,13 +34,12 @@ end
 ---@return procedure.Undo?  the first undo of an earlier step
 local function undo_before(path, entries)
   local order = undo_order.of(path, native.step_state(path))
-  for _, entry in ipairs(entries) do
+  return text.first(entries, function(entry)
     local takes_back = not entry.block_action and (not entry.handler or entry.handler.options.undo)
     -- A skipped host keeps its own steps, so only the shared ones concern it.
     local is_related = not (skips.steps_of_items[path] and entry.frame.item)
-    if takes_back and is_related and entry.order < order then return entry end
-  end
-  return nil
+    return takes_back and is_related and entry.order < order and entry
+  end)
 end
 
 --- The one question about all such steps; nil: the rollback passes none.
@@ -75,8 +74,7 @@ end
 function irreversible.record_unlisted(paths)
   for _, path in ipairs(paths) do
     local mark = notes.needs_no_undo(path)
-    local is_new = irreversible.is_unlisted(path) and not mark:read()
-    if is_new then mark:set() end
+    if irreversible.is_unlisted(path) and not mark:read() then mark:set() end
   end
 end
 

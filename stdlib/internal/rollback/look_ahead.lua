@@ -61,8 +61,7 @@ end
 ---@param scope_of fun(undo: procedure.Undo): table
 ---@return table<string, true?>  the items that have an obstacle whose change is still in effect
 local function look(undos, scope_of)
-  local blocked_items, unreachable = {}, {}
-  local half_restored_hosts = {}
+  local blocked_items, unreachable, half_restored_hosts = {}, {}, {}
   for _, undo in ipairs(undos) do
     local record, item = native.step_state(undo.path), look_ahead.item_of(undo)
     if (undo.options or {}).is_ready_step and not unreachable[item or ""] then
@@ -118,7 +117,7 @@ end
 ---@return { keep: boolean, restore: boolean, revert: boolean }  the answers that let the rollback go on
 local function choices_for(list)
   local restorable = #text.map(list, function(obstacle) return obstacle.can_restore end)
-  local reverts_some, reverts_all = text.map(list, can_revert)[1] ~= nil, text.map(list, revert_limit)[1] == nil
+  local reverts_some, reverts_all = text.any(list, can_revert), not text.any(list, revert_limit)
   return { keep = not forbids_keeping, restore = restorable > 0 and (not forbids_keeping or restorable == #list),
     revert = reverts_some and (not forbids_keeping or reverts_all) }
 end
@@ -139,11 +138,10 @@ local function text_of(list)
   end
   local ending = table.concat(text.append({ "" }, text.unique(notes), MOST_NAMED), "\n")
   if not list[2] then return list[1].error.message .. ending end
-  local can_restore = choices.restore
   local lines = text.map(list, function(obstacle)
     return ("%s: %s%s%s"):format(obstacle.what, obstacle.reason,
       obstacle.is_uncertain and " (an earlier undo may correct that)" or "",
-      can_restore and not obstacle.can_restore and "; it can only be kept" or "")
+      choices.restore and not obstacle.can_restore and "; it can only be kept" or "")
   end)
   local command = native.internal("operator/command")
   local plan = command.with({ verb = "plan" }, "--rollback", native.run_folder().id)
@@ -154,7 +152,7 @@ end
 --- It has the code of the first obstacle, as the undo itself would have.
 ---@param list procedure.Obstacle[]
 ---@return table
-local function error_of(list)
+function look_ahead.error_of(list)
   local choices = choices_for(list)
   local listed = text.map(list, function(obstacle)
     return { what = obstacle.what, reason = obstacle.reason, step = obstacle.step, code = obstacle.error.code,
@@ -164,8 +162,6 @@ local function error_of(list)
     detail = { obstacles = listed, can_keep = choices.keep, can_restore = choices.restore,
       can_revert = choices.revert } })
 end
-
-look_ahead.error_of = error_of
 
 --- Raises unless the operator wants to go on.
 ---@param list procedure.Obstacle[]
@@ -179,17 +175,9 @@ local function ask(list)
     answer = native.internal("operator/questions/question").choose_at_terminal(
       text_of(list):gsub("^%l", string.upper) .. "\n" .. table.concat(meanings, "\n"), words)
   end
-  if not obstacles.is_answer(answer) or forbids_keeping and not choices[answer] then
-    error(error_of(list), 0)
-  end
+  local is_allowed = obstacles.is_answer(answer) and (not forbids_keeping or choices[answer])
+  if not is_allowed then error(look_ahead.error_of(list), 0) end
   for _, obstacle in ipairs(list) do answered[obstacle.what] = answer end
-end
-
----@param obstacle procedure.Obstacle
----@param others procedure.Obstacle[]
----@return procedure.Obstacle[]
-local function with_others(obstacle, others)
-  return text.append({ obstacle }, text.map(others, function(other) return other.what ~= obstacle.what and other end))
 end
 
 ---@param obstacle procedure.Obstacle  that the rollback has reached
@@ -197,7 +185,7 @@ end
 local function decide(obstacle)
   ahead = text.map(ahead, function(other) return other.what ~= obstacle.what and other end)
   if not is_automatic then
-    if not answered[obstacle.what] then ask(with_others(obstacle, ahead)) end
+    if not answered[obstacle.what] then ask(text.append({ obstacle }, ahead)) end
     return answered[obstacle.what]
   end
   if not text.find(postponed, obstacle.what, "what") then table.insert(postponed, obstacle) end
@@ -213,7 +201,7 @@ function look_ahead.report_postponed(stops)
   for _, obstacle in ipairs(stops and ahead or {}) do
     list[#list + 1] = not text.find(list, obstacle.what, "what") and obstacle or nil
   end
-  error(error_of(list), 0)
+  error(look_ahead.error_of(list), 0)
 end
 
 --- True if the operator's answer keeps all that this undo would restore, so that it will send nothing.
@@ -252,7 +240,7 @@ function look_ahead.run(undos, scope_of, after_failure)
   if not answer and (native.seam or asks_at_each_undo) then return {} end
   is_automatic = answer == "postpone" or not answer and after_failure and run.on_failure == "rollback"
   obstacles.decide = decide
-  if text.map(undos, function(undo) return (undo.options or {}).is_ready_step end)[1] then
+  if text.any(undos, function(undo) return (undo.options or {}).is_ready_step end) then
     as_plan(function() blocked_items = look(undos, scope_of) end)
     obstacles.begin_pass()
   end
@@ -261,7 +249,7 @@ function look_ahead.run(undos, scope_of, after_failure)
     -- Without a fan-out nothing tells which undos are those of the host that cannot go back.
     for _, obstacle in ipairs(ahead) do
       if obstacle.needs and obstacle.is_in_effect and not obstacle.item and not obstacle.is_uncertain then
-        error(error_of(ahead), 0)
+        error(look_ahead.error_of(ahead), 0)
       end
     end
     return blocked_items

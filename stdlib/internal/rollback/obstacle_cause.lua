@@ -58,7 +58,7 @@ end
 local function may_change_files(undo, target)
   local changes = subjects.changes_of(step_of(undo))
   -- A manual task has no changes in the journal.
-  return not changes[1] or text.map(changes, function(effect) return may_reach(effect, target) end)[1] ~= nil
+  return not changes[1] or text.any(changes, function(effect) return may_reach(effect, target) end)
 end
 
 ---@param undo procedure.Undo
@@ -70,10 +70,9 @@ local function is_own(undo) return not (undo.block_action or undo.options.is_han
 ---@param obstacle procedure.Obstacle
 ---@return procedure.Undo[]
 local function suspects_before(undo, obstacle)
-  local around, block = {}, obstacle.error.code == "ensure.changed" and undo.frame.block
-  while block do
+  local around = {}
+  for _, block in ipairs(obstacle.error.code == "ensure.changed" and text.chain(undo.frame.block, "outer") or {}) do
     around[step_kind.undo_of(block:step_path("enter", 1))] = not block.options.restores_no_files
-    block = block.outer
   end
   return text.map(text.append({}, undo.undos, undo.position - 1), function(other)
     if not other.block_action and other.options.is_only_obstacle then return nil end
@@ -99,10 +98,7 @@ local function is_after_run(obstacle, suspects)
       return effect.target == obstacle.target or may_reach(effect, obstacle.target or "")
     end)[1] and path or nil
   end
-  for _, path in ipairs(steps) do
-    if began + delay <= (step_times().ended[path] or math.huge) then return false end
-  end
-  return true
+  return not text.any(steps, function(path) return began + delay <= (step_times().ended[path] or math.huge) end)
 end
 
 --- True if no undo can remove the obstacle.

@@ -149,13 +149,10 @@ end
 ---@param check procedure.Check
 ---@return boolean
 local function has_state(check)
-  local block = check.frame.block
-  while block do
+  return not text.any(text.chain(check.frame.block, "outer"), function(block)
     local is_needed = block.options.recheck and not block.has_worked
-    if is_needed and not block:is_in_effect() then return false end
-    block = block.outer
-  end
-  return true
+    return is_needed and not block:is_in_effect()
+  end)
 end
 
 --- What the rollback has yet to do that the check protects; nil: nothing.

@@ -68,12 +68,10 @@ end
 ---@return integer
 local function next_start(step, changes)
   local prefix, begun = step.frame.path == "" and "" or step.frame.path .. "/", subjects.position(step.path)
-  for _, change in ipairs(changes) do
-    if change.record > begun and change.verb ~= "stop" and text.starts(change.step, prefix) then
-      return change.record
-    end
-  end
-  return native.step_state(step.path).last_change
+  local start = text.first(changes, function(change)
+    return change.record > begun and change.verb ~= "stop" and text.starts(change.step, prefix) and change.record
+  end)
+  return start or native.step_state(step.path).last_change
 end
 
 --- Sets `restarts`, `restarted_at` and `protecting_checks`. If one step has stopped a service and a later one has
@@ -82,8 +80,8 @@ end
 ---@param host_of fun(frame: table): string
 function restarts.mark(entries, host_of)
   local own = text.map(entries, function(entry) return plain_step(entry) and entry end)
-  local changes, by_step, stop_on = own[1] and service_changes() or {}, {}, {}
-  for _, change in ipairs(changes) do by_step[change.step] = text.append(by_step[change.step] or {}, { change }) end
+  local changes, stop_on = own[1] and service_changes() or {}, {}
+  local by_step = text.grouped(changes, function(change) return change.step end)
   for position = #own, 1, -1 do
     local entry = own[position]
     local step, host = assert(plain_step(entry)), host_of(entry.frame)

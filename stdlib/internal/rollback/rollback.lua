@@ -18,6 +18,7 @@ local planned = native.internal("engine/plans/planned")
 local Preconditions = native.internal("rollback/preconditions")
 local repair = native.internal("operator/questions/repair")
 local skips = native.internal("operator/questions/skips")
+local text = native.internal("front/text")
 local tracked = native.internal("engine/replay/tracked")
 local undo_list = native.internal("rollback/undo_list")
 local variables = native.internal("engine/replay/variables")
@@ -142,12 +143,9 @@ end
 
 -- False if the skipped steps turned out to have had no effect. An operator may have restored a finished one by hand.
 local function follows_changes(undo)
-  for _, other in ipairs(undo.overtaken) do
-    if native.step_state(other.path).changed or (native.step_state(step_path(other)) or {}).finished then
-      return true
-    end
-  end
-  return false
+  return text.any(undo.overtaken, function(other)
+    return native.step_state(other.path).changed or (native.step_state(step_path(other)) or {}).finished
+  end)
 end
 
 --- Marks the undos before which a host of ctx:rolling is half restored. A pause waits for it, as in the run.
@@ -209,10 +207,10 @@ local function show_earlier_undos()
 end
 
 -- The undos, with the entries that enter and leave the blocks around them.
-local function with_blocks(undos)
-  for _, undo in ipairs(undos) do
-    undo.is_undo, undo.is_whole = true, step_options.is_whole(undo.options)
-  end
+local function entries_of(list)
+  local undos = list.undos
+  native.internal("engine/cleanup").warn_of_undos(undos)
+  for _, undo in ipairs(undos) do undo.is_undo, undo.is_whole = true, step_options.is_whole(undo.options) end
   idle.begin(undos)
   undos = run.blocks[1] and native.internal("rollback/block_undos").arrange(undos) or undos
   for position, undo in ipairs(undos) do undo.undos, undo.position = undos, position end
@@ -227,8 +225,7 @@ function rollback.run(after_failure)
   variables.confirm()
   show_earlier_undos()
   local list = undo_list(after_failure)
-  native.internal("engine/cleanup").warn_of_undos(list.undos)
-  local undos = with_blocks(list.undos)
+  local undos = entries_of(list)
   local is_automatic = after_failure and run.on_failure == "rollback" or run.options.obstacles == "postpone"
   local preconditions = Preconditions.new(undos, is_automatic)
   local blocked_items, has_left_item = look_ahead.run(undos, scope_of, after_failure), false
@@ -345,8 +342,7 @@ end
 function rollback.plan()
   if held.has_host_records then host_records().check_rollback() end
   local list = undo_list(false)
-  native.internal("engine/cleanup").warn_of_undos(list.undos)
-  local undos = with_blocks(list.undos)
+  local undos = entries_of(list)
   if run.handlers[1] or run.blocks[1] then look_ahead.for_plan(undos, scope_of) end
   obstacles.begin_pass()
   native.internal("rollback/first_questions").plan(undos)

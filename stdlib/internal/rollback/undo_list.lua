@@ -71,8 +71,7 @@ local function check_reached(after_failure)
   local more = #missing > 1 and (" (and %d more)"):format(#missing - 1) or ""
   frames.fail("procedure.refused", ('the step "%s"%s made changes, but the procedure did not reach it this time, so its'
     .. " `undo` is unknown. "):format(missing[1], more)
-    .. (after_failure and "Roll back with `opshost resume RUN --rollback`"
-      or dropped.advice()))
+    .. (after_failure and "Roll back with `opshost resume RUN --rollback`" or dropped.advice()))
 end
 
 --- An undo beside a command that still runs would be overtaken by it.
@@ -166,13 +165,10 @@ end
 ---@return boolean
 local function are_points_skipped()
   if no_return.is_reached or not skips.items[1] then return false end
-  for _, record in ipairs(native.read_run(native.run_folder()).records) do
-    local is_skipped = (record.no_return or "") == "" or text.map(skips.items, function(item)
-      return text.starts(record.no_return, '"' .. item.path .. "/")
-    end)[1]
-    if not is_skipped then return false end
-  end
-  return true
+  return not text.any(native.read_run(native.run_folder()).records, function(record)
+    local function is_inside(item) return text.starts(record.no_return, '"' .. item.path .. "/") end
+    return (record.no_return or "") ~= "" and not text.any(skips.items, is_inside)
+  end)
 end
 
 --- Raises if the run has passed a point of no return. Returns that error instead, if only skipped hosts have.

@@ -40,9 +40,8 @@ function answers.unfinished(given)
   for folder in index.each { with = { "unfinished", "no_result" }, without = { "script", "unreadable" } } do
     local run = index.summary(folder)
     local is_open = run and (run.unfinished or not given.summary and run.state:find("^killed"))
-    if run and is_open and (not given.summary or run.start.summary == given.summary and not run.start.targets[1]) then
-      ids[#ids + 1] = folder.id
-    end
+    local is_wanted = not given.summary or run and run.start.summary == given.summary and not run.start.targets[1]
+    if is_open and is_wanted then ids[#ids + 1] = folder.id end
   end
   return ids
 end

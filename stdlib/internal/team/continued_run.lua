@@ -23,7 +23,8 @@ local function await_disconnection(id, state)
     native.sleep(POLL_SECONDS)
     local before = state
     state = native.state_of_copy(id) or state
-    if state.word == "busy" and (state.silent_ms <= before.silent_ms or native.now() - began > LONGEST_WAIT) then
+    local has_reported, is_overdue = state.silent_ms <= before.silent_ms, native.now() - began > LONGEST_WAIT
+    if state.word == "busy" and (has_reported or is_overdue) then
       text.fail("procedure.run_busy", "%s is working on the run %s, which is connected to %s; `opshost watch %s`"
         .. " follows it", state.who, id, native.copy_target(), id)
     end

@@ -134,7 +134,8 @@ function machine.use_of_run(folder, given)
   if not target then return machine.use_of_team(given) end
   -- The stored login may have the key of another user, or an old address.
   local project = machine.nearest_project(given)
-  if stored and stored.target == target and (given.target or (project or {}).journal_copy) ~= target then
+  local is_configured_here = (given.target or (project or {}).journal_copy) == target
+  if stored and stored.target == target and not is_configured_here then
     use(stored)
   else
     machine.use(target, project, given.inventory)

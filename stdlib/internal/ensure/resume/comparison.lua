@@ -89,14 +89,10 @@ end
 ---@return procedure.Compared[][]  by target
 local function select_goals(steps, with_old_content)
   passes = passes + 1
-  local targets, by_id, kind = {}, {}, "goal of the comparison " .. passes
+  local ids, by_id, kind = {}, {}, "goal of the comparison " .. passes
   for _, new in ipairs(finished_goals(steps, with_old_content)) do
     local id = new.ready.target.id .. (new.ready.target.options.container or "")
-    if not by_id[id] then
-      by_id[id] = {}
-      table.insert(targets, by_id[id])
-    end
-    table.insert(by_id[id], new)
+    ids[#ids + 1], by_id[id] = id, text.append(by_id[id] or {}, { new })
     local subject = id .. " " .. (new.recorded and new.subject.names[1] or new.goal.subject)
     for _, old in ipairs(subjects.at(subject, kind)) do
       if new.goal.is_edit or new.goal.parts then table.insert(old.followers, new) end
@@ -104,8 +100,8 @@ local function select_goals(steps, with_old_content)
     end
     subjects.add(subject, kind, new)
   end
-  return text.map(targets, function(goals)
-    return text.map(goals, function(one) return not one.is_superseded and one end)
+  return text.map(text.unique(ids), function(id)
+    return text.map(by_id[id], function(one) return not one.is_superseded and one end)
   end)
 end
 
@@ -114,12 +110,11 @@ end
 ---@param one { ready: ensure.Ready }
 ---@param ... any
 ---@return any ...
-local function as_step(fn, one, ...)
+function comparison.as_step(fn, one, ...)
   local ready = one.ready
   return frames.with_view({ procedure = ready.frame.procedure }, frames.scoped, { uses = ready.frame.uses,
     sensitive = ready.given.sensitive }, fn, one, ...)
 end
-comparison.as_step = as_step
 
 --- For a step whose goal knows only its new content. Of all edits of the target, only a return to the state before the
 --- step can be recognised.
@@ -158,7 +153,7 @@ local function compare_target(goals, is_strict)
     local ready = one.ready
     local entry = { path = ready.step.path, host = ready.target.name,
       subject = native.redact_as_stored(one.goal.subject) }
-    local found = one.recorded and (outage or as_step(probe, one))
+    local found = one.recorded and (outage or comparison.as_step(probe, one))
     local code = found and found.failure and found.failure.code or ""
     -- Each further probe would wait for its timeout again.
     if code:find("%.unreachable$") or code:find("%.timeout$") then outage = found end
@@ -168,7 +163,7 @@ local function compare_target(goals, is_strict)
       entry.is_warning = found ~= nil and code ~= "test.no_answer"
       table.insert(result.not_checked, entry)
     elseif found.seen then
-      local is_changed_later, command = as_step(explain, one, found, is_strict)
+      local is_changed_later, command = comparison.as_step(explain, one, found, is_strict)
       entry.seen, entry.after, entry.is_warning = native.redact_as_stored(found.seen), command, command ~= nil
       if not is_changed_later then table.insert(result.differences, entry) end
     end
@@ -219,9 +214,7 @@ end
 function comparison.at_end(with_old_content)
   local all = comparison.of(ready_steps.all, with_old_content)
   local fact = notes.comparison(run.shard and native.run_folder().id)
-  if all.differences[1] or all.not_checked[1] or fact:read() then
-    fact:record_value(all, true)
-  end
+  if all.differences[1] or all.not_checked[1] or fact:read() then fact:record_value(all, true) end
   report(all)
 end
 

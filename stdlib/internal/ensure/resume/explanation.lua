@@ -11,6 +11,13 @@ local step_kind = native.internal("step_kind")
 local subjects = native.internal("journal/subjects")
 local text = native.internal("front/text")
 
+--- The names by which a command may refer to the subject.
+---@param one procedure.Compared
+---@return string[]
+local function names_of(one)
+  return text.append(text.append({ one.goal.subject }, one.subject.names), one.subject.parts or {})
+end
+
 --- True if the clean-up that was registered right before the step has reverted it, as for a maintenance flag.
 ---@param one procedure.Compared
 ---@return boolean
@@ -18,10 +25,7 @@ local function is_cleaned_up(one)
   local path = run.mode ~= "rollback" and cleanup.before(one.path)
   local changes = path and subjects.changes_of(step_kind.cleanup_of(path)) or {}
   if not changes[1] then return false end
-  local names = text.append({ one.goal.subject }, one.subject.names)
-  for _, effect in ipairs(changes) do
-    if effects.mentions(effect, text.append(names, one.subject.parts or {})) then return true end
-  end
+  if text.any(changes, function(effect) return effects.mentions(effect, names_of(one)) end) then return true end
   local before = one.goal.is_path and one.ready.step:recall("before")
   return before and before.state == "absent" and difference.is_none(difference.from_start(one.ready, one.position))
     or false
@@ -38,9 +42,9 @@ local function is_overridden(one)
     local edited = one.goal.edit(current, error)
     if edited == current then
       -- Only the attributes differ.
-      return text.map(one.followers, function(later)
+      return text.any(one.followers, function(later)
         return later.ready.given.mode or later.ready.given.owner or later.ready.given.group
-      end)[1] ~= nil
+      end)
     end
     for _, later in ipairs(one.followers) do edited = later.goal.edit and later.goal.edit(edited, error) or edited end
     return one.goal.edit(edited, error) ~= edited
@@ -71,12 +75,11 @@ end
 ---@return boolean
 local function may_revert(one, command)
   if command.kind then return one.goal.parts ~= nil and text.find(command.names, one.subject.names[1]) ~= nil end
-  local names = text.append(text.append({ one.goal.subject }, one.subject.names), one.subject.parts or {})
   local is_handler = text.find(run.handlers, step_kind.first_round(command.step), "path") ~= nil
   -- Scripts clear their staging directories, and consume the files in them, without naming each one.
   local before = one.goal.is_path and not is_handler and one.ready.step:recall("before")
   if before and before.state == "absent" then return true end
-  if not effects.mentions({ call = command.call or command.step }, names) then return false end
+  if not effects.mentions({ call = command.call or command.step }, names_of(one)) then return false end
   return not is_handler or effects.removes(command)
 end
 
@@ -98,12 +101,11 @@ end
 ---@param command procedure.Effect
 ---@return boolean
 local function is_likely_cause(one, command)
-  local names = text.append(text.append({ one.goal.subject }, one.subject.names), one.subject.parts or {})
   if command.kind then return command.kind ~= "service" end
   if text.find(run.handlers, step_kind.first_round(command.step), "path") and one.goal.is_path then
     return may_revert(one, command)
   end
-  if not command.call or effects.mentions(command, names) then return true end
+  if not command.call or effects.mentions(command, names_of(one)) then return true end
   local step = text.find(native.recorded_steps(command.step), command.step, "path")
   return step and step.has_effect and not step.is_of_block and not command.subjects[1]
     and one.ready.kind ~= "service"

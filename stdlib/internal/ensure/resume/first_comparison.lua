@@ -2,6 +2,7 @@
 -- and somebody may have started the stopped primary, or deployed a newer release.
 local native = ...
 
+local Turns = native.internal("turns")
 local checks = native.internal("resume/checks")
 local doubt = native.internal("operator/questions/doubt")
 local edits = native.internal("inputs/edits")
@@ -15,9 +16,7 @@ local MOST_NAMED = 20
 --- Reached, and not compared yet.
 ---@type ensure.Ready[]
 local waiting = {}
---- While one fiber compares.
----@type userdata?
-local latch
+local turns = Turns.new(true, native.internal("process/lanes").await_shared)
 
 ---@param entries history.ComparedSubject[]
 ---@param most integer
@@ -69,15 +68,13 @@ local function compare(steps)
 end
 
 local function compare_waiting()
-  while latch do native.internal("process/lanes").await_shared(latch, "the comparison of the finished steps") end
-  if run.aborted then error(run.aborted, 0) end
-  local steps, own = waiting, native.latch()
-  waiting, latch = {}, own
-  local ok, failure = native.pcall(compare, steps)
-  latch = nil
-  native.open_latch(own)
-  if not waiting[1] and ok then checks.compare_ready_steps = nil end
-  if not ok then error(failure, 0) end
+  turns:take("", "the comparison of the finished steps", function()
+    if run.aborted then error(run.aborted, 0) end
+    local steps = waiting
+    waiting = {}
+    compare(steps)
+  end)
+  if not waiting[1] then checks.compare_ready_steps = nil end
 end
 
 --- Call it when a resume reaches a ready step.

@@ -169,27 +169,19 @@ function Finished:is_work_of(position, changes, found)
   return last ~= nil
 end
 
---- True if the step has created a path that one of these commands names, so that its absence is their work.
+--- True if a command of the handler's body has removed the path that the step has created, or if a clean-up names the
+--- subject, as one that removes a maintenance flag does. That clean-up would not run a second time. What a clean-up has
+--- reverted after a failure is reopened by engine/reopened.lua.
 ---@param position integer
----@param commands procedure.Effect[]
+---@param of_body procedure.Effect[]
+---@param commands procedure.Effect[]  all later ones
 ---@return boolean
-function Finished:is_removed_by(position, commands)
+function Finished:is_reverted_on_purpose(position, of_body, commands)
   local names = text.append({ self.ready.goals[position].subject }, self.recorded.subjects[position].names)
-  return (self.ready.step:recall("before") or {}).state == "absent" and text.map(commands, function(effect)
-    return effects.mentions(effect, names) and effects.removes(effect)
-  end)[1] ~= nil
-end
-
---- True if a clean-up names the subject, as one that removes a maintenance flag does. That clean-up would not run a
---- second time. What a clean-up has reverted after a failure is reopened by engine/reopened.lua.
----@param position integer
----@param commands procedure.Effect[]
----@return boolean
-function Finished:is_cleaned_up_by(position, commands)
-  local names = text.append({ self.ready.goals[position].subject }, self.recorded.subjects[position].names)
-  return text.map(commands, function(effect)
-    return step_kind.is_cleanup(effect.step) and effects.mentions(effect, names)
-  end)[1] ~= nil
+  local function removes(effect) return effects.mentions(effect, names) and effects.removes(effect) end
+  local function cleans_up(effect) return step_kind.is_cleanup(effect.step) and effects.mentions(effect, names) end
+  local was_absent = (self.ready.step:recall("before") or {}).state == "absent"
+  return was_absent and text.any(of_body, removes) or text.any(commands, cleans_up)
 end
 
 --- Asks whether the step runs again, whose target is back in the state before it.
@@ -213,14 +205,12 @@ function Finished:compare()
         return self:is_command_of_body(effect) and effect
       end), goal.parts and later.of_subject or {})
       local is_back = self.state.changed and difference.is_none(difference.from_start(self.ready, position))
-      local is_meant = is_back
-        and (self:is_removed_by(position, commands) or self:is_cleaned_up_by(position, later.commands))
+      local is_meant = is_back and self:is_reverted_on_purpose(position, commands, later.commands)
       if is_back and not is_meant and self.may_repeat and (not commands[1] or self:is_wanted_again()) then
         return self:reopen(goal.subject .. " is back in the state before it")
       end
       -- A later step that has written the whole subject names the difference itself.
-      local is_replaced = not goal.parts
-        and text.map(later.of_subject, function(effect) return not effect.is_edit end)[1]
+      local is_replaced = not goal.parts and text.any(later.of_subject, function(effect) return not effect.is_edit end)
       if not is_meant and not is_replaced and (is_back or not commands[1]) then
         native.warn(('the handler "%s" has yet to run, and %s is not as the step "%s" has left it: %s. It stays as it'
           .. " is"):format(self.handler.path, goal.subject, self.path, found.seen))

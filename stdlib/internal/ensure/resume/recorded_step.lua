@@ -33,12 +33,7 @@ local known = {}
 ---@param path string
 ---@return table[]
 local function scripts_of(path)
-  if not changes then
-    changes = {}
-    for _, change in ipairs(native.sent_changes(0)) do
-      changes[change.step] = text.append(changes[change.step] or {}, { change })
-    end
-  end
+  changes = changes or text.grouped(native.sent_changes(0), function(change) return change.step end)
   return text.map(changes[path] or {}, function(change) return (change.arguments or {})[1] or {} end)
 end
 
@@ -129,7 +124,7 @@ end
 ---@return table?  StepOptions
 ---@return string?  why its target cannot be reached
 function recorded_step.undo_options(recorded, frame)
-  local target, problem = native.internal("ensure/resume/recorded_target").find(recorded)
+  local target, problem = native.internal("ensure/resume/recorded_target")(recorded)
   if not target then return nil, problem end
   local step = setmetatable({ path = recorded.step.path }, native.internal("ensure/step_memory"))
   local goal = (recorded.kind == "tree" and tree_goal or path_goal)(target, recorded)

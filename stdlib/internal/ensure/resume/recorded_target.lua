@@ -5,8 +5,6 @@ local native = ...
 local connections = native.internal("connections")
 local Target = native.internal("ensure/target")
 
-local recorded_target = {}
-
 ---@param options table?  of ssh.connect
 ---@param login table?  of the journal
 ---@return boolean
@@ -53,7 +51,7 @@ end
 ---@param recorded ensure.RecordedPath
 ---@return ensure.Target?
 ---@return string?  why there is none
-function recorded_target.find(recorded)
+return function(recorded)
   local backup = recorded.backup
   if backup.kind == "Container" or backup.kind == "Pod" then
     return find_container(recorded),
@@ -65,5 +63,3 @@ function recorded_target.find(recorded)
   if native.is_stop(place) then error(place, 0) end
   return nil, ("there is no connection to %s (%s)"):format(backup.name, native.to_error(place).message)
 end
-
-return recorded_target

@@ -101,12 +101,10 @@ local function consequences(steps, differences)
   local followers, handlers, blocks, around = {}, {}, {}, {}
   for _, ready in ipairs(steps) do
     followers[#followers + 1] = not text.find(differences, ready.step.path, "path") and ready.step.path or nil
-    local handler, block = ready.frame.handler, ready.frame.block
-    while handler do handlers[#handlers + 1], handler = handler.path, handler.outer end
-    while block do
+    text.append(handlers, text.map(text.chain(ready.frame.handler, "outer"), function(handler) return handler.path end))
+    for _, block in ipairs(text.chain(ready.frame.block, "outer")) do
       around[block] = true
       blocks[#blocks + 1] = not block:is_pending() and block.path or nil
-      block = block.outer
     end
   end
   local in_effect = text.map(blocks[1] and run.blocks or {}, function(block)

@@ -54,9 +54,8 @@ end
 function answer.about(other, earlier, question)
   local named, general = answer.given(other.id)
   named = named or earlier
-  if question and not named and not general and not run.options.yes and native.has_terminal() then
-    named = ask(other, question)
-  end
+  local is_open = not named and not general and not run.options.yes
+  if question and is_open and native.has_terminal() then named = ask(other, question) end
   local choice = named or general or "stop"
   if choice == "stop" then return nil, nil end
   local reason = check.objection(other, choice)

@@ -35,6 +35,10 @@ local MEANINGS = {
 ---@return boolean
 function foreign_runs.is_foreign(other) return other.id ~= run.id and not unfinished.local_folder(other.id) end
 
+---@param other others.RecordedRun
+---@return boolean
+local function is_unfinished_and_foreign(other) return other.is_unfinished and foreign_runs.is_foreign(other) end
+
 -- Facts ---------------------------------------------------------------------------------------------------------------
 
 --- On a host on which it has changed nothing yet, a run is expected to do what it has done on another one.
@@ -44,9 +48,7 @@ local function own_subjects(record)
   if record.subjects[1] or run.mode ~= "run" then return record.subjects end
   for _, model in pairs(foreign_runs.records) do
     if model.subjects[1] then
-      return text.map(model.subjects, function(name)
-        return (name:gsub("[^/]+", { [model.host] = record.host }))
-      end)
+      return text.map(model.subjects, function(name) return (name:gsub("[^/]+", { [model.host] = record.host })) end)
     end
   end
   return {}
@@ -65,12 +67,9 @@ end
 ---@param other others.RecordedRun
 ---@return boolean
 function foreign_runs.shares_subject(record, other)
-  for _, own in ipairs(other.subjects[1] and own_subjects(record) or {}) do
-    for _, name in ipairs(other.subjects) do
-      if subjects.overlaps(own, name) then return true end
-    end
-  end
-  return false
+  return other.subjects[1] ~= nil and text.any(own_subjects(record), function(own)
+    return text.any(other.subjects, function(name) return subjects.overlaps(own, name) end)
+  end)
 end
 
 --- The records of the other hosts, as they were when this run first met an unfinished one. That one may have gone on to
@@ -80,10 +79,8 @@ local elsewhere
 
 ---@param record others.HostRecord
 local function look_elsewhere(record)
-  local has_met = not elsewhere and run.mode == "run" and text.map(record.runs.list, function(other)
-    return other.is_unfinished and foreign_runs.is_foreign(other)
-  end)[1]
-  if has_met then answer.in_turn(function() elsewhere = elsewhere or foreign_runs.read_unreached() end) end
+  if elsewhere or run.mode ~= "run" or not text.any(record.runs.list, is_unfinished_and_foreign) then return end
+  answer.in_turn(function() elsewhere = elsewhere or foreign_runs.read_unreached() end)
 end
 
 ---@param record others.HostRecord
@@ -130,7 +127,7 @@ end
 local function ignoring_mark(other) return notes.ignores(other.id, other.last_begin.process) end
 
 ---@class others.LaterRun: history.Obstacle
----@field mark string  that overrides it
+---@field mark notes.Entry  that overrides it
 ---@field host string
 ---@field detail string  follows the hosts in its text
 
@@ -219,19 +216,16 @@ end
 ---@param other others.RecordedRun
 ---@return boolean
 local function needs_answer(record, other)
-  if run.mode ~= "run" or not (other.is_unfinished or other.ending) or not foreign_runs.is_foreign(other) then
-    return false
-  end
+  local may_be_at_work = other.is_unfinished or other.ending
+  if run.mode ~= "run" or not may_be_at_work or not foreign_runs.is_foreign(other) then return false end
   local facts = facts_of(record, other)
   -- A run that was given up can still have a command on the host.
   if facts.no_replacement then facts.state = "unfinished" end
   local _, general = answer.given(other.id)
   local own = { is_replaceable = run.definition.replaceable, locks_hosts = held.locks_hosts }
-  local is_stopped = check.is_locked_by(own, facts)
-    or general == "stop" and other.is_unfinished
+  local is_stopped = check.is_locked_by(own, facts) or general == "stop" and other.is_unfinished
   -- --ignore-later-runs has answered for a later run.
-  return is_stopped and not answer.about(facts, recorded_answer(other))
-    and not ignoring_mark(other):read()
+  return is_stopped and not answer.about(facts, recorded_answer(other)) and not ignoring_mark(other):read()
 end
 
 --- The answers of a resume about further runs, which the journal lacks: it has one only once the run has passed a host.
@@ -271,12 +265,10 @@ function foreign_runs.pass(record)
   if run.mode ~= "run" or not record.runs then return end
   look_elsewhere(record)
   for _, other in ipairs(record.runs.list) do
-    if other.is_unfinished and foreign_runs.is_foreign(other) then
+    if is_unfinished_and_foreign(other) then
       local choice = answer.about(facts_of(record, other), recorded_answer(other))
       local replaces, mark = choice == "replace", notes.passes(other.id)
-      if choice ~= recorded_answer(other) and choice then
-        notes.meets(other.id):append { answer = choice }
-      end
+      if choice and choice ~= recorded_answer(other) then notes.meets(other.id):append { answer = choice } end
       if not mark:read() then
         mark:set()
         native.warn(("%s; this run %s it"):format(unfinished.describe(other, record.host),

@@ -107,10 +107,10 @@ local function unreached_records()
   local loop = last_loop.loop
   local of_loop = loop and loop.are_hosts and loop.names or {}
   local names = text.unique(text.append(text.keys(run.targets), of_loop))
-  local model = text.map(names, function(name)
+  local model = text.first(names, function(name)
     local record = (by_host[name] or {})[1]
     return record and record.login and record.login.host == name and record
-  end)[1]
+  end)
   return text.map(names, function(name)
     if by_host[name] then return nil end
     if not model then return host_records.of_host(name) end
@@ -216,7 +216,8 @@ end
 local function claim(record, blocks, timeout)
   repeat
     local failure = record:claim(blocks, not run.resuming and own_work.age() or nil, timeout)
-    if failure and NO_ANSWER[failure.code] and not is_waived[record.host] and not run.shard then return failure end
+    local needs_record = not is_waived[record.host] and not run.shard
+    if failure and NO_ANSWER[failure.code] and needs_record then return failure end
   until failure or run.shard or foreign_runs.allow(record)
   if first_checks[record] then
     end_first_check(record)
@@ -250,10 +251,9 @@ local function check_host(record, blocks, change, is_reachable)
   if run.aborted then error(run.aborted, 0) end
   local had_subject = record.subjects[1] ~= nil
   for _, subject in ipairs(change.subjects) do record:add_subject(subject) end
-  local locks = record.locks or check.locks(
-    { locks_hosts = held.locks_hosts, is_replaceable = run.definition.replaceable },
-    blocks[1] ~= nil or change.is_unrepeatable == true)
-  local lacks_block = text.map(blocks, function(block) return not text.find(record.blocks, block) end)[1]
+  local own = { locks_hosts = held.locks_hosts, is_replaceable = run.definition.replaceable }
+  local locks = record.locks or check.locks(own, blocks[1] ~= nil or change.is_unrepeatable == true)
+  local lacks_block = text.any(blocks, function(block) return not text.find(record.blocks, block) end)
   -- If the run is killed, its first subject shows to which application its block belongs.
   local lacks_subject = blocks[1] and record.subjects[1] and not had_subject
   local is_written = record.is_claimed and locks == record.locks and not lacks_block and not lacks_subject
@@ -318,8 +318,8 @@ local function before_change(name, handle, ...)
   local record = record_of(handle, type(account) == "string" and account or nil)
   record.password = rawget(options, "as_user_password")
   local seconds = type(given) == "string" and native.parse_duration(given) or tonumber(given)
-  change.timeout, change.is_unrepeatable = seconds or change.timeout,
-    change.is_unrepeatable and not rawget(options, "repeatable")
+  change.timeout = seconds or change.timeout
+  change.is_unrepeatable = change.is_unrepeatable and not rawget(options, "repeatable")
   local failure = check_host(record, blocks_around(record, step), change, function()
     -- If the login fails, the change gets that error, and does not try a second time.
     return record_file.quietly(function()
@@ -372,7 +372,7 @@ local function end_item(host)
     if record.is_claimed and record.is_outdated and not record.latch then record:write(nil, SHORT_WAIT) end
   end
   -- The script may have had nothing to do because a cancelled run had done the work, but not ended its block.
-  local is_idle = not text.map(by_host[host] or {}, function(record) return record.state end)[1]
+  local is_idle = not text.any(by_host[host] or {}, function(record) return record.state end)
   local may_read = is_idle and not is_exempt[host] and not run.shard and logins.has_open_handle(host)
   local record = may_read and host_records.of_host(host)
   if not record then return end
@@ -411,9 +411,11 @@ function host_records.flush(has_failed)
   -- A run without a change can be neither resumed nor abandoned.
   local is_void = has_failed and not run.resuming and not native.owed_cleanups()[1]
     and not text.find(native.recorded_steps(""), true, "changed")
-  HostRecord.in_parallel(records_with(function(record)
-    return record.unused_claim or record.state and (record.is_outdated or is_void and record.state == "working")
-  end), function(record)
+  local unwritten = records_with(function(record)
+    local has_new_state = record.is_outdated or is_void and record.state == "working"
+    return record.unused_claim or record.state and has_new_state
+  end)
+  HostRecord.in_parallel(unwritten, function(record)
     if record.unused_claim then record:withdraw(SHORT_WAIT) end
     if record.state then record:write(is_void and { state = "rolled back" } or nil, SHORT_WAIT) end
   end)

@@ -44,24 +44,20 @@ function record_setup.key(definition, uses)
   return record_setup.own_key
 end
 
----@param definition { name: string, summary: string }
----@param history history.Run?  nil in a shard
----@return others.RecordSetup
-local function setup_of(definition, history)
-  -- A shard writes as its fleet. It has no state directory, so it cannot tell which other runs are foreign.
-  if not history then return run.shard.host_records end
-  local _, name = native.internal("locks/other_runs/record_file").key_of(definition.name)
-  local machine = (native.file_bytes("/proc/sys/kernel/hostname", 0, 255) or ""):match("%S+") or "an unknown machine"
-  return { run = history.id, procedure = name, summary = native.sha256(definition.summary):sub(1, 8),
-    user = native.person(), machine = machine, copy = history.journal_copy ~= "" and history.journal_copy or nil }
-end
-
 --- Call it when the run has its id.
 ---@param definition { name: string, summary: string }
 ---@param history history.Run?  nil in a shard
 ---@return others.RecordSetup
 function record_setup.begin(definition, history)
-  record_setup.own = setup_of(definition, history)
+  if history then
+    local _, name = native.internal("locks/other_runs/record_file").key_of(definition.name)
+    local machine = (native.file_bytes("/proc/sys/kernel/hostname", 0, 255) or ""):match("%S+") or "an unknown machine"
+    record_setup.own = { run = history.id, procedure = name, summary = native.sha256(definition.summary):sub(1, 8),
+      user = native.person(), machine = machine, copy = history.journal_copy ~= "" and history.journal_copy or nil }
+  else
+    -- A shard writes as its fleet. It has no state directory, so it cannot tell which other runs are foreign.
+    record_setup.own = run.shard.host_records
+  end
   return record_setup.own
 end
 

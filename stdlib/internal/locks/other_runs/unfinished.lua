@@ -72,11 +72,11 @@ function unfinished.on_host(handle, key, account)
   local reading, failure = record_file.exchange(handle,
     { key = key, account = account, reads = true, timeout = record_file.SHORT_WAIT })
   if not reading then return {}, failure end
-  local by_procedure, procedure_of, found = {}, {}, {}
-  for _, entry in ipairs(reading.entries) do
+  local procedure_of, found = {}, {}
+  local by_procedure = text.grouped(reading.entries, function(entry)
     procedure_of[entry.run] = procedure_of[entry.run] or entry.procedure or ""
-    by_procedure[procedure_of[entry.run]] = text.append(by_procedure[procedure_of[entry.run]] or {}, { entry })
-  end
+    return procedure_of[entry.run]
+  end)
   for _, procedure in ipairs(text.keys(by_procedure)) do
     local runs = native.internal("locks/other_runs/recorded_runs").of {
       entries = by_procedure[procedure], commands = {}, boot = "-", uptime = 0, received = 0 }
