@@ -81,8 +81,7 @@ int run_lua_command(const std::string& name, const LuaCommandLine& line, const s
   // An error of the command itself has no position in a script.
   const auto& code = outcome.error.code();
   if (outcome.at.empty() && code != "interrupted" && code != "exit") throw outcome.error;
-  report(outcome, *line.session, *runtime);
-  return outcome.exit_code;
+  return report(outcome, *line.session, *runtime);
 }
 
 /// Calls `each` with every element of the list on top of the stack, and pops the list.

@@ -16,6 +16,7 @@
 #include "host/cli/script_source.hpp"
 #include "host/cli/seam_options.hpp"
 #include "host/runtime/base/command.hpp"
+#include "host/runtime/base/exit_code_of.hpp"
 #include "host/runtime/base/exit_codes.hpp"
 #include "host/runtime/base/os/terminal.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
@@ -125,7 +126,8 @@ std::string error_text(const Outcome& outcome, const std::string& advice, bool i
   std::string text = "opshost: " + lua::one_line(error, outcome.at) + "\n" + causes_text(error, is_verbose);
   const bool says_more = outcome.traceback != "  " + outcome.at + "\n";
   // An unanswered question is not a defect of the script, and its message has the question's path.
-  const bool is_question = error.code() == "answer.needed" && error.message().starts_with("the question ");
+  const auto* internal = error.detail().field("internal");
+  const bool is_question = internal != nullptr && internal->field("names_question") != nullptr;
   // Nor is a refusal, or a message of built-in code.
   const bool is_expected = has_no_line(outcome) || outcome.exit_code == static_cast<int>(ExitCode::refused);
   if (says_more && !is_question && (!is_expected || is_verbose)) text += outcome.traceback;
@@ -269,8 +271,7 @@ std::optional<int> read_inventory(const SessionOptions& options, Runtime& runtim
   lua_remove(state, -2);
   const auto outcome = runtime.run_prepared(0);
   if (outcome.returned) return std::nullopt;
-  report(outcome, options, runtime);
-  return outcome.exit_code;
+  return report(outcome, options, runtime);
 }
 
 std::optional<EndingText> ending_text(ValueMap facts, const Outcome* failure, const SessionOptions& options,
@@ -332,11 +333,16 @@ void report_as(const std::optional<EndingText>& ending, const Outcome& outcome, 
   say(ending ? ending->text : error_text(outcome, advice, options.verbose));
 }
 
-void report(const Outcome& outcome, const SessionOptions& options, Runtime& runtime, ValueMap document) {
+int report(const Outcome& outcome, const SessionOptions& options, Runtime& runtime, ValueMap document) {
   // The next commands are those of the run that locks the host.
   const bool is_locked = outcome.error.code() == "procedure.unfinished";
   const auto ending = is_locked ? ending_text({{"kind", "locked"}}, &outcome, options, runtime) : std::nullopt;
   report_as(ending, outcome, options, runtime, std::move(document));
+  return outcome.exit_code;
+}
+
+int report_error(const Error& error, const SessionOptions& options, Runtime& runtime) {
+  return report({.error = error, .exit_code = exit_code_of(error)}, options, runtime);
 }
 
 void report_text(const Outcome& outcome, SessionOptions options, Runtime& runtime) {

@@ -47,7 +47,10 @@ std::optional<int> read_inventory(const SessionOptions& options, Runtime& runtim
 
 /// Reports an error on stderr: the place in the script, the message, the advice. Under --json also on stdout, as the
 /// last field of `document`.
-void report(const Outcome& outcome, const SessionOptions& options, Runtime& runtime, ValueMap document = {});
+/// Returns the exit code.
+int report(const Outcome& outcome, const SessionOptions& options, Runtime& runtime, ValueMap document = {});
+/// The same for an error that no script has raised.
+int report_error(const Error& error, const SessionOptions& options, Runtime& runtime);
 
 /// The same on stderr only, also under --json.
 void report_text(const Outcome& outcome, SessionOptions options, Runtime& runtime);

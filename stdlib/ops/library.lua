@@ -164,7 +164,7 @@ local function add_sections(library, definition)
   library.sections[library.name] = { name = library.name, library = library }
 end
 
---- A resume reads the field from the text of the file (journal/outdated_library.lua).
+--- A resume reads the field from the text of the file (operator/outdated_library.lua).
 ---@param library library.Library
 ---@param definition table
 local function check_oldest_run(library, definition)

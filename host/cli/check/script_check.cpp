@@ -29,8 +29,7 @@ std::optional<int> refuse_mistakes(const lua::ScriptSource& script, const std::s
   }
   const int signal = runtime.watchdog().interrupted_by();
   outcome.exit_code = signal != 0 ? 128 + signal : exit_code_of(outcome.error);
-  report(outcome, options, runtime);
-  return outcome.exit_code;
+  return report(outcome, options, runtime);
 }
 
 Option unchecked_option(const std::shared_ptr<SessionOptions>& options) {

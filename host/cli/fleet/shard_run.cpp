@@ -122,10 +122,7 @@ int ShardSupplies::run(const Modules& modules, Descriptor to, Descriptor from) {
   // The coordinator has run the code outside of `run` already, and each shard would repeat a change there.
   runtime->gate().observe_only = true;
   const auto loaded = runtime->run_text(script.text, script.chunk_name, {}, procedure.keeper());
-  if (!loaded.returned) {
-    report(loaded, session, *runtime);
-    return loaded.exit_code;
-  }
+  if (!loaded.returned) return report(loaded, session, *runtime);
   runtime->gate().observe_only = false;
   run->keep_copy(std::make_unique<journal::CopySender>(
       std::make_unique<journal::CopyLink>("the coordinator", std::move(to), std::move(from)), run->folder()));

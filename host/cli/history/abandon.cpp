@@ -2,11 +2,11 @@
 #include "host/cli/history/abandon.hpp"
 
 #include "host/cli/commands.hpp"
-#include "host/cli/history/host_records.hpp"
 #include "host/cli/history/run_words.hpp"
-#include "host/cli/history/unfinished_run.hpp"
+#include "host/cli/natives/front_end.hpp"
+#include "host/cli/project.hpp"
 #include "host/cli/run/journal_copy.hpp"
-#include "host/runtime/base/exit_code_of.hpp"
+#include "host/cli/session.hpp"
 #include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/journal/copy/fetch.hpp"
 #include "host/runtime/journal/fleet/shard_journal.hpp"
@@ -17,6 +17,7 @@
 #include "host/runtime/journal/store/reserve.hpp"
 #include "host/runtime/journal/store/run_index.hpp"
 #include "host/runtime/journal/store/run_summary.hpp"
+#include "host/runtime/log/log.hpp"
 #include "host/runtime/terminal/output.hpp"
 
 namespace opshost::cli {
@@ -63,6 +64,20 @@ std::string given_up_text(const journal::History& history) {
 
 }  // namespace
 
+journal::RunFolder find_unfinished_run(const std::string& name) {
+  auto folder = journal::find_run(name);
+  if (name != "last") return folder;
+  const auto latest = folder;
+  try {
+    folder = journal::find_run_to_continue(name);
+    const auto summary = journal::read_summary(folder);
+    return summary && summary->unfinished ? folder : latest;
+  } catch (const Error& error) {
+    if (error.code() != "journal.damaged") throw;
+    return folder;  // a damaged run counts as unfinished
+  }
+}
+
 std::string abandon_run(const journal::RunFolder& folder, const std::string& reason) {
   asio::io_context io;
   const auto run = reopened(io, folder);
@@ -94,6 +109,26 @@ std::string abandon_run(const journal::RunFolder& folder, const std::string& rea
 
 namespace {
 
+/// Writes to the run's ssh hosts that it has been abandoned; warns if that fails.
+void end_host_records(const journal::RunFolder& folder, const Modules& modules) {
+  if (journal::is_given_up(folder)) return;
+  try {
+    const auto start = journal::read_first(folder);
+    const auto* uses = start ? start->field("uses") : nullptr;
+    if (uses == nullptr || uses->field("ssh") == nullptr) return;
+    (void)use_project(std::nullopt, modules);
+    InventoryChoice inventory;
+    // An inventory may be a program, so a fetched journal does not choose it.
+    const auto* recorded = journal::fetched_records(folder) > 0 ? nullptr : start->field("inventory");
+    if (recorded != nullptr) inventory.file = text_field(*recorded, "file");
+    choose_inventory(inventory);
+    Runtime runtime({}, modules);
+    call_front_end(runtime, "locks/other_runs/abandoned", {folder_table(folder)});
+  } catch (const Error& error) {
+    log(Level::warn, "the records on the hosts do not say that the run is abandoned: " + error.message());
+  }
+}
+
 int abandon_named(const std::string& name, const std::string& reason, const RunOptions& options,
                   const Modules& modules) {
   if (reason.empty()) throw Error("usage.option", "abandon needs --reason TEXT, which is kept in the journal");
@@ -112,9 +147,7 @@ int abandon_named(const std::string& name, const std::string& reason, const RunO
   } catch (const Error& error) {
     if (error.code() != "answer.needed") throw;
     Runtime reporter({}, modules);
-    const Outcome question{.error = error, .exit_code = exit_code_of(error)};
-    report(question, {}, reporter);
-    return question.exit_code;
+    return report_error(error, {}, reporter);
   }
 }
 

@@ -6,6 +6,10 @@
 
 namespace opshost::cli {
 
+/// The run that `abandon` and `pause` mean. Like journal::find_run, but "last" passes over the same runs as for a
+/// resume, if the run before them is unfinished.
+journal::RunFolder find_unfinished_run(const std::string& name);
+
 /// Returns the text for the operator. Throws Error if the run is live or finished.
 std::string abandon_run(const journal::RunFolder& folder, const std::string& reason);
 

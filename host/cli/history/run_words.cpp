@@ -11,6 +11,12 @@
 
 namespace opshost::cli {
 
+Value folder_table(const journal::RunFolder& folder) { return ValueMap{{"id", folder.id}, {"path", folder.path}}; }
+
+ValueList owed_paths(const journal::History& history) {
+  return list_of(history.owed(), [](const auto* cleanup) { return cleanup->path; });
+}
+
 bool is_script(const journal::History& history) {
   return history.start() != nullptr && history.start()->flag("script");
 }

@@ -7,6 +7,12 @@
 
 namespace opshost::cli {
 
+/// The form in which Lua has it.
+Value folder_table(const journal::RunFolder& folder);
+
+/// Those of the pending clean-ups.
+ValueList owed_paths(const journal::History& history);
+
 /// Plain scripts cannot be resumed.
 bool is_script(const journal::History& history);
 

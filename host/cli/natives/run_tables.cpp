@@ -3,7 +3,6 @@
 
 #include "host/cli/history/abandon.hpp"
 #include "host/cli/history/run_words.hpp"
-#include "host/cli/history/unfinished_run.hpp"
 #include "host/cli/natives/front_end.hpp"
 #include "host/runtime/base/text/call_text.hpp"
 #include "host/runtime/base/text/json_text.hpp"
@@ -31,7 +30,6 @@ using journal::Record;
 using journal::RunFolder;
 
 RunFolder folder_of(const Any& table) { return {text_field(table, "id"), text_field(table, "path")}; }
-Value folder_table(const RunFolder& folder) { return ValueMap{{"id", folder.id}, {"path", folder.path}}; }
 Value decoded(const std::optional<Value>& value) { return value ? journal::from_journal_form(*value) : Value(); }
 
 /// Fields that may be stored in a file keep their journal form; stored_value reads them.

@@ -135,7 +135,7 @@ void save_plan_to(const std::string& path, const std::vector<std::string>& words
   const auto withheld = text_list_field(command, "withheld");
   const bool is_whole = withheld.empty() && command.field("words") != nullptr;
   std::string text = command.field("resume") != nullptr
-                         ? front_end_text(runtime, "plan/saved_resume", {path, command})
+                         ? front_end_text(runtime, "operator/saved_resume", {path, command})
                          : "The plan is saved. `opshost run --as-planned " + shell_word(path) +
                                (is_whole ? "" : " ...") + "` stops before the first change that is not in it.\n";
   for (const auto& name : withheld) text += "The file lacks " + name + ", which may be a secret.\n";

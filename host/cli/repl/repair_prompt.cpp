@@ -57,7 +57,7 @@ class RepairPrompt::Lines final : public ReplPrompt {
     const auto outcome = call_repair(runtime_, "fill", 1, [&about](lua_State* thread, int results) {
       if (results > 0 && lua_isstring(thread, -results) != 0) about = lua_tostring(thread, -results);
     });
-    outcome.returned ? say(about) : report(outcome, session_, runtime_);
+    outcome.returned ? say(about) : void(report(outcome, session_, runtime_));
     if (outcome.returned && about.empty()) close();
   }
 

@@ -20,23 +20,12 @@ std::string without_stderr(const std::string& advice, std::string_view message) 
   return has("; it wrote nothing") ? "look up the exit code in the program's manual" + rest : "";
 }
 
-/// Drops "the message suggests a similar one" from the advice if the message suggests none. Replaces "then resume" if
-/// the message is that of a plan, which leaves no run to resume, or of a run that no resume can finish.
+/// Drops "the message suggests a similar one" from the advice if the message suggests none.
 std::string fitting(const std::string& advice, std::string_view message) {
   // The caller of ops.service has no `accept`; stdlib/internal/service_log.lua writes this sentence.
   if (advice.find("`accept`") != std::string::npos && message.find("\nThe service ") != std::string_view::npos)
     return "correct the cause that the message or the service's log shows";
-  // stdlib/internal/inventory/chosen.lua has no other code for an empty inventory.
-  if (advice.starts_with("separate the terms") && message.ends_with(" has no hosts"))
-    return "add hosts to it, or name another inventory with --inventory";
   if (auto other = without_stderr(advice, message); !other.empty()) return other;
-  const auto resume = advice.find(", then resume");
-  for (const std::string_view instead : {std::string_view(", then plan again"), kNeedsNewRun}) {
-    if (resume == std::string::npos || !message.ends_with(instead)) continue;
-    const auto fitted = advice.substr(0, resume).append(instead);
-    // The message may end with the same sentence, which has a capital letter there.
-    return message.ends_with(fitted.substr(1)) ? std::string() : fitted;
-  }
   const auto claim = advice.find("; the message suggests a similar one");
   const bool shows =
       message.find("did you mean") != std::string_view::npos || message.find("the nearest") != std::string_view::npos;
@@ -107,16 +96,23 @@ std::string advice_about_nil(std::string_view message) {
 
 }  // namespace
 
+const Value* hints_of(const Error& error) {
+  const auto* internal = error.detail().field("internal");
+  return internal == nullptr ? nullptr : internal->field("hints");
+}
+
 std::string advice_for(const Error& error, Runtime& runtime) {
   // If all items of a fan-out failed with the same error, its advice helps more.
   if (error.code() == "group.failed" && error.cause() != nullptr) return advice_for(*error.cause(), runtime);
-  // The message already contains the advice.
-  if (error.message().find(kAdvisesAbandon) != std::string::npos) return {};
+  // The message already contains the advice. A library has no other way to say so.
+  if (error.message().find("End this run with `opshost abandon") != std::string::npos) return {};
   if (error.code() == "script.undeclared" && error.message().find("; ") != std::string::npos) return {};
   for (auto advice : {advice_about_method(error.message(), runtime), advice_about_removed(error.message()),
                       advice_about_nil(error.message())}) {
     if (!advice.empty()) return advice;
   }
+  if (const auto* hints = hints_of(error); hints != nullptr && hints->field("advice") != nullptr)
+    return text_field(*hints, "advice");
   runtime.modules().find("ops");  // declares the errors that every script can raise
   for (const auto* module : runtime.modules().declared()) {
     for (const auto& declared : module->errors) {

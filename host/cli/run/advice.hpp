@@ -1,18 +1,14 @@
 #pragma once
 #include <string>
-#include <string_view>
 
 #include "host/runtime/runtime.hpp"
 
 namespace opshost::cli {
 
-/// The last words of an error's message if no resume can finish the run
-/// (stdlib/internal/engine/tolerated.lua).
-inline constexpr std::string_view kNeedsNewRun = ", then start a new run";
-/// A library's message with these words says that no resume helps, and what to do instead.
-inline constexpr std::string_view kAdvisesAbandon = "End this run with `opshost abandon";
+/// See history.Hints in stdlib/internal/operator/messages.lua. nullptr: the error has none.
+const Value* hints_of(const Error& error);
 
-/// Advice for an error, without a full stop: from the error's declaration, or the replacement for a name that other
+/// Advice for an error, without a full stop: its own, that of its declaration, or the replacement for a name that other
 /// Luas have. Empty: none.
 std::string advice_for(const Error& error, Runtime& runtime);
 

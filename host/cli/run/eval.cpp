@@ -114,8 +114,7 @@ Command eval_command(const Modules& modules) {
     const int exit_code = outcome.returned ? 0 : outcome.exit_code;
     journal->finish(exit_code, exit_code == 0 ? nullptr : &outcome.error);
     if (outcome.returned) return 0;
-    report(outcome, *options, *runtime);
-    return outcome.exit_code;
+    return report(outcome, *options, *runtime);
   };
   return command;
 }

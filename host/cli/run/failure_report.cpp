@@ -180,16 +180,10 @@ bool changes_remain(RunJournal& run) {
           !not_restored(run).empty() || has_typed_changes(run));
 }
 
-ValueList owed(const History& history) {
-  ValueList list;
-  for (const auto* cleanup : history.owed()) list.emplace_back(cleanup->path);
-  return list;
-}
-
 /// The state of the run for ending_text. It comes from memory, because a full disk may have cut the journal short.
 ValueMap run_facts(const char* kind, const journal::RunFolder& folder, const History& history) {
   return {{"kind", kind},
-          {"folder", ValueMap{{"id", folder.id}, {"path", folder.path}}},
+          {"folder", folder_table(folder)},
           {"state", history.state()},
           {"unfinished", history.unfinished()},
           {"rolled_back", history.rolled_back()},
@@ -213,6 +207,25 @@ std::string plain_ending(const journal::RunFolder& folder, const History& histor
 
 Value commands_of(const std::optional<EndingText>& ending, const journal::RunFolder& folder, const History& history) {
   return ending ? ending->commands : command_list(next_commands(folder, history));
+}
+
+/// What the run has left otherwise than it should be.
+void add_remains(ValueMap& report, RunJournal& run) {
+  report.emplace_back("not_undone", not_taken_back(run.history()));
+  report.emplace_back("not_restored", not_restored(run));
+  report.emplace_back("changes_remain", changes_remain(run));
+  report.emplace_back("old_content", old_content(run));
+  report.emplace_back("differences", compared(run, "differences"));
+  report.emplace_back("not_checked", compared(run, "not_checked"));
+}
+
+/// What is left to do.
+void add_open_work(ValueMap& report, const History& history, const std::string& command, Value commands) {
+  report.emplace_back("by_hand", by_hand(history));
+  report.emplace_back("owed", owed_paths(history));
+  report.emplace_back("command", command);
+  report.emplace_back("pending", journal::pending_list(history.pending()));
+  report.emplace_back("commands", std::move(commands));
 }
 
 Value change_document(Change change) {
@@ -244,17 +257,8 @@ Value document(const Outcome& outcome, RunJournal& run, const std::string& advic
     report.emplace_back("step", std::move(at_fault));
   }
   report.emplace_back("undone", undone(history));
-  report.emplace_back("not_undone", not_taken_back(history));
-  report.emplace_back("not_restored", not_restored(run));
-  report.emplace_back("changes_remain", changes_remain(run));
-  report.emplace_back("old_content", old_content(run));
-  report.emplace_back("differences", compared(run, "differences"));
-  report.emplace_back("not_checked", compared(run, "not_checked"));
-  report.emplace_back("by_hand", by_hand(history));
-  report.emplace_back("owed", owed(history));
-  report.emplace_back("command", next_command(run.folder(), history));
-  report.emplace_back("pending", journal::pending_list(history.pending()));
-  report.emplace_back("commands", std::move(commands));
+  add_remains(report, run);
+  add_open_work(report, history, next_command(run.folder(), history), std::move(commands));
   return report;
 }
 
@@ -263,7 +267,6 @@ Value document(const Outcome& outcome, RunJournal& run, const std::string& advic
 void report_end(RunJournal& run, const std::string& state, const Value& value, const SessionOptions& session,
                 const Error* overlooked, Runtime& runtime) {
   const auto& history = run.history();
-  const auto list = owed(history);
   // The usual end has no text, and should not cost a second read of the journal.
   const bool is_silent =
       state == "done" && !history.unfinished() && notes::find(history, notes::kForeignBlocks) == nullptr;
@@ -271,21 +274,11 @@ void report_end(RunJournal& run, const std::string& state, const Value& value, c
   facts.emplace_back("ended_as", state);
   const auto ending = is_silent ? std::nullopt : ending_text(std::move(facts), nullptr, session, runtime);
   if (session.json) {
-    ValueMap fields{{"run", run.folder().id},
-                    {"state", state},
-                    {"result", value},
-                    {"not_undone", not_taken_back(history)},
-                    {"not_restored", not_restored(run)},
-                    {"changes_remain", changes_remain(run)},
-                    {"old_content", old_content(run)},
-                    {"differences", compared(run, "differences")},
-                    {"not_checked", compared(run, "not_checked")},
-                    {"due_handlers", handlers_left_due(run)},
-                    {"by_hand", by_hand(history)},
-                    {"owed", list},
-                    {"command", list.empty() && state != "partial" ? "" : next_command(run.folder(), history)},
-                    {"pending", journal::pending_list(history.pending())},
-                    {"commands", commands_of(ending, run.folder(), history)}};
+    ValueMap fields{{"run", run.folder().id}, {"state", state}, {"result", value}};
+    add_remains(fields, run);
+    fields.emplace_back("due_handlers", handlers_left_due(run));
+    const auto command = history.owed().empty() && state != "partial" ? "" : next_command(run.folder(), history);
+    add_open_work(fields, history, command, commands_of(ending, run.folder(), history));
     if (overlooked != nullptr) fields.emplace_back("error", journal::error_fields(*overlooked));
     standard_output().write(json_text(fields) + "\n");
   }

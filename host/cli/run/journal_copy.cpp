@@ -2,6 +2,7 @@
 #include "host/cli/run/journal_copy.hpp"
 
 #include "host/cli/commands.hpp"
+#include "host/cli/history/run_words.hpp"
 #include "host/cli/natives/front_end.hpp"
 #include "host/runtime/base/virtual_clock.hpp"
 #include "host/runtime/journal/copy/fetch.hpp"
@@ -124,7 +125,7 @@ std::string fetch_team_run(const std::string& name, const SessionOptions& sessio
 void confirm_takeover(const journal::RunFolder& folder, const RunOptions& options, Runtime& runtime) {
   // The run that starts a hand-over has got its answer from --if-locked.
   if (options.hand_over) return;
-  const auto text = front_end_text(runtime, "team/takeover_text", {ValueMap{{"id", folder.id}, {"path", folder.path}}});
+  const auto text = front_end_text(runtime, "team/takeover_text", {folder_table(folder)});
   if (options.take_over) say(text + "\n");
   ask_for_take_over(text, options);
 }

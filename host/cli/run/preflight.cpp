@@ -33,10 +33,7 @@ int preflight(const SessionOptions& session, const Modules& modules, const std::
   arguments.erase(arguments.begin());
   ProcedureSlot procedure;
   const auto loaded = runtime->run_text(script.text, script.chunk_name, arguments, procedure.keeper());
-  if (!loaded.returned) {
-    report(loaded, session, *runtime);
-    return loaded.exit_code;
-  }
+  if (!loaded.returned) return report(loaded, session, *runtime);
   if (!procedure.is_procedure())
     throw Error("usage.procedure", name + " is a plain script; preflight is for procedures");
   take_options_behind(arguments, ours, session, *runtime, procedure, name);
@@ -45,10 +42,7 @@ int preflight(const SessionOptions& session, const Modules& modules, const std::
   ValueList words(arguments.begin(), arguments.end());
   const auto [outcome, returned] =
       start_procedure(*runtime, procedure, {{"mode", "preflight"}, {"name", name}, {"arguments", std::move(words)}});
-  if (!outcome.returned) {
-    report(outcome, session, *runtime);
-    return outcome.exit_code;
-  }
+  if (!outcome.returned) return report(outcome, session, *runtime);
   const auto all_fine = call_front_end(*runtime, "front/preflight", {journal_disk(), returned, session.json});
   return static_cast<int>(all_fine == Value(true) ? ExitCode::done : ExitCode::refused);
 }

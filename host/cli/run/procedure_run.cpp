@@ -8,9 +8,11 @@
 #include <sstream>
 #include <utility>
 
+#include "host/cli/history/run_words.hpp"
 #include "host/cli/natives/front_end.hpp"
 #include "host/cli/option_choices.hpp"
 #include "host/cli/repl/repair_prompt.hpp"
+#include "host/cli/run/advice.hpp"
 #include "host/cli/run/failure_report.hpp"
 #include "host/cli/run/journal_copy.hpp"
 #include "host/cli/run/next_resume.hpp"
@@ -93,10 +95,12 @@ Ending ending_of(const Outcome& outcome, const Value& returned, const journal::H
 void write_ending(journal::RunJournal& run, const Error* error, const Ending& ending, int exit_code) {
   ValueMap fields{{"state", ending.state}, {"exit_code", exit_code}};
   if (!ending.value.is_null()) fields.emplace_back("value", run.keep(ending.value));
-  if (error != nullptr) fields.emplace_back("error", journal::to_journal_form(journal::error_fields(*error)));
-  ValueList owed;
-  for (const auto* cleanup : run.history().owed()) owed.emplace_back(cleanup->path);
-  if (!owed.empty()) fields.emplace_back("owed", std::move(owed));
+  if (error != nullptr) {
+    auto stored = journal::error_fields(*error);
+    if (const auto* hints = hints_of(*error)) stored.get_if<ValueMap>()->emplace_back("hints", *hints);
+    fields.emplace_back("error", journal::to_journal_form(stored));
+  }
+  if (auto owed = owed_paths(run.history()); !owed.empty()) fields.emplace_back("owed", std::move(owed));
   fields.emplace_back("unfinished", run.history().unfinished_as(ending.state));
   if (ending.is_unchanged) fields.emplace_back("unchanged", true);
   write_result(run, std::move(fields));
@@ -168,7 +172,9 @@ void notify_site(Runtime& runtime, const Outcome& outcome, int exit_code) {
       result && !result->flag("unchanged") && std::cmp_equal(result->count("exit_code"), exit_code);
   ending.emplace_back("state", is_recorded ? result->text("state") : ending_of(outcome, {}, {}).state);
   if (const auto* error = is_recorded ? result->field("error") : nullptr) {
-    ending.emplace_back("error", journal::from_journal_form(*error));
+    auto fields = *journal::from_journal_form(*error).get_if<ValueMap>();
+    std::erase_if(fields, [](const auto& field) { return field.first == "hints"; });
+    ending.emplace_back("error", std::move(fields));
   } else if (!outcome.returned) {
     ending.emplace_back("error", journal::error_fields(outcome.error));
   }

@@ -65,18 +65,13 @@ void check_state_allows(journal::RunJournal& run, const std::string& mode, const
 /// True if a library can no longer continue the run (`oldest_run`). Throws, unless the journal alone can roll it back.
 bool has_outdated_library(journal::RunJournal& run, const std::string& mode, Runtime& runtime) {
   const auto& folder = run.folder();
-  const auto reason =
-      front_end_text(runtime, "journal/outdated_library", {ValueMap{{"id", folder.id}, {"path", folder.path}}});
-  if (reason.empty()) return false;
   const auto& history = run.history();
   const bool needs_script = journal::is_fleet(history) || journal::fetched_records(folder) > 0;
-  if (!needs_script && (mode.ends_with("rollback") || (mode == "resume" && history.rolling_back()))) return true;
-  const auto& program = program_for_runs();
   const bool may_roll_back = !needs_script && !journal::refusal_of(journal::Action::rollback, history, folder.id);
-  const auto rollback = ", or undo its ready steps on paths: `" + program + " resume " + folder.id + " --rollback`";
-  throw Error("procedure.refused", reason + (may_roll_back ? rollback : "") + ", or abandon it: `" + program +
-                                       " abandon " + folder.id + " --reason TEXT`")
-      .with(ValueMap{{"oldest_run", true}});
+  const auto refusal = front_end_text(runtime, "operator/outdated_library", {folder_table(folder), may_roll_back});
+  if (refusal.empty()) return false;
+  if (!needs_script && (mode.ends_with("rollback") || (mode == "resume" && history.rolling_back()))) return true;
+  throw Error("procedure.refused", refusal).with(ValueMap{{"oldest_run", true}});
 }
 
 /// Throws if a later run is in the way. Returns the ids of those that are ignored, or null.
@@ -87,7 +82,7 @@ Value check_later_runs(journal::RunJournal& run, const std::string& mode, bool p
   const auto& history = run.history();
   const auto check = [&](bool may_be_unknown) {
     return call_front_end(runtime, "team/later_runs",
-                          {ValueMap{{"id", run.folder().id}, {"path", run.folder().path}},
+                          {folder_table(run.folder()),
                            ValueMap{{"rolls_back", mode != "resume" || history.rolling_back()},
                                     {"is_done", history.state() == "done"},
                                     {"ignore", options.ignore_later_runs}},
@@ -103,13 +98,6 @@ Value check_later_runs(journal::RunJournal& run, const std::string& mode, bool p
     options.take_over = true;
     return check(true);
   }
-}
-
-/// True if the rollback has nothing to undo. It then names the run that has made the changes.
-bool report_idle_rollback(journal::RunJournal& run, Runtime& runtime) {
-  if (run.history().rolling_back()) return false;
-  return call_front_end(runtime, "operator/idle_rollback",
-                        {ValueMap{{"id", run.folder().id}, {"path", run.folder().path}}}) == Value(true);
 }
 
 /// Files of the run decide which steps follow, so a difference needs a confirmation. Returns the files that differ.
@@ -161,8 +149,7 @@ std::vector<std::string> check_files(journal::RunJournal& run, Runtime& runtime,
 /// Without a terminal the rollback continues, as scripts expect.
 void confirm_rollback(journal::RunJournal& run, const RunOptions& options, Runtime& runtime) {
   const auto& history = run.history();
-  auto text = front_end_text(runtime, "operator/rollback_caution",
-                             {ValueMap{{"id", run.folder().id}, {"path", run.folder().path}}});
+  auto text = front_end_text(runtime, "operator/rollback_caution", {folder_table(run.folder())});
   if (history.state() == "done") {
     const auto age =
         parse_timestamp(journal::utc_now()).value_or(0) - parse_timestamp(history.result()->time).value_or(0);
@@ -246,13 +233,6 @@ lua::ScriptSource empty_procedure() {
   return script;
 }
 
-Outcome refused(const Error& error) {
-  Outcome outcome;
-  outcome.error = error;
-  outcome.exit_code = exit_code_of(error);
-  return outcome;
-}
-
 /// The plan of a resume passes the same checks as the resume. That of a run that is rolling back is the rollback's.
 std::string mode_for(const std::string& asked, const journal::History& history) {
   if (asked != "plan resume") return asked;
@@ -286,7 +266,9 @@ int take_on(const journal::RunFolder& folder, const std::string& asked, const Se
     mode = "plan rollback";
     plans = true;
   }
-  const bool is_idle = mode.ends_with("rollback") && report_idle_rollback(*run, runtime);
+  // This warns of a rollback that has nothing to undo.
+  const bool is_idle = mode.ends_with("rollback") && !run->history().rolling_back() &&
+                       call_front_end(runtime, "operator/idle_rollback", {folder_table(folder)}) == Value(true);
   if (mode == "rollback" && !is_idle) confirm_rollback(*run, options, runtime);
   const auto hosts = take_on_hosts(*run, session.inventory, options.edited, checkout);
   // The reviewer of the resume's plan has accepted the edits that it was made with.
@@ -302,10 +284,7 @@ int take_on(const journal::RunFolder& folder, const std::string& asked, const Se
   runtime.gate().observe_only = only_observes || checkout.bound;
   const auto loaded = runtime.run_text(script.text, script.chunk_name, {}, procedure.keeper());
   runtime.gate().observe_only = only_observes;
-  if (!loaded.returned) {
-    report(loaded, session, runtime);
-    return loaded.exit_code;
-  }
+  if (!loaded.returned) return report(loaded, session, runtime);
   if (!procedure.is_procedure()) {
     throw Error("procedure.nothing_to_do", script_name + " is no longer a procedure; the run " + folder.id +
                                                " cannot be resumed with it. Restore the file");
@@ -340,6 +319,13 @@ int continue_run(const std::string& name, const std::string& mode, const Session
                            [&](Runtime& runtime, const ProcedureSlot& procedure, ValueMap request) {
                              return run_procedure(runtime, procedure, std::move(request), options, session);
                            });
+}
+
+Option edited_option(RunOptions& options) {
+  return {.name = "--edited",
+          .value_name = "",
+          .doc = "continue although files of the run were edited",
+          .set = [&options](const std::string&) { options.edited = true; }};
 }
 
 /// Sorts the options of `resume`: the usual ones first, the others by the situation in which an operator needs them.
@@ -384,11 +370,12 @@ int with_reopened_run(const std::string& name, const std::string& mode, const Se
     if (!runtime) runtime = open_session(without_project, modules);
     runtime->vm().context().run = nullptr;  // take_on may have been its only owner
     (void)runtime->run_text("require 'ops.procedure'", "=[opshost] resume", {});  // declares the advice for this error
-    const auto outcome = refused(error);
+    const Outcome outcome{.error = error, .exit_code = exit_code_of(error)};
     // These errors come after the journal was read. The others are about the journal, or about the choice of the run.
     const bool is_refusal = error.code() == "procedure.no_return" || error.code() == "procedure.refused";
     const bool has_alternatives = is_refusal && error.detail().field("oldest_run") == nullptr;
-    has_alternatives ? report_refusal(outcome, folder, session, *runtime) : report(outcome, session, *runtime);
+    if (!has_alternatives) return report(outcome, session, *runtime);
+    report_refusal(outcome, folder, session, *runtime);
     return outcome.exit_code;
   }
 }
@@ -404,10 +391,7 @@ Command resume_command(const Modules& modules) {
   for (auto& option : run_options(options)) command.options.push_back(std::move(option));
   command.options.push_back(as_planned_option(*options));
   command.options.push_back(without_plan_option(*options));
-  command.options.push_back({.name = "--edited",
-                             .value_name = "",
-                             .doc = "continue although files of the run were edited",
-                             .set = [options](const std::string&) { options->edited = true; }});
+  command.options.push_back(edited_option(*options));
   command.options.push_back(
       {.name = "--rollback", .value_name = "", .doc = "undo the run's changes", .set = [rollback](const std::string&) {
          *rollback = true;
@@ -446,10 +430,7 @@ Command cleanup_command(const Modules& modules) {
                   .arguments = "RUN",
                   .required_arguments = 1,
                   .options = session_options(session)};
-  command.options.push_back({.name = "--edited",
-                             .value_name = "",
-                             .doc = "continue although files of the run were edited",
-                             .set = [options](const std::string&) { options->edited = true; }});
+  command.options.push_back(edited_option(*options));
   for (auto& option : run_options(options)) {
     if (option.name != "--until") command.options.push_back(std::move(option));
   }

@@ -14,7 +14,6 @@
 #include "host/cli/run/script_options.hpp"
 #include "host/cli/scripts/describe.hpp"
 #include "host/cli/stdout_damage.hpp"
-#include "host/runtime/base/exit_code_of.hpp"
 #include "host/runtime/base/virtual_clock.hpp"
 #include "host/runtime/declare/procedure.hpp"
 #include "host/runtime/journal/script_journal.hpp"
@@ -37,8 +36,7 @@ int finish_script(const Outcome& outcome, journal::ScriptJournal& journal, const
     write_result(*run, std::move(fields));
   }
   if (ending.returned) return 0;
-  report(ending, session, runtime);
-  return ending.exit_code;
+  return report(ending, session, runtime);
 }
 
 /// Deletes the old runs of the project. It has a runtime of its own, so that none of this is a change of the run.
@@ -77,9 +75,7 @@ std::optional<int> follow_plan(const RunOptions& options, const SessionOptions& 
     return std::nullopt;
   } catch (const Error& error) {
     if (error.code() != "gate.not_planned") throw;
-    const Outcome refusal{.error = error, .exit_code = exit_code_of(error)};
-    report(refusal, session, runtime);
-    return refusal.exit_code;
+    return report_error(error, session, runtime);
   }
 }
 
@@ -93,9 +89,7 @@ int run_script(SessionOptions& session, RunOptions& options, const Modules& modu
   } catch (const Error& error) {
     if (error.code() != "gate.not_planned") throw;
     Runtime reporter({}, modules);
-    const Outcome refusal{.error = error, .exit_code = exit_code_of(error)};
-    report(refusal, session, reporter);
-    return refusal.exit_code;
+    return report_error(error, session, reporter);
   }
   const auto runtime = open_session(session, modules);
   if (const auto failed = read_inventory(session, *runtime)) return *failed;

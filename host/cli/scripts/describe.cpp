@@ -20,10 +20,7 @@ int describe_procedure(const std::string& name, const SessionOptions& session, c
   const auto script = find_named_script(name, *runtime);
   ProcedureSlot procedure;
   const auto outcome = runtime->run_text(script.text, script.chunk_name, {}, procedure.keeper());
-  if (!outcome.returned) {
-    report(outcome, session, *runtime);
-    return outcome.exit_code;
-  }
+  if (!outcome.returned) return report(outcome, session, *runtime);
   if (!procedure.is_procedure()) {
     say("opshost: " + name + " is a plain script: its file returns no procedure.define{...}\n");
     return static_cast<int>(ExitCode::script_error);

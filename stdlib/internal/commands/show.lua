@@ -5,11 +5,11 @@ local blocked_commands = native.internal("locks/other_runs/blocked_commands")
 local command = native.internal("operator/command")
 local comparison = native.internal("journal/last_comparison")
 local last_output = native.internal("operator/last_output")
-local messages = native.internal("operator/messages")
 local next_commands = native.internal("operator/next_commands")
 local notes = native.internal("journal/notes")
 local Run = native.internal("journal/run")
 local step_kind = native.internal("step_kind")
+local stored_messages = native.internal("journal/stored_messages")
 local text = native.internal("front/text")
 
 local LAST_CHANGES, LAST_OF_PROMPT = 10, 1000
@@ -100,8 +100,9 @@ local function steps(run)
       lines[#lines + 1] = indent .. "    " .. line
     end
     if step.error then
+      local is_shown = stored_messages.covers(shown, step)
       add_error(lines, indent .. "  ",
-        messages.covers(shown, step) and { message = "see the error above", code = step.error.code } or step.error)
+        is_shown and { message = "see the error above", code = step.error.code } or step.error)
     end
   end
   return lines

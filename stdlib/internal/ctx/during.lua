@@ -101,7 +101,7 @@ local function fail(block, failure, part)
     raw_pcall(frames.shielded, leave_after_failure, block, timeout > 0 and timeout or LEAVE_TIMEOUT)
   else
     if part == "body" then raw_pcall(frames.shielded, leave_if_unused, block, failure) end
-    if not block.stays then raw_pcall(frames.shielded, block.stay, block, reason) end
+    if not block.stays then raw_pcall(frames.shielded, block.stay, block, reason, part == "body") end
   end
   -- That includes a host that somebody else has drained.
   local is_out = block.stays or was_out

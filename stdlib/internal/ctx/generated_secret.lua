@@ -101,10 +101,11 @@ end
 ---@param problem string
 ---@param if_lost string
 local function refuse(path, problem, if_lost)
-  fail("answer.needed", ('the question "%s" needs an answer: the run has generated this secret, but %s.\n'
+  local message = ('the question "%s" needs an answer: the run has generated this secret, but %s.\n'
     .. "Continue as the user and on the machine that generated it. Or put its value into a file with mode 0600, and"
     .. " that file in place of FILE:\n%sInstead of file:FILE, you can give env:NAME, command:PROGRAM or input. If the"
-    .. " value is lost, %s"):format(path, problem, answers.commands(path, { "file:FILE" }), if_lost))
+    .. " value is lost, %s"):format(path, problem, answers.commands(path, { "file:FILE" }), if_lost)
+  error(native.new_error("answer.needed", message, { detail = { internal = { names_question = true } } }), 0)
 end
 
 --- The value that the operator gives with --answer, as a reference.

@@ -25,7 +25,7 @@ local function planned_fact(path, fn, assume)
   if ok then ok, value = raw_pcall(native.plain_data, value) end
   if ok then
     if behind then
-      native.plan_remark(path, "as read before change ", behind)
+      planned.remark_stale(path, "as read before change ", behind)
       native.rely_on(behind)
     end
     return value
@@ -33,7 +33,7 @@ local function planned_fact(path, fn, assume)
   local stop = planned.passing(value, behind)
   if not stop or assume == nil then raw_error(stop or value, 0) end
   if not planned.is_unknown(value) then planned.tell(path, "unknown now, because " .. stop.message, nil, behind) end
-  native.plan_remark(path, "fact assumed: " .. native.describe(assume))
+  planned.remark_stale(path, "fact assumed: " .. native.describe(assume))
   return assume
 end
 
@@ -81,15 +81,17 @@ end
 
 local WORDS = { yes = "holds now", no = "does not hold now" }
 
---- What to do after a refusal. A plan leaves no run to resume; host/cli/run/advice.cpp knows a plan by these
---- last words.
-local function way_on(of_run)
-  return ", then " .. (planned.lists_changes() and "plan again" or of_run)
+--- Raises a refusal whose message ends with what to do. A plan leaves no run to resume, so the declared advice does not
+--- fit there.
+local function refuse_with(code, message, next_of_run)
+  if not planned.lists_changes() then fail(code, message .. ", then " .. next_of_run) end
+  local detail = { internal = { hints = { advice = "" } } }
+  raw_error(native.new_error(code, message .. ", then plan again", { detail = detail }), 0)
 end
 
 local function fail_precondition(path, seen)
-  fail("procedure.require", 'the precondition "' .. path .. '" does not hold' .. seen_text(seen)
-    .. "; nothing that depends on it was started. Find out why before you correct it" .. way_on("resume or run again"))
+  refuse_with("procedure.require", 'the precondition "' .. path .. '" does not hold' .. seen_text(seen)
+    .. "; nothing that depends on it was started. Find out why before you correct it", "resume or run again")
 end
 
 recorded.fail_precondition, recorded.boolean_answer = fail_precondition, boolean_answer
@@ -144,9 +146,8 @@ function recorded.guard(name, fn, body, options)
   local path = frames.path(name)
   local function ask() return boolean_answer("the guard", name, fn()) end
   local function refuse(change, seen)
-    fail("procedure.guard", 'the guard "' .. path .. '" does not allow ' .. change .. seen_text(seen)
-      .. "; nothing was sent. Make its condition true" .. way_on(run.mode == "rollback" and "resume with --rollback"
-      or "resume"))
+    refuse_with("procedure.guard", 'the guard "' .. path .. '" does not allow ' .. change .. seen_text(seen)
+      .. "; nothing was sent. Make its condition true", run.mode == "rollback" and "resume with --rollback" or "resume")
   end
   local function check(change)
     native.internal("engine/replay/calls").note_turn()

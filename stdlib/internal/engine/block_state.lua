@@ -180,7 +180,8 @@ end
 
 --- Records why the state stays in effect, for the report and `show`.
 ---@param reason string
-function Block:stay(reason)
+---@param is_of_body boolean?  the reason is a failure or a stop inside it
+function Block:stay(reason, is_of_body)
   if not self:open_rounds()[1] then
     if self:is_pending() then self:record_pending("ran") end
     return
@@ -194,7 +195,8 @@ function Block:stay(reason)
   end
   local is_in_doubt = (self:open_rounds()[1].leave or {}).changed
   self:record_pending("failed", native.new_error("procedure.in_effect", ('"%s" %s in effect, because %s')
-    :format(self.name, is_in_doubt and "may still be" or "stays", reason)))
+    :format(self.name, is_in_doubt and "may still be" or "stays", reason),
+    { detail = is_of_body and { is_of_body = true } or nil }))
 end
 
 ---@return boolean

@@ -78,7 +78,10 @@ function ending.check(fleet)
   if cause and LACKS_SUPPLIES[cause.code] then
     text = text .. "\nA pod has no agent, and only the keys, files and secrets that the inventory or --with names"
   end
-  error(native.new_error("group.failed", text, { cause = cause, maybe_applied = false }), 0)
+  local errors = native.internal("front/text").map(failures, function(failure) return failure.error end)
+  local hints = native.internal("operator/messages").joined_hints(errors)
+  error(native.new_error("group.failed", text,
+    { cause = cause, maybe_applied = false, detail = hints and { internal = { hints = hints } } }), 0)
 end
 
 --- When all shards are "done" or "rolled_back": the list of their results, nil if none has one; and one error for all

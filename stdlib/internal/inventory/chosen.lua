@@ -53,9 +53,11 @@ local function selected()
   if known and known.whole == chosen.whole() and known.limit == limit then return known end
   local names = chosen.whole():names(limit)
   if #names == 0 then
+    local hints = { advice = "add hosts to it, or name another inventory with --inventory" }
+    local detail = not limit and { internal = { hints = hints } } or nil
     error(native.new_error("inventory.limit", limit
       and "the limit " .. native.describe(limit) .. " selects none of the hosts of " .. path
-      or "the inventory " .. path .. " has no hosts", { target = path }), 0)
+      or "the inventory " .. path .. " has no hosts", { target = path, detail = detail }), 0)
   end
   known = { whole = chosen.whole(), limit = limit, names = names, rendered = {} }
   return known

@@ -1,6 +1,6 @@
 -- What the reports need to know about an error. It should be in the error's `detail`, or in `detail.internal`, which
--- journals and JSON omit. Only this module reads messages (`tools/lint wording`): those that Lua, a binding or a
--- library has worded, and those that come from a journal, as all of a fleet's do. Do not add to these.
+-- journals and JSON omit. Only this module reads the messages of current errors (`tools/lint wording`): those that
+-- Lua, another program, a binding or a library has worded. Do not add to these.
 local native = ...
 
 local plain_calls = native.internal("front/plain_calls")
@@ -17,6 +17,38 @@ local function has(whole, part) return whole:find(part, 1, true) ~= nil end
 ---@param one table  an error
 ---@return table
 function messages.internal(one) return type(one.detail) == "table" and one.detail.internal or {} end
+
+--- The part of `detail.internal` that the last record of a process keeps, for `report` and for a fleet's coordinator.
+---@class history.Hints
+---@field advice string?  replaces the declared one; "": the message has it
+---@field says_nothing_done true?  the message says that nothing was changed or undone
+---@field ended_blocks string[]?  the message says that somebody has ended them
+
+---@param one table  an error, or its record
+---@return history.Hints
+function messages.hints(one) return rawget(one, "hints") or messages.internal(one).hints or {} end
+
+--- The hints of an error whose message has those of these errors. It has an advice of its own.
+---@param errors table[]
+---@return history.Hints?
+function messages.joined_hints(errors)
+  local all = {}
+  for _, hints in ipairs(text.map(errors, messages.hints)) do
+    all.says_nothing_done = all.says_nothing_done or hints.says_nothing_done
+    if hints.ended_blocks then all.ended_blocks = text.append(all.ended_blocks or {}, hints.ended_blocks) end
+  end
+  return next(all) and all
+end
+
+--- The failed items of a fan-out; nil: the error is another one.
+---@param one table
+---@return { item: string, error: string, code: string? }[]?
+function messages.failed_items(one)
+  local items = one.code == "group.failed" and (one.detail or {}).items
+  return items and text.map(items, function(item)
+    return type(item.error) == "string" and item.code ~= "procedure.skipped" and item
+  end) or nil
+end
 
 --- What an error says, with its operation and its place.
 ---@param one table
@@ -36,10 +68,12 @@ function messages.both(first, second, cause)
   for name, value in pairs(type(second.detail) == "table" and second.detail or {}) do detail[name] = value end
   local outcome = code == "procedure.refused" and "was refused"
     or (code == "answer.needed" or detail.obstacles) and "needs a decision" or "failed, too"
+  local items = messages.failed_items(first) or {}
   local parts = { code = first.code, first = messages.said_by(first),
+    is_single = first.code ~= "group.failed" or #items == 1 and items[1].code ~= "group.failed",
     second = text.join(": ", "The rollback " .. outcome, second.at, messages.said_by(second)) }
   detail.internal = { both = parts, question = messages.internal(second).question,
-    rest = not next(detail) and second.detail or nil }
+    hints = messages.joined_hints { first, second }, rest = not next(detail) and second.detail or nil }
   local both = native.new_error(second.code, ("%s [%s]\n%s"):format(parts.first, parts.code, parts.second),
     { detail = detail, maybe_applied = second.maybe_applied, target = second.target, cause = cause })
   both.at = first.at
@@ -115,20 +149,6 @@ function messages.error_lines(one)
   return text.append(text.lines(message), output)
 end
 
---- True if the stored error of a run has the whole error of this step: as its own, or in the line of an item.
----@param shown table?
----@param step table
----@return boolean
-function messages.covers(shown, step)
-  if not shown then return false end
-  local whole, message = ("%s\n"):format(shown.message), step.error.message or ""
-  if whole == message .. "\n" then return true end
-  local is_one_of_both = has(whole, "\nThe rollback ") and (has(whole, ("%s [%s]\n"):format(message, step.error.code))
-    or step.is_undo and has(whole, ": " .. message .. "\n"))
-  return is_one_of_both
-    or text.map(step.own_parts, function(item) return has(whole, ("  %s: %s\n"):format(item, message)) end)[1] ~= nil
-end
-
 --- The advice of an error, unless it is for plain scripts or says nothing new.
 ---@param one ending.Error
 ---@param advice string
@@ -141,13 +161,6 @@ function messages.useful_advice(one, advice, is_rolled_back)
   return advice
 end
 
---- True if a block stays in effect only because of a failure inside it (engine/block_state.lua).
----@param one table  the stored error of its clean-up
----@return boolean
-function messages.blames_body(one)
-  return one.code == "procedure.in_effect" and has(one.message, " inside it") and not one.message:find(" is pending$")
-end
-
 --- The host whose name cannot be resolved (bindings/net/resolver.cpp).
 ---@param message string
 ---@param hosts string[]
@@ -158,19 +171,7 @@ function messages.unresolved_host(message, hosts)
   end)[1]
 end
 
---- See rollback/first_questions.lua.
----@param message string
----@param block string
----@return boolean
-function messages.says_block_has_ended(message, block)
-  return has(message, ('Somebody has ended "%s"'):format(block))
-end
-
----@param message string
----@return boolean
-function messages.says_nothing_was_done(message) return message:find("Nothing was [cu]") ~= nil end
-
---- Libraries say so; host/cli/run/advice.hpp has the same words.
+--- Libraries say so; host/cli/run/advice.cpp has the same words.
 ---@param message string
 ---@return boolean
 function messages.advises_abandon(message) return has(message, "End this run with `opshost abandon") end
@@ -190,10 +191,6 @@ function messages.has_position(one) return (one.message or ""):find("^%S+%.lua:%
 ---@return boolean
 function messages.has_stdout(one) return has(one.message or "", "; stdout: ") end
 
----@param message string  of a fan-out
----@return boolean
-function messages.has_one_item(message) return message:find("^1 item of [^\n]*\n[^\n]*$") ~= nil end
-
 --- See tell_progress in fan_out.lua.
 ---@param one ending.Error
 ---@return string
@@ -212,9 +209,5 @@ function messages.name_group(stop, name) stop.message = stop.message:gsub("a gro
 ---@param one table
 ---@return boolean
 function messages.lacks_file(one) return has(one.message, "No such file") end
-
----@param line string
----@return string?  the first name in quotes
-function messages.subject_of(line) return line:match('"([^"]*)"') end
 
 return messages

@@ -63,15 +63,10 @@ end
 ---@param path string?  the current step, whose own reads count too
 ---@return boolean
 local function has_stale_values(path)
+  if native.internal("plan/notes").has_stale_value then return true end
   for _, entry in ipairs(native.plan_table().entries) do
-    local said = entry.text or ""
-    if entry.kind == "read" then
-      local is_used = entry.path == nil or entry.path == path
-      if is_used and (not entry.local_file or may_be_rewritten(entry.local_file)) then return true end
-    elseif entry.kind == "note" and (text.starts(said, "as read before") or text.starts(said, "its result is")
-      or said:find("^%l+ assumed: ")) then
-      return true
-    end
+    local is_used = entry.kind == "read" and (entry.path == nil or entry.path == path)
+    if is_used and (not entry.local_file or may_be_rewritten(entry.local_file)) then return true end
   end
   return false
 end

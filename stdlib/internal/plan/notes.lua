@@ -44,6 +44,8 @@ local notes = {
   ---@type table<string, string>  the kinds of the parameters that are not booleans, by their flags
   takes_value = {},
   downloads = 0,
+  --- True once the script has got a value that may be another one in the run.
+  has_stale_value = false,
   --- The number of planned edits that a run does not repeat.
   unrepeatable_edits = 0,
   ---@type plan.Resume?  only in the plan of a resume

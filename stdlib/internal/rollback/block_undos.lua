@@ -114,7 +114,7 @@ end
 local function enter(block)
   local ok, failure = raw_pcall(block.enter, block)
   if not ok then
-    raw_pcall(frames.shielded, block.stay, block, "the rollback has stopped before the undos inside it")
+    raw_pcall(frames.shielded, block.stay, block, "the rollback has stopped before the undos inside it", true)
     raw_error(failure, 0)
   end
   block.has_worked, entered[#entered + 1] = true, block

@@ -43,6 +43,7 @@ local function question_of(block)
   if no_return.has_ended_by_hand(block) then
     question.text = ('%sSomebody has ended "%s". The undos may discard what has happened since.\n')
       :format(question.text, block.path)
+    question.hints = { ended_blocks = { block.path } }
   end
   return question
 end

@@ -182,9 +182,9 @@ local function check_point_of_no_return()
   -- A clean-up of the replay may have passed the point.
   local is_allowed, refusal = native.pcall(native.check_rollback_allowed)
   if is_allowed then return nil end
-  if not native.is_error(refusal) or refusal.code ~= "procedure.no_return" or not are_points_skipped() then
-    error(refusal, 0)
-  end
+  if not native.is_error(refusal) or refusal.code ~= "procedure.no_return" then error(refusal, 0) end
+  refusal.detail = { internal = { hints = { says_nothing_done = true } } }
+  if not are_points_skipped() then error(refusal, 0) end
   return refusal
 end
 

@@ -16,6 +16,15 @@ local function notes() return native.internal("plan/notes") end
 --- True in the plan of a run or a resume, and in that of a rollback after its replay.
 function planned.lists_changes() return native.is_plan() and run.mode ~= "settle" end
 
+--- A remark about a value that the script gets, and that may be another one in the run.
+---@param path string
+---@param remark string
+---@param behind integer?  see native.plan_remark
+function planned.remark_stale(path, remark, behind)
+  notes().has_stale_value = true
+  native.plan_remark(path, remark, behind)
+end
+
 function planned.is_unknown(failure)
   return native.is_stop(failure) and failure.code == "plan.unknown"
 end

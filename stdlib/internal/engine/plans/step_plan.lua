@@ -16,7 +16,7 @@ local function value_of(step, value)
   -- If the procedure needs the value that the site's `run` lacks, the plan must fail as the run would.
   if step.options.has_site_action and not step.options.done and type(value) == "nil" then return nil end
   if step.options.assume ~= nil then
-    native.plan_remark(step.path, "value assumed: " .. native.describe(step.options.assume))
+    planned.remark_stale(step.path, "value assumed: " .. native.describe(step.options.assume))
     return step.options.assume
   end
   -- Use type(), because comparing an unknown with nil raises.
@@ -69,7 +69,7 @@ local function uncertain(result, behind, only_value)
   local function tell()
     if told then return end
     told = true
-    native.plan_remark(result.path, "its result is used as before change ", behind)
+    planned.remark_stale(result.path, "its result is used as before change ", behind)
     native.rely_on(behind)
   end
   return setmetatable({}, {

@@ -1,8 +1,8 @@
 -- An HTML page in which no text of a server can become markup: markup is a literal format, and text is its argument.
 local native = ...
 
-local messages = native.internal("operator/messages")
 local Run = native.internal("journal/run")
+local stored_messages = native.internal("journal/stored_messages")
 
 ---@class report.Html
 ---@field run history.Run
@@ -68,7 +68,7 @@ end
 ---@param step table
 function Html:step_error(step)
   for message, shown in pairs(self.shown_errors) do
-    if #message <= self.longest and messages.covers(shown, step) then
+    if #message <= self.longest and stored_messages.covers(shown, step) then
       self:add('<p class="note">Its error is at the top of the page [%s]</p>\n', step.error.code or "")
       return
     end

@@ -46,7 +46,8 @@ return function(folder, options)
       lines_of(blocking), options.has_changed and "" or "Nothing was changed. ", advice,
       options.rolls_back and "" or other_way),
       { detail = { later_runs = ids, are_foreign = options.obstacles and true,
-        internal = { roll_back_first = can_roll_back and blocking[1].id or nil },
+        internal = { roll_back_first = can_roll_back and blocking[1].id or nil,
+          hints = not options.has_changed and { says_nothing_done = true } or nil },
         blocks_resume = options.obstacles ~= nil or blocks_resume(folder, options) or nil } }), 0)
   end
   native.warn(risk .. lines_of(found))

@@ -22,6 +22,7 @@ local text = native.internal("front/text")
 ---@field lines string[]
 ---@field count integer  of the commands
 ---@field is_of_engine boolean?  the journal may show more such questions
+---@field first_path string?  of the question, if the report begins with it
 
 ---@class ending.Failure
 ---@field lines string[]
@@ -39,7 +40,7 @@ local LONGEST_CALL, KEPT_OF_CALL = 400, 80
 ---@return boolean
 local function has(whole, part) return whole:find(part, 1, true) ~= nil end
 
-local error_lines = messages.error_lines
+local error_lines, failed_items = messages.error_lines, messages.failed_items
 
 --- The error of the step in which an item has failed. The error of a fan-out has only its first line.
 ---@param failed_steps table<string, table[]>  by each part of their paths
@@ -91,16 +92,6 @@ local function group_lines(groups, indent)
   end
   lines[#lines + 1] = #groups > MOST_NAMED and ("%sand %d more errors"):format(indent, #groups - MOST_NAMED) or nil
   return lines
-end
-
---- nil: the error is not that of a fan-out.
----@param one ending.Error
----@return table[]?
-local function failed_items(one)
-  local items = one.code == "group.failed" and (one.detail or {}).items
-  return items and text.map(items, function(item)
-    return type(item.error) == "string" and item.code ~= "procedure.skipped" and item
-  end) or nil
 end
 
 --- The error of procedure/failed_hosts.lua, with the hosts that have failed alike in one line.
@@ -203,6 +194,7 @@ local function split_question(one)
   local answers = { lines = { unpack(lines, last + 1) }, count = question.commands,
     is_of_engine = question.is_of_engine }
   if one.cause and question.only_repeats_cause then return one.cause, answers end
+  answers.first_path = not messages.internal(one).both and question.path or nil
   return { code = "script.error", message = table.concat(lines, "\n", 1, last), is_question = true }, answers
 end
 
@@ -263,8 +255,7 @@ local function describe_both(run, facts)
   local code, first = parts.code, native.redact(parts.first)
   local undo = run.step[facts.step] and run.step[facts.step].is_undo and run.step[facts.step]
   local step, one = run.step[facts.first_step or not undo and facts.step], { code = code, message = first }
-  local is_single = code ~= "group.failed" or messages.has_one_item(first)
-  if is_single and step and step.error and has(first, step.error.message) then one = step.error end
+  if parts.is_single and step and step.error and has(first, step.error.message) then one = step.error end
   local lines = error_lines(one)
   lines[1] = "opshost: " .. text.join(": ", facts.at, lines[1])
   if step then add_step(lines, run, step, facts, {}) end

@@ -10,6 +10,7 @@ local next_commands = native.internal("operator/next_commands")
 local Run = native.internal("journal/run")
 local shortlist = native.internal("operator/ending/shortlist")
 local step_kind = native.internal("step_kind")
+local stored_messages = native.internal("journal/stored_messages")
 local text = native.internal("front/text")
 
 ---@class ending.Facts  from host/cli/run/failure_report.cpp and ending_text in host/cli/session.cpp
@@ -39,6 +40,7 @@ local text = native.internal("front/text")
 ---@field is_terminal boolean
 
 local MOST_NAMED = 10
+local IRREVERSIBLE, NOT_RESTORED = "Undone, but irreversible:", "Not restored:"
 
 --- Advice by error code where the declared one is for plain scripts. false: the next commands say it all.
 local ADVICE = {
@@ -92,7 +94,7 @@ local function owed_errors(run, step)
   for _, cleanup in ipairs(run.owed) do
     local name = step_kind.left_block(cleanup.path) or cleanup.path
     local failure = cleanup.error and step ~= step_kind.of_block(name, "verify")
-      and not messages.blames_body(cleanup.error)
+      and not stored_messages.blames_body(cleanup.error)
       and { code = cleanup.error.code, message = cleanup.error.message or "", detail = cleanup.error.detail }
     if failure and (failure.detail or {}).has_ended then
       failure, lines[#lines + 1] = nil, ('"%s" is no longer in effect: somebody else has ended it'):format(name)
@@ -104,19 +106,6 @@ local function owed_errors(run, step)
   return lines
 end
 
---- What a person has changed at the prompt of a failed step.
----@param run history.Run
----@param facts ending.Facts
----@return string[]
-local function typed_lines(run, facts)
-  local lines = text.map(facts.has_ended_rollback and run:records_of("shell", "intent") or {}, function(record)
-    if record.k == "shell" then return "  !" .. native.printable(record.line) end
-    return run.change[record.id].sent and "  " .. run.change[record.id].call
-  end)
-  if not lines[1] then return lines end
-  return text.append({ "What was typed at the repair prompt is not rolled back; undo it by hand:" }, lines)
-end
-
 ---@param title string
 ---@param entries string[]
 ---@return string[]  empty without entries
@@ -125,13 +114,18 @@ local function section(title, entries)
   return lines[1] and text.append({ title }, lines) or lines
 end
 
+--- What a person has changed at the prompt of a failed step.
 ---@param run history.Run
+---@param facts ending.Facts
 ---@return string[]
-local function not_restored_lines(run) return section("Not restored:", run:not_restored_lines()) end
-
----@param run history.Run
----@return string[]
-local function irreversible_lines(run) return section("Undone, but irreversible:", run:irreversible_lines()) end
+local function typed_lines(run, facts)
+  local records = facts.has_ended_rollback and run:records_of("shell", "intent") or {}
+  return section("What was typed at the repair prompt is not rolled back; undo it by hand:",
+    text.map(records, function(record)
+      if record.k == "shell" then return "!" .. native.printable(record.line) end
+      return run.change[record.id].sent and run.change[record.id].call
+    end))
+end
 
 --- ", except for ...": refers to the lists above it that have changes which are still in place.
 ---@param run history.Run
@@ -150,7 +144,7 @@ end
 ---@param has_hosts boolean
 ---@return string[]
 local function state_lines(run, facts, has_hosts)
-  local lines, cleanups, message = {}, {}, facts.error and facts.error.message or ""
+  local lines, cleanups, said_ended = {}, {}, messages.hints(facts.error or {}).ended_blocks or {}
   local lists_doubts = facts.is_terminal and facts.error and not (has_hosts or facts.rolling_back or run.rolled_back)
   add_list(lines, "Also in doubt: ", text.map(lists_doubts and run.steps or {}, function(step)
     local is_own = step.is_undo or step_kind.is_cleanup(step.path)
@@ -170,7 +164,7 @@ local function state_lines(run, facts, has_hosts)
     local block = step_kind.left_block(cleanup.path)
     if not block then
       table.insert(cleanups, cleanup.path)
-    elseif not text.find(ended, block) and not messages.says_block_has_ended(message, block) then
+    elseif not text.find(ended, block) and not text.find(said_ended, block) then
       local is_in_ended_block = text.map(ended, function(outer) return text.starts(block, outer .. "/") end)[1]
       table.insert(is_in_ended_block and unchecked or in_effect, block)
     end
@@ -184,7 +178,8 @@ local function state_lines(run, facts, has_hosts)
   for _, work in ipairs(run.pending) do
     lines[#lines + 1] = ('Pending: "%s", skipped by %s'):format(work.path, work.by)
   end
-  return text.append(text.append(lines, irreversible_lines(run)), not_restored_lines(run))
+  text.append(lines, section(IRREVERSIBLE, run:irreversible_lines()))
+  return text.append(lines, section(NOT_RESTORED, run:not_restored_lines()))
 end
 
 ---@param run history.Run
@@ -245,7 +240,7 @@ end
 ---@param answers ending.Answers
 ---@param commands history.Command[]
 local function add_answers(lines, run, facts, named, answers, commands)
-  local asked, base = next_commands.asked(run, messages.subject_of(lines[1]))
+  local asked, base = next_commands.asked(run, answers.first_path)
   local answer_lines, left_out, count = answers.lines, {}, answers.count
   if base and facts.kind ~= "refusal" and answers.is_of_engine then
     -- After `retry` and `skip`, the rollback is needed more often than a third answer.
@@ -300,7 +295,7 @@ local function add_ending(lines, run, facts, failure, has_hosts)
       run.owed[1] and " Run its pending clean-ups: " .. command.plain("cleanup", run.id) or ""))
   end
   local is_untouched = facts.tried_rollback and not facts.rolling_back
-  if is_untouched and not messages.says_nothing_was_done(message) then add("Nothing was undone.") end
+  if is_untouched and not messages.hints(facts.error or {}).says_nothing_done then add("Nothing was undone.") end
   if failure and failure.answers then return add_answers(lines, run, facts, named, failure.answers, commands) end
   local confirmation = failure and failure.error.code == "answer.needed" and confirming_line(facts, failure.error)
   if confirmation then return add(confirmation) end
@@ -357,12 +352,12 @@ LINES["end"] = function(run, facts)
       facts.is_terminal and MOST_NAMED or nil)))
   end
   add_list(lines, named .. " is rolled back. It has left out the steps without an `undo`: ", facts.not_undone)
-  text.append(lines, irreversible_lines(run))
+  text.append(lines, section(IRREVERSIBLE, run:irreversible_lines()))
   if facts.rolled_back and facts.by_hand[1] then
     lines[#lines + 1] = ("%s is rolled back, except for manual steps: %s. Undo them by hand"):format(named,
       quoted(facts.by_hand))
   end
-  local left = text.append(typed_lines(run, facts), not_restored_lines(run))
+  local left = text.append(typed_lines(run, facts), section(NOT_RESTORED, run:not_restored_lines()))
   if left[1] then text.append(text.append(lines, left), { named .. " is rolled back" .. exceptions(run, facts) }) end
   if run.owed[1] then
     local runnable = text.map(run.owed, function(one) return not ((one.error or {}).detail or {}).is_unreached end)

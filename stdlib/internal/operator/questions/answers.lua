@@ -137,8 +137,8 @@ function answers.refuse(asked)
     :format(answers.valid_text(asked), has_placeholder and "Put yours in place of ANSWER" or "Answer with",
       answers.commands(asked.path, choices))
   local message = ('the question "%s" needs an answer: %s\n%s'):format(asked.path, asked.shown or asked.text, ending)
-  local question = { answer_lines = #text.lines(ending), commands = #choices }
-  error(native.new_error("answer.needed", message, { detail = { internal = { question = question } } }), 0)
+  local internal = { names_question = true, question = { answer_lines = #text.lines(ending), commands = #choices } }
+  error(native.new_error("answer.needed", message, { detail = { internal = internal } }), 0)
 end
 
 return answers

@@ -19,6 +19,7 @@ local doubt = {
 ---@field text string?  default: its state, and what the step has sent
 ---@field failure any  of the attempt that has just lost a reply
 ---@field frame table?  of a question that belongs to no step: that of its host
+---@field hints history.Hints?  about its text
 ---@field in_tests string?  the answer in an offline test, which may be older than the question
 
 -- Most runs ask nothing.
@@ -124,21 +125,20 @@ function doubt.was_asked(path)
 end
 
 local function refuse_without_terminal(step, question, shown, has_unused_answer)
-  if question.option == "reopened" then doubt.awaits_reopened = true end
-  if question.option ~= "reopened" then notes.asked_about(step.path):set(true) end
+  if question.option == "reopened" then doubt.awaits_reopened = true else notes.asked_about(step.path):set(true) end
   local base = next_command()
   local stored = { command = native.internal("operator/command").line(base) }
   for _, name in ipairs { "path", "key", "step_key", "option", "choices", "meanings", "has_failed" } do
     stored[name] = question[name]
   end
-  notes.unanswered(question.key):append({ question = stored,
-    in_doubt = run.options.in_doubt }, true)
+  notes.unanswered(question.key):append({ question = stored, in_doubt = run.options.in_doubt }, true)
   -- The error stops the parallel hosts, whose questions belong in the same report.
   if run.resuming then native.internal("process/lanes").await_questions() end
   local lines, _, count = native.internal("operator/offers").lines({ question }, base)
   local ending = table.concat(lines, "\n")
   local internal = { question = { answer_lines = #text.lines(ending), commands = count, is_of_engine = true,
-    only_repeats_cause = decision.is_plain(question) and not has_unused_answer } }
+    path = question.path, only_repeats_cause = decision.is_plain(question) and not has_unused_answer },
+    hints = question.hints }
   raw_error(native.new_error("answer.needed", shown .. ending,
     { cause = question.failure, detail = { internal = internal } }), 0)
 end

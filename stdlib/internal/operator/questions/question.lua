@@ -64,11 +64,7 @@ end
 ---@param choices string[]
 ---@return procedure.Question
 function question.with_choices(path, text, choices)
-  local function read(line)
-    for _, choice in ipairs(choices) do
-      if line == choice then return choice end
-    end
-  end
+  local function read(line) return native.internal("front/text").find(choices, line) end
   return { path = path, kind = "choose", text = text, prompt = table.concat(choices, "/") .. "? ", read = read,
     choices = choices }
 end
@@ -198,8 +194,8 @@ function question.confirm(name, options)
   local path = question.path_of(name)
   local answer = ask({ path = path, kind = "confirm", text = options.text, prompt = "[y/N] ", read = yes_or_no,
     choices = { "yes", "no" }, is_perishable = true, is_danger = options.is_danger }, "yes") or "yes"
-  if answer == "yes" then return true end
-  refuse_after_no(path)
+  if answer ~= "yes" then refuse_after_no(path) end
+  return true
 end
 
 function question.choose(name, options)
@@ -212,9 +208,7 @@ function question.choose(name, options)
   return ask(asked, asked.default or options.assume)
 end
 
-local function any_line(line)
-  if line ~= "" then return line end
-end
+local function any_line(line) return line ~= "" and line or nil end
 
 function question.input(name, options)
   local path = question.path_of(name)
@@ -234,9 +228,7 @@ function question.ask_early(mark)
   if mark.kind == "input" then asked.prompt, asked.read = "> ", any_line end
   local record = native.answer(asked.path)
   if record and not (mark.kind == "confirm" and record.value == "no") or early_answers[asked.path] then return end
-  local answer = given_answer(asked)
-  if answer == nil and not native.has_terminal() then answers.refuse(asked) end
-  answer = answer or ask_until(asked)
+  local answer = question.decide(asked)
   early_answers[asked.path] = { text = asked.text, answer = answer }
   if mark.kind == "confirm" and answer == "no" then refuse_after_no(asked.path) end
 end

@@ -152,12 +152,7 @@ function repair.record_shell_line(line)
   native.record("shell", { path = open.step.path, line = line })
 end
 
-local function names_of(values)
-  local names = {}
-  for name in pairs(values) do names[#names + 1] = name end
-  table.sort(names)
-  return table.concat(names, ", ")
-end
+local function names_of(values) return table.concat(native.internal("front/text").keys(values), ", ") end
 
 --- Fills the environment of the prompt. Returns what it is about; nil: the run was stopped meanwhile.
 function repair.fill(environment)

@@ -46,14 +46,19 @@ function skips.open_try(frame, is_reopened)
   return run.mode == "run" and frame and frame.path or nil
 end
 
+---@param path string  of an item
+---@return boolean
+local function owes_cleanup(path)
+  return text.map(native.owed_cleanups(), function(cleanup) return text.starts(cleanup, path .. "/") end)[1] ~= nil
+end
+
 --- The skipped items that a rollback leaves pending, in the order of the script.
 ---@return procedure.SkippedItem[]
 function skips.items_to_undo()
   return text.map(skips.items, function(item)
     local prefix = item.path .. "/"
-    local has_cleanup = text.map(native.owed_cleanups(), function(path) return text.starts(path, prefix) end)[1]
     local has_open_undo = text.find(native.recorded_steps(step_kind.undo_of(prefix)), false, "finished")
-    return (has_cleanup or has_open_undo or replay.steps_with_work(prefix)[1]) and item
+    return (owes_cleanup(item.path) or has_open_undo or replay.steps_with_work(prefix)[1]) and item
   end)
 end
 
@@ -93,15 +98,6 @@ function skips.leaves_out_item(path, name)
     and not native.has_steps_within(path) and not replay.expects_within(path) or false
 end
 
----@param path string  of an item
----@return boolean
-local function has_forward_work(path)
-  for _, cleanup in ipairs(native.owed_cleanups()) do
-    if cleanup:sub(1, #path + 1) == path .. "/" then return true end
-  end
-  return native.reopened_within(path)[1] ~= nil
-end
-
 --- Later steps and their undos may need what a finished item has returned or stored. So its function runs on the values
 --- of the journal, with every call to a server refused.
 ---@param frame table
@@ -109,7 +105,8 @@ end
 ---@return boolean has_returned
 ---@return any value
 local function replay_offline(frame, fn)
-  if not skips.finished_items[frame.path] or run.mode == "run" and has_forward_work(frame.path) then return false end
+  if not skips.finished_items[frame.path] then return false end
+  if run.mode == "run" and (owes_cleanup(frame.path) or native.reopened_within(frame.path)[1]) then return false end
   frame.is_left_out, frame.uses = true, {}
   local ok, value = native.pcall(frames.scoped, { uses = {} }, fn)
   frame.is_left_out = nil
@@ -159,10 +156,7 @@ local OF_CHECK = { ["procedure.require"] = true, ["procedure.goal"] = true }
 ---@return boolean
 local function has_changed_host(frame)
   while frame.parent and frame.parent.item_host do frame = frame.parent end
-  for _, step in ipairs(native.recorded_steps(frame.path .. "/")) do
-    if step.changed then return true end
-  end
-  return false
+  return text.find(native.recorded_steps(frame.path .. "/"), true, "changed") ~= nil
 end
 
 --- False if the cause may be elsewhere, so that the next host would meet it, too: "the other servers are healthy".
