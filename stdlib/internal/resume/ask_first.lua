@@ -88,8 +88,7 @@ function ask_first.ask(list)
   local missing
   for _, one in ipairs(list) do
     local step = one.step or { path = one.question.path, frame = one.question.frame }
-    local ok, answer = native.pcall(doubt.ask_early, step, one.question)
-    if native.is_stop(answer) then error(answer, 0) end
+    local ok, answer = frames.catch(doubt.ask_early, step, one.question)
     if ok and answer == "stop" then doubt.end_run(one.question) end
     if not ok and native.to_error(answer).code ~= "answer.needed" then run.abort(answer) end
     missing = missing or not ok and answer

@@ -91,8 +91,7 @@ end
 local function abort_unless_confirmed(question, ...)
   turns:await("", "the answer about the edited script")
   if run.aborted then error(run.aborted, 0) end
-  local _, failure = native.pcall(turns.take, turns, "", "the answer about the edited script", question, ...)
-  if native.is_stop(failure) then error(failure, 0) end
+  local _, failure = frames.catch(turns.take, turns, "", "the answer about the edited script", question, ...)
   if failure then run.refuse("the edited script needs a confirmation", failure) end
 end
 

@@ -2,7 +2,7 @@
 -- journal. A resume always deletes it, because it may contain private data.
 local native = ...
 
-local raw_pcall, raw_error = native.pcall, error
+local frames = native.internal("process/frame")
 
 local HERE = "this machine > "
 
@@ -24,8 +24,8 @@ function leftovers.delete()
     local path = declared.is_staged and not is_local and change.arguments[declared.path]
     if declared.is_staged and is_local and change.subject:sub(1, #HERE) == HERE and is_own(change) then
       native.globals.require("local")
-      local ok, failure = raw_pcall(native.hidden("local").delete_leftover, change.subject:sub(#HERE + 1), change.key)
-      if not ok and native.is_stop(failure) then raw_error(failure, 0) end
+      local file = change.subject:sub(#HERE + 1)
+      local ok, failure = frames.catch(native.hidden("local").delete_leftover, file, change.key)
       if not ok then native.warn(tostring(failure)) end
     elseif type(path) == "string" then
       native.globals.require("ssh")
@@ -38,7 +38,7 @@ end
 --- Warns of temporary files that may still be left when the run ends.
 function leftovers.tell()
   if not on_hosts then return end
-  local ok, texts = raw_pcall(native.hidden("ssh").missed_leftovers)
+  local ok, texts = native.pcall(native.hidden("ssh").missed_leftovers)
   for _, text in ipairs(ok and texts or {}) do native.warn(text) end
 end
 

@@ -279,16 +279,14 @@ end
 function block_undos.leave_untouched(cause, is_wanted)
   local blocks = text.map(entered, function(block) return (not is_wanted or is_wanted(block)) and block end)
   for i = #blocks, 1, -1 do
-    local block, ok, failure = blocks[i], true, nil
+    local block = blocks[i]
     local was_healthy = block.has_worked and block:phase() == "undoing" and not block:sent_undos()[1]
     if was_healthy and not block:pending_inside() and not native.is_stop(cause) then
-      ok, failure = raw_pcall(block.release, block)
+      frames.catch(block.release, block)
     elseif unused_round.is_due(block, cause) then
       unused_round.record(block)
-      ok, failure = raw_pcall(block.leave, block)
-      if ok then block:set_phase("released") end
+      if frames.catch(block.leave, block) then block:set_phase("released") end
     end
-    if not ok and native.is_stop(failure) then raw_error(failure, 0) end
   end
 end
 

@@ -18,8 +18,7 @@ local difference = {}
 ---@param ... any
 ---@return ensure.Difference
 function difference.probe(fn, ...)
-  local ok, holds, seen, parts = native.pcall(frames.reading, fn, ...)
-  if not ok and native.is_stop(holds) then error(holds, 0) end
+  local ok, holds, seen, parts = frames.catch(frames.reading, fn, ...)
   if not ok then return { failure = native.to_error(holds) } end
   if holds then return {} end
   return { seen = type(seen) == "string" and seen ~= "" and seen or "it has another state", parts = parts }

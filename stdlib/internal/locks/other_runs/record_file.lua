@@ -104,8 +104,7 @@ local parsed = {}
 ---@param json string
 ---@return table|false  false: it is damaged, or of a later format
 local function parse(json)
-  local ok, entry = native.pcall(native.parse_json, json)
-  if not ok and native.is_stop(entry) then error(entry, 0) end
+  local ok, entry = frames.catch(native.parse_json, json)
   if not ok or type(entry) ~= "table" or entry.format ~= 1 or not STATES[entry.state] then return false end
   for _, field in ipairs { "run", "process", "summary", "user", "machine", "time", "host" } do
     if type(entry[field]) ~= "string" then return false end
@@ -149,9 +148,8 @@ local function call(fn, ...) return fn(...) end
 ---@return table? failure
 function record_file.quietly(fn, ...)
   local scope = { uses = { ssh = "observe", ["local"] = "observe" }, step = false, read_only = true }
-  local ok, result = native.pcall(frames.scoped, scope, native.unrecorded or call, fn, ...)
+  local ok, result = frames.catch(frames.scoped, scope, native.unrecorded or call, fn, ...)
   if ok then return result, nil end
-  if native.is_stop(result) then error(result, 0) end
   native.log("debug", "the record of runs on a host is not available: " .. native.to_error(result).message)
   return nil, native.to_error(result)
 end
