@@ -477,6 +477,9 @@ module.record("CleanupOptions", "A clean-up", {
 module.record("GroupOptions", "How a group runs", {
   { "on_error", '"stop"|"collect"', "reaction to the first error of a fiber", default = "stop" },
 })
+module.record("SectionOptions", "A section of a manual", {
+  { "deviation", "string", "how and why its steps differ from the manual" },
+})
 module.record("EachOptions", "How a fan-out runs", {
   { "parallel", "integer", "number of items at the same time", default = group.DEFAULT_PARALLEL },
   { "on_error", '"stop"|"collect"',
@@ -587,6 +590,18 @@ method { "group",
   returns = "any", returns_doc = "the results of fn", waits = true, raises = { "group.failed" },
   doc = "Group steps: their paths begin with its name, and its clean-ups run at its end",
   run = group.group }
+method { "section",
+  params = { { "id", "string", 'its number in the manual or runbook, such as "3.5"' },
+    { "options", "SectionOptions|function", "a deviation from the manual; without one, the body" },
+    { "body", "function?", "the steps of the section" } },
+  returns = "any", returns_doc = "the results of body", waits = true,
+  doc = "Mark steps as a section of a manual. Their paths stay the same",
+  run = function(id, options, body)
+    if (type(options) == "function") == (body ~= nil) then
+      frames.fail("usage.argument", "Context:section takes one function, as its last argument")
+    end
+    return hooked.section(id, body or options)
+  end }
 method { "each",
   params = { { "list", "any[]", "the items; their names must be the same in a resume" },
     { "options", "EachOptions?", "number of parallel items, reaction to errors" },

@@ -234,7 +234,7 @@ function Flow:function_body(expected, has_self)
   local method = expected and expected.call:match("^Context:(.*)")
   -- Where other functions run is not known, unless one of their parameters is the context.
   if expected and method then
-    self.is_replayed = BODIES[method] == expected.path
+    self.is_replayed = BODIES[method] == expected.path or method == "section"
   elseif not expected or expected.call:find("^Ensure:") then
     self.is_replayed = false
   end

@@ -48,4 +48,9 @@ function hooked.step(name, options)
   return hooked.around(name, options, function(own) return steps.without_hooks(name, own) end)
 end
 
+---@param _ string  its id
+---@param body function
+---@return any ...
+function hooked.section(_, body) return body() end
+
 return hooked
