@@ -197,6 +197,7 @@ module.record("Procedure", "A procedure", {
   { "shardable", "boolean", "true: it handles each host independently, so it may run as a fleet: `opshost help fleets`",
     default = false },
   { "forbid_skips", "string", "why --skip-host and --skip-step are refused, such as the risk of two primaries" },
+  { "forbid_until", "string", "why --until is refused, such as a program that must not be ended midway" },
   { "replaceable", "boolean", "true: a new run is safe wherever this one has stopped. Without hosts, it then needs no"
     .. " --if-locked; with hosts, --if-locked also works after an unrepeatable change", default = false },
   { "needs_journal_copy", "boolean", "false: the run continues if the machine of `journal_copy` does not answer, as a"

@@ -8,6 +8,7 @@ local frames = native.internal("process/frame")
 local fan_out = native.internal("fan_out")
 local held = native.internal("process/held_locks")
 local hook_errors = native.internal("engine/hook_errors")
+local hooked = native.internal("engine/hooked")
 local params = native.internal("library/params")
 local pause = native.internal("operator/questions/pause")
 local planned = native.internal("engine/plans/planned")
@@ -275,6 +276,7 @@ end
 function group.call(name, given)
   local definition = definitions.of(native.globals.require(name), name)
   native.check_callee_uses(definition.uses)
+  pause.check_allowed(definition)
   local p = params.from_table(definition, given)
   if run.definition.makes_changes and not run.resuming then native.internal("engine/host_names")(definition, p) end
   reach_hosts(definitions.targets(definition, p, true))
@@ -284,7 +286,8 @@ function group.call(name, given)
     if hook_errors.has_caught() then hook_errors.raise(frames.path(name)) end
     return ...
   end
-  return after_call(frames.within(name, definition.run, scope, definitions.context, params.strict(definition, p)))
+  return after_call(frames.within(name, hooked.procedure, scope, definition.run, definitions.context,
+    params.strict(definition, p)))
 end
 
 return group

@@ -1,4 +1,5 @@
--- The steps of a script, with the hooks of site.lua around them. Most sites have none, and never load step_hooks.lua.
+-- The steps, sections and procedures of a script, with the hooks of site.lua around them. Most sites have none, and
+-- never load the code for hooks.
 local native = ...
 
 local frames = native.internal("process/frame")
@@ -48,9 +49,21 @@ function hooked.step(name, options)
   return hooked.around(name, options, function(own) return steps.without_hooks(name, own) end)
 end
 
----@param _ string  its id
+---@param id string
 ---@param body function
 ---@return any ...
-function hooked.section(_, body) return body() end
+function hooked.section(id, body)
+  if not site_file.in_use.steps then return body() end
+  return native.internal("engine/section_hooks").around_section(id, body)
+end
+
+--- Calls the `run` of a procedure, in its own frame.
+---@param fn function
+---@param ... any
+---@return any ...
+function hooked.procedure(fn, ...)
+  if not site_file.in_use.steps then return fn(...) end
+  return native.internal("engine/section_hooks").around_procedure(fn, ...)
+end
 
 return hooked

@@ -8,12 +8,12 @@ local file = native.internal("site/file")
 local frames = native.internal("process/frame")
 local hook_actions = native.internal("engine/hook_actions")
 local hook_errors = native.internal("engine/hook_errors")
+local hook_keys = native.internal("engine/hook_keys")
 local names = native.internal("names")
 local no_return = native.internal("engine/no_return")
 local notes = native.internal("journal/notes")
 local planned = native.internal("engine/plans/planned")
 local run = native.internal("process/run")
-local points = native.internal("process/points")
 local step_options = native.internal("engine/step_options")
 local step_result = native.internal("engine/step_result")
 local text = native.internal("front/text")
@@ -29,49 +29,6 @@ local text = native.internal("front/text")
 ---@field is_idle boolean?  this process has found its goal reached
 
 local step_hooks = {}
-
---- procedure in `steps` -> key -> whether it has matched; only procedures that have begun
----@type table<string, table<string, boolean>?>
-local matched = {}
----@type table<string, string[]?>
-local entries_by_procedure = {}
-
---- The names in `steps` that mean this procedure, which is a module name or an absolute path.
----@param procedure string
----@return string[]
-local function entries_for(procedure)
-  if entries_by_procedure[procedure] then return entries_by_procedure[procedure] end
-  local entries = native.internal("site/hook_entries")(file.in_use.steps, procedure)
-  for _, name in ipairs(entries) do matched[name] = matched[name] or {} end
-  entries_by_procedure[procedure] = entries
-  return entries
-end
-
---- The entries for a step, those for the outermost procedure first.
----@param name string
----@param key string
----@param is_tentative boolean?  the step may not be reached, so its keys have not matched yet
----@return procedure.HookEntry[]
-local function hooks_for(name, key, is_tentative)
-  local frame, entries, seen, hooks = frames.current(), {}, {}, {}
-  -- A hook's own steps have no hooks, but those of a procedure that it calls have.
-  while frame and not frame.hook do
-    for _, entry in ipairs(frame.is_procedure and entries_for(frame.procedure) or {}) do
-      if not seen[entry] then table.insert(entries, 1, entry) end
-      seen[entry] = true
-    end
-    frame = frame.parent
-  end
-  for _, entry in ipairs(entries) do
-    for _, pattern in ipairs(names.sorted(file.in_use.steps[entry])) do
-      if names.matches(pattern, name) or names.matches(pattern, key) then
-        if not is_tentative then matched[entry][pattern] = true end
-        table.insert(hooks, file.in_use.steps[entry][pattern])
-      end
-    end
-  end
-  return hooks
-end
 
 ---@param step procedure.HookedStep
 ---@return boolean reached, any seen, any value
@@ -203,9 +160,33 @@ end
 ---@param name string
 ---@param options table
 ---@return table
-local function about_step(name, options)
+function step_hooks.about(name, options)
   return { name = name, path = frames.path(name), done = options.done, host = host_of(name, options),
     subject = options.subject }
+end
+
+--- Calls a function of the site in a group of its own.
+---@param name string  of the group
+---@param how { is_before: boolean, is_past: boolean, step: procedure.HookedStep? }
+---@param fn function
+---@param ... any  its arguments after ctx
+---@return any
+function step_hooks.call(name, how, fn, ...)
+  local path = frames.path(name)
+  local scope = { uses = file.uses_with(frames.current().uses), hook = { is_past = how.is_past } }
+  scope.hook.precedes_no_return = how.is_before and not no_return.has_step_after[frames.no_return() or ""]
+  local ok, result = native.pcall(frames.within, name, function(...)
+    local value = fn(definitions.context, ...)
+    local frame = frames.current()
+    if run.mode == "run" and not frame.settled and not frame.incomplete and not native.group_ended(path) then
+      native.record("group", { path = path }, true)
+    end
+    return value
+  end, scope, ...)
+  if ok then return result end
+  local is_of_hook = not native.is_stop(result) and not rawequal(result, how.step and how.step.failure)
+  if is_of_hook and run.mode == "run" then hook_errors.note(path, result) end
+  error(result, 0)
 end
 
 ---@param step procedure.HookedStep
@@ -215,22 +196,8 @@ end
 ---@return any
 local function call(step, kind, index, argument)
   local name = group_name(step, kind, index)
-  local path = frames.path(name)
-  local scope = { uses = file.uses_with(frames.current().uses), hook = { is_past = is_past(step, kind, path) } }
-  scope.hook.precedes_no_return = kind == "before" and not no_return.has_step_after[frames.no_return() or ""]
-  local about = about_step(step.name, step.options)
-  local ok, result = native.pcall(frames.within, name, function()
-    local value = step.hooks[kind][index][kind](definitions.context, about, argument)
-    local frame = frames.current()
-    if run.mode == "run" and not frame.settled and not frame.incomplete and not native.group_ended(path) then
-      native.record("group", { path = path }, true)
-    end
-    return value
-  end, scope)
-  if ok then return result end
-  local is_of_hook = not native.is_stop(result) and not rawequal(result, step.failure)
-  if is_of_hook and run.mode == "run" then hook_errors.note(path, result) end
-  error(result, 0)
+  local how = { is_before = kind == "before", is_past = is_past(step, kind, frames.path(name)), step = step }
+  return step_hooks.call(name, how, step.hooks[kind][index][kind], step_hooks.about(step.name, step.options), argument)
 end
 
 ---@param paths string[]
@@ -293,7 +260,7 @@ end
 ---@param options table
 ---@return table
 function step_hooks.of_handler(name, options)
-  return hook_actions.apply(options, hooks_for(name, name, true), about_step(name, options), true)
+  return hook_actions.apply(options, hook_keys.of_step(name, name, true), step_hooks.about(name, options), true)
 end
 
 ---@param step procedure.HookedStep
@@ -313,7 +280,7 @@ end
 ---@return table? StepResult
 function step_hooks.around(name, options, original)
   local key = options.key or name
-  local entries = not native.step_path() and not native.is_read_only() and hooks_for(name, key) or {}
+  local entries = not native.step_path() and not native.is_read_only() and hook_keys.of_step(name, key) or {}
   local hooks = {}
   for _, kind in ipairs { "before", "replace", "after" } do
     hooks[kind] = text.map(entries, function(entry) return entry[kind] and entry end)
@@ -321,7 +288,7 @@ function step_hooks.around(name, options, original)
   local try = native.internal("engine/try")
   if not hooks.replace[1] then try.uncaught_in_replay(refuse_if_replaced, key) end
   if entries[1] and not options.is_handler then
-    options = hook_actions.apply(options, entries, about_step(key, options))
+    options = hook_actions.apply(options, entries, step_hooks.about(key, options))
   end
   if not (hooks.before[1] or hooks.replace[1] or hooks.after[1]) then return original(options) end
   local step = { name = key, path = frames.path(key), options = options, hooks = hooks, frame = native.frame() }
@@ -339,50 +306,12 @@ function step_hooks.around(name, options, original)
   end
   if not works then hooks.replace = {} end
   local result = replaced(step, 1, original)
+  -- A manual task returns nothing.
+  local outcome = result or step_result.new(step.path, works)
   for index, entry in ipairs(hooks.after) do
-    if works or entry.always then call(step, "after", index, result) end
+    if works or entry.always then call(step, "after", index, outcome) end
   end
   return result
 end
-
---- Names the keys that no step has matched, at the end of a plan or a run. A key that matches a name in the source may
---- be for a step of a side branch. Any other key makes the run exit with 2.
----@param of_shards procedure.HookMatch[]  in a fleet, whose coordinator has no steps of the procedure
-local function report_unmatched(of_shards)
-  entries_for(run.definition.name)
-  for _, match in ipairs(of_shards) do
-    matched[match.entry] = file.in_use.steps[match.entry] and (matched[match.entry] or {})
-    for _, key in ipairs(matched[match.entry] and match.patterns or {}) do matched[match.entry][key] = true end
-  end
-  for _, entry in ipairs(names.sorted(matched)) do
-    for _, key in ipairs(names.sorted(file.in_use.steps[entry])) do
-      local message = ("%s: %q matched no step of %s in this %s"):format(file.path, key, entry, run.mode)
-      local is_unmatched = not matched[entry][key]
-      if is_unmatched and run.mode == "run" and native.internal("site/validation").is_unconfirmed(entry, key) then
-        run.add_finding("procedure.found", message .. ", so its hooks have not run. Give the key the name of a step")
-      elseif is_unmatched then
-        native.warn(message)
-      end
-    end
-  end
-end
-
---- The keys that have matched a step of a shard, for a procedure in `steps` that has begun.
----@alias procedure.HookMatch { entry: string, patterns: string[] }
-
-local function report()
-  if run.shard then
-    notes.shard_hooks():append { note = text.map(names.sorted(matched), function(entry)
-      return { entry = entry, patterns = names.sorted(matched[entry]) }
-    end) }
-  elseif run.fleet and run.mode ~= "plan" then
-    local of_shards = run.fleet.hook_matches()
-    if of_shards then report_unmatched(of_shards) end
-  else
-    report_unmatched {}
-  end
-end
-
-points.plug("engine/step_hooks", { run_done = report })
 
 return step_hooks

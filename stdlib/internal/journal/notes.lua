@@ -75,7 +75,7 @@ notes.finished_late = mark "finished late: <step>"
 notes.began_after_skip = fact "began after a skip: <step>"
 --- The hooks of the site apply to the step.
 notes.hooks_apply = fact "<step>/site hooks apply"
---- The step has had a hook of this kind when it began.
+--- The step has had a hook of this kind when it began. section_hooks.lua also keeps it for its keys and its groups.
 notes.has_hook = fact "<step>/site hook <kind>"
 --- A list of { path, message }: the errors of hooks that a ctx:try has caught.
 notes.hook_errors = fact "errors of hooks in <try>"

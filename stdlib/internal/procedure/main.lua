@@ -5,6 +5,7 @@ local definitions = native.internal("process/definitions")
 local doubt = native.internal("operator/questions/doubt")
 local held = native.internal("process/held_locks")
 local hook_errors = native.internal("engine/hook_errors")
+local hooked = native.internal("engine/hooked")
 local notes = native.internal("journal/notes")
 local run = native.internal("process/run")
 local frames = native.internal("process/frame")
@@ -42,7 +43,7 @@ end
 
 local function body(definition, p)
   inputs.confirm_hosts(definition, p)
-  return pause.until_deadline(definition.run, definitions.context, params.strict(definition, p))
+  return pause.until_deadline(hooked.procedure, definition.run, definitions.context, params.strict(definition, p))
 end
 
 -- Calls fn(...) in the frame of the whole run, under the rules of the present mode.
@@ -273,6 +274,7 @@ local function take_options(definition, request)
     native.internal("step_kind").is_rollback = run.rolls_back
     for _, work in ipairs(native.pending_work()) do skips.pending_before[work.path] = true end
   end
+  if request.mode ~= "cleanup" and not run.rolls_back then pause.check_allowed(definition) end
   if run.options.obstacles and not run.rolls_back and not run.shard then
     frames.fail("usage.option", "--obstacles is only for a rollback; add --rollback")
   end

@@ -93,7 +93,7 @@ local RULES = {
   -- The error of a site's hook counts, also if a library has caught it.
   { "procedure/failed_hooks", when = hook_errors.has_caught },
   -- A hook of the site that matches no step is reported.
-  { "engine/step_hooks", when = function() return site_file.in_use.steps and not skips.items[1] end },
+  { "engine/hook_keys", when = function() return site_file.in_use.steps and not skips.items[1] end },
   -- A run names the handlers and checks that it skips because an earlier run has made their changes.
   { "locks/earlier_run", when = has_skipped_work },
   -- A run locks each host that it changes, and answers for the blocks of a run that it has replaced.

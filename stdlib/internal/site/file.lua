@@ -47,6 +47,28 @@ function file.refuse_action(step, kind)
   file.fail("%q is a %s, which takes no `run` or `undo`; use `replace`, `before` or `after`", step, kind)
 end
 
+---@param key string  of a procedure in `steps`
+---@return boolean
+function file.is_section_key(key) return key:find("^section ") ~= nil end
+
+--- Raises unless these hooks suit a section.
+---@param key string
+---@param hooks procedure.HookEntry
+function file.check_section_hooks(key, hooks)
+  if not (hooks.replace or hooks.run or hooks.undo or hooks.always == false) then return end
+  file.fail("%q is a section, which takes only `before` and `after`, and always runs them; give the other hooks to its "
+    .. "steps", key)
+end
+
+--- The end of the message about a key that matches no step.
+---@param key string
+---@return string
+function file.hint_for(key)
+  if key ~= "begin" and key ~= "end" then return "" end
+  return ('. For the procedure itself, give a function in place of the table: ["%s"] = function(ctx) ... end')
+    :format(key)
+end
+
 ---@param value any
 ---@param kind string
 ---@param place string
@@ -80,6 +102,7 @@ local function expect_function(value, place) expect(value, "function", place) en
 ---@param hooks any
 ---@param key string
 local function check_step_hooks(hooks, key)
+  if type(hooks) == "function" and (key:find('%["begin"%]$') or key:find('%["end"%]$')) then return end
   check_entries(hooks, key, { "before", "after", "replace", "run", "undo", "always" }, function(value, place)
     expect(value, place:find('%["always"%]$') and "boolean" or "function", place)
   end)

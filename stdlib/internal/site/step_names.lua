@@ -35,6 +35,7 @@ local text = native.internal("front/text")
 ---@field follows_calls boolean visits only what is certainly called, which gives the order but misses methods
 ---@field unreadable string[] positions of steps with unknown names
 ---@field possible string[] patterns of further names that steps may have; "*" if they may have any name
+---@field sections string[] patterns such as "section 3.5"
 ---@field texts string[] the strings in the visited code
 ---@field has_helper boolean? a function passes its parameter on as the name of a step
 local Search = {}
@@ -282,6 +283,9 @@ function Search:visit(unit)
     if before == ":" and (MAKES_STEP[token.text] or is_wait) then
       local arguments = split(tokens, index + 2, ",")
       self:add(unit, arguments[1], traits_of(arguments, token.text))
+    elseif before == ":" and token.text == "section" then
+      local ids = patterns_of(split(tokens, index + 2, ",")[1])
+      text.append(self.sections, text.map(ids, function(id) return "section " .. id end))
     elseif before == ":" and token.text == "call" then
       self:visit_called(split(tokens, index + 2, ",")[1])
     elseif token.kind == "name" and before ~= "." and before ~= ":" then
@@ -295,7 +299,7 @@ end
 ---@return site.StepSearch
 local function search_in(procedure, follows_calls)
   local search = { modules = {}, patterns = {}, traits = {}, unreadable = {}, possible = {}, texts = {},
-    follows_calls = follows_calls }
+    sections = {}, follows_calls = follows_calls }
   setmetatable(search, Search):visit_module(procedure)
   return search
 end

@@ -11,6 +11,7 @@ local text = native.internal("front/text")
 ---@field key string
 ---@field hooks procedure.HookEntry
 ---@field steps string[]  the patterns that the key matches
+---@field sections string[]  the same for sections
 ---@field traits table<string, site.StepTraits>  by pattern
 
 local validation = {}
@@ -79,6 +80,34 @@ local function matching(key, patterns)
   return text.map(patterns, function(one) return (names.matches(key, one) or names.matches(one, key)) and one end)
 end
 
+--- The keys of a procedure in `steps`, without its functions `begin` and `end`, which always match.
+---@param keys table
+---@return string[]
+local function keys_to_match(keys)
+  return text.map(names.sorted(keys), function(key) return type(keys[key]) == "table" and key end)
+end
+
+--- The sections that a key matches. Raises if its hooks do not suit them.
+---@param key string
+---@param hooks procedure.HookEntry
+---@param search site.StepSearch
+---@return string[]
+local function sections_for(key, hooks, search)
+  local sections = file.is_section_key(key) and matching(key, text.unique(search.sections)) or {}
+  if sections[1] then file.check_section_hooks(key, hooks) end
+  return sections
+end
+
+--- The end of the message about a key that matches nothing.
+---@param key string
+---@param search site.StepSearch
+---@return string
+local function suggestion(key, search)
+  if file.hint_for(key) ~= "" then return file.hint_for(key) end
+  if not file.is_section_key(key) or not search.sections[1] then return native.nearest(key, search.patterns) end
+  return '; it has "' .. table.concat(text.unique(search.sections), '", "') .. '"'
+end
+
 --- Raises for a key that matches no step of its shipped procedure.
 ---@param site table
 ---@return site.StepMatch[]
@@ -86,18 +115,19 @@ function validation.step_keys(site)
   local found = {}
   for _, procedure in ipairs(names.sorted(site.steps)) do
     check_procedure(procedure)
-    local patterns, unreadable, traits = native.internal("site/step_names")(procedure)
-    for _, key in ipairs(names.sorted(site.steps[procedure])) do
-      local steps = matching(key, patterns)
-      if not steps[1] and not unreadable[1] and registry.original(procedure) then
-        file.fail("%q matches no step of %s (`opshost scripts steps %s` lists them)%s", key, procedure, procedure,
-          native.nearest(key, patterns))
-      end
+    local patterns, unreadable, traits, search = native.internal("site/step_names")(procedure)
+    for _, key in ipairs(keys_to_match(site.steps[procedure])) do
       local hooks = site.steps[procedure][key]
+      local steps, sections = matching(key, patterns), sections_for(key, hooks, search)
+      if not steps[1] and not sections[1] and not unreadable[1] and registry.original(procedure) then
+        file.fail("%q matches no step of %s (`opshost scripts steps %s` lists them)%s", key, procedure, procedure,
+          suggestion(key, search))
+      end
       for _, step in ipairs((hooks.run or hooks.undo) and steps or {}) do
         if traits[step].kind and names.matches(key, step) then file.refuse_action(step, traits[step].kind) end
       end
-      found[#found + 1] = { procedure = procedure, key = key, steps = steps, hooks = hooks, traits = traits }
+      found[#found + 1] = { procedure = procedure, key = key, steps = steps, sections = sections, hooks = hooks,
+        traits = traits }
     end
   end
   return found
@@ -140,14 +170,14 @@ local function check_own_hooks(site, procedure, refuses)
     local search = text.find(own, entry) and whole
       or whole.modules[entry] and select(4, search_in(entry))
     unconfirmed[entry] = {}
-    for _, key in ipairs(search and names.sorted(site.steps[entry]) or {}) do
+    for _, key in ipairs(search and keys_to_match(site.steps[entry]) or {}) do
       local steps, hooks = matching(key, search.patterns), site.steps[entry][key]
-      if refuses and not steps[1] and not may_match(key, search) then
-        file.fail("%q matches no step of %s, so its hooks would not run%s", key, entry,
-          native.nearest(key, search.patterns))
+      local has_match = steps[1] or sections_for(key, hooks, search)[1]
+      if refuses and not has_match and not may_match(key, search) then
+        file.fail("%q matches no step of %s, so its hooks would not run%s", key, entry, suggestion(key, search))
       end
       local named = text.map(search.possible, function(pattern) return pattern ~= "*" and pattern end)
-      unconfirmed[entry][key] = not steps[1] and not matching(key, named)[1] and not matching(key, search.texts)[1]
+      unconfirmed[entry][key] = not has_match and not matching(key, named)[1] and not matching(key, search.texts)[1]
         or nil
       for _, step in ipairs(refuses and hooks.run and steps or {}) do
         local traits = search.traits[step]

@@ -19,6 +19,14 @@ function pause.check(path)
   error(native.new_stop("procedure.paused", ('%s paused the run before "%s"'):format(person, path)), 0)
 end
 
+--- Refuses --until for a procedure with `forbid_until`.
+---@param definition procedure.Definition
+function pause.check_allowed(definition)
+  if not definition.forbid_until or not run.options["until"] or run.mode == "settle" then return end
+  frames.fail("procedure.refused", ("%s does not take --until: %s. Leave that option out"):format(definition.name,
+    definition.forbid_until))
+end
+
 --- Calls fn(...), with the deadline of --until if given.
 ---@param fn function
 ---@param ... any

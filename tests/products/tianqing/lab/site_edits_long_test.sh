@@ -22,7 +22,7 @@ old_images=$(images)
 
 touch fail.silence
 procedure run upgrade "${upgrade[@]}"
-exits 2 "the hook before the installer fails"
+exits 2 "the hook at the beginning fails"
 failed=$(last_run)
 procedure run limit --requests 500
 exits 5 "an emergency procedure before the installer"
@@ -34,7 +34,7 @@ rm fail.silence calls
 procedure run upgrade "${upgrade[@]}"
 exits 3 "the upgrade waits for the first clients"
 waiting=$(last_run)
-same "the monitor's calls" "silence lift" "$(xargs <calls)"
+same "the monitor's calls" "silence" "$(xargs <calls)"
 procedure run limit --requests 500
 exits 0 "the emergency limit"
 same "the limit" 500 "$(on app1 'ETCDCTL_API=3 etcdctl get --print-value-only da.skylar.rate_limit.max_request_per_unit')"

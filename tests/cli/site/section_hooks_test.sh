@@ -1,0 +1,113 @@
+#!/usr/bin/env bash
+# The hooks of a section, and `begin` and `end` of a procedure, are planned, resumed and rolled back like other steps.
+set -euo pipefail
+source "$OPSHOST_SOURCE/tests/support/cli.sh"
+source "$OPSHOST_SOURCE/tests/cli/site/helpers.sh"
+
+hooks() { site "steps = { ['p.lua'] = { $1 } }"; }
+# does NAME: a hook whose step has no goal, so that the trace would show a repetition.
+does() { echo "function(ctx) ctx:step('$1', function() mark.add('$1') end) end"; }
+sed -i 's/^return function(ctx, name)/local function mark(_, ctx, name)/' marks.lua
+echo 'return setmetatable({ add = add }, { __call = mark })' >>marks.lua
+
+steps 'mark(ctx, "a")
+local one, two = ctx:section("3.5", function()
+  mark(ctx, "b")
+  ctx:group("g", function() ctx:section("3.5", { deviation = "nested" }, function() mark(ctx, "c") end) end)
+  return 1, 2
+end)
+mark(ctx, "d") ctx:log(one .. two)'
+all='begin = function(ctx) mark(ctx, "B") end, ["end"] = function(ctx) mark(ctx, "E") end,
+  ["section 3.5"] = { before = function(ctx) mark(ctx, "x") end, after = function(ctx) mark(ctx, "y") end }'
+hooks "$all"
+run plan --save plan.json p.lua
+exits 10 "a plan"
+for group in begin "before section 3.5" "after section 3.5" end; do printed "site: $group"; done
+run run p.lua --as-planned plan.json
+exits 0 "its run"
+prints 12
+run resume last --rollback
+exits 0 "its rollback"
+traced "+B +a +x +b +c +y +d +E -E -d -y -c -b -x -a -B"
+
+fresh
+touch fail.c
+run run p.lua
+run resume last --rollback
+exits 0 "the rollback of half a section"
+traced "+B +a +x +b -b -x -a -B"
+
+fresh
+hooks "begin = $(does B), ['end'] = $(does E), ['section 3.*'] = { before = $(does x), after = $(does y) }"
+touch fail.{a,c,d}
+run run p.lua
+for name in a c d; do
+  rm "fail.$name"
+  run resume last
+done
+exits 0 "three resumes"
+traced "B +a x +b +c y +d E"
+run run p.lua
+traced "B +a x +b +c y +d E B x y E"
+
+fresh
+rm site.lua
+touch fail.c
+run run p.lua
+hooks "$all"
+rm fail.c
+touch fail.d
+run resume last --edited
+said 'had the hook "site: before section 3.5", so that hook is skipped'
+rm fail.d
+run resume last
+exits 0 "hooks that are added in mid-run"
+traced "+a +b +c +d +E"
+
+refused() {
+  fresh
+  hooks "$1"
+  run run p.lua
+  said "$2"
+  traced ""
+}
+steps 'ctx:section("3.5", function() ctx:step("a", function() mark.add "a" end) end)'
+refused "['section 3.6'] = { before = print }" 'so its hooks would not run; it has "section 3.5"'
+refused "['section 3.5'] = { replace = print }" "is a section, which takes only"
+refused "begin = { before = print }" 'give a function in place of the table: ["begin"] = function(ctx)'
+refused "a = print" "must be a table"
+
+fresh
+steps 'if ctx:fact("no", function() return false end) then ctx:section("1", print) end
+ctx:step("begin", function() mark.add "step" end)
+for _ = 1, 2 do ctx:section("2", function() end) end'
+hooks "begin = { after = $(does z) }, ['*'] = { before = $(does any) }, ['section 1'] = { after = print },
+  ['section 2'] = { after = $(does two) }"
+run run p.lua
+exits 0 "a step with the name begin, and a section that is entered twice"
+traced "any step z two two"
+said '"section 1" matched no step'
+
+fresh
+echo 'return require("ops.procedure").define { summary = "x", uses = { ["local"] = "change" },
+  run = function(ctx) ctx:section("1", function() end) end }' >inner.lua
+steps 'ctx:rolling({ "h1", "h2" }, { max_fail = 1 }, function(host) mark(ctx, host) ctx:call("inner") end)'
+site "steps = { inner = { begin = $(does i) }, ['p.lua'] = { ['end'] = $(does E),
+  ['section 1'] = { after = function(ctx, step) ctx:step('say', function() mark.add(step.host) end) end } } }"
+touch fail.h1
+run run p.lua
+traced "+h2 i h2"
+rm fail.h1
+run resume last
+exits 0 "the end waits for a failed host"
+traced "+h2 i h2 +h1 i h1 E"
+
+fresh
+steps 'ctx:manual("ask", { text = "Do it" })' 'forbid_until = "it must not be cut short",'
+hooks 'ask = { after = function(ctx, _, result) ctx:log("changed: " .. tostring(result.changed)) end }'
+run run p.lua --answer ask=done
+prints "changed: true"
+run run p.lua --answer ask=done --until 05:00
+exits 5 "forbid_until"
+said "does not take --until: it must not be cut short"
+finish
