@@ -322,8 +322,7 @@ end
 function M.goal_after(upgrade, node, roles, meanwhile)
   local state = upgrade.before[node.name]
   return { ports = state.ports, version = upgrade.to, open = roles.open, closed = roles.closed, user = state.user,
-    advice = meanwhile and meanwhile .. ". Remove the cause and resume, or return to the old version with `opshost "
-      .. "resume RUN --rollback`" }
+    advice = meanwhile and meanwhile .. ". Remove the cause and resume" }
 end
 
 return M

@@ -1,5 +1,5 @@
--- Steps that start and stop a program. The vendor's scripts are never sent twice: process, ports and version tell
--- whether they have worked. A rollback starts again what was stopped, and stops what was started.
+-- Steps that start and stop a program. Process, ports and version tell whether the vendor's scripts have worked, and a
+-- start is sent again only if no process is left. A rollback starts again what was stopped, and stops what was started.
 local commands = require "hotdb.lib.program.commands"
 local environment = require "hotdb.lib.program.environment"
 local library = require "hotdb.library"
@@ -121,6 +121,10 @@ function M.is_stopped(one, ports)
   return true, "it is stopped"
 end
 
+--- Whether a program is known to have no process. A resume repeats the question before an interrupted stop, which is
+--- pointless once the program has ended.
+function M.is_gone(one) return ops.try(function() return start_failure.has_ended(one) end, { "ssh.*" }) == true end
+
 -- Whether a start gets `one.environment`.
 local function try_environment(ctx, one, goal)
   if environment.summary(one.environment) == "" then return false end
@@ -170,6 +174,23 @@ local function start_now(ctx, one, goal)
   end, { timeout = site.times[one.about.start], what = ("the %s on %s"):format(one.title, one.name) })
 end
 
+-- The advice names the rollback only if its checks would pass now.
+local function advice_of(one, goal)
+  if not goal.advice then return "" end
+  local is_possible = not goal.keep and ops.try(function()
+    M.require_way_back(one)
+    return true
+  end, { "procedure.refused", "ssh.*", "mysql.*", "keepalived.*" })
+  return ". " .. goal.advice .. (is_possible and ", or return to the old version with `opshost resume RUN --rollback`"
+    or "; a rollback is not possible in this state")
+end
+
+--- The `run` of a step that starts a program, and whose `may_continue` returns true. `s`: the step's state.
+function M.send_start(one, goal, s, plain)
+  if s.in_doubt and start_failure.has_left_process(one) then return end
+  M.control(one, "start", goal.arguments, { user = goal.user, plain = plain })
+end
+
 --- Starts a program and waits until it serves as `goal` says (see `serves`). Further fields of `goal`:
 ---   arguments   for the start script, behind "start"
 ---   log_sizes   sizes of the logs before (`program:log_sizes`), if the folder is not new: older errors do not count
@@ -188,8 +209,10 @@ function M.start(ctx, one, goal)
     host = one.name, subject = one.title,
     title = "start the " .. one.title,
     trust_done = true,
-    done = start_failure.watch(ctx, one, goal, M.serves, function() return is_undone end),
-    run = function() M.control(one, "start", goal.arguments, { user = goal.user, plain = plain }) end,
+    done = start_failure.watch(ctx, one, goal, M.serves, function() return is_undone end,
+      function() return advice_of(one, goal) end),
+    run = function(s) M.send_start(one, goal, s, plain) end,
+    may_continue = function() return true end,
     undo_title = goal.undo_title or "stop the " .. one.title,
     undo = undo_of(one, goal, function()
       is_undone = true

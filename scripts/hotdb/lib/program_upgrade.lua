@@ -99,8 +99,7 @@ function M.goal_after(upgrade, program, goal)
   return {
     ports = goal.ports, open = goal.open, arguments = goal.arguments, user = goal.user,
     -- The upgrade of the platform rolls back by itself.
-    advice = program.kind ~= "platform"
-      and "Remove the cause and resume, or return to the old version with `opshost resume RUN --rollback`" or nil,
+    advice = program.kind ~= "platform" and "Remove the cause and resume" or nil,
     check = function()
       if installed.is(program, upgrade.package) == false then return false, "the old version runs" end
       if goal.check then return goal.check() end

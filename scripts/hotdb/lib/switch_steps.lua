@@ -6,16 +6,18 @@ local pair_steps = require "hotdb.lib.pair_steps"
 local precondition = require "hotdb.lib.precondition"
 local priority = require "hotdb.lib.pair.priority"
 local program_steps = require "hotdb.lib.program_steps"
+local resumes = require "hotdb.lib.resumes"
 local site = require "hotdb.site"
 local start_failure = require "hotdb.lib.program.start_failure"
 
 local M = {}
 
 --- The sessions of the primary now, as `manager:sessions` returns them; those before the run if it does not answer.
+--- nil: it has ended, so the switch has begun.
 function M.sessions(world)
-  local name = world.primary.name
-  return ops.try(function() return world.primary:manager(world.ports[name].manager):sessions() end, manager.SILENT)
-    or world.before[name].sessions
+  local primary = world.primary
+  return ops.try(function() return primary:manager(world.ports[primary.name].manager):sessions() end, manager.SILENT)
+    or not program_steps.is_gone(primary) and world.before[primary.name].sessions or nil
 end
 
 --- What clients notice of a switch, as text.
@@ -94,7 +96,8 @@ local function go_back(ctx, pair, from, goal, world)
       host = from.name, subject = from.title,
       trust_done = true,
       done = start_failure.watch(ctx, from, goal, program_steps.serves),
-      run = function() program_steps.control(from, "start", {}, { user = goal.user }) end,
+      run = function(s) program_steps.send_start(from, goal, s) end,
+      may_continue = function() return true end,
       timeout = site.times.node_start,
     })
   end)
@@ -116,31 +119,35 @@ function M.check(ctx, world)
 end
 
 --- Switches the virtual address from `from` to the other node, by stopping the node there. keepalived runs on. If the
---- other node does not serve in time, `from` serves again and the run ends as failed with `way_on`, which says what to
---- do then. After a switch a rollback is refused, because it would start a second primary. `goal`: how `from` serves
---- now (see `program_steps.stop`). `ports`: those of each node by its name.
-function M.switch(ctx, pair, from, goal, ports, way_on)
+--- other node does not serve in time, `from` serves again and the run ends as failed; a resume tries again. `way_on`:
+--- what else to do then. After a switch a rollback is refused, because it would start a second primary. `goal`: how
+--- `from` serves now (see `program_steps.stop`). `ports`: those of each node by its name. `confirm`: asks the operator
+--- before each attempt.
+function M.switch(ctx, pair, from, goal, ports, way_on, confirm)
   local to = pair:partner(from)
-  local world = { ports = ports, address = ctx:fact("address", function() return pair:address() end) }
   goal.may_undo = M.only_before_switch(ctx, pair, from)
   goal.title = "switch over to " .. to.name .. ": stop the compute node"
   goal.impact = "all connections are lost, and no client can connect until " .. to.name .. " serves"
   goal.irreversible = "the switchover to " .. to.name .. "; after it, a rollback is refused"
-  ctx:guard(("%s can take over"):format(to.name), function() return M.can_take_over(pair, from, ports) end, function()
-    program_steps.stop(ctx, from, goal)
-  end)
-  local switched = ctx:try("switch", function()
-    await_switch(ctx, pair, to, world)
+  resumes.until_success(ctx, function()
+    if confirm then confirm() end
+    local world = { ports = ports, address = ctx:fact("address", function() return pair:address() end) }
+    ctx:guard(("%s can take over"):format(to.name), function() return M.can_take_over(pair, from, ports) end, function()
+      program_steps.stop(ctx, from, goal)
+    end)
+    local switched = ctx:try("switch", function()
+      await_switch(ctx, pair, to, world)
+      return true
+    end, { "procedure.goal", "procedure.failed" })
+    if switched or first_aid(ctx, pair, to, world) then return end
+    ctx:group("back", function() go_back(ctx, pair, from, goal, world) end)
     return true
-  end, { "procedure.goal", "procedure.failed" })
-  if switched or first_aid(ctx, pair, to, world) then
-    ctx:point_of_no_return("switched", ("%s serves clients, and %s would come back as a second primary. Resume the run "
-      .. "to finish it, or abandon it and use hotdb.pair.rebuild"):format(to.name, from.name))
-    ctx:raise_hook_errors()
-    return
-  end
-  ctx:group("back", function() go_back(ctx, pair, from, goal, world) end)
-  ctx:fail(("%s did not take over, and %s serves again; %s"):format(to.name, from.name, way_on))
+  end, function()
+    ctx:fail(("%s did not take over, and %s serves again; %s"):format(to.name, from.name, way_on))
+  end)
+  ctx:point_of_no_return("switched", ("%s serves clients, and %s would come back as a second primary. Resume the run "
+    .. "to finish it, or abandon it and use hotdb.pair.rebuild"):format(to.name, from.name))
+  ctx:raise_hook_errors()
 end
 
 --- Returns a function for `may_undo` of a goal: it refuses unless the host of `primary` still has the virtual address.

@@ -9,8 +9,6 @@ local program_steps = require "hotdb.lib.program_steps"
 local switch_steps = require "hotdb.lib.switch_steps"
 local param = procedure.param
 
-local WAY_ON = "remove the cause, abandon this run, and switch again"
-
 local function run(ctx, p)
   local world = pair_steps.open(ctx, p.nodes, function(world)
     local state = world.before[world.primary.name]
@@ -22,12 +20,16 @@ local function run(ctx, p)
   environment.review(ctx, { primary })
   pair_steps.reload_config(ctx, world)
   local check = pair_steps.configuration_check()
-  ctx:confirm("begin", { text = ("%s, and %s takes over. %s Begin?"):format("The compute node on " .. primary.name
-    .. " stops", backup.name, switch_steps.effects(before.sessions) .. (check and " " .. check or "")) })
+  local function confirm()
+    local sessions = switch_steps.sessions(world)
+    if not sessions then return end
+    ctx:confirm("begin", { text = ("The compute node on %s stops, and %s takes over. %s Begin?"):format(primary.name,
+      backup.name, switch_steps.effects(sessions) .. (check and " " .. check or "")) })
+  end
   switch_steps.switch(ctx, world.pair, primary, {
     ports = before.ports, version = before.version, log_sizes = before.log_sizes, user = before.user,
     open = program_steps.SERVING.open, closed = program_steps.SERVING.closed,
-  }, world.ports, WAY_ON)
+  }, world.ports, "remove the cause and resume", confirm)
   ctx:group("rebuild", function()
     pair_steps.rebuild(ctx, world.pair, backup,
       { ports = world.ports, log_sizes = before.log_sizes, user = before.user })

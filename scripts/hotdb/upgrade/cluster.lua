@@ -10,6 +10,7 @@ local precondition = require "hotdb.lib.precondition"
 local preflight = require "hotdb.lib.preflight"
 local procedure = require "ops.procedure"
 local program_steps = require "hotdb.lib.program_steps"
+local resumes = require "hotdb.lib.resumes"
 local site = require "hotdb.site"
 local site_access = require "hotdb.lib.site_access"
 local snapshot = require "hotdb.lib.snapshot"
@@ -95,7 +96,7 @@ local function confirm_sessions(ctx, upgrade, node)
   local sessions = ctx:fact("sessions", function()
     return node:manager(upgrade.before[node.name].ports.manager):sessions()
   end)
-  if sessions.count == 0 then return end
+  if sessions.count == 0 or program_steps.is_gone(node) then return end
   ctx:confirm("end sessions", {
     text = ("%s still has %d sessions, %d of them with an active statement or transaction. They will break. Stop the "
       .. "node?"):format(node.name, sessions.count, sessions.running),
@@ -139,7 +140,7 @@ local function guard_undo(ctx, upgrade, node, body)
 end
 
 -- Waits until the others have a primary among them. If they elect none, the old version is started again: nothing has
--- been replaced yet.
+-- been replaced yet. Returns that failure.
 local function await_election(ctx, upgrade, node, member)
   local others, leaving = without(upgrade, node)
   local _, failure = ctx:try("election", function()
@@ -154,8 +155,7 @@ local function await_election(ctx, upgrade, node, member)
   member:guard_start(goal)
   program_steps.start(ctx, node, goal)
   member:restore()
-  ctx:refuse(("the other nodes could not elect a primary without %s, so it was started again with its old version. "
-    .. "Remove the cause, abandon this run, and upgrade with --downtime"):format(node.name), failure.message)
+  return failure
 end
 
 local function upgrade_member(ctx, upgrade, node)
@@ -169,7 +169,8 @@ local function upgrade_member(ctx, upgrade, node)
   ctx:guard("the others serve", function() return others_serve(upgrade, node) end, function()
     program_steps.stop(ctx, node, before)
   end)
-  await_election(ctx, upgrade, node, member)
+  local failure = await_election(ctx, upgrade, node, member)
+  if failure then return failure end
   node_upgrade.replace(ctx, upgrade, node)
   config_steps.while_level(ctx, upgrade.config, function() program_steps.start(ctx, node, after) end)
   await_whole(ctx, upgrade, "it is a member again")
@@ -182,7 +183,13 @@ local function upgrade_in_turn(ctx, upgrade)
   local pending = { unpack(upgrade.pending) }
   for place = 1, #pending do
     local node = next_node(ctx, upgrade, pending, place)
-    ctx:group(node.name, function() upgrade_member(ctx, upgrade, node) end)
+    ctx:group(node.name, function()
+      resumes.until_success(ctx, function() return upgrade_member(ctx, upgrade, node) end, function(failure)
+        ctx:refuse(("the other nodes could not elect a primary without %s, so it was started again with its old "
+          .. "version. Remove the cause and resume, or abandon this run and upgrade with --downtime"):format(node.name),
+          failure.message)
+      end)
+    end)
   end
 end
 

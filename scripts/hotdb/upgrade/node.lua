@@ -10,6 +10,7 @@ local precondition = require "hotdb.lib.precondition"
 local preflight = require "hotdb.lib.preflight"
 local procedure = require "ops.procedure"
 local program_steps = require "hotdb.lib.program_steps"
+local resumes = require "hotdb.lib.resumes"
 local service = require "ops.service"
 local site = require "hotdb.site"
 local site_access = require "hotdb.lib.site_access"
@@ -107,12 +108,9 @@ local function run(ctx, p)
   end
   node_upgrade.replace_together(ctx, upgrade)
   node_upgrade.end_way_back(ctx, upgrade, " to leave it so")
-  -- This procedure rolls a failure back at once. A resume comes later, and does not call this function again. Of
-  -- several nodes the first ones serve while the last one fails.
-  ctx:fact("start", function()
-    upgrade.has_just_started = #nodes == 1
-    return true
-  end)
+  -- This procedure rolls a failure back at once; a resume comes later. Of several nodes the first ones serve while the
+  -- last one fails.
+  upgrade.has_just_started = resumes.is_first_pass(ctx, "start") and #nodes == 1
   start(ctx, upgrade)
   for _, node in ipairs(upgrade.pending) do
     ctx:log(("%s serves with version %s; the old one is in %s"):format(node.name, upgrade.to,

@@ -50,9 +50,8 @@ local function start_both(ctx, world, upgrade)
     pair_steps.start_keepalived(ctx, world.pair, primary)
   end)
   pair_steps.await_service(ctx, world.pair, primary, world.address, world.ports[primary.name].service)
-  local goal = node_upgrade.goal_after(upgrade, backup, WAITING)
-  goal.advice = primary.name .. " serves, but the pair has no failover. Remove the cause and resume"
-  program_steps.start(ctx, backup, goal)
+  program_steps.start(ctx, backup,
+    node_upgrade.goal_after(upgrade, backup, WAITING, primary.name .. " serves, but the pair has no failover"))
   node_upgrade.require_licence(ctx, upgrade, backup)
   pair_steps.start_keepalived(ctx, world.pair, backup)
   pair_steps.await_well(ctx, world.pair, primary, world.ports, world.problems)
@@ -101,10 +100,15 @@ end
 local function upgrade_primary(ctx, world, upgrade)
   local primary, backup = world.primary, world.backup
   pair_steps.await_well(ctx, world.pair, primary, world.ports)
-  ctx:confirm("switch", { text = ("Now %s takes over from %s. %s Is the traffic low?"):format(backup.name,
-    primary.name, switch_steps.effects(switch_steps.sessions(world))) })
+  local function confirm()
+    local sessions = switch_steps.sessions(world)
+    if not sessions then return end
+    ctx:confirm("switch", { text = ("Now %s takes over from %s. %s Is the traffic low?"):format(backup.name,
+      primary.name, switch_steps.effects(sessions)) })
+  end
   switch_steps.switch(ctx, world.pair, primary, node_upgrade.goal_before(upgrade, primary, SERVING), world.ports,
-    "remove the cause, abandon this run, and upgrade with --downtime and without --sql, which has run")
+    "remove the cause and resume, or abandon this run and upgrade with --downtime and without --sql, which has run",
+    confirm)
   node_upgrade.replace(ctx, upgrade, primary, { keep = true })
   ctx:group("rebuild", function()
     pair_steps.rebuild(ctx, world.pair, backup, { ports = world.ports, version = upgrade.to,

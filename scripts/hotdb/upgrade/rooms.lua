@@ -153,6 +153,10 @@ local function run(ctx, p)
     ctx:log(("all nodes of the recovery room have version %s already%s"):format(upgrade.to, note))
     return
   end
+  if not world.keeps_center then
+    ctx:point_of_no_return("center upgraded", ("the center serves clients with version %s, and the recovery room needs "
+      .. "the same version. Resume the run to finish it, or abandon it"):format(upgrade.to))
+  end
   ctx:group("recovery room", function() recovery_room.upgrade(ctx, upgrade, world) end)
   end_way_back(ctx, world.recovery, world, package, #p.sql > 0, "The recovery room needs the same version. Abandon "
     .. "this run to leave both rooms as they are")

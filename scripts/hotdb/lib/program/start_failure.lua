@@ -1,4 +1,5 @@
 -- Why a program has ended instead of serving.
+local patience = require "hotdb.lib.patience"
 local secrets = require "hotdb.lib.secrets"
 
 local M = {}
@@ -46,6 +47,13 @@ end
 -- How many polls without a process and without an error make a start count as failed, one a second.
 local MOST_POLLS = 5
 
+--- Whether an earlier start has left a process. It may appear some seconds after the start script has returned.
+---@param program any
+---@return boolean
+function M.has_left_process(program)
+  return patience.look(MOST_POLLS, function() return not M.has_ended(program) end)
+end
+
 --- If the program has ended instead of starting: a message and the reason.
 ---@param program any
 ---@param since table<string, integer>? as for `reason`
@@ -67,15 +75,20 @@ end
 ---@param goal table as for `program_steps.start`
 ---@param serves fun(program: any, goal: table): boolean, any
 ---@param is_undone (fun(): boolean)? true in a rollback, which waits until the program does not serve
+---@param advice (fun(): string)? the end of the message
 ---@return fun(): boolean, any
-function M.watch(ctx, program, goal, serves, is_undone)
+function M.watch(ctx, program, goal, serves, is_undone, advice)
   local polls = 0
   return function()
     local is_up, seen = serves(program, goal)
     -- The first poll is before the start, also in a resume.
     if not is_up and polls > 0 and not (is_undone and is_undone()) then
       local message, reason = M.why_ended(program, goal.log_sizes, polls)
-      if message then ctx:fail(message .. (goal.advice and ". " .. goal.advice or ""), reason) end
+      if message then
+        -- A retry at the terminal begins with a poll, too.
+        polls = 0
+        ctx:fail(message .. (advice and advice() or ""), reason)
+      end
     end
     polls = polls + 1
     return is_up, seen

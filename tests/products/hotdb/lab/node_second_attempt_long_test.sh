@@ -30,7 +30,7 @@ holds "it says why" grep -qF 'the logs name no error; the start script printed: 
 settings 'keep = { "lib/*.jar" }, times = { switch = "2s" }'
 switch_on slow-start
 on hotdb3 systemctl stop mariadb
-long resume --yes --edited --in-doubt retry last
+long resume --yes --edited last
 exits 2 "the resume with the jar, and without a data source"
 holds "the closing check names it" grep -qF "all changes were made, but the closing health check fails for the data \
 sources: hotdb1 cannot use $LAB_HOTDB3:3306/" "$TMPDIR/stderr"

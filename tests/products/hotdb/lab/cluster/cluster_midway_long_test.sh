@@ -16,7 +16,7 @@ upgrade_secondaries
 "$LAB_COMMAND" break hotdb slow-election >/dev/null
 OPSHOST_SCRIPTS=$PWD/own:$OPSHOST_SCRIPTS procedure run upgrade.cluster "${upgrade[@]}"
 exits 5 "the others elect no primary"
-holds "it says what to do" grep -qF "the other nodes could not elect a primary without hotdb1, so it was started again with its old version. Remove the cause, abandon this run, and upgrade with --downtime" "$TMPDIR/stderr"
+holds "it says what to do" grep -qF "the other nodes could not elect a primary without hotdb1, so it was started again with its old version. Remove the cause and resume, or abandon this run and upgrade with --downtime" "$TMPDIR/stderr"
 "$LAB_COMMAND" mend hotdb slow-election >/dev/null
 wait_until sees hotdb1 "PRIMARY SECONDARY SECONDARY"
 same "the node" 2.5.3 "$(node hotdb1 | cut -d ' ' -f 3)"

@@ -27,8 +27,13 @@ same "the pair after it" "hotdb1 MASTER ON 2.5.3 BACKUP OFF 2.5.3" "$(holder) $(
 same "the config database after it" "$(cat before.txt)" "$(config_state)"
 
 switch_on sudo-password
+"$LAB_COMMAND" break hotdb start-fails hotdb2 >/dev/null
 LAB_HOTDB_INVENTORY=$PWD/reference.yml procedure run upgrade.pair "${upgrade[@]}"
-exits 0 "the upgrade"
+exits 2 "an upgrade whose backup does not start"
+holds "it advises no rollback" grep -qF 'Remove the cause and resume; a rollback is not possible in this state' "$TMPDIR/stderr"
+"$LAB_COMMAND" mend hotdb start-fails >/dev/null
+long resume last
+exits 0 "a resume starts the node again, without a question"
 same "the pair" "MASTER ON 2.5.4 BACKUP OFF 2.5.4" "$(node hotdb1) $(node hotdb2)"
 same "files of the runs with the password" "" "$(grep -rlF "$LAB_HOTDB_SUDO_PASSWORD" state)"
 finish

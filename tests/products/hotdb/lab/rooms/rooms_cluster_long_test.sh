@@ -60,13 +60,13 @@ procedure run upgrade.rooms "${upgrade[@]}" --downtime
 exits 2 "the primary of the recovery room does not start"
 "$LAB_COMMAND" mend hotdb start-fails >/dev/null
 # Its start was sent, and the node does not run.
-long resume --yes --in-doubt retry last
+long resume --yes last
 exits 0 "resumed when it is repaired"
 holds "the site" serve 2.5.4 2.5.4
 same "starts of the new versions" "1 1 1 1" "$(for host in hotdb1 hotdb2 hotdb3 hotdb4; do starts "$host"; done | paste -sd ' ')"
 
 long resume last --rollback
 exits 5 "a rollback of the whole upgrade"
-holds "it says why" grep -qF 'The recovery room needs the same version. Abandon this run to leave both rooms as they are' "$TMPDIR/stderr"
+holds "it says why" grep -qF 'and the recovery room needs the same version' "$TMPDIR/stderr"
 holds "the site after it" serve 2.5.4 2.5.4
 finish

@@ -60,7 +60,7 @@ exits 2 "the other node of the recovery room does not start"
 long resume last --rollback
 exits 5 "its rollback, while the center serves"
 
-long resume --yes --in-doubt retry last
+long resume --yes last
 exits 0 "a resume"
 same "the site after it" "hotdb1 MASTER ON 2.5.4
 hotdb2 MASTER OFF 2.5.4

@@ -21,18 +21,18 @@ same "the site after it" "$before" "$(site)"
 "$LAB_COMMAND" break hotdb start-fails hotdb3 >/dev/null
 procedure run upgrade.rooms "${upgrade[@]}"
 exits 2 "an upgrade that fails in the recovery room"
+same "offers of the rollback, which is refused" "" "$(grep -h -e --rollback "$TMPDIR/stdout" "$TMPDIR/stderr")"
 same "the center" "MASTER ON 2.5.4" "$(node hotdb1)"
 "$LAB_COMMAND" mend hotdb start-fails >/dev/null
 
 config_sql hotdb1 'CREATE TABLE defined_since (a INT)'
 long resume last --rollback
 exits 5 "its rollback"
-same "what it says" "opshost: clients are served with version 2.5.4-20200320-linux, and the backup of the config database lacks their later changes; so nothing is rolled back. The recovery room may not be able to take over. Fix the cause of that room's failure, then resume without --rollback; seen: \"hotdb1\" [procedure.refused]" \
-  "$(grep -m 1 '^opshost: ' "$TMPDIR/stderr" | sed -E 's#^opshost: [^ ]*\.lua:[0-9]+: #opshost: #')"
+holds "it says why" grep -qF 'the center serves clients with version 2.5.4-20200320-linux, and the recovery room needs the same version' "$TMPDIR/stderr"
 same "the recovery room after it" "MASTER OFF 2.5.4" "$(node hotdb2)"
 same "what clients have defined since" defined_since "$(config_sql hotdb1 'SHOW TABLES LIKE "defined%"')"
 
-long resume --yes --in-doubt retry last
+long resume --yes last
 exits 0 "a resume"
 same "the site" "hotdb1 MASTER ON 2.5.4
 hotdb2 MASTER OFF 2.5.4
