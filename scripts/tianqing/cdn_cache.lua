@@ -2,7 +2,7 @@
 -- disks, with one pod on each machine, for emergencies in which updates of the clients use up the network. A rollback
 -- of the run gives the deployment its old settings; the folders stay.
 local assumptions = require "tianqing.lib.assumptions"
-local deployment_steps = require "tianqing.lib.deployment_steps"
+local emergency = require "tianqing.steps.emergency"
 local health = require "tianqing.lib.checks.health"
 local ops = require "ops"
 local procedure = require "ops.procedure"
@@ -50,6 +50,17 @@ local function read(ctx, cdn, name)
   end)
 end
 
+local function make_folders(ctx, world)
+  site_access.each(ctx, world.app, function(machine)
+    ctx:step("make the folder", {
+      host = machine.name, subject = site.cdn_folder,
+      trust_done = true,
+      done = function() return machine:exists(site.cdn_folder), site.cdn_folder end,
+      run = function() machine.ssh:mkdir(site.cdn_folder, { parents = true, as_user = machine.root }) end,
+    })
+  end)
+end
+
 -- Who set the fields that are taken over, mostly the installer: a list of names. A person agrees.
 local function owners(ctx, world, spec)
   local found = ctx:fact("owners", function()
@@ -87,6 +98,7 @@ local function change(ctx, world, cdn, before)
   local spec = wanted(before)
   local options = { manager = MANAGER, take_over = owners(ctx, world, spec) }
   ctx:step("keep the cache on the machines", {
+    subject = site.deployments.cdn[1],
     undo_title = "keep the cache in the pods again",
     impact = "the pods of the CDN are replaced",
     trust_done = true,
@@ -120,23 +132,20 @@ local function run(ctx, p)
   local world = site_access.open(ctx, p.target)
   site_access.check_nodes(ctx, world)
   local name, namespace = site.deployments.cdn[1], site.deployments.cdn[2]
-  local cdn = deployment_steps.find(ctx, world, name, namespace)
+  local cdn = emergency.find(ctx, world, name, namespace)
   local before = read(ctx, cdn, name)
   ctx:require(("there is a machine for each pod of %s"):format(name), function()
     local replicas = cdn:inspect().spec.replicas
     return replicas <= #world.app, ("%d pods, %d application servers"):format(replicas, #world.app)
   end)
   assumptions:require(ctx, world, { "root" })
-  site_access.each(ctx, world.app, function(machine)
-    ctx:step("make the folder", {
-      trust_done = true,
-      done = function() return machine:exists(site.cdn_folder), site.cdn_folder end,
-      run = function() machine.ssh:mkdir(site.cdn_folder, { parents = true, as_user = machine.root }) end,
-    })
+  ctx:section("6.2", { deviation = "One apply replaces both patches. It selects the pods by their real label, and sets "
+    .. "maxSurge to 0: otherwise the rollout would never end." }, function()
+    make_folders(ctx, world)
+    change(ctx, world, cdn, before)
+    emergency.await_rollout(ctx, cdn, name)
+    check_places(ctx, cdn, name)
   end)
-  change(ctx, world, cdn, before)
-  deployment_steps.await_rollout(ctx, cdn, name)
-  check_places(ctx, cdn, name)
   ctx:log("how much it keeps and serves is in the settings project.cdn.disk_space (default 20G) and "
     .. "project.cdn.max_request (default 3000)")
   health.report(ctx, world)

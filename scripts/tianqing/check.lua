@@ -1,5 +1,5 @@
 -- opshost run tianqing.check --inventory FILE --target CLUSTER: checks a site before its upgrade. Changes nothing.
-local checks = require "tianqing.lib.checks"
+local environment = require "tianqing.steps.environment"
 local ops = require "ops"
 local procedure = require "ops.procedure"
 local site = require "tianqing.site"
@@ -11,8 +11,10 @@ local function run(ctx, p)
   local route = ctx:call("tianqing.route", { target = p.target, current = p.current, first = p.first })
   if route.is_there then return end
   local world = site_access.open(ctx, p.target)
-  local found = checks.run(ctx, world, { current = route.current, old_folder = p.old_folder,
-    backup = p.backup ~= "none" and p.backup or nil, package_size = ops.bytes(site.package_size) })
+  local found = ctx:section("3", function()
+    return environment.check(ctx, world, { current = route.current, old_folder = p.old_folder,
+      backup = p.backup ~= "none" and p.backup or nil, package_size = ops.bytes(site.package_size) })
+  end)
   if #found.old_sabre > 0 then
     ctx:log(("the old sabre is still there (%s), and its ports clash with those of the new one; tianqing.upgrade "
       .. "deletes it, and so does tianqing.remove_old_sabre"):format(table.concat(found.old_sabre, ", ")))

@@ -1,7 +1,7 @@
 -- opshost run tianqing.edge_limit --inventory FILE --target CLUSTER --connections N: limits the connections of clients
 -- to Edge2, for emergencies after an upgrade. A rollback of the run takes the limit back.
 local arguments = require "tianqing.lib.arguments"
-local deployment_steps = require "tianqing.lib.deployment_steps"
+local emergency = require "tianqing.steps.emergency"
 local health = require "tianqing.lib.checks.health"
 local procedure = require "ops.procedure"
 local site = require "tianqing.site"
@@ -15,20 +15,21 @@ local function run(ctx, p)
   local world = site_access.open(ctx, p.target)
   site_access.check_nodes(ctx, world)
   local name, namespace = site.deployments.edge[1], site.deployments.edge[2]
-  local edge, wanted = deployment_steps.find(ctx, world, name, namespace), ("%d"):format(p.connections)
+  local edge, wanted = emergency.find(ctx, world, name, namespace), ("%d"):format(p.connections)
   local before = ctx:fact("limit before", function() return arguments.get(edge:inspect(), FLAG) or false end)
-  if before == wanted then
-    -- An earlier run may have ended before its pods had it.
-    deployment_steps.await_rollout(ctx, edge, name)
-    ctx:log(("%s has this limit already"):format(name))
-    return
-  end
-  ctx:confirm("limit", {
-    text = ("All pods of %s are replaced, so clients reconnect. Beyond %d connections Edge2 refuses them: port "
-      .. "30080 (6781) then looks dead, which is expected. Limit it?"):format(name, p.connections),
-  })
-  deployment_steps.set_flag(ctx, edge, name, FLAG, wanted)
-  health.report(ctx, world)
+  ctx:section("6.1", function()
+    if before == wanted then
+      -- An earlier run may have ended before its pods had it.
+      emergency.await_rollout(ctx, edge, name)
+      return ctx:log(("%s has this limit already"):format(name))
+    end
+    ctx:confirm("limit", {
+      text = ("All pods of %s are replaced, so clients reconnect. Beyond %d connections Edge2 refuses them: port "
+        .. "30080 (6781) then looks dead, which is expected. Limit it?"):format(name, p.connections),
+    })
+    emergency.set_flag(ctx, edge, name, FLAG, wanted)
+    health.report(ctx, world)
+  end)
 end
 
 return procedure.define {

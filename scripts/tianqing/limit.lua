@@ -3,9 +3,10 @@
 -- values from before back.
 local arguments = require "tianqing.lib.arguments"
 local assumptions = require "tianqing.lib.assumptions"
-local deployment_steps = require "tianqing.lib.deployment_steps"
-local etcd = require "tianqing.lib.etcd"
+local emergency = require "tianqing.steps.emergency"
+local etcd = require "tianqing.lib.etcd_keys"
 local health = require "tianqing.lib.checks.health"
+local library = require "tianqing.library"
 local ops = require "ops"
 local procedure = require "ops.procedure"
 local site = require "tianqing.site"
@@ -14,6 +15,31 @@ local param = procedure.param
 
 -- The flag with which a service reads its limits.
 local CONTROL = "control.type"
+
+local function write_key(machine, key, value)
+  if value then
+    machine:run(library:command("commands.etcd_put", etcd.placeholders(key, value)), etcd.options(true))
+  else
+    machine:run(library:command("commands.etcd_delete", etcd.placeholders(key)), etcd.options(true))
+  end
+end
+
+-- Sets a key, or deletes it if `value` is nil. A rollback puts the old value back.
+local function set_key(ctx, machine, key, value)
+  local before = ctx:fact(key, function() return etcd.get(machine, key) or false end)
+  ctx:step(value and ("set %s to %s"):format(key, value) or "delete " .. key, {
+    host = machine.name, subject = key,
+    title = value and ("set %s to %s in etcd"):format(key, value) or ("delete %s in etcd"):format(key),
+    undo_title = before and ("set %s back to %s in etcd"):format(key, before) or ("delete %s in etcd"):format(key),
+    trust_done = true,
+    done = function()
+      local now = etcd.get(machine, key)
+      return now == value, now or "it is not set"
+    end,
+    run = function() write_key(machine, key, value) end,
+    undo = function() write_key(machine, key, before or nil) end,
+  })
+end
 
 -- The name of a service's settings: "da.skylar.project.A.B.C".
 local function project_of(ctx, service, name)
@@ -27,9 +53,9 @@ local function project_of(ctx, service, name)
 end
 
 local function limit_service(ctx, world, p)
-  local service = deployment_steps.find(ctx, world, p.service, p.namespace)
+  local service = emergency.find(ctx, world, p.service, p.namespace)
   local key = project_of(ctx, service, p.service) .. site.rate_limit.most_of_project
-  etcd.step(ctx, world.first, key, p.enable and ("%d"):format(p.requests) or nil)
+  set_key(ctx, world.first, key, p.enable and ("%d"):format(p.requests) or nil)
   if not p.enable then return { service } end
   local reads = ctx:fact("control of " .. p.service, function()
     return arguments.get(service:inspect(), CONTROL) or false
@@ -39,7 +65,7 @@ local function limit_service(ctx, world, p)
       text = ("%s reads no limits: it runs without -%s=config. Add that? All its pods are replaced."):format(p.service,
         CONTROL),
     })
-    deployment_steps.set_flag(ctx, service, p.service, CONTROL, "config")
+    emergency.set_flag(ctx, service, p.service, CONTROL, "config")
   end
   return { service }
 end
@@ -63,19 +89,14 @@ local function services(ctx, world, needed)
   end)
 end
 
-local function names_of(list)
-  local names = {}
-  for i, one in ipairs(list) do names[i] = one.name end
-  return table.concat(names, ", ")
-end
-
 local function limit_all(ctx, world, p)
   local found = services(ctx, world, p.enable)
   -- The number first: the old one would count as soon as limits are on.
-  if p.enable then etcd.step(ctx, world.first, site.rate_limit.most, ("%d"):format(p.requests)) end
-  etcd.step(ctx, world.first, site.rate_limit.enable, p.enable and "true" or "false")
+  if p.enable then set_key(ctx, world.first, site.rate_limit.most, ("%d"):format(p.requests)) end
+  set_key(ctx, world.first, site.rate_limit.enable, p.enable and "true" or "false")
   if p.enable and #found.others > 0 then
-    ctx:log(("without effect on services that run without -%s=config: %s"):format(CONTROL, names_of(found.others)))
+    local names = ops.list.map(found.others, function(one) return one.name end)
+    ctx:log(("without effect on services that run without -%s=config: %s"):format(CONTROL, table.concat(names, ", ")))
   end
   local handles = {}
   for i, one in ipairs(found.reading) do
@@ -108,8 +129,10 @@ local function run(ctx, p)
   local world = site_access.open(ctx, p.target)
   site_access.check_nodes(ctx, world)
   assumptions:require(ctx, world, { "etcd" })
-  local limited = p.service and limit_service(ctx, world, p) or limit_all(ctx, world, p)
-  if p.enable then look_at_logs(ctx, limited) end
+  ctx:section("6.1", { deviation = "The number is set before the limit is enabled." }, function()
+    local limited = p.service and limit_service(ctx, world, p) or limit_all(ctx, world, p)
+    if p.enable then look_at_logs(ctx, limited) end
+  end)
   health.report(ctx, world)
 end
 

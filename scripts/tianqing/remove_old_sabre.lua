@@ -1,8 +1,8 @@
 -- opshost run tianqing.remove_old_sabre --inventory FILE --target CLUSTER: deletes the old sabre of a site that was
 -- first installed before version 10.5.0.3000, where it keeps the new one from starting. tianqing.upgrade does this,
 -- too.
+local environment = require "tianqing.steps.environment"
 local health = require "tianqing.lib.checks.health"
-local old_sabre = require "tianqing.lib.old_sabre"
 local procedure = require "ops.procedure"
 local site_access = require "tianqing.lib.site_access"
 local param = procedure.param
@@ -10,7 +10,7 @@ local param = procedure.param
 local function run(ctx, p)
   local world = site_access.open(ctx, p.target)
   site_access.check_nodes(ctx, world)
-  old_sabre.delete(ctx, world)
+  environment.delete_old_sabre(ctx, world)
   health.report(ctx, world)
 end
 

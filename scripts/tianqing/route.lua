@@ -1,7 +1,7 @@
 -- opshost run tianqing.route --inventory FILE --target CLUSTER: whether a site can be upgraded to the setting
 -- target_version. Exit code 0: it can; 5: it cannot, and the message says why and what to do. Changes nothing.
 local installed = require "tianqing.lib.installed"
-local ops_version = require "ops.version"
+local ops = require "ops"
 local procedure = require "ops.procedure"
 local site = require "tianqing.site"
 local site_access = require "tianqing.lib.site_access"
@@ -15,11 +15,10 @@ local BY_VENDOR = "the vendor upgrades such sites remotely: ask by e-mail, with 
 
 -- The list of versions a person may choose from, with those that are seen.
 local function choices(...)
-  local list, known = versions.sources(), {}
-  for _, version in ipairs(list) do known[version] = true end
+  local list = versions.sources()
   for i = 1, select("#", ...) do
     local version = select(i, ...)
-    if version and not known[version] then list[#list + 1], known[version] = version, true end
+    if version and not ops.list.contains(list, version) then list[#list + 1] = version end
   end
   list[#list + 1] = ANOTHER
   return list
@@ -58,15 +57,13 @@ local function check_version(ctx, which, version)
 end
 
 local function check_no_downgrade(ctx, version)
-  if not versions.is_version(version) or ops_version.compare(version, versions.target) <= 0 then return end
+  if not versions.is_version(version) or ops.version.compare(version, versions.target) <= 0 then return end
   ctx:refuse(("the site has version %s, which is later than the target version %s; set target_version in "
     .. "tianqing.site"):format(version, versions.target))
 end
 
 local function check_size(ctx, world)
-  for _, size in ipairs(site.sizes) do
-    if size == #world.all then return end
-  end
+  if ops.list.contains(site.sizes, #world.all) then return end
   ctx:refuse(("the site has %d machines, and this procedure is for sites of %s; %s"):format(#world.all,
     table.concat(site.sizes, ", "), BY_VENDOR))
 end
@@ -95,7 +92,7 @@ local function check_with_person(ctx, first, current)
       versions.target))
 end
 
-local function run(ctx, p)
+local function check_route(ctx, p)
   local world = site_access.open(ctx, p.target)
   site_access.check_nodes(ctx, world)
   check_given(ctx, "target_version in tianqing.site", versions.target)
@@ -129,5 +126,5 @@ return procedure.define {
     first = param.string { optional = true, doc = "the version that was installed first; default: the run asks" },
   },
   uses = { ssh = "observe", k8s = "observe", ["local"] = "observe" },
-  run = run,
+  run = function(ctx, p) return ctx:section("2", function() return check_route(ctx, p) end) end,
 }

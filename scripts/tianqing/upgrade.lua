@@ -1,24 +1,22 @@
 -- opshost run tianqing.upgrade --inventory FILE --target CLUSTER --package FILE --password REFERENCE: upgrades a site
 -- to the setting target_version. The plan shows all of it. The vendor's installer cannot be undone: the way back is a
--- snapshot of the machines, or the vendor. Do not use --until: the installer would be ended at that time, in the middle
--- of its work.
-local checks = require "tianqing.lib.checks"
+-- snapshot of the machines, or the vendor.
 local cluster_checks = require "tianqing.lib.cluster_checks"
 local commands = require "tianqing.lib.commands"
 local data = require "data"
+local environment = require "tianqing.steps.environment"
 local health = require "tianqing.lib.checks.health"
-local installer = require "tianqing.lib.installer"
+local installation = require "tianqing.lib.installation"
 local later_package = require "tianqing.lib.checks.later_package"
+local library = require "tianqing.library"
 local login = require "tianqing.lib.checks.login"
-local old_sabre = require "tianqing.lib.old_sabre"
-local ops = require "ops"
-local package_steps = require "tianqing.lib.package_steps"
+local package_steps = require "tianqing.steps.package"
 local paths = require "tianqing.lib.paths"
 local procedure = require "ops.procedure"
 local site = require "tianqing.site"
 local site_access = require "tianqing.lib.site_access"
 local site_hooks = require "shared.site_hooks"
-local verification = require "tianqing.lib.verification"
+local upgraded = require "tianqing.lib.checks.upgraded"
 local versions = require "tianqing.lib.versions"
 local param = procedure.param
 
@@ -43,67 +41,20 @@ local function choose_way_back(ctx, p)
   return nil
 end
 
--- The workloads before the upgrade, for tianqing.compare and for the vendor.
-local function kept_list() return paths.of(versions.target).folder .. "/workloads_before_upgrade.json" end
-
--- What an upgrade before this run has left: {begun, workloads}. `begun`: whether the installer has begun. `workloads`:
--- what ran before it; nil: nobody has kept that. It counts for this run, too: what a failed installer broke has to run
--- again.
-local function look_at_earlier(ctx, world)
-  return ctx:fact("earlier upgrade", function()
-    local begun = installer.has_begun(world, versions.target)
-    local text = begun and world.first:text(kept_list())
-    return { begun = begun, workloads = text and data.from_json(text, { file = kept_list() }) or nil }
-  end)
-end
-
--- The installer must not run twice unasked. A resume knows what became of its own one; this is for all others.
-local function ask_for_second_run(ctx, world)
-  ctx:manual("second installation", {
-    text = ("The installer of %s has begun here before; its log is %s on %s. A second run may break the site. Ask the "
-      .. "vendor whether it may run again."):format(versions.target, paths.of(versions.target).log, world.first.name),
-    answer = "the vendor agrees",
-  })
-end
-
-local function sign(ctx, world, route, found, backup, package)
+local function sign(ctx, world, route, found)
   ctx:confirm("begin", {
     text = table.concat({
       ("Upgrade of %s from %s to %s"):format(world.name, route.current, versions.target),
-      "Package: " .. package.name,
+      "Package: " .. found.package.name,
       "Template: " .. found.template,
-      "Backup of the installer: " .. (backup or "none"),
+      "Backup of the installer: " .. (found.backup or "none"),
       "Old sabre: " .. (#found.old_sabre > 0 and "it is deleted" or "there is none"),
       "The installer's own check of the platform: " .. (found.leaves_check_out and "left out" or "as it is"),
       "What others will notice: console and clients have no service for about an hour.",
       "The password for the machines may be seen in their process lists meanwhile; use one that you change afterwards.",
-      "If this run was started with --until, answer no and run it without: the installer would be ended at that time.",
       "Begin?",
     }, "\n"),
   })
-end
-
-local function keep_list(ctx, world, before)
-  ctx:step("keep the list of workloads", {
-    title = "save the list of workloads in " .. kept_list(),
-    run = function()
-      world.first.ssh:write_file(kept_list(), data.to_json(before), { parents = true, as_user = world.first.root })
-    end,
-  })
-end
-
--- An upload takes long, and a resume may come days later. So what has to be so for the installer is asked once more.
-local function install(ctx, world, earlier, about)
-  if not earlier.begun and ctx:fact("the installer has begun meanwhile", function()
-    return installer.has_begun(world, versions.target)
-  end) then
-    ask_for_second_run(ctx, world)
-  end
-  ctx:point_of_no_return("installer", "only snapshots or the vendor can restore the old version. Resume the run, or "
-    .. "abandon it")
-  ctx:guard("all nodes take pods", function() return cluster_checks.nodes_take_pods(world) end, function()
-    installer.run(ctx, world, about)
-  end)
 end
 
 local function updates_on(p)
@@ -114,7 +65,7 @@ end
 -- Clients must not update themselves from a site that an installer has changed in part.
 local function hold_updates(ctx, p, world, earlier)
   local function undo()
-    if installer.has_begun(world, versions.target) then
+    if installation.has_begun(world, versions.target) then
       ctx:refuse("the installer has already started, so updates of the clients stay disabled; abandon this run")
     end
     site_hooks.manual_in_undo(ctx, "all clients", updates_on(p))
@@ -126,112 +77,209 @@ local function hold_updates(ctx, p, world, earlier)
   if not by_hook then ctx:manual("client updates", task) end
 end
 
-local function give_updates_back(ctx, p)
-  ctx:manual("some clients", {
-    text = "In the console let some clients update themselves (update management), and check that they work.",
-    answer = "they work", recheck = false, hook = "tianqing.updates.some", args = { target = p.target },
+-- The installer must not run twice unasked: neither in a new run, nor in a retry.
+local function ask_vendor(ctx, world, name, recheck)
+  ctx:manual(name, {
+    text = ("The installer of %s has begun here before; its log is %s on %s. A second run may break the site. Ask the "
+      .. "vendor whether it may run again."):format(versions.target, paths.of(versions.target).log, world.first.name),
+    answer = "the vendor agrees", recheck = recheck,
   })
-  ctx:manual("all clients", updates_on(p))
 end
 
--- What follows the installer. For `before` and `from` see `verification.run`. `machines`: what these ran before.
-local function finish(ctx, p, world, before, from, machines)
-  -- Overload appears when the clients come back, and when the first of them update themselves (guide 6).
-  ctx:allow_beside { "tianqing.limit", "tianqing.edge_limit", "tianqing.cdn_cache" }
-  verification.run(ctx, world, before, from)
-  health.await(ctx, world, { machines = machines, workloads = before, may_be_gone = true })
-  ctx:confirm("console", { text = "Log in to the console. Does everything work there?" })
-  give_updates_back(ctx, p)
-  ctx:log(("%s has version %s"):format(world.name, versions.target))
-end
-
--- Whether an upgrade from here came to its end. The site does not tell that: it has all new images as soon as the
--- installer has set them.
-local function is_finished(ctx, world)
-  return ctx:fact("upgraded from here", function()
-    local last = ctx:last("tianqing.upgrade", { target = world.name })
-    local package = last and last.facts.package
-    return last ~= nil and last.state == "done" and (not package or package.name:find(versions.target, 1, true) ~= nil)
+-- Guide 3. Returns the result of `environment.check`, with the further fields that the later sections need.
+local function prepare(ctx, p, world, route)
+  world.is_upgrading = true
+  local earlier = installation.earlier(ctx, world)
+  local account = login.check(ctx, p, world)
+  local backup = choose_way_back(ctx, p)
+  local package = package_steps.find(ctx, world, versions.target, p.package)
+  -- The setting may have been changed since the run began.
+  later_package.check_name(ctx, package.name)
+  local found = environment.check(ctx, world, { current = route.current, backup = backup,
+    package_size = package.size, before = earlier.workloads, old_folder = p.old_folder })
+  package_steps.read_checksum(ctx, world, versions.target, package, commands.installer())
+  found.has_begun, found.account, found.backup, found.package = earlier.begun, account, backup, package
+  found.machines = health.read_machines(ctx, world)
+  found.check_was_left_out = ctx:fact("the check was left out", function()
+    return installation.check_is_left_out(world, versions.target)
   end)
+  if earlier.begun then ask_vendor(ctx, world, "second installation") end
+  sign(ctx, world, route, found)
+  hold_updates(ctx, p, world, earlier)
+  if earlier.workloads then return found end
+  local path = installation.kept_list()
+  ctx:step("keep the list of workloads", {
+    host = world.first.name, subject = path,
+    title = "save the list of workloads in " .. path,
+    run = function()
+      world.first.ssh:write_file(path, data.to_json(found.before), { parents = true, as_user = world.first.root })
+    end,
+  })
+  return found
 end
 
--- Without --package, the operator may mean a package that waits on the server. If the target is not there yet, that
--- package may be for a second upgrade.
-local function look_for_later_package(ctx, p, world, is_there)
-  local path = not p.package and ctx:fact("later package", function()
-    local found = later_package.on_server(world)
-    if found and (is_there or not world.first:exists(paths.of(versions.target).folder)) then
-      ctx:refuse(later_package.advice(found))
+local function leave_check_out(ctx, world)
+  local script = paths.of(versions.target).update
+  ctx:step("leave the installer's own check of the platform out", {
+    host = world.first.name, subject = script,
+    title = "disable the installer's platform check",
+    trust_done = true,
+    done = function()
+      local text = world.first:text(script)
+      if not text then return false, script .. " is not there yet" end
+      if installation.without_check(text) ~= text then return false, script .. " checks the platform" end
+      if text:find(installation.UNCHECKED, 1, true) then return true, script end
+      return false, script .. " has no known check; ask the vendor how to skip it"
+    end,
+    run = function()
+      world.first.ssh:edit(script, installation.without_check, { repeatable = true, as_user = world.first.root })
+    end,
+  })
+end
+
+-- An earlier upgrade may have left the check out.
+local function put_check_back(ctx, world)
+  local script = paths.of(versions.target).update
+  ctx:step("have the installer check the platform again", {
+    host = world.first.name, subject = script,
+    title = "enable the installer's platform check again",
+    trust_done = true,
+    done = function()
+      local text = world.first:text(script)
+      return text ~= nil and installation.with_check(text) == text, script
+    end,
+    run = function()
+      world.first.ssh:edit(script, installation.with_check, { repeatable = true, as_user = world.first.root })
+    end,
+  })
+end
+
+-- A fact remembers a start, because restored snapshots lack its traces. Another has the attempt that used an answer.
+local function ask_before_retry(ctx, world, attempt, has_begun)
+  local is_retry, number = false, 0
+  for each = 2, attempt do is_retry = is_retry or ctx:fact("begun before attempt " .. each, has_begun) end
+  if not is_retry then return end
+  repeat
+    number = number + 1
+    ask_vendor(ctx, world, "retry " .. number, false)
+  until ctx:fact("attempt of retry " .. number, function() return attempt end) == attempt
+end
+
+-- The script takes the password as an argument. A shell that reads it from its stdin and then becomes the script keeps
+-- it out of the process list, and $0 is the script all the same. The script is written for a login of root: sudo may
+-- leave folders out of PATH, and -e would end the script at the first command that fails without harm.
+-- Arguments: OLD NEW TEMPLATE USER PORT BACKUP BEGUN. %s: the arguments in `commands.install`.
+local INSTALL = [[
+IFS= read -r password || [ -n "$password" ] || { echo 'there is no password' >&2; exit 1; }
+cd "${0%%/*}"
+: >"$7"
+set -- %s
+PATH=$PATH:/usr/local/sbin:/usr/local/bin
+set +e
+. "$0"]]
+local VARIABLES = { OLD = "$1", NEW = "$2", TEMPLATE = "$3", USER = "$4", PORT = "$5", BACKUP = "$6",
+  PASSWORD = "$password" }
+
+-- It runs for about an hour, and cannot continue where it was cut off. So it is a tracked command: if the connection or
+-- opshost ends, a resume takes its result.
+local function run_installer(ctx, world, found)
+  local new, account = paths.of(versions.target), found.account
+  local function has_begun() return installation.has_begun(world, versions.target) end
+  ctx:step("run the installer", {
+    host = world.first.name, subject = new.update,
+    title = ("run the installer of %s as %s, %s"):format(versions.target, account.user,
+      found.backup and "with a backup in " .. found.backup or "without a backup"),
+    impact = "console and clients have no service for about an hour",
+    irreversible = "the installer's changes; only snapshots or the vendor can restore the old version",
+    -- To continue this function, a resume would need the password, and could not follow the fibers.
+    whole = true,
+    -- The question in `run` then replaces the general one about a retry.
+    may_continue = has_begun,
+    run = function(s)
+      ask_before_retry(ctx, world, s.attempt, has_begun)
+      installation.watch(ctx, world, { before = found.before, password = account.password }, function()
+        local script = INSTALL:format(library:shell_command("commands.install", VARIABLES):match("^%S* ?(.*)"))
+        world.first:run({ "sh", "-ec", script, new.update, found.old_folder, new.folder, found.template, account.user,
+          ("%d"):format(account.port), found.backup or "false", new.begun },
+          { stdin = account.password(), max_output = "64KiB", timeout = "7d", tracked = true,
+            on_line = function(line) print(line) end })
+      end)
+    end,
+    timeout = site.times.install,
+  })
+end
+
+-- Guide 4.2. An upload takes long, and a resume may come days later, so the installer's conditions are checked again.
+local function install(ctx, world, found)
+  package_steps.unpack(ctx, world, versions.target, found.package, paths.of(versions.target).update)
+  ctx:section("3 item 4 (1)", { deviation = "update.sh exists only after the unpacking." }, function()
+    if found.leaves_check_out then
+      leave_check_out(ctx, world)
+    elseif found.check_was_left_out then
+      put_check_back(ctx, world)
     end
-    return found or false
   end)
-  if path then ctx:log(later_package.advice(path)) end
+  ctx:guard("the installer can log in", function() return login.works(world, found.account) end, function()
+    if #found.old_sabre > 0 then environment.delete_old_sabre(ctx, world) end
+    if not found.has_begun and ctx:fact("the installer has begun meanwhile", function()
+      return installation.has_begun(world, versions.target)
+    end) then
+      ask_vendor(ctx, world, "second installation")
+    end
+    ctx:point_of_no_return("installer", "only snapshots or the vendor can restore the old version. Resume the run, or "
+      .. "abandon it")
+    ctx:guard("all nodes take pods", function() return cluster_checks.nodes_take_pods(world) end, function()
+      run_installer(ctx, world, found)
+    end)
+  end)
 end
 
--- Returns the login for the installer. Only its first check is recorded: the password may be changed after the
--- installer, and a resume does not need it then.
-local function check_login(ctx, p, world)
-  local secret
-  local account = { user = p.user, port = p.port, password = function()
-    secret = secret or ops.secret.from(p.password)
-    return secret
-  end }
-  ctx:require("the password can be read", function()
-    account.password()
-    local works, seen = login.works(world, account)
-    if not works then ctx:refuse(seen) end
-    return true, p.password
-  end, { recheck = false })
-  return account
+-- Guide 4.3. `from`: the old version; nil: it is not known.
+local function verify(ctx, world, found, from)
+  ctx:wait("all workloads have the new version", function()
+    return upgraded.look_at_workloads(world, found.before, from)
+  end, { timeout = site.times.rollout, every = "5s" })
+  ctx:wait("the console answers", function() return upgraded.look_at_page(world) end,
+    { timeout = site.times.start, every = "5s" })
+  upgraded.ask_for_version(ctx, world, found.before)
+  health.await(ctx, world, { machines = found.machines, workloads = found.before, may_be_gone = true })
+  ctx:confirm("console", { text = "Log in to the console. Does everything work there?" })
 end
 
 local function run(ctx, p)
   if p.package then later_package.check_name(ctx, p.package) end
   local route = ctx:call("tianqing.route", { target = p.target, current = p.current, first = p.first })
   local world = site_access.open(ctx, p.target)
-  look_for_later_package(ctx, p, world, route.is_there)
-  if route.is_there then
-    if not is_finished(ctx, world) then finish(ctx, p, world, {}, nil, health.read_machines(ctx, world)) end
-    return
+  later_package.check_server(ctx, p, world, route.is_there)
+  if route.is_there and installation.is_finished(ctx, world) then return end
+  local found = route.is_there and { before = {}, machines = health.read_machines(ctx, world) }
+  if not route.is_there then
+    found = ctx:section("3", function() return prepare(ctx, p, world, route) end)
+    ctx:section("4.1", { deviation = "The package is sent in parts, so that an upload can be resumed." }, function()
+      package_steps.upload(ctx, world, versions.target, found.package)
+    end)
+    ctx:section("4.2", { deviation = "The password travels on standard input." }, function()
+      install(ctx, world, found)
+    end)
   end
-  world.is_upgrading = true
-  local earlier = look_at_earlier(ctx, world)
-  local account = check_login(ctx, p, world)
-  local backup = choose_way_back(ctx, p)
-  local package = package_steps.find(ctx, world, versions.target, p.package)
-  -- The setting may have been changed since the run began.
-  later_package.check_name(ctx, package.name)
-  local found = checks.run(ctx, world, { current = route.current, backup = backup,
-    package_size = package.size, before = earlier.workloads, old_folder = p.old_folder })
-  package_steps.read_checksum(ctx, world, versions.target, package, commands.installer())
-  local machines = health.read_machines(ctx, world)
-  local check_was_left_out = ctx:fact("the check was left out", function()
-    return installer.check_is_left_out(world, versions.target)
+  -- Overload appears when the clients come back, and when the first of them update themselves (guide 6).
+  ctx:allow_beside { "tianqing.limit", "tianqing.edge_limit", "tianqing.cdn_cache" }
+  ctx:section("4.3", function() verify(ctx, world, found, not route.is_there and route.current or nil) end)
+  ctx:section("5", function()
+    ctx:manual("some clients", {
+      text = "In the console let some clients update themselves (update management), and check that they work.",
+      answer = "they work", recheck = false, hook = "tianqing.updates.some", args = { target = p.target },
+    })
+    ctx:manual("all clients", updates_on(p))
   end)
-  if earlier.begun then ask_for_second_run(ctx, world) end
-  sign(ctx, world, route, found, backup, package)
-
-  hold_updates(ctx, p, world, earlier)
-  if not earlier.workloads then keep_list(ctx, world, found.before) end
-  package_steps.install(ctx, world, versions.target, package)
-  if found.leaves_check_out then
-    installer.leave_check_out(ctx, world, versions.target)
-  elseif check_was_left_out then
-    installer.put_check_back(ctx, world, versions.target)
-  end
-  -- A resume reads the password again, and the machines may have got another one during the upload.
-  ctx:guard("the installer can log in", function() return login.works(world, account) end, function()
-    if #found.old_sabre > 0 then old_sabre.delete(ctx, world) end
-    install(ctx, world, earlier, { old_folder = found.old_folder, to = versions.target, template = found.template,
-      user = p.user, port = p.port, password = account.password, backup = backup, before = found.before })
-  end)
-  finish(ctx, p, world, found.before, route.current, machines)
+  ctx:log(("%s has version %s"):format(world.name, versions.target))
 end
 
 return procedure.define {
   summary = "Upgrade a Tianqing site to the version of the setting target_version",
   source = "Tianqing V10 cluster upgrade guide 2-5",
   command_timeout = "60s",
+  forbid_until = "at that time the installer would be ended in the middle of its work",
   params = {
     target = param.host { doc = "the cluster: a host of the inventory" },
     package = param.string {

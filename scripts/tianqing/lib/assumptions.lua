@@ -1,14 +1,14 @@
 -- What the library assumes about a Tianqing site. The checks take the world of tianqing.lib.site_access.
 local doctor = require "ops.doctor"
-local etcd = require "tianqing.lib.etcd"
+local etcd = require "tianqing.lib.etcd_keys"
+local installation = require "tianqing.lib.installation"
 local installed = require "tianqing.lib.installed"
-local installer = require "tianqing.lib.installer"
 local platform_check = require "tianqing.lib.platform_check"
 local site = require "tianqing.site"
 local site_access = require "tianqing.lib.site_access"
 local templates = require "tianqing.lib.templates"
 local tools = require "shared.tools"
-local verification = require "tianqing.lib.verification"
+local upgraded = require "tianqing.lib.checks.upgraded"
 local versions = require "tianqing.lib.versions"
 local workloads = require "tianqing.lib.workloads"
 
@@ -128,9 +128,9 @@ return doctor.declare("tianqing", {
   { id = "console", text = "The console answers at its URL on the first application server.", source = "a guess",
     setting = "web in tianqing.site", subjects = first_machine,
     check = function(machine, world)
-      local answers, seen = verification.look_at_page(world)
+      local answers, seen = upgraded.look_at_page(world)
       -- The installer stops the console. An upgrade waits for it afterwards.
-      if not answers and world.is_upgrading and installer.has_begun(world, versions.target) then
+      if not answers and world.is_upgrading and installation.has_begun(world, versions.target) then
         return true, "not checked, because the installer has begun on " .. machine.name
       end
       return answers, seen

@@ -43,24 +43,4 @@ function M.read_workloads(ctx, world)
   end)
 end
 
-local function tell_budgets(ctx, world)
-  local found = ctx:fact("budgets", function()
-    local texts = {}
-    for _, budget in ipairs(world.cluster:budgets { all_namespaces = true }) do
-      if budget.never then
-        texts[#texts + 1] = ("the disruption budget %s in %s never allows an eviction: %s"):format(budget.name,
-          budget.namespace, budget.never)
-      end
-    end
-    return texts
-  end)
-  for _, text in ipairs(found) do ctx:log(text) end
-end
-
---- Checks the nodes of the cluster, and tells of budgets that would stop a rollout.
-function M.run(ctx, world)
-  ctx:require("all nodes take pods", function() return M.nodes_take_pods(world) end, { recheck = false })
-  tell_budgets(ctx, world)
-end
-
 return M

@@ -1,7 +1,6 @@
 -- The levels of a site, which stop one after the other and start in the reverse order: the application servers, the BM
 -- platform, and the servers of databases and big data. What runs on them, and whether that is as before. Changes
 -- nothing.
-local cluster_health = require "tianqing.lib.checks.cluster_health"
 local ops = require "ops"
 local site_access = require "tianqing.lib.site_access"
 local units = require "tianqing.lib.checks.units"
@@ -18,10 +17,7 @@ local FIRST_RANDOM_PORT = 32768
 
 --- Whether a machine is in both levels.
 function M.overlap(world)
-  for _, machine in ipairs(world.app) do
-    if ops.list.contains(world.data, machine) then return true end
-  end
-  return false
+  return #ops.list.filter(world.app, function(machine) return ops.list.contains(world.data, machine) end) > 0
 end
 
 --- The pods that have failed or were evicted, as a list of texts.
@@ -111,8 +107,5 @@ function M.check_machines(ctx, world, before)
       .. "--limit"):format(table.concat(texts, ", ")))
   end
 end
-
---- Whether the cluster is as before. Returns a boolean and what was seen.
-function M.cluster_is_as_before(world, before) return cluster_health.look(world, before) end
 
 return M

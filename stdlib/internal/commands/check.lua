@@ -58,7 +58,7 @@ local helpers = {}
 ---@param module string
 ---@return check.File?
 local function built_in_helper(module)
-  local is_helper = module:find("^[^.]+%.lib%.") or module:find("^shared%.")
+  local is_helper = module:find("^[^.]+%.lib%.") or module:find("^[^.]+%.steps%.") or module:find("^shared%.")
   local script = is_helper and not helpers[module] and native.find_script(module, true)
   if script then
     helpers[module] = { name = module, text = script.text, tokens = tokens.list(script.text), modules = {} }

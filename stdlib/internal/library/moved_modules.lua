@@ -19,6 +19,21 @@ local OF_ARK_MAINTENANCE = { "broker_steps", "container_steps", "database_steps"
 local AMBIGUOUS = { ["mysql_ha.internal.drift"] = "decision.drift", ["mysql_ha.internal.probe"] = "evidence.probe",
   ["mysql_ha.internal.timeouts"] = "checks.timeouts" }
 
+--- Modules whose code has gone into several files, each with one of these that all of its procedures load.
+local DIVIDED = {
+  ["tianqing.lib.access_point.images"] = "tianqing.lib.access_point",
+  ["tianqing.lib.access_point.template"] = "tianqing.lib.access_point",
+  ["tianqing.lib.bm_steps"] = "tianqing.lib.bm_ports",
+  ["tianqing.lib.checks"] = "tianqing.steps.environment",
+  ["tianqing.lib.deployment_steps"] = "tianqing.steps.emergency",
+  ["tianqing.lib.etcd"] = "tianqing.lib.etcd_keys",
+  ["tianqing.lib.installer"] = "tianqing.lib.installation",
+  ["tianqing.lib.old_sabre"] = "tianqing.steps.environment",
+  ["tianqing.lib.package_steps"] = "tianqing.steps.package",
+  ["tianqing.lib.unit_steps"] = "tianqing.lib.unit_state",
+  ["tianqing.lib.verification"] = "tianqing.lib.checks.upgraded",
+}
+
 ---@type table<string, string?>?
 local built_in
 
@@ -70,10 +85,13 @@ function moved_modules.copies(folders)
   for _, directory in ipairs(moved_modules.directories(folders)) do
     for _, script in ipairs(native.script_listings { directory.path }) do
       local name = directory.library .. "." .. script.name
-      local module = script.folder ~= "" and moved_modules.present_name(name)
-      copies[#copies + 1] = module and { module = module,
+      local divided = DIVIDED[name] or WAS_FLAT[directory.library] and DIVIDED[(name:gsub("%.", ".lib.", 1))]
+      local module = script.folder ~= "" and (moved_modules.present_name(name) or divided)
+      local advice = module and (module == divided and "Make your changes again in the procedure's file or in %s.lua, "
+        .. "and delete the copy" or "Move the file to %s.lua in its script folder, or delete it")
+      copies[#copies + 1] = advice and { module = module,
         message = ("%s replaces the built-in module %s, which has moved, so the library would run without your"
-          .. " changes. Move the file to %s.lua in its script folder, or delete it. If it is no copy, rename it")
+          .. " changes. " .. advice .. ". If it is no copy, rename it")
           :format(native.printable((script.path:gsub("^%./", ""))), name, (module:gsub("%.", "/"))) } or nil
     end
   end

@@ -26,7 +26,7 @@ while read -r edit library module; do
 done <<'END'
 edit1 ark ark.maintenance.stop
 edit2 hotdb hotdb.lib.program_steps
-edit3 tianqing tianqing.lib.package_steps
+edit3 tianqing tianqing.steps.package
 END
 long test edits.lua
 cat "$TMPDIR/stdout"

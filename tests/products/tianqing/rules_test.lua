@@ -1,10 +1,10 @@
 -- What decides without a site: versions, templates, the output of the platform's check, the installer's script.
 local installed = require "tianqing.lib.installed"
-local installer = require "tianqing.lib.installer"
+local installer = require "tianqing.lib.installation"
 local machine = require "tianqing.lib.machine"
 local platform_check = require "tianqing.lib.platform_check"
 local t = require "testing"
-local template = require "tianqing.lib.access_point.template"
+local template = require "tianqing.lib.access_point"
 local templates = require "tianqing.lib.templates"
 local versions = require "tianqing.lib.versions"
 local test = t.test

@@ -1,11 +1,12 @@
 -- What the library cannot read never counts as healthy.
 local driver = require "products.driver"
-local etcd = require "tianqing.lib.etcd"
+local etcd = require "tianqing.lib.etcd_keys"
+local local_function = require "products.local_function"
 local machine = require "tianqing.lib.machine"
 local platform_check = require "tianqing.lib.platform_check"
 local shared = require "shared.machine"
 local t = require "testing"
-local template = require "tianqing.lib.access_point.template"
+local template = require "tianqing.lib.access_point"
 local test = t.test
 
 local function disk(text)
@@ -60,7 +61,11 @@ test("an upgrade is not verified by images whose tags name no version", function
   local function verify(tag, options)
     local cluster = { pods = function() return {} end, workloads = function() return list(tag) end }
     local world = { cluster = cluster, first = {} }
-    return driver.run(site, { "tianqing.lib.verification.run", world, list "a1", "10.6.0.2600" }, options)
+    options = options or {}
+    options.answers = { console = "yes" }
+    options.replace = { ["tianqing.lib.checks.health"] = { await = function() end } }
+    local found = { before = list "a1" }
+    return driver.run(site, local_function.of("tianqing/upgrade.lua", "verify", world, found, "10.6.0.2600"), options)
   end
   t.equal(verify("a1", { fails = "procedure.goal" }).message,
     'the step "all workloads have the new version" waited; last seen: no image has changed, and '

@@ -3,12 +3,12 @@
 local cluster_health = require "tianqing.lib.checks.cluster_health"
 local levels = require "tianqing.lib.levels"
 local ops = require "ops"
+local server_text = require "shared.lib.server.text"
 local site = require "tianqing.site"
 local site_access = require "tianqing.lib.site_access"
-local unit_steps = require "tianqing.lib.unit_steps"
+local unit_state = require "tianqing.lib.unit_state"
 local units = require "tianqing.lib.checks.units"
-local verification = require "tianqing.lib.verification"
-local server_text = require "shared.lib.server.text"
+local upgraded = require "tianqing.lib.checks.upgraded"
 
 local M = {}
 
@@ -99,7 +99,7 @@ local function look_at_units(found, world, machine, state)
       end
     end
   end
-  return unit_steps.all_serve(machine, needed, state and state.listeners or units.ports_in_names(needed))
+  return unit_state.all_serve(machine, needed, state and state.listeners or units.ports_in_names(needed))
 end
 
 --- Checks the site once.
@@ -114,8 +114,7 @@ function M.look(world, expected)
     end)
   end)
   for name in pairs(expected.machines or {}) do
-    local is_listed = false
-    for _, machine in ipairs(world.all) do is_listed = is_listed or machine.name == name end
+    local is_listed = ops.list.filter(world.all, function(machine) return machine.name == name end)[1]
     if not is_listed then table.insert(found.unchecked, name .. ", which is no longer in the inventory") end
   end
   -- The machines answer in any order.
@@ -138,7 +137,7 @@ function M.look(world, expected)
     table.insert(found.unchecked, expected.no_console)
   else
     probe(found, "the console", function()
-      local answers, seen = verification.look_at_page(world)
+      local answers, seen = upgraded.look_at_page(world)
       return answers, ("the console: %s; if its URL is wrong, change web in tianqing.site"):format(seen)
     end)
     table.insert(found.unchecked, "a login to the console")
@@ -175,7 +174,7 @@ end
 function M.read_console(ctx, world)
   ctx:fact("console for the health check", function()
     local found = { problems = {}, unchecked = {} }
-    probe(found, "the console", function() return verification.look_at_page(world) end)
+    probe(found, "the console", function() return upgraded.look_at_page(world) end)
     return #found.problems == 0
   end)
 end

@@ -1,4 +1,5 @@
 -- Finds packages of another version than `versions.target`, which an upgrade must not ignore. Changes nothing.
+local paths = require "tianqing.lib.paths"
 local site = require "tianqing.site"
 local version = require "ops.version"
 local versions = require "tianqing.lib.versions"
@@ -43,6 +44,19 @@ function M.on_server(world)
     end
   end
   return found
+end
+
+--- Without --package, the operator may mean a package that waits on the server. If the target is not there yet, that
+--- package may be for a second upgrade.
+function M.check_server(ctx, p, world, is_there)
+  local path = not p.package and ctx:fact("later package", function()
+    local found = M.on_server(world)
+    if found and (is_there or not world.first:exists(paths.of(versions.target).folder)) then
+      ctx:refuse(M.advice(found))
+    end
+    return found or false
+  end)
+  if path then ctx:log(M.advice(path)) end
 end
 
 return M

@@ -69,4 +69,21 @@ function M.works(world, login)
     :format(login.user, seen)
 end
 
+--- Returns the login for the installer. Only its first check is recorded: the password may be changed after the
+--- installer, and a resume does not need it then.
+function M.check(ctx, p, world)
+  local secret
+  local account = { user = p.user, port = p.port, password = function()
+    secret = secret or ops.secret.from(p.password)
+    return secret
+  end }
+  ctx:require("the password can be read", function()
+    account.password()
+    local works, seen = M.works(world, account)
+    if not works then ctx:refuse(seen) end
+    return true, p.password
+  end, { recheck = false })
+  return account
+end
+
 return M

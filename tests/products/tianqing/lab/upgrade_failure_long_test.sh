@@ -6,6 +6,8 @@ source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/products/tianqing/lab/site.sh"
 source "$OPSHOST_SOURCE/tests/products/tianqing/lab/upgrade.sh"
 
+long run --until 05:00 --inventory "$LAB_TIANQING_INVENTORY" tianqing.upgrade --target tianqing "${upgrade[@]}"
+exits 5 "--until would end the installer"
 LAB_TIANQING_PASSWORD='' procedure run upgrade "${upgrade[@]}"
 exits 2 "no password"
 cp "$LAB_TIANQING_PACKAGE" tianqing-server_10.7.0.2704.tar.gz
@@ -38,6 +40,9 @@ holds "it says what has changed" grep -qxF 'deployment/edge2 in default: image o
 "$LAB_COMMAND" mend tianqing installer-ends >/dev/null
 long resume --yes --answers answers.json last
 exits 3 "a resume asks before it would start it again"
+long resume --yes --in-doubt retry last
+exits 3 "the general answer is not enough"
+holds "it is the library's question" grep -qF 'run the installer/retry 1=the vendor agrees' "$TMPDIR/stderr"
 long resume last --rollback
 exits 5 "a rollback does not make the old sabre again beside a new one"
 holds "it says why" grep -qF 'passed the point of no return "installer": only snapshots or the vendor' "$TMPDIR/stderr"

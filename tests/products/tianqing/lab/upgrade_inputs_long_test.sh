@@ -48,12 +48,12 @@ holds "the old sabre exists" kubectl -n default-sabre-server get deployment sabr
 "$LAB_COMMAND" break tianqing installer-login >/dev/null
 resume
 exits 2 "the installer itself cannot log in"
-holds "it says how to continue" grep -qF 'correct the cause and resume with --in-doubt retry' "$TMPDIR/stderr"
+holds "it says how to continue" grep -qF 'so a resume asks whether the vendor agrees' "$TMPDIR/stderr"
 "$LAB_COMMAND" mend tianqing installer-login >/dev/null
 export LAB_TIANQING_PASSWORD=a-new-password
 for machine in app1 app2 app3 data1; do password "$machine" "$LAB_TIANQING_PASSWORD"; done
 on data1 systemctl stop bm-elasticsearch
-resume --in-doubt retry
+resume --answer 'run the installer/retry 1=the vendor agrees'
 exits 2 "the installer runs with the new password, but Elasticsearch is down"
 holds "the health check says so" grep -qF 'the BM platform does not listen on port 9200 on data1' "$TMPDIR/stderr"
 on data1 systemctl start bm-elasticsearch

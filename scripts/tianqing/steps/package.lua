@@ -1,5 +1,5 @@
--- Steps that bring the package of the new version to the first application server and unpack it there. A package has
--- about 20 GB, so it is sent in parts: after an interruption only the last one is sent again.
+-- Guide 4.1, 4.2 and 7.2: brings the package of the new version to the first application server, and unpacks it there.
+-- A package has about 20 GB, so it is sent in parts: after an interruption only the last one is sent again.
 local machine = require "local"
 local ops = require "ops"
 local paths = require "tianqing.lib.paths"
@@ -19,8 +19,7 @@ local function find_there(world, version)
     end
   end
   if #found == 1 then return found[1] end
-  local names = {}
-  for i, file in ipairs(found) do names[i] = file.name end
+  local names = ops.list.map(found, function(file) return file.name end)
   return nil, #found == 0 and folder .. " has no package" or ("%s has several: %s"):format(folder,
     table.concat(names, ", "))
 end
@@ -97,6 +96,7 @@ rmdir "$1"]]
 
 local function upload_part(ctx, world, package, parts, number, count)
   ctx:step(("upload part %d of %d"):format(number + 1, count), {
+    host = world.first.name,
     title = ("upload part %d of %d of %s"):format(number + 1, count, package.name),
     run = function()
       local part, size = machine.temp() .. "/part", ops.bytes(site.part_size) / MIB
@@ -121,6 +121,7 @@ local function upload(ctx, world, package, folder)
   end)
   if is_there then return end
   ctx:step("make the folder", {
+    host = world.first.name, subject = parts,
     trust_done = true,
     done = function() return world.first:exists(parts), parts end,
     run = function() world.first.ssh:mkdir(parts, { parents = true, as_user = world.first.root }) end,
@@ -128,6 +129,7 @@ local function upload(ctx, world, package, folder)
   local count = math.ceil(package.size / ops.bytes(site.part_size))
   for number = 0, count - 1 do upload_part(ctx, world, package, parts, number, count) end
   ctx:step("put the parts together", {
+    host = world.first.name, subject = target,
     title = "join the uploaded parts of the package",
     trust_done = true,
     done = function() return world.first:exists(target) and not world.first:exists(parts), target end,
@@ -139,6 +141,11 @@ local function upload(ctx, world, package, folder)
   })
 end
 
+--- Uploads the package, unless it is on the server. `package`: from `find`, with its checksum.
+function M.upload(ctx, world, version, package)
+  if package.path then ctx:group("upload", function() upload(ctx, world, package, paths.of(version).folder) end) end
+end
+
 -- Arguments: the package, its folder, a file that is there once all is unpacked, the installer, the SHA-256.
 local UNPACK = [[
 rm -f "$3"
@@ -146,15 +153,12 @@ tar -xf "$1" -C "$2"
 [ -f "$4" ] || { echo "$1 has no $4 in it: it is no package for an upgrade" >&2; exit 1; }
 echo "$5" >"$3"]]
 
---- Uploads the package, if it is not there, and unpacks it. `package`: from `find`, with its checksum. `installer`: a
---- program that has to be in it; default is the script that upgrades a site.
-function M.install(ctx, world, version, package, installer)
+--- `installer`: the path of a program that has to be in the package.
+function M.unpack(ctx, world, version, package, installer)
   local where = paths.of(version)
-  if package.path then
-    ctx:group("upload", function() upload(ctx, world, package, where.folder) end)
-  end
   local mark = where.folder .. "/.opshost-unpacked"
   ctx:step("unpack the package", {
+    host = world.first.name, subject = where.folder .. "/" .. package.name,
     title = ("unpack %s into %s"):format(package.name, where.folder),
     trust_done = true,
     done = function()
@@ -163,7 +167,7 @@ function M.install(ctx, world, version, package, installer)
     end,
     run = function()
       world.first:run({ "sh", "-euc", UNPACK, "sh", where.folder .. "/" .. package.name, where.folder, mark,
-        installer or where.update, package.sha256 }, { repeatable = true, timeout = site.times.unpack })
+        installer, package.sha256 }, { repeatable = true, timeout = site.times.unpack })
     end,
     timeout = site.times.unpack,
   })

@@ -1,4 +1,4 @@
--- Steps that change the flags of a deployment and wait until all its pods have them. A rollback gives it the old ones.
+-- Guide 6: changes a flag of a deployment, and waits until all its pods have it. A rollback restores the old one.
 local arguments = require "tianqing.lib.arguments"
 local site = require "tianqing.site"
 
@@ -37,6 +37,7 @@ function M.set_flag(ctx, workload, name, flag, value)
     end)
   end
   ctx:step(("set -%s of %s"):format(flag, name), {
+    subject = name,
     title = ("set -%s of %s to %s"):format(flag, name, value),
     undo_title = ("set -%s of %s back to %s"):format(flag, name, before or "its default"),
     impact = ("the pods of %s are replaced"):format(name),

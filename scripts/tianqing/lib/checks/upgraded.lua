@@ -10,8 +10,7 @@ local M = {}
 
 -- The old version that a workload has an image of, or nil. Where `from` is not known, all but the new one are old.
 local function old_version(one, from)
-  local list = installed.from_images { one }
-  for _, version in ipairs(list) do
+  for _, version in ipairs((installed.from_images { one })) do
     if version == from or not from and version ~= versions.target then return version end
   end
   return nil
@@ -49,9 +48,9 @@ end
 
 local function has_new_version(now) return select(2, installed.from_images(now))[versions.target] ~= nil end
 
--- Whether every workload of before is there, those of before and the new ones run, and none has an image of the old
--- version.
-local function look_at_workloads(world, before, from)
+--- Whether every workload of before is there, those of before and the new ones run, and none has an image of the old
+--- version.
+function M.look_at_workloads(world, before, from)
   local now = workloads.read(world.cluster)
   local broken = workloads.broken(before, now)
   if #broken > 0 then return false, table.concat(broken, "; ") end
@@ -64,8 +63,8 @@ local function look_at_workloads(world, before, from)
     .. "tianqing.site, and resume"
 end
 
--- The guide does not say that the tags of images have the product's version. Without it only a person can tell.
-local function ask_for_version(ctx, world, before)
+--- The guide does not say that the tags of images have the product's version. Without it only a person can tell.
+function M.ask_for_version(ctx, world, before)
   local doubt = #before > 0 and ctx:fact("images name no version", function()
     local now = workloads.read(world.cluster)
     return not has_new_version(now) and ("%d of %d"):format(count_changed(before, now), #before)
@@ -86,15 +85,6 @@ function M.look_at_page(world)
   end, { "http.*" })
   if failure then return false, failure.message end
   return answer.status < 500, ("%s answers with status %d"):format(site.web, answer.status)
-end
-
---- Waits until the site is well. `before`: the workloads before. `from`: the old version; nil: it is not known.
-function M.run(ctx, world, before, from)
-  ctx:wait("all workloads have the new version", function() return look_at_workloads(world, before, from) end,
-    { timeout = site.times.rollout, every = "5s" })
-  ctx:wait("the console answers", function() return M.look_at_page(world) end,
-    { timeout = site.times.start, every = "5s" })
-  ask_for_version(ctx, world, before)
 end
 
 return M

@@ -1,6 +1,7 @@
 -- The services that the BM platform starts and stops on the servers of databases and big data. Its console has no known
 -- interface: a person does it there, or the site's own function. Their ports tell whether it is done.
 local levels = require "tianqing.lib.levels"
+local list = require "ops.list"
 local site = require "tianqing.site"
 local site_access = require "tianqing.lib.site_access"
 
@@ -12,9 +13,7 @@ local function known_ports(world, before)
   for i, machine in ipairs(world.data) do
     lists[i] = {}
     for _, listener in ipairs(before.machines[machine.name].listeners) do
-      for _, port in ipairs(site.bm_ports) do
-        if listener.port == port then table.insert(lists[i], port) end
-      end
+      if list.contains(site.bm_ports, listener.port) then table.insert(lists[i], listener.port) end
     end
     count = count + #lists[i]
   end
@@ -47,30 +46,11 @@ local function after_question(look)
   end
 end
 
-local function ask(ctx, world, before, state, options)
+--- The `done` of a manual task after which the ports are "open" or "closed"; nil: none is known. `before`: from
+--- `levels.read`.
+function M.goal(world, before, state)
   local lists, count = known_ports(world, before)
-  options.args = { target = world.name }
-  options.done = count > 0 and after_question(function() return ports_are(world, lists, state) end) or nil
-  ctx:manual("BM platform", options)
-end
-
---- Has all its services stopped, and waits for that. `before`: from `levels.read`.
-function M.stop(ctx, world, before)
-  ask(ctx, world, before, "closed", {
-    text = "In the BM platform stop all services (cluster monitor, service monitor, stop all), and wait until the "
-      .. "console there shows that all have stopped. Cluster Client and ZooKeeper Client start again by themselves: "
-      .. "ignore them.",
-    answer = "stopped", hook = "tianqing.bm.stop_all", timeout = site.times.stop,
-  })
-end
-
---- Has all its services started, and waits for that.
-function M.start(ctx, world, before)
-  ask(ctx, world, before, "open", {
-    text = "In the BM platform start all services (cluster monitor, service monitor, start all), and wait until all "
-      .. "are healthy.",
-    answer = "well", hook = "tianqing.bm.start_all", timeout = site.times.start,
-  })
+  return count > 0 and after_question(function() return ports_are(world, lists, state) end) or nil
 end
 
 return M

@@ -1,0 +1,108 @@
+-- Reads and edits what the upgrade of an access point needs: the text of its template, and its images.
+local data = require "data"
+local paths = require "tianqing.lib.paths"
+local site = require "tianqing.site"
+local templates = require "tianqing.lib.templates"
+
+local M = {}
+
+-- Where the cache of updates is, in the section of the console.
+local CDN = "proxy-pp:8083"
+
+-- The paths of the entries with this key in a YAML text: lists of names and positions. With `section`, only scalars
+-- inside the entry with that key, or inside a map with that `name`.
+local function places_of(text, name, section)
+  local found = {}
+  local function visit(value, path, is_inside)
+    is_inside = is_inside or value.name == section
+    for key, inner in pairs(value) do
+      local here, is_table = { unpack(path) }, type(inner) == "table"
+      here[#here + 1] = key
+      if is_inside and key == name and not (section and is_table) then found[#found + 1] = here end
+      if is_table then visit(inner, here, is_inside or key == section) end
+    end
+  end
+  local document = data.from_yaml(text)
+  if type(document) == "table" then visit(document, {}, not section) end
+  return found
+end
+
+--- The text of the new template with the section s3 of the old one. Each has to have one: which of several is meant,
+--- only a person can tell.
+function M.with_s3(new, old)
+  local from, to = places_of(old, "s3"), places_of(new, "s3")
+  if #from ~= 1 or #to ~= 1 then
+    error(("the number of s3 sections is %d in the old template and %d in the new one, so it is unclear which to "
+      .. "copy; convert the template by hand, as the vendor's guide says, then resume"):format(#from, #to), 0)
+  end
+  local document = data.edit_yaml(new)
+  document:set(to[1], data.edit_yaml(old):get(from[1]))
+  return document:text()
+end
+
+--- The text of a template whose section `web` names the right place of the cache of updates.
+function M.with_cdn(text)
+  local document = data.edit_yaml(text)
+  for _, place in ipairs(places_of(text, "darwincdn", "web")) do
+    if document:get(place) ~= CDN then document:set(place, CDN) end
+  end
+  return document:text()
+end
+
+--- Whether `with_cdn` finds the setting.
+function M.has_cdn(text) return #places_of(text, "darwincdn", "web") > 0 end
+
+--- The guide shows the setting only in a picture, so a template may have it in a form that is not known here.
+function M.ask_for_cdn(ctx, world, path)
+  local is_known = ctx:fact("darwincdn was found", function()
+    local text = world.first:text(path)
+    -- A plan has no new template yet.
+    return text == nil or M.has_cdn(text)
+  end)
+  if is_known then return end
+  ctx:manual("darwincdn", {
+    text = ("No darwincdn was found in the section web of %s on %s. Find it there, and set it to %s."):format(path,
+      world.first.name, CDN),
+    answer = "checked", recheck = false,
+  })
+end
+
+--- The template of the first installation, whose name has the id of the licence.
+function M.old_template(ctx, world)
+  local found = ctx:fact("old template", function()
+    local list = templates.first(world.first, { site.packages .. "/tq_saas", paths.last_plan_client() })
+    if #list > 0 then return list end
+    -- Refused in here, nothing is recorded, and a resume looks again.
+    return ctx:refuse(("%s has no darwin_template_*.yaml in %s/tq_saas or %s"):format(world.first.name, site.packages,
+      paths.last_plan_client()))
+  end)
+  if #found == 1 then return found[1] end
+  return ctx:choose("template", {
+    text = "There are several templates. Which has the id of this access point's licence?", choices = found,
+    assume = found[1],
+  })
+end
+
+--- The images in the file: a list of {name, id}. Without names nobody could tell later whether they are loaded.
+function M.images_in(world, path)
+  local list = {}
+  for _, image in ipairs(data.from_json(world.first:read({ "tar", "-xOf", path, "manifest.json" },
+    { timeout = site.times.unpack }).stdout)) do
+    for _, name in ipairs(image.RepoTags or {}) do
+      list[#list + 1] = { name = name, id = "sha256:" .. image.Config:match(("%x"):rep(64)) }
+    end
+  end
+  if #list == 0 then error(path .. " has no image with a name; ask the vendor for another package", 0) end
+  return list
+end
+
+function M.are_loaded(one, images)
+  for _, image in ipairs(images) do
+    local id = one:read({ "docker", "image", "inspect", "--format", "{{.Id}}", image.name },
+      { accept = "any" }).stdout:match("%S+")
+    if id ~= image.id then return false, ("%s is %s"):format(image.name, id and "another one" or "not there") end
+  end
+  return true, ("%d images"):format(#images)
+end
+
+return M
