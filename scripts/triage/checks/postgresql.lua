@@ -1,5 +1,5 @@
 -- The area "postgresql": the servers of a host, read with their own psql.
-local replication = require "triage.checks.postgresql.replication"
+local datastores, replication = require "triage.lib.datastores", require "triage.checks.postgresql.replication"
 local servers, sessions = require "triage.checks.postgresql.servers", require "triage.checks.postgresql.sessions"
 
 ---@type triage.Area
@@ -7,10 +7,10 @@ return {
   name = "postgresql",
   applies = servers.run_on,
   checks = {
-    { name = "postgresql.status", host = servers.status },
-    { name = "postgresql.locks", host = servers.check(sessions.locks) },
-    { name = "postgresql.connections", host = servers.check(sessions.connections) },
-    { name = "postgresql.slots", host = servers.check(replication.slots) },
-    { name = "postgresql.replication", host = servers.check(replication.streams) },
+    { name = "postgresql.status", host = datastores.status(servers) },
+    { name = "postgresql.locks", host = datastores.check(servers, sessions.locks) },
+    { name = "postgresql.connections", host = datastores.check(servers, sessions.connections) },
+    { name = "postgresql.slots", host = datastores.check(servers, replication.slots) },
+    { name = "postgresql.replication", host = datastores.check(servers, replication.streams) },
   },
 }

@@ -1,8 +1,11 @@
 -- The area "redis": the Redis and Valkey servers of a host, read with their own client.
+local datastores = require "triage.lib.datastores"
 local format, servers = require "triage.lib.format", require "triage.checks.redis.servers"
 
 --- The use of memory moves around its limit, because the buffers of clients come and go.
 local FULL = 0.98
+--- The buffer of a request counts too, so large writes are refused earlier. Redis does not say when it has refused one.
+local FULL_FOR_LARGE_WRITES = 0.9
 
 ---@param server triage.RedisServer
 ---@param report triage.Report
@@ -22,7 +25,7 @@ local function saves(server, report)
       directory and " in " .. directory or "", refuses and ", and refuses writes" or ""),
     needs = { directory and "file:" .. directory },
     evidence = { ("changes since its last save: %s"):format(info.rdb_changes_since_last_save or "unknown") },
-    next = server.unit and { logs = server.unit } or servers.info(server, "persistence") }
+    next = server.unit and { logs = server.unit } or servers.cli(server, "info", "persistence") }
 end
 
 --- A cache is always full, so that is a problem only if the server cannot evict.
@@ -32,15 +35,15 @@ local function memory(server, report)
   local info = assert(server.info)
   local limit, policy = tonumber(info.maxmemory or "") or 0, info.maxmemory_policy or ""
   local used = (tonumber(info.used_memory or "") or 0) - (tonumber(info.mem_not_counted_for_evict or "") or 0)
+  local refused = (info.errorstat_OOM or ""):match("count=(%d+)")
   -- A replica ignores the limit.
-  if limit == 0 or used < limit * FULL or info.role ~= "master" then return end
+  if limit == 0 or used < limit * (refused and FULL_FOR_LARGE_WRITES or FULL) or info.role ~= "master" then return end
   local expiring = 0
   for name, value in pairs(info) do
     if name:find("^db%d+$") then expiring = expiring + (tonumber(value:match("expires=(%d+)") or "") or 0) end
   end
   if policy ~= "noeviction" and not (policy:find("^volatile") and expiring == 0) then return end
-  local refused = (info.errorstat_OOM or ""):match("count=(%d+)")
-  report:problem { subjects = server.subjects, harms = true, next = servers.info(server, "memory"),
+  report:problem { subjects = server.subjects, harms = true, next = servers.cli(server, "info", "memory"),
     text = ("%s refuses writes for lack of memory: it uses %s of %s"):format(server.name, format.size(used),
       format.size(limit)),
     evidence = { ("maxmemory-policy is %s%s"):format(policy, policy == "noeviction" and "" or ", and no key expires"),
@@ -50,7 +53,7 @@ end
 ---@param server triage.RedisServer
 ---@param report triage.Report
 local function replication(server, report)
-  local info, next = assert(server.info), servers.info(server, "replication")
+  local info, next = assert(server.info), servers.cli(server, "info", "replication")
   local good, wanted = tonumber(info.min_slaves_good_slaves or ""), tonumber(info["config:min-replicas-to-write"] or "")
   if info.role == "master" and good and good < (wanted or 1) then
     report:problem { text = server.name .. " refuses writes, because min-replicas-to-write finds too few replicas",
@@ -75,9 +78,9 @@ return {
   name = "redis",
   applies = servers.run_on,
   checks = {
-    { name = "redis.status", host = servers.status },
-    { name = "redis.saves", host = servers.check(saves) },
-    { name = "redis.memory", host = servers.check(memory) },
-    { name = "redis.replication", host = servers.check(replication) },
+    { name = "redis.status", host = datastores.status(servers) },
+    { name = "redis.saves", host = datastores.check(servers, saves) },
+    { name = "redis.memory", host = datastores.check(servers, memory) },
+    { name = "redis.replication", host = datastores.check(servers, replication) },
   },
 }

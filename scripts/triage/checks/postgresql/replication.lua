@@ -7,6 +7,8 @@ local replication = {}
 
 --- Two WAL segments. A server keeps that much without any slot.
 local HARMLESS_SIZE = 32 * 1024 * 1024
+--- In seconds: how long a file may wait for an archiver that runs, and for one that has exited.
+local SLOW_ARCHIVER, ARCHIVER_START = 120, 3
 
 --- The free bytes of the file system with the data directory; nil: unknown.
 ---@param host triage.Host
@@ -29,11 +31,14 @@ function replication.slots(server, report, host)
     local retained = slot.retained or 0
     local text = ("%s: the %s slot %s retains %s of WAL"):format(server.name, slot.is_active and "active" or "inactive",
       slot.name, format.size(retained))
-    if retained >= limits.slot_size or retained > math.max(free, HARMLESS_SIZE) then
-      report:problem { stage = "resource", text = text, subjects = { "slot:" .. slot.name },
-        evidence = { free < math.huge and ("its disk has %s free"):format(format.size(free)) or nil },
-        next = { sh = servers.psql(server, "TABLE pg_replication_slots") } }
-    elseif not slot.is_active then
+    local next = { sh = servers.psql(server, "TABLE pg_replication_slots") }
+    if slot.wal_status == "lost" then
+      report:problem { subjects = { "slot:" .. slot.name }, next = next,
+        text = ("%s: the slot %s has lost its WAL, so its client cannot continue"):format(server.name, slot.name) }
+    elseif retained >= limits.slot_size or retained > math.max(free, HARMLESS_SIZE) then
+      report:problem { stage = "resource", text = text, subjects = { "slot:" .. slot.name }, next = next,
+        evidence = { free < math.huge and ("its disk has %s free"):format(format.size(free)) or nil } }
+    elseif slot.retained and not slot.is_active then
       report:note(text)
     end
   end
@@ -77,10 +82,14 @@ function replication.streams(server, report)
       text = ("%s: the subscription %s is enabled, but does not run"):format(server.name, subscription.name),
       next = { sh = servers.psql(server, "TABLE pg_stat_subscription") } }
   end
-  if rows.server[1].unarchived then
-    report:problem { subjects = { "postgresql:archive" },
-      next = { sh = servers.psql(server, "TABLE pg_stat_archiver") },
-      text = ("%s cannot archive %s, so its WAL grows"):format(server.name, rows.server[1].unarchived) }
+  -- The archiver counts no failure if its command hangs. If the program is missing, it exits before it counts one.
+  local archive = rows.archive[1]
+  local patience = archive and archive.has_exited and ARCHIVER_START or SLOW_ARCHIVER
+  if archive and (archive.has_failed or archive.stalled >= patience) then
+    report:problem { subjects = { "postgresql:archive" }, next = { sh = servers.psql(server, "SHOW archive_command") },
+      text = ("%s cannot archive %s, so its WAL grows"):format(server.name, archive.file),
+      evidence = { ("%s not archived, and no progress for %s%s"):format(format.count(archive.waiting, "file"),
+        format.age(archive.stalled), archive.has_exited and "; the archiver has exited" or "") } }
   end
 end
 

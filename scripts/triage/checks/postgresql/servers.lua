@@ -1,18 +1,15 @@
--- Finds the PostgreSQL servers of a host by their sockets, and reads each one once for all checks.
+-- Finds the PostgreSQL servers of a host by their sockets, and reads them. It is a triage.DatastoreKind.
 local data, list, ops = require "data", require "ops.list", require "ops"
 local joined = require "triage.lib.joined"
 local QUERIES = require "triage.checks.postgresql.queries"
 
-local servers = {}
+local servers = { name = "PostgreSQL" }
 
----@class triage.PostgresServer
----@field name string  "PostgreSQL", with the port if that is not the usual one
+---@class triage.PostgresServer: triage.Datastore
 ---@field port string
 ---@field folder string  of its socket
 ---@field owner string  the user that runs it
----@field subjects string[]
 ---@field rows table<string, table[]>?  by the kinds of queries.lua; nil: it was not read
----@field failure string?  then the reason
 
 -- The arguments are the socket's directory, the port and the server's process. psql runs as the owner of the socket,
 -- whom the usual pg_hba.conf admits without a password. Any other login would only leave an error in the server's log.
@@ -27,8 +24,7 @@ set -- "$psql" -XAtqw -v ON_ERROR_STOP=1 -h "$1" -p "$2" -d postgres -f -
 [ "$(id -u)" = 0 ] || { echo "only root and $owner may log in; add --sudo" >&2; exit 1; }
 exec runuser -u "$owner" -- "$@"]]
 
---- Refusals that clients get too, and the stage of each.
-local REFUSALS = {
+servers.refusals = {
   { "too many clients", "resource", "has used up its connections" },
   { "connection slots are reserved", "resource", "has used up its connections" },
   { "the database system is shutting down", "process", "is shutting down, and refuses connections" },
@@ -45,7 +41,7 @@ function servers.run_on(host) return (host.processes.postgres or host.processes.
 ---@param output string
 ---@return table<string, table[]>?  nil: it is incomplete
 local function rows_of(output)
-  local rows = { server = {}, clients = {}, session = {}, slot = {}, subscription = {} }
+  local rows = { server = {}, clients = {}, session = {}, slot = {}, subscription = {}, archive = {} }
   for kind, json in output:gmatch("(%l+) ({[^\n]*)") do
     local row = {}
     for name, value in pairs(data.from_json(json)) do
@@ -59,7 +55,7 @@ end
 ---@param host triage.Host
 ---@param listener triage.Listener
 ---@return triage.PostgresServer
-local function read(host, listener)
+function servers.read(host, listener)
   local folder, port = assert(listener.socket):match("^(.*)/%.s%.PGSQL%.(%d+)$")
   local result = host:read({ "sh", "-c", PSQL, "opshost-triage", folder, port, tostring(listener.pid or 0) },
     { stdin = QUERIES })
@@ -67,6 +63,7 @@ local function read(host, listener)
     folder = folder, owner = (result.stdout_tail or result.stdout):match("^owner (%S+)") or "postgres",
     subjects = { "port:" .. port, "socket:" .. listener.socket, listener.unit and "unit:" .. listener.unit } }
   server.rows = result.stdout_dropped == 0 and rows_of(result.stdout) or nil
+  server.is_read, server.next = server.rows ~= nil, { sh = { "pgrep", "-au", server.owner } }
   if not server.rows then
     local message = result.stderr:match("FATAL: +([^\n]*)") or result.stderr:match("ERROR: +([^\n]*)")
     server.failure = message or result.stderr:match("([^\n]+)\n?$") or "psql has given no answer"
@@ -75,20 +72,16 @@ local function read(host, listener)
 end
 
 ---@param host triage.Host
----@return triage.PostgresServer[]
-local function all_of(host)
-  return host:once(servers, function()
-    local has_port, found = {}, {}
-    local sockets = list.filter(host.listeners, function(listener)
-      local port = (listener.socket or ""):match("/%.s%.PGSQL%.(%d+)$")
-      -- PgBouncer names its socket in the same way.
-      local is_new = port and not has_port[port] and listener.process ~= "pgbouncer"
-      if is_new then has_port[port] = true end
-      return is_new
-    end)
-    ops.each(sockets, function(listener, index) found[index] = read(host, listener) end)
-    return found
-  end)
+---@return triage.Listener[], string
+function servers.find(host)
+  local has_port = {}
+  return list.filter(host.listeners, function(listener)
+    local port = (listener.socket or ""):match("/%.s%.PGSQL%.(%d+)$")
+    -- PgBouncer names its socket in the same way.
+    local is_new = port and not has_port[port] and listener.process ~= "pgbouncer"
+    if is_new then has_port[port] = true end
+    return is_new
+  end), "it has no Unix socket"
 end
 
 --- The next command for a statement. Pass only numbers and quoted names from the server.
@@ -99,37 +92,6 @@ function servers.psql(server, sql)
   local argv = { "sudo", "-iu", server.owner, "psql" }
   if server.port ~= "5432" then argv = joined(argv, { "-p", server.port }) end
   return joined(argv, { "-c", sql })
-end
-
---- Reports the servers that refuse connections, and notes those that were not read.
----@param host triage.Host
----@param report triage.Report
-function servers.status(host, report)
-  local all, has_read = all_of(host), false
-  if not all[1] then report:unchecked("PostgreSQL", "it has no Unix socket") end
-  for _, server in ipairs(all) do
-    local refusal = list.filter(REFUSALS, function(one) return (server.failure or ""):find(one[1], 1, true) end)[1]
-    has_read = has_read or server.rows ~= nil
-    if refusal then
-      report:problem { stage = refusal[2], cause = refusal[2] == "resource" and "connections" or nil, harms = true,
-        text = server.name .. " " .. refusal[3], evidence = { server.failure }, subjects = server.subjects,
-        next = { sh = { "pgrep", "-au", server.owner } } }
-    elseif server.failure then
-      report:unchecked(server.name, server.failure)
-    end
-  end
-  report.is_skipped = not has_read and not report.findings[1]
-end
-
---- A check of each server that was read.
----@param fn fun(server: triage.PostgresServer, report: triage.Report, host: triage.Host)
----@return fun(host: triage.Host, report: triage.Report)
-function servers.check(fn)
-  return function(host, report)
-    local answering = list.filter(all_of(host), function(server) return server.rows ~= nil end)
-    report.is_skipped = not answering[1]
-    for _, server in ipairs(answering) do fn(server, report, host) end
-  end
 end
 
 return servers

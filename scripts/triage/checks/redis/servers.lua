@@ -1,16 +1,12 @@
--- Finds the Redis and Valkey servers of a host, and reads each one once for all checks.
-local list, ops = require "ops.list", require "ops"
-local joined = require "triage.lib.joined"
+-- Finds the Redis and Valkey servers of a host, and reads them. It is a triage.DatastoreKind.
+local joined, list = require "triage.lib.joined", require "ops.list"
 
-local servers = {}
+local servers = { name = "Redis" }
 
----@class triage.RedisServer
----@field name string  "Redis", with the place if that is not the usual one
+---@class triage.RedisServer: triage.Datastore
 ---@field options string[]  with which redis-cli reaches it
----@field subjects string[]
 ---@field unit string?
----@field info table<string, string>?  the fields of INFO, and "config:NAME"; nil: it was not read
----@field failure string?  then the reason
+---@field info table<string, string>?  the fields of INFO and CLUSTER INFO, "config:NAME" and "client"; nil: not read
 
 local PROGRAMS = { "redis-server", "valkey-server" }
 local USUAL_PORT = 6379
@@ -28,15 +24,17 @@ code=$?
 case $answer in NOAUTH*)
   file=$(systemctl show -p ExecStart -- "$unit" 2>/dev/null | grep -o '/[^ ;]*\.conf' | head -n 1)
   password=$(sed -n 's/^ *requirepass  *//p' "${file:-/dev/null}" 2>/dev/null | tail -n 1 | sed 's/^"\(.*\)"$/\1/')
-  [ -z "$password" ] || { answer=$(export REDISCLI_AUTH="$password"; ask "$@"); code=$?; } ;;
+  [ -z "$password" ] || { export REDISCLI_AUTH="$password"; answer=$(ask "$@"); code=$?; } ;;
 esac
-printf '%s\n' "$answer"
+printf '%s\n' "$answer" "client:${cli##*/}"
+case $answer in *cluster_enabled:1*) timeout 3 "$cli" "$@" CLUSTER INFO ;; esac
 [ "$code" != 124 ] || echo "no answer within 3 s" >&2]]
 
---- Refusals that clients get too, and the stage of each.
-local REFUSALS = {
+servers.refusals = {
   { "max number of clients", "resource", "has used up its connections" },
   { "^BUSY", "state", "is busy with a script, and refuses commands" },
+  { "^CLUSTERDOWN", "state", "refuses commands, because its cluster is down" },
+  { "^LOADING", "process", "is loading its data, and refuses commands" },
   { "no answer within", "process", "does not answer" },
 }
 
@@ -46,8 +44,8 @@ function servers.run_on(host) return list.filter(PROGRAMS, function(name) return
 
 --- One place for each server. Ports come first and ascend, so the port of a cluster's bus is left out.
 ---@param host triage.Host
----@return triage.Listener[]
-local function places_of(host)
+---@return triage.Listener[], string
+function servers.find(host)
   local is_known = {}
   return list.filter(host.listeners, function(listener)
     -- Without root, the owner of a port is unknown.
@@ -56,7 +54,7 @@ local function places_of(host)
     if not key or is_known[key] then return false end
     is_known[key] = true
     return true
-  end)
+  end), "its port is unknown" .. (host.is_root and "" or "; add --sudo")
 end
 
 ---@param listener triage.Listener
@@ -71,7 +69,7 @@ end
 ---@param host triage.Host
 ---@param listener triage.Listener
 ---@return triage.RedisServer
-local function read(host, listener)
+function servers.read(host, listener)
   local options, place = options_of(listener), listener.socket or ("port " .. listener.port)
   local result = host:read(joined({ "sh", "-c", REDIS_CLI, "opshost-triage", listener.unit or "" }, options))
   local server = { name = listener.port == USUAL_PORT and "Redis" or "Redis on " .. place, options = options,
@@ -83,62 +81,22 @@ local function read(host, listener)
     info["config:" .. name] = output:match("\n" .. name:gsub("%-", "%%-") .. "\n([^\n]*)")
   end
   server.info = info.redis_version and info or nil
+  server.is_read, server.next = server.info ~= nil, server.unit and { logs = server.unit }
   if not server.info then
     server.failure = output:match("^%u%u%u+ [^\n]*") or result.stderr:match("[^\n]+") or "redis-cli has given no answer"
+  elseif info.loading == "1" then
+    server.failure = ("LOADING: %s%% are loaded"):format(info.loading_loaded_perc)
+  elseif info.cluster_state == "fail" then
+    server.failure = ("CLUSTERDOWN: %s of 16384 slots are served"):format(info.cluster_slots_ok)
+    server.next = servers.cli(server, "cluster", "nodes")
   end
   return server
 end
 
----@param host triage.Host
----@return triage.RedisServer[]
-local function all_of(host)
-  return host:once(servers, function()
-    local found = {}
-    ops.each(places_of(host), function(listener, index) found[index] = read(host, listener) end)
-    return found
-  end)
-end
-
---- The next command that shows one section of INFO.
+--- The next command, with the client that the host has.
 ---@param server triage.RedisServer
----@param section string
+---@param ... string
 ---@return triage.Next
-function servers.info(server, section)
-  return { sh = joined({ "redis-cli" }, server.options, { "info", section }) }
-end
-
---- Reports the servers that refuse commands, and notes those that were not read.
----@param host triage.Host
----@param report triage.Report
-function servers.status(host, report)
-  local all, has_read = all_of(host), false
-  if not all[1] then report:unchecked("Redis", "its port is unknown" .. (host.is_root and "" or "; add --sudo")) end
-  for _, server in ipairs(all) do
-    local refusal = list.filter(REFUSALS, function(one) return (server.failure or ""):find(one[1]) end)[1]
-    if server.info and server.info.loading == "1" then
-      refusal = { "", "process", "is loading its data, and refuses commands" }
-    end
-    has_read = has_read or server.info ~= nil
-    if refusal then
-      report:problem { stage = refusal[2], cause = refusal[2] == "resource" and "connections" or nil, harms = true,
-        text = server.name .. " " .. refusal[3], evidence = { server.failure }, subjects = server.subjects,
-        next = server.unit and { logs = server.unit } or nil }
-    elseif server.failure then
-      report:unchecked(server.name, server.failure)
-    end
-  end
-  report.is_skipped = not has_read and not report.findings[1]
-end
-
---- A check of each server that was read.
----@param fn fun(server: triage.RedisServer, report: triage.Report)
----@return fun(host: triage.Host, report: triage.Report)
-function servers.check(fn)
-  return function(host, report)
-    local answering = list.filter(all_of(host), function(server) return server.info ~= nil end)
-    report.is_skipped = not answering[1]
-    for _, server in ipairs(answering) do fn(server, report) end
-  end
-end
+function servers.cli(server, ...) return { sh = joined({ assert(server.info).client }, server.options, { ... }) } end
 
 return servers

@@ -17,6 +17,7 @@ ssh.connect(login):run({ "sh", "-ec", [[
   cd /; DEBIAN_FRONTEND=noninteractive dpkg --force-unsafe-io --skip-same-version -i /root/packages/*/*.deb
   rm -r /root/packages
   pg_conftool 15 main set max_connections 23; pg_conftool 15 main set fsync off
+  pg_conftool 15 main set archive_mode on; pg_conftool 15 main set archive_command /bin/true
   systemctl restart postgresql@15-main
   pg_createcluster 15 standby -p 5433 -- --no-sync; rm -r /var/lib/postgresql/15/standby
   runuser -u postgres -- pg_basebackup -N -c fast -R -C -S standby -D /var/lib/postgresql/15/standby
@@ -35,6 +36,18 @@ local function site_of(user)
     settings = "{ timeout = '30s', postgresql = { lock_wait = '2s', slot_size = '48MiB' } }" }
 end
 local function redis(words) return sh("redis-cli --no-auth-warning -a 'lab redis' " .. words) end
+
+local function configure(words) sh(("pg_conftool 15 main %s; systemctl reload postgresql@15-main"):format(words)) end
+
+local function archiver_fault(name, program, says)
+  return { name = name, check = "postgresql.replication", says = "cannot archive %x+, so its WAL grows\n.*" .. says,
+    make = function()
+      configure("set archive_command " .. program)
+      await(("SELECT current_setting('archive_command') = '%s'"):format(program))
+      sql "INSERT INTO orders VALUES (1); SELECT pg_switch_wal()"
+    end,
+    repair = function() configure "set archive_command /bin/true" end }
+end
 
 local FAULTS = {
   { name = "an idle transaction blocks a queue", check = "postgresql.locks",
@@ -66,6 +79,33 @@ local FAULTS = {
       for _ = 1, 4 do sql "INSERT INTO orders VALUES (1); SELECT pg_switch_wal()" end
     end,
     repair = function() sql "SELECT pg_drop_replication_slot('forgotten')" end },
+  { name = "a slot has lost its WAL", check = "postgresql.slots", says = "the slot late has lost its WAL",
+    make = function()
+      sql "SELECT pg_create_physical_replication_slot('late', true)"
+      configure "set max_slot_wal_keep_size 48MB"
+      repeat
+        sql "INSERT INTO orders VALUES (1); SELECT pg_switch_wal(); CHECKPOINT"
+        await "SELECT sent_lsn = pg_current_wal_flush_lsn() FROM pg_stat_replication"
+      until sql("SELECT wal_status FROM pg_replication_slots WHERE slot_name = 'late'"):find("lost")
+    end,
+    repair = function()
+      sql "SELECT pg_drop_replication_slot('late')"
+      configure "remove max_slot_wal_keep_size"
+    end },
+  archiver_fault("the archiver's program is missing", "no-such-program", "the archiver has exited"),
+  archiver_fault("the archiver's program fails", "/bin/false", "not archived"),
+  { name = "reserved connections", check = "postgresql.connections", says = "has 5 of 5 connections",
+    make = function()
+      -- The setting came with version 16, so a function answers in its place.
+      sql [[CREATE FUNCTION current_setting(text, boolean) RETURNS text RETURN
+        CASE \$1 WHEN 'reserved_connections' THEN '15' ELSE pg_catalog.current_setting(\$1, \$2) END;
+        ALTER ROLE postgres SET search_path = public, pg_catalog]]
+      session("pool", "for n in $(seq 5); do sleep 600 | psql & done; wait")
+    end,
+    repair = function()
+      machines.stop("node2", "pool")
+      sql "DROP FUNCTION public.current_setting; ALTER ROLE postgres RESET search_path"
+    end },
   { name = "a paused standby", check = "postgresql.replication", says = "on port 5433 is a standby whose replay is",
     make = function() sql("SELECT pg_wal_replay_pause()", 5433) end,
     repair = function() sql("SELECT pg_wal_replay_resume()", 5433) end },
@@ -98,6 +138,19 @@ local FAULTS = {
     end },
   { name = "Redis is full", check = "redis.memory", says = "refuses writes for lack of memory.*\n.* is noeviction",
     make = function() redis "config set maxmemory 500kb" end, repair = function() redis "config set maxmemory 0" end },
+  { name = "Redis refuses large writes", check = "redis.memory", says = "lack of memory: it uses 6[012] MiB of 64 MiB",
+    make = function()
+      sh [[systemd-run -q -u triage-large redis-server --port 6381 --save '' --maxmemory 64mb
+        until redis-cli -p 6381 ping; do sleep 0.1; done
+        for n in $(seq 40); do head -c 2000000 /dev/zero | redis-cli -p 6381 -x set "key$n"; done]]
+    end,
+    repair = function() sh "systemctl stop triage-large" end },
+  { name = "a cluster of Redis lacks slots", check = "redis.status", says = "cluster is down\n.* 1 of 16384 slots",
+    make = function()
+      sh [[systemd-run -q -u triage-cluster redis-server --port 6382 --save '' --dir /tmp --cluster-enabled yes
+        until redis-cli -p 6382 cluster addslots 0; do sleep 0.1; done]]
+    end,
+    repair = function() sh "systemctl stop triage-cluster; rm /tmp/nodes.conf" end },
   { name = "a replica of Redis has a wrong password", check = "redis.replication",
     says = "on port 6380 is a replica, and its link to 127.0.0.1:6379 is down",
     make = function()
@@ -127,6 +180,15 @@ for _, fault in ipairs(catalogue.selected(FAULTS)) do
     site:prove { fault }
   end)
 end
+
+t.test("the next command has the client that the host has", function()
+  redis "config set maxmemory 500kb"
+  sh "mv /usr/bin/redis-cli /usr/bin/valkey-cli"
+  local findings = site:triage().findings
+  sh "mv /usr/bin/valkey-cli /usr/bin/redis-cli"
+  redis "config set maxmemory 0"
+  t.truthy(findings[1].command:find("valkey-cli info memory", 1, true), findings[1].command)
+end)
 
 t.test("a full cache is healthy", function()
   redis "config set maxmemory-policy allkeys-lru maxmemory 500kb"
