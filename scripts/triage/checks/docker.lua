@@ -1,9 +1,8 @@
 -- The area "docker": an engine that does not answer, and containers that crash, are killed or are unhealthy.
-local docker, list, ops = require "docker", require "ops.list", require "ops"
+local list, ops = require "ops.list", require "ops"
 local format, settings = require "triage.lib.format", require("triage.library").settings
 local dates, last_lines = require "triage.lib.dates", require "triage.lib.last_lines"
 
-local SOCKET = "unix:///var/run/docker.sock"
 local ENGINE = { "unit:docker.service", "socket:/run/docker.sock" }
 -- These bound the requests to an engine that is in trouble.
 local MAX_INSPECTED, PARALLEL = 100, 4
@@ -166,14 +165,6 @@ local function check_container(engine, summary, now, report)
 end
 
 ---@param host triage.Host
----@return docker.Engine
-local function connect(host)
-  local entry = host.entry --[[@as any]]
-  if host.vars.docker_endpoint then return docker.connect(entry) end
-  return docker.connect(SOCKET, { via = host.ssh })
-end
-
----@param host triage.Host
 ---@param report triage.Report
 ---@return nil
 local function containers(host, report)
@@ -185,7 +176,7 @@ local function containers(host, report)
   elseif is_own_socket and not (host.processes.dockerd and host.survey.has.docker_socket) then
     return report:not_seen("Docker: no running engine was found at /var/run/docker.sock", nil, "set docker_endpoint")
   end
-  local engine, timeout = connect(host), settings.timeout / 2
+  local engine, timeout = host:docker(), settings.timeout / 2
   local all, failure = ops.try(function() return ops.deadline(timeout, function() return engine:containers() end) end,
     { "deadline.exceeded", "docker.unreachable", "docker.permission", "docker.connection_lost" })
   if not all then

@@ -35,6 +35,18 @@ end
 ---@return string
 local function line_of(argv) return table.concat(list.map(argv, commands.quote), " ") end
 
+--- The same command for sudo, which writes its arguments to the host's log: a script moves to stdin.
+---@param argv string[]
+---@param stdin string?
+---@return string[] argv
+---@return string? stdin
+function commands.through_stdin(argv, stdin)
+  local has_secret = list.filter({ stdin or "", unpack(argv) }, function(word) return type(word) ~= "string" end)[1]
+  if argv[1] ~= "sh" or has_secret then return argv, stdin end
+  local feed = stdin and ("printf %%s %s |"):format(commands.quote(stdin)) or "exec </dev/null"
+  return { "sh", "-s", "opshost-read" }, ("%s %s\n"):format(feed, line_of(argv))
+end
+
 --- The start of a command for a shell. Without triage's inventory, db1 could be a host of another site.
 ---@param command string  "hosts read"
 ---@return string

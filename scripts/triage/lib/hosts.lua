@@ -1,7 +1,7 @@
 -- The hosts that triage checks, and how it reaches them.
 local inventory, list, ops = require "ops.inventory", require "ops.list", require "ops"
-local connection_vars = require "shared.lib.connection_vars"
-local machine, ssh = require "local", require "ssh"
+local commands, connection_vars = require "triage.lib.commands", require "shared.lib.connection_vars"
+local docker, machine, ssh = require "docker", require "local", require "ssh"
 local settings = require("triage.library").settings
 
 --- A host. The fields from `reachable` on are set before its checks run.
@@ -44,6 +44,7 @@ local MAX_OUTPUT = "1MiB"
 function Host:read(command, options)
   local all = { accept = "any", max_output = MAX_OUTPUT, grace = 0.2 }
   for name, value in pairs(options or {}) do all[name] = value end
+  if self.as_user and type(command) == "table" then command, all.stdin = commands.through_stdin(command, all.stdin) end
   if self.ssh then return self.ssh:read(command, all) end
   if self.as_user then
     local argv = { "sudo", "-n", "-u", self.as_user, "--" }
@@ -72,6 +73,12 @@ end
 ---@return any
 function Host:place()
   return self.ssh or self.as_user and { read = function(...) return self:read(...) end } or machine
+end
+
+---@return docker.Engine
+function Host:docker()
+  if self.vars.docker_endpoint then return docker.connect(self.entry --[[@as any]]) end
+  return docker.connect("unix:///var/run/docker.sock", { via = self.ssh })
 end
 
 ---@param group string

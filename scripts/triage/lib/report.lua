@@ -65,6 +65,7 @@ local settings = require("triage.library").settings
 ---@field remedy? string|false  how to see it, such as "add --sudo"; false: a finding explains why it was not seen
 ---@field age number?  of a note: seconds since what it describes last happened; nil: it holds now
 ---@field is_over boolean?  a note about errors that have stopped
+---@field is_reason boolean?  a note about an error that may explain failed requests; the text shows the newest one
 ---@field is_unchecked boolean?  a note about a server that was not checked; the text always shows it
 
 ---@class triage.Report
@@ -179,10 +180,11 @@ end
 --- Reports a fact that may explain an alarm, but is not a problem by itself, such as a reboot.
 ---@param text string  hosts with the same text share a line
 ---@param host? string  default is the host of the check
----@param when? { age: number?, is_over: boolean? }  see triage.Remark
+---@param when? { age: number?, is_over: boolean?, is_reason: boolean? }  see triage.Remark
 function Report:note(text, host, when)
+  when = when or {}
   table.insert(self.notes, { host = report.line(host or self.host), check = self.check, text = report.line(text),
-    age = when and when.age and math.floor(when.age), is_over = when and when.is_over or nil })
+    age = when.age and math.floor(when.age), is_over = when.is_over or nil, is_reason = when.is_reason })
 end
 
 --- Names a server that runs on the host, but was not checked. It is a note, so the result stays complete.

@@ -3,7 +3,7 @@ local list, ops = require "ops.list", require "ops"
 local clusters, library = require "triage.checks.kubernetes.clusters", require "triage.library"
 local context, coverage = require "triage.lib.result.context", require "triage.lib.result.coverage"
 local hosts, verdict = require "triage.lib.hosts", require "triage.lib.result.verdict"
-local note_unchecked = require "triage.lib.result.unchecked"
+local joined, note_unchecked = require "triage.lib.joined", require "triage.lib.result.unchecked"
 local reports, survey = require "triage.lib.report", require "triage.lib.survey"
 
 ---@class triage.Site
@@ -36,6 +36,9 @@ local reports, survey = require "triage.lib.report", require "triage.lib.survey"
 ---@field seconds number
 
 local run = {}
+
+-- In seconds. An error that is older than a failed request by more than this is not its reason.
+local SAME_TIME = 10
 
 ---@param names string[]
 ---@param check string
@@ -140,53 +143,48 @@ local function jobs_of(site, areas, only)
 end
 
 --- Thresholds decide only whether to raise an alarm. Once a request has failed, the checks note what is below them.
----@param groups triage.Job[][]
+--- An access log does not name the servers of a request, so the errors of its time count on all hosts.
+---@param jobs triage.Job[]
+---@param is_involved table<string, boolean>  by host
+---@param logged_at number?  the time of the last failed request in an access log
 ---@param site triage.Site
----@param has_failed table<string, boolean>  by host
----@return table<triage.Job, triage.Report>
-local function below_thresholds(groups, site, has_failed)
-  local chosen, found, findings = {}, {}, {}
-  for _, jobs in ipairs(groups) do
-    for _, job in ipairs(jobs) do
-      local first = job.report.findings[1]
-      chosen[#chosen + 1] = job.on_failure and not (first and first.kind == "unknown") and job or nil
-      for _, finding in ipairs(job.report.findings) do findings[#findings + 1] = finding end
-    end
-  end
-  local is_involved = context.involved_hosts(site, findings, has_failed)
+---@return table<triage.Job, triage.Remark[]>
+local function below_thresholds(jobs, is_involved, logged_at, site)
+  local notes, oldest = {}, logged_at and os.time() - logged_at + SAME_TIME
+  local chosen = list.filter(jobs, function(job)
+    return job.on_failure ~= nil and (job.report.findings[1] or {}).kind ~= "unknown"
+  end)
   ops.each(chosen, { parallel = library.settings.parallel }, function(job)
-    local report = reports.new(job.report.check, job.report.host)
-    attempt(report, function(host) job.on_failure(host, report, is_involved[host.name] == true) end, job.subject, site)
+    local report, is_near = reports.new(job.report.check, job.report.host), is_involved[job.report.host] == true
+    attempt(report, function(host) job.on_failure(host, report, is_near or oldest ~= nil) end, job.subject, site)
     for _, failure in ipairs(report.findings) do
       report:note("the details for the failed request are missing: " .. failure.text)
     end
-    found[job] = report
+    notes[job] = list.filter(report.notes, function(note) return is_near or not oldest or (note.age or 0) <= oldest end)
   end)
-  return found
+  return notes
 end
 
 --- Reads logs again after a request has failed: on its host, and where they had a problem. A slow failure is logged
---- only now, and an error that the requests have not repeated is not their cause.
----@param groups triage.Job[][]
+--- only now, and an error that triage's requests have not repeated is not their cause.
+---@param jobs triage.Job[]
 ---@param site triage.Site
 ---@param began number  when the checks began
-local function repeat_logs(groups, site, began)
-  local has_failed, chosen = {}, {}
-  for _, jobs in ipairs(groups) do
-    for _, job in ipairs(jobs) do
-      for _, finding in ipairs(job.report.check:find("^web%.") and job.report.findings or {}) do
-        has_failed[finding.host] = has_failed[finding.host] or finding.harms
-      end
+local function repeat_logs(jobs, site, began)
+  local findings, has_failed, logged_at, notes = {}, {}, nil, {}
+  for _, job in ipairs(jobs) do
+    for _, finding in ipairs(job.report.findings) do
+      findings[#findings + 1] = finding
+      has_failed[finding.host] = has_failed[finding.host] or finding.check:find("^web%.") and finding.harms
+      local is_of_access_log = finding.stage == "symptom" and not finding.has_stopped and finding.last_seen
+      if is_of_access_log then logged_at = math.max(logged_at or 0, finding.last_seen) end
     end
   end
-  if not next(has_failed) then return end
-  for _, jobs in ipairs(groups) do
-    for _, job in ipairs(jobs) do
-      local first = job.report.findings[1]
-      local is_worthwhile = first and first.kind == "problem" or not first and has_failed[job.report.host]
-      chosen[#chosen + 1] = job.after_requests and is_worthwhile and job or nil
-    end
-  end
+  if not (next(has_failed) or logged_at) then return end
+  local chosen = list.filter(next(has_failed) and jobs or {}, function(job)
+    local first = job.report.findings[1]
+    return job.after_requests and (first and first.kind == "problem" or not first and has_failed[job.report.host])
+  end)
   ---@param job triage.Job
   local function run_again(job)
     local report = reports.new(job.report.check, job.report.host)
@@ -195,14 +193,13 @@ local function repeat_logs(groups, site, began)
     local is_unknown = list.filter(report.findings, function(one) return one.kind == "unknown" end)[1]
     if not is_unknown and #report.unseen <= #job.report.unseen then job.report = report end
   end
-  local details = {}
   ops.group(function(group)
-    group:spawn(function() details = below_thresholds(groups, site, has_failed) end)
+    group:spawn(function()
+      notes = below_thresholds(jobs, context.involved_hosts(site, findings, has_failed), logged_at, site)
+    end)
     ops.each(chosen, { parallel = library.settings.parallel }, run_again)
   end)
-  for job, report in pairs(details) do
-    for _, note in ipairs(report.notes) do table.insert(job.report.notes, note) end
-  end
+  for job, more in pairs(notes) do job.report.notes = joined(job.report.notes, more) end
 end
 
 ---@param options triage.Options
@@ -240,11 +237,10 @@ function run.check(options)
   ops.each(groups, { parallel = parallel + 1 }, function(jobs)
     ops.each(jobs, { parallel = #jobs + 1 }, function(job) attempt(job.report, job.run, job.subject, site) end)
   end)
-  repeat_logs(groups, site, began)
-  local checks = {}
-  for _, jobs in ipairs(groups) do
-    for _, job in ipairs(jobs) do checks[#checks + 1] = job.report end
-  end
+  local jobs = {}
+  for _, some in ipairs(groups) do table.move(some, 1, #some, #jobs + 1, jobs) end
+  repeat_logs(jobs, site, began)
+  local checks = list.map(jobs, function(job) return job.report end)
   local wants_clusters = not options.only and not options.hosts
     or list.filter(options.only or {}, function(name) return name:find("^kubernetes") end)[1]
   if wants_clusters and not list.contains(library.settings.skip, "kubernetes") then

@@ -2,7 +2,8 @@
 local list, machine, t = require "ops.list", require "local", require "testing"
 local findings, host_logs = require "triage.lib.logs.findings", require "triage.lib.logs.host_logs"
 local lines, reports = require "triage.lib.logs.lines", require "triage.lib.report"
-local script = require "triage.lib.logs.script"
+local recovery, script = require "triage.lib.logs.recovery", require "triage.lib.logs.script"
+local tables = require "ops.table"
 
 local MINUTE, HOUR, DAY = 60, 3600, 86400
 local REFUSED, ODD = "ERROR connect to 10.0.0.5:3306 failed: Connection refused", "ERROR no price for item #"
@@ -129,6 +130,50 @@ t.test("distant bursts do not count as one, but a slow rhythm does", function()
   t.equal(said(3, 1, 900), "logs a new error, 3 times in the last 4 s")
   t.equal(said(20, 1, 150), "logs a new error, 20 times in the last 4 s")
   t.equal(said(2, 200, 500, 800, 1100), "logs a new error, 8 times in the last 18 min")
+end)
+
+t.test("a problem is dated from its last burst, however many came before", function()
+  local entry = { text = REFUSED, priority = 6, counts = list.map({ 1, 11, 50, 60, 150, 400, 440, 1200 }, function(age)
+    return { oldest = age + 9, newest = age, count = 10 }
+  end) }
+  local log = { name = "a", subjects = {}, spans = { { oldest = DAY, newest = 0 } }, entries = { entry } }
+  local _, problem = verdict(log)
+  t.equal(problem.text, "a logs a new error, 20 times in the last 21 s")
+end)
+
+local function request(path, status) return ('"GET %s?page=# HTTP/1.1" %d 1 "-" "curl"'):format(path, status) end
+
+t.test("each status of an access log has its own start", function()
+  local text = log_of { { request("/", 502), 200, 22, 2 }, { request("/", 500), 20, 0 } }
+  local entries = read(folder_of { ["a.log"] = text }).a.entries
+  t.equal(list.map(entries, function(entry) return lines.pattern(entry.text) end), { "status 502", "status 500" })
+end)
+
+t.test("later successes of the same paths end an outage, and the errors that came with it", function()
+  -- Five failures in a minute: four of their pauses have not passed.
+  local failed, reason = { request("/item/#", 500), 63, 15, 12 }, { REFUSED, 63, 15, 12 }
+  local function problems(errors, ...)
+    local text = log_of { { "INFO started", DAY }, failed, ... }
+    local logs = read(folder_of { ["access.log"] = text, ["app.log"] = log_of { { "INFO started", DAY }, errors } })
+    local of_container = {}
+    for line in text:gmatch("[^\n]+") do recovery.add(of_container, line, 0) end
+    local function outcomes(paths) return tables.keys(paths)[1] and paths[tables.keys(paths)[1]].outcomes end
+    t.equal(outcomes(of_container), outcomes(logs.access.paths))
+    local report = reports.new("logs.host", "web1")
+    -- A slow machine takes a while from writing a log to reading it.
+    report.waited = logs.app.entries[1].counts[#logs.app.entries[1].counts].newest - 15
+    findings.report({ logs.access, logs.app }, report)
+    return list.map(list.filter(report.findings, function(one) return not one.has_stopped end),
+      function(one) return one.text:match("(%a+)%.log") end)
+  end
+  local served = { request("/item/#", 200), 12, 0, 2 }
+  t.equal(problems(reason, served), {})
+  t.equal(problems(reason), { "access", "app" })
+  t.equal(problems(reason, { request("/other", 200), 12, 0 }), { "access", "app" })
+  t.equal(problems(reason, { request("/item/#", 200), 62, 0, 2 }), { "access", "app" })
+  t.equal(problems({ REFUSED, 135, 15, 12 }, served), { "app" })
+  t.equal(problems(reason, served, { request("/pay", 500), 40, 16, 12 }, { request("/pay", 404), 9, 0 }),
+    { "access", "app" })
 end)
 
 t.test("a rate limit is no problem, but explains the 503 of the same time", function()

@@ -75,3 +75,14 @@ t.test("an effect follows its cause, and unknowns come last", function()
   for _, root in ipairs(roots) do append(root) end
   t.equal(texts, { "disk", "so applier", "so lag", "crash", "silent" })
 end)
+
+t.test("a script that moves to stdin keeps its arguments, its input and its exit code", function()
+  local through_stdin = require("triage.lib.commands").through_stdin
+  local argv = { "sh", "-c", 'printf "<%s>" "$0" "$@"; cat; exit 3', "name", "", "it's $(a) `b` \\n", "%s\n\255" }
+  for _, input in ipairs { false, "a'b\n%d\\", ("x"):rep(200000) } do
+    local command, stdin = through_stdin(argv, input or nil)
+    local result = machine.read(command, { stdin = stdin, accept = { 3 } })
+    t.equal({ command, result.stdout }, { { "sh", "-s", "opshost-read" },
+      "<" .. table.concat(argv, "><", 4) .. ">" .. (input or "") })
+  end
+end)

@@ -354,3 +354,13 @@ note on web1: hint iiii
 notes: --verbose shows 4 more, 1 of them about errors that have stopped]])
   t.equal({ select(2, layout.text(result, true):gsub("\nnote on", "")), #result.notes }, { 7, 7 })
 end)
+
+t.test("the reason for failed requests is shown, however many notes there are", function()
+  local report = reports.new("logs.host", "web1")
+  report:problem { text = "requests fail", stage = "symptom" }
+  for _, text in ipairs { "one", "two", "three", "four" } do report:note(text) end
+  report:note("the reason", nil, { age = 9, is_reason = true })
+  local result = verdict.of(SITE, {}, { report }, {})
+  result.seconds = 0
+  t.truthy(layout.text(result):find("\nnote on web1: the reason\nnotes: --verbose shows 4 more\n", 1, true))
+end)

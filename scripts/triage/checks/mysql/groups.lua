@@ -1,7 +1,7 @@
 -- Finds the replication groups among the MySQL servers of a site. mysql_ha judges one primary with its replicas, and
 -- would advise a rejoin for a server that has nothing to do with them.
 local list = require "ops.list"
-local mysql_pair, server = require "triage.lib.mysql_pair", require "triage.checks.mysql.server"
+local server = require "triage.checks.mysql.server"
 
 ---@class triage.MysqlMember
 ---@field name string
@@ -106,7 +106,9 @@ function groups.suits_mysql_ha(group)
     is_ring = is_ring and member.channels[1] ~= nil
     has_other_source = has_other_source or member.channels[1] ~= nil and not member.source
   end
-  return #group > 1 and (not is_ring and not has_other_source or mysql_pair.is_declared(group))
+  local declared = require("mysql_ha.library").settings.two_way
+  local is_pair = #list.filter(group, function(member) return list.contains(declared, member.name) end) == 2
+  return #group > 1 and (not is_ring and not has_other_source or is_pair)
 end
 
 return groups

@@ -1,5 +1,5 @@
 -- Containers that were created, restarted or stopped. An engine keeps only the last start and stop of each container.
-local docker, list, ops = require "docker", require "ops.list", require "ops"
+local list, ops = require "ops.list", require "ops"
 local dates, format = require "triage.lib.dates", require "triage.lib.format"
 local settings = require("triage.library").settings
 
@@ -44,9 +44,7 @@ end
 ---@param found triage.Change[]
 ---@param unseen string[]
 local function read(host, age, found, unseen)
-  local entry = host.entry --[[@as any]]
-  local engine = host.vars.docker_endpoint and docker.connect(entry)
-    or docker.connect("unix:///var/run/docker.sock", { via = host.ssh })
+  local engine = host:docker()
   local recent = list.filter(engine:containers(), function(summary)
     return least_age(summary) <= age and not summary.labels["io.kubernetes.pod.name"]
       and not format.matches(settings.docker.ignore, summary.name)

@@ -1,5 +1,5 @@
 -- The checks logs.containers and logs.pods. The engine and the API server give each line its time.
-local docker, list, ops = require "docker", require "ops.list", require "ops"
+local list, ops, recovery = require "ops.list", require "ops", require "triage.lib.logs.recovery"
 local clusters, dates = require "triage.checks.kubernetes.clusters", require "triage.lib.dates"
 local findings, lines = require "triage.lib.logs.findings", require "triage.lib.logs.lines"
 local format, settings = require "triage.lib.format", require("triage.library").settings
@@ -17,7 +17,7 @@ local LATE = "no time was left"
 ---@return integer count
 ---@return boolean is_cut  further lines may follow
 local function read(log, stream, now)
-  local span, count, bytes = nil, 0, 0
+  local span, count, bytes, paths = nil, 0, 0, {}
   local add = lines.reader(function(text, age, priority)
     local counts = { { oldest = age, newest = age, count = 1 } }
     table.insert(log.entries, { text = text, priority = priority, counts = counts })
@@ -26,9 +26,11 @@ local function read(log, stream, now)
     local age = math.max(0, now - (dates.parse(line.time) or now))
     span, count, bytes = { oldest = span and span.oldest or age, newest = age }, count + 1, bytes + #line.text
     add(line.text, age)
+    recovery.add(paths, line.text, age)
     if count > TAIL or bytes > MOST_BYTES then break end
   end
   add(nil)
+  if not log.spans[1] then log.paths = paths end
   return span, count, count > TAIL or bytes > MOST_BYTES
 end
 
@@ -75,14 +77,6 @@ local function each_log(all, report, host, check)
     missed[1].reason == LATE and "raise the setting `timeout`" or nil)
 end
 
----@param host triage.Host
----@return docker.Engine
-local function connect(host)
-  local entry = host.entry --[[@as any]]
-  if host.vars.docker_endpoint then return docker.connect(entry) end
-  return docker.connect("unix:///var/run/docker.sock", { via = host.ssh })
-end
-
 --- Whether the host has an engine that runs. A request to the socket of a stopped one would make systemd start it.
 ---@param host triage.Host
 ---@return boolean
@@ -96,7 +90,7 @@ end
 ---@param use fun(log: triage.Log)
 ---@return nil
 local function read_docker(host, report, repeats, use)
-  local engine = connect(host)
+  local engine = host:docker()
   local all, failure = ops.try(function()
     return ops.deadline(settings.timeout * 0.4, function() return engine:containers() end)
   end, { "deadline.exceeded", "docker.*" })

@@ -2,6 +2,7 @@
 local evidence, list = require "triage.lib.logs.evidence", require "ops.list"
 local format, settings = require "triage.lib.format", require("triage.library").settings
 local lines, trend = require "triage.lib.logs.lines", require "triage.lib.logs.trend"
+local recovery = require "triage.lib.logs.recovery"
 
 local findings = {}
 
@@ -18,6 +19,7 @@ local findings = {}
 ---@field next triage.Next
 ---@field entries triage.LogEntry[]
 ---@field spans triage.LogPeriod[]  the periods that were read
+---@field paths table<string, triage.LogPath>?  of an access log: those that have failed
 ---@field started number?  the age of its writer's last start
 ---@field is_undated boolean?  its ages only give the order of the lines
 
@@ -36,12 +38,14 @@ local SHOWN = 3
 local MOMENT = 10
 -- The same for a log without times, whose ages are estimates.
 local UNDATED_MOMENT = 120
+-- An error and the request that it has failed are logged within so many seconds.
+local SAME_REQUEST = 2
 
 ---@param log triage.Log
 ---@return triage.LogPattern[]
 local function patterns_of(log)
   local patterns, by_key = {}, {}
-  for _, entry in ipairs(log.entries) do
+  for _, entry in ipairs(format.matches(settings.logs.ignore, log.name) and {} or log.entries) do
     local weight = not format.matches(settings.logs.ignore, entry.text)
       and (lines.weight(entry.text, entry.priority) or lines.is_size_limit(entry.text) and "limit")
     if weight then
@@ -58,13 +62,38 @@ local function patterns_of(log)
   return patterns
 end
 
---- Whether a pattern has missed four of its usual lines, or its writer has restarted since the last one.
+--- A line of an access log says that a request has failed. Any other line may say why.
+---@param pattern { text: string }
+---@return boolean
+local function gives_reason(pattern) return not lines.pattern(pattern.text):find("^status 5") end
+
+--- The last burst of each status in the access logs, if later requests have succeeded.
+---@param logs triage.Log[]
+---@return triage.LogPeriod[]
+local function ended_outages(logs)
+  local outages = {}
+  for _, log in ipairs(logs) do
+    for _, pattern in ipairs(next(log.paths or {}) and patterns_of(log) or {}) do
+      local found = not gives_reason(pattern) and trend.of(pattern.counts, log.spans, settings.recent, 3)
+      outages[#outages + 1] = found and recovery.has_ended(log.paths, found) and found or nil
+    end
+  end
+  return outages
+end
+
+--- Whether a pattern has missed four of its usual lines, has come and gone with an outage, or its writer has restarted.
 ---@param found triage.Trend
 ---@param log triage.Log
 ---@param waited number  seconds since triage has sent its requests, which may be the only ones
+---@param outages triage.LogPeriod[]  those that have ended
 ---@return boolean
-local function is_stopped(found, log, waited)
+local function is_stopped(found, log, waited, outages)
   if log.started and log.started + MOMENT < found.newest then return true end
+  for _, outage in ipairs(found.silence - waited > MOMENT and outages or {}) do
+    if found.oldest <= outage.oldest + MOMENT and math.abs(found.newest - outage.newest) <= SAME_REQUEST then
+      return true
+    end
+  end
   return found.silence - waited > math.max(log.is_undated and UNDATED_MOMENT or MOMENT, 4 * found.pause)
 end
 
@@ -102,22 +131,18 @@ end
 local VERBS = { new = "logs a new error", more = "logs an error much more often than before",
   again = "logs an error again", unknown = "keeps logging an error", old = "has logged an error for more than a day" }
 
---- A line of an access log says that a request has failed. Any other line may say why.
----@param pattern triage.LogPattern
----@return boolean
-local function gives_reason(pattern) return lines.pattern(pattern.text) ~= "status 5xx" end
-
 --- The patterns of a log that are new, or much more frequent than before. The most telling one is the first.
 ---@param log triage.Log
 ---@param waited number
+---@param outages triage.LogPeriod[]
 ---@return triage.LogPattern[]
-local function shown_of(log, waited)
+local function shown_of(log, waited, outages)
   local shown = {}
-  for _, pattern in ipairs(format.matches(settings.logs.ignore, log.name) and {} or patterns_of(log)) do
+  for _, pattern in ipairs(patterns_of(log)) do
     local least = settings.logs.repeats * ((pattern.is_failure or pattern.is_limit) and 1 or 2)
     local found, is_shown = trend.of(pattern.counts, log.spans, settings.recent, least), false
     if found then
-      pattern.trend, pattern.has_stopped = found, is_stopped(found, log, waited)
+      pattern.trend, pattern.has_stopped = found, is_stopped(found, log, waited, outages)
       is_shown, pattern.is_problem = judge(pattern)
     end
     shown[#shown + 1] = is_shown and pattern or nil
@@ -191,9 +216,9 @@ end
 ---@param logs triage.Log[]
 ---@param report triage.Report
 function findings.report(logs, report)
-  local problems, reasons = {}, {}
+  local problems, reasons, outages = {}, {}, ended_outages(logs)
   for _, log in ipairs(logs) do
-    local shown = shown_of(log, report.waited or 0)
+    local shown = shown_of(log, report.waited or 0, outages)
     local problem = shown[1] and shown[1].is_problem and problem_of(shown, log) or nil
     local noted = not problem and shown[1]
       or list.filter(shown, function(pattern) return pattern.has_stopped ~= shown[1].has_stopped end)[1]
@@ -221,18 +246,18 @@ function findings.note_rare(logs, report)
   local rare = {}
   for _, log in ipairs(logs) do
     local is_shown = {}
-    for _, pattern in ipairs(shown_of(log, 0)) do is_shown[pattern.text] = true end
-    for _, pattern in ipairs(format.matches(settings.logs.ignore, log.name) and {} or patterns_of(log)) do
+    for _, pattern in ipairs(shown_of(log, 0, {})) do is_shown[pattern.text] = true end
+    for _, pattern in ipairs(patterns_of(log)) do
       local found = trend.of(pattern.counts, log.spans, settings.recent, 1)
       local is_new = found and found.oldest <= settings.recent and found.newest <= (log.started or math.huge) + MOMENT
       if found and is_new and not is_shown[pattern.text] and gives_reason(pattern) then
-        rare[#rare + 1] = { age = found.newest, text = ("requests fail, and %s has logged %s: %s"):format(log.name,
-          amount(found, log, true), evidence(pattern.text)) }
+        rare[#rare + 1] = { age = found.newest, is_reason = true, text = ("requests fail, and %s has logged %s: %s")
+          :format(log.name, amount(found, log, true), evidence(pattern.text)) }
       end
     end
   end
   table.sort(rare, function(a, b) return a.age < b.age or a.age == b.age and a.text < b.text end)
-  for index = 1, math.min(#rare, SHOWN) do report:note(rare[index].text, nil, { age = rare[index].age }) end
+  for index = 1, math.min(#rare, SHOWN) do report:note(rare[index].text, nil, rare[index]) end
 end
 
 return findings

@@ -21,7 +21,7 @@ local WITHOUT_LOG = { "init", "tini", "dumb-init", "getty", "agetty", "sh", "ash
 ---@return triage.Log
 local function new_log(section, writer)
   local log = { name = writer, file = section.path, entries = {}, spans = section.spans, subjects = {},
-    is_undated = section.is_undated }
+    paths = {}, is_undated = section.is_undated }
   local unit = writer:find("%.service$") and writer or writer == "-" and section.unit
   if unit then log.subjects[1] = "unit:" .. unit end
   if section.path then
@@ -77,6 +77,9 @@ function host_logs.parse(output)
         counts[#counts + 1] = { oldest = tonumber(oldest), newest = tonumber(newest), count = tonumber(count) }
       end
       table.insert(by_writer[writer].entries, { text = text, priority = tonumber(priority), counts = counts })
+    elseif kind == "path" then
+      local failed, outcomes, writer, path = rest:match("^(%d+) (%S+) (%S+) (.*)")
+      if by_writer[writer] then by_writer[writer].paths[path] = { failed = tonumber(failed), outcomes = outcomes } end
     else
       remarks[kind] = remarks[kind] or {}
       if not list.contains(remarks[kind], rest) then table.insert(remarks[kind], rest) end

@@ -92,7 +92,7 @@ end
 --- The status in a line of an access log.
 ---@param text string
 ---@return string?
-local function status_of(text)
+function lines.status(text)
   return text:match('HTTP/[%d.]+\\?" (%d%d%d) ') or text:match("/[-+%d]+/[-+%d]+/[-+%d]+ (%d%d%d) ")
     or text:match('status[_%a]*"?[=:] ?"?([1-5]%d%d)%f[%D]')
 end
@@ -102,7 +102,7 @@ end
 ---@param priority integer  as in syslog; 2 for an entry with a stack trace
 ---@return "failure"|"error"|nil
 function lines.weight(text, priority)
-  local status, level = status_of(text), level_of(text)
+  local status, level = lines.status(text), level_of(text)
   if text:find("opshost-triage", 1, true) then return nil end
   -- HAProxy answers 503 if no backend is for the request's host, and then names the frontend twice.
   if status and status:find("^50[0234]") then return not text:find(" (%S-)~? %1/<NOSRV>") and "failure" or nil end
@@ -130,12 +130,12 @@ function lines.weight(text, priority)
   end
 end
 
---- What lines of one kind share. Numbers, ids, addresses, times, paths and quoted names are left out.
+--- What lines of one kind share, without numbers, ids, addresses, times, paths and quoted names; or a request's status.
 ---@param text string
 ---@return string
 function lines.pattern(text)
-  local status = status_of(text)
-  if status and not text:find("[Ee]rr") or text:find('HTTP/[%d.]+\\?" %d') then return "status 5xx" end
+  local status = lines.status(text)
+  if status and not text:find("[Ee]rr") or text:find('HTTP/[%d.]+\\?" %d') then return "status " .. (status or 5) end
   local pattern = text:gsub(", client: .*", ""):gsub(", referer: .*", ""):gsub("'[^' ]*'", ""):gsub("`[^` ]*`", "")
     :gsub('([%w_]+)("?[=:] ?)("?[^%s",]*"?)', function(name, joint, value)
       local is_field = joint ~= ": " and joint ~= ":" and (value:find('^".*"$') or not value:find('^"'))
@@ -164,7 +164,7 @@ function lines.needs(text)
     local is_own = address:find("^127%.") or address == "localhost" or address == "[::1]" or address == "0.0.0.0"
     add(is_own and "port:" .. port or ("address:%s:%s"):format(address, port))
   end
-  if status_of(text) and not text:find("[Ee]rr") then return needs end
+  if lines.status(text) and not text:find("[Ee]rr") then return needs end
   text = last_lines.without_clients(last_lines.without_logins(text))
   for path in text:gmatch("%f[%w/]unix:/*(/[^%s:\"'|,)]+)") do add("socket:" .. path) end
   for path in text:gmatch("[%s\"'(=](/[%w_./-]+%.socke?t?)%f[^%w_/]") do add("socket:" .. path) end

@@ -5,7 +5,6 @@
 -- - It sends no log, but one example of each kind of line that may be an error, and when such lines were written.
 --   lib/logs/lines.lua decides what an error is.
 -- - All times are ages in seconds, so the host's clock may be wrong.
--- - The program comes on stdin, because sudo writes its arguments to the log.
 local lines = require "triage.lib.logs.lines"
 
 local COUNTING = [=[
@@ -20,6 +19,7 @@ local COUNTING = [=[
  function begin_log(kind, unit, path) {
   print "log", kind, unit, path
   keys = 0; split("", number_of); split("", count); split("", newest); split("", lately); is_suspect = 0
+  split("", outcomes); split("", failed); failed_paths = 0; is_newest_sample = 1
 }
  function end_log(   k, i, n, slot, text) {
   for (k = 1; k <= keys; k++) if (lately[writer[k]] >= repeats) {
@@ -27,20 +27,37 @@ local COUNTING = [=[
     for (i = 1; i <= n; i++) text = text "," oldest[k, slot[i]] ":" newest[k, slot[i]] ":" count[k, slot[i]]
     print "entry", writer[k], severity[k], text, example[k]
   }
+  for (k in outcomes) print "path", failed[k], outcomes[k], k
   fflush()
 }
- function add(name, age, priority, text,   key, k, slot, is_local) {
+# The status in a line of an access log, as lines.status finds it.
+ function status_of(text) {
+  if (match(text, /HTTP\/[0-9.]+\\?" [0-9][0-9][0-9] |\/[-+0-9]+\/[-+0-9]+\/[-+0-9]+ [0-9][0-9][0-9] /))
+    return substr(text, RSTART + RLENGTH - 4, 3)
+}
+# Keeps the outcomes of each path that has failed, as recovery.add does. Further paths share a key that never recovers.
+ function add_request(name, age, text,   key, status) {
+  if (!match(text, /"[A-Z]+ \/[^ "?]*/) || text ~ /opshost-triage/) return
+  key = substr(text, RSTART, RLENGTH); status = status_of(text)
+  gsub(/\/[^\/]*[0-9][^\/]*/, "/", key); key = name " " substr(key, 1, 100)
+  if (status ~ /^50[0234]/) {
+    if (!(key in outcomes) && ++failed_paths > 200) key = name " others"
+    failed[key] = age
+  } else if (!(key in outcomes) || status !~ /^[23]/) return
+  outcomes[key] = substr(outcomes[key], length(outcomes[key]) < 300 ? 1 : 2) (status ~ /^5/ ? "x" : ".")
+}
+ function add(name, age, priority, text,   key, k, slot, is_local, status) {
   if (text ~ /opshost-triage/) return
-  if (text ~ /HTTP\/[0-9.]+\\?" [0-9][0-9][0-9] |\/[-+0-9]+\/[-+0-9]+\/[-+0-9]+ [0-9][0-9][0-9] /) {
-    if (text !~ /(" |\/[-+0-9]+ )50[0234] /) return
-    key = "5xx" (text ~ /NOSRV/)
+  if (status = status_of(text)) {
+    if (status !~ /50[0234]/) return
+    key = status (text ~ /NOSRV/)
   } else {
     key = text
     sub(/, (client|referer): .*/, "", key)
     gsub(/'[^' ]*'|\/[^ "',]*|[-A-Za-z_.]*[0-9@][-A-Za-z0-9_.@]*/, "", key)
     gsub(/[^A-Za-z]+/, " ", key)
     sub(/^ ?((Mon|Tue|Wed|Thu|Fri|Sat|Sun) )?(Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec) /, "", key)
-    key = (text ~ /status[_a-zA-Z]*"?[=:] ?"?50[0234]/) substr(key, 1, 200)
+    key = (match(text, /status[_a-zA-Z]*"?[=:] ?"?50[0234]/) ? substr(text, RSTART, RLENGTH) : "") substr(key, 1, 200)
   }
   key = name " " priority " " key
   # Lines that all differ must not use up the room of the others.
@@ -66,12 +83,14 @@ local COUNTING = [=[
  function close_entries(   name, names) {
   for (name in held) names[name] = 1
   for (name in names) close_entry(name)
+  is_newest_sample = 0
 }
  function is_exception(text) { return text ~ /^[A-Za-z0-9_.$]*(Error|Exception)( \[[A-Z_]+\])?(:|$)/ }
 # Joins a stack trace to one entry, as lines.reader does for containers. Such an entry has the priority 2.
  function read_line(name, age, priority, text,   is_frame) {
   gsub(/\033\[[0-9;]*m|\r$/, "", text)
   if (text == "") return
+  if (is_newest_sample && age <= recent) add_request(name, age, text)
   if (name in held && held_age[name] - age > 5) close_entry(name)
   is_frame = text ~ /^[ \t]+(at |File "|from )|^#[0-9]+ /
   if (text ~ /^Traceback \(most/) {
@@ -310,7 +329,8 @@ local FILES = [=[
   for (i = 1; i <= n; i++) {
     if (list[i] ~ /^closed /) { print list[i]; continue }
     split(list[i], f, " "); path = substr(list[i], index(list[i], " /") + 1); changed = f[1]
-    if (f[2] == 0 || age_of(changed) > recent || known[f[4]]++) continue
+    if (lists_files) print "file", unit_of[path], path
+    if (lists_files || f[2] == 0 || age_of(changed) > recent || known[f[4]]++) continue
     if (is_late() || ++done > 40) print "late", path
     else read_file(unit_of[path], f[2], f[3] + 0)
   }
@@ -363,6 +383,7 @@ local PROGRAM = ("function is_candidate(text) { return text ~ /%s/ }\n"):format(
 ---@field has_journal boolean
 ---@field files string[]  absolute paths, which may have wildcards
 ---@field remote string[]  mount points below which no file is touched, because that can hang
+---@field lists_files boolean?  for the prompt's :logs: it prints "file UNIT PATH" for each log file, and reads none
 
 ---@param request triage.LogRequest
 ---@return string[] argv
@@ -371,5 +392,5 @@ return function(request)
   local argv = { "sh", "-c", SHELL, "opshost-triage", ("%d"):format(request.recent), ("%.1f"):format(request.budget),
     request.has_journal and "1" or "0", table.concat(request.remote, "\n"), ("%d"):format(request.repeats),
     unpack(request.files) }
-  return argv, PROGRAM
+  return argv, (request.lists_files and "BEGIN { lists_files = 1 }\n" or "") .. PROGRAM
 end

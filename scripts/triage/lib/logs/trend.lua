@@ -34,6 +34,8 @@ local QUIET = 120
 local BREAK, BREAK_FACTOR = 60, 4
 -- More gaps of one length are a rhythm, as of a job that fails every five minutes.
 local MOST_BREAKS = 2
+-- For the start of a burst, a gap of this many seconds is enough, if it is that many times the pause within the burst.
+local LULL, LULL_FACTOR = 15, 10
 
 --- How many seconds of a period were read.
 ---@param spans triage.LogPeriod[]
@@ -164,9 +166,10 @@ end
 ---@param counts triage.LogCount[]  the newest first
 ---@param spans triage.LogPeriod[]
 ---@param whole triage.LogCount
+---@param least integer  fewer occurrences show no pace
 ---@return triage.LogCount last_burst
 ---@return number pause  the usual one within the bursts
-local function split_bursts(counts, spans, whole)
+local function split_bursts(counts, spans, whole, least)
   local gaps, reached = {}, whole.newest
   for index, part in ipairs(counts) do
     if part.newest > whole.oldest then break end
@@ -174,9 +177,12 @@ local function split_bursts(counts, spans, whole)
     reached = math.max(reached, part.oldest)
   end
   local last, limit, idle = { oldest = whole.newest, newest = whole.newest, count = 0 }, shortest_break(gaps), 0
+  local is_earlier = false
   for index, gap in ipairs(gaps) do
+    local pace = last.count >= math.max(least, 3) and (last.oldest - last.newest) / last.count
     if gap >= limit then idle = idle + gap end
-    if idle == 0 then
+    is_earlier = is_earlier or gap >= limit or pace and gap >= math.max(LULL, LULL_FACTOR * pace)
+    if not is_earlier then
       last.oldest = math.max(last.oldest, counts[index].oldest)
       last.count = last.count + counts[index].count
     end
@@ -217,7 +223,7 @@ function trend.of(counts, spans, recent, least)
   if lately < least then return nil end
   local kind, part, factor = compare(episodes_of(counts, spans), spans, least)
   if not (kind and part) then return nil end
-  local last_burst, pause = split_bursts(counts, spans, part)
+  local last_burst, pause = split_bursts(counts, spans, part, least)
   if burst >= least then pause = math.min(pause, 60 / burst) end
   local silence = factor and silence_of_rise(counts, rate_of(spans, part) / factor, pause) or part.newest
   local is_usual_noise = kind == "old" or kind == "more" and last_burst.count < least

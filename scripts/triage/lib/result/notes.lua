@@ -18,7 +18,7 @@ local function age_of_problem(result)
   return nil
 end
 
---- The notes that may concern the problem: those about the present, then the newest ones.
+--- The notes that may concern the problem: possible reasons, those about the present, then the newest ones.
 ---@param result triage.Result
 ---@return triage.Remark[]
 local function candidates(result)
@@ -28,6 +28,7 @@ local function candidates(result)
   end)
   for index, note in ipairs(recent) do position[note] = index end
   table.sort(recent, function(a, b)
+    if a.is_reason ~= b.is_reason then return a.is_reason == true end
     if (a.is_over or false) ~= (b.is_over or false) then return b.is_over == true end
     if (a.age or 0) ~= (b.age or 0) then return (a.age or 0) < (b.age or 0) end
     return position[a] < position[b]
@@ -48,7 +49,7 @@ function notes.lines(result, other_lines, lines_of)
   for _, note in ipairs(all) do
     table.insert(shown, note)
     -- One line counts the others.
-    if #lines_of(shown) > room - 1 then
+    if #lines_of(shown) > room - 1 and not (note.is_reason and note == all[1]) then
       table.remove(shown)
       break
     end

@@ -45,6 +45,19 @@ for _, case in ipairs {
   end)
 end
 
+t.test("a page that fails only for visitors is shown with its rare exception, and sudo logs no script", function()
+  site.lab("mend", "website")
+  for _, host in ipairs { "node1", "node2" } do
+    site.sh(host, [[sed -i '/^def application/a\    if request["PATH_INFO"] == "/cart": raise KeyError("basket")' \
+      /srv/shop/current/app.py; systemctl restart shop]])
+  end
+  for _ = 1, 2 do t.equal(site.successes("/cart"), 0) end
+  local notes = site.triage({ "--only", "logs" }).notes
+  site.assert_has(notes, "^node2 requests fail, and shop.service .*KeyError: 'basket'")
+  local commands = site.sh("node2", "journalctl -q -t sudo -o cat | grep COMMAND")
+  t.truthy(commands:find("opshost-read", 1, true) and not commands:find("LC_ALL=C", 1, true), commands)
+end)
+
 t.test("the repaired site has no problem", function()
   site.lab("mend", "website")
   t.equal(site.lines(site.triage().findings), {})
