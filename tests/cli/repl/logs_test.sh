@@ -51,6 +51,33 @@ END
 shows 'written in UTC'
 shows 'pipe.log is not a regular file'
 
+mkdir 'many logs'
+echo first >'many logs/a.log'
+echo second >'many logs/b.log'
+echo packed | gzip >'many logs/c.log.gz'
+on_terminal repl <<END
+:logs local $PWD/many logs/*
+:logs local $PWD/many logs/*.txt
+:logs local $PWD/plain.log -n 0
+END
+shows 'many logs/a.log  first'
+shows 'many logs/b.log  second'
+lacks c.log.gz
+shows '*.txt matches no uncompressed file'
+shows '-n takes a number from 1 to 10000, or 0 with -f'
+
+follows() {
+  echo ":logs local $PWD/many logs/a.log -f -n 0"
+  local ends=$((SECONDS + LIMIT))
+  until grep -q 'new line' "$TMPDIR/stdout" || ((SECONDS > ends)); do echo 'new line' >>'many logs/a.log' && sleep 0.1; done
+  printf '\003'
+  until tail -n 1 "$TMPDIR/stdout" | grep -q '> $' || ((SECONDS > ends)); do sleep 0.1; done
+  printf '\004'
+}
+with_person follows repl
+shows 'new line'
+lacks first
+
 # systemd 219, as its journalctl.c and logs-show.c have it.
 mkdir old
 cat >old/journalctl <<'END'

@@ -11,6 +11,7 @@ local text = native.internal("front/text")
 ---@class prompt.LogSource
 ---@field name string
 ---@field read fun(): prompt.Log
+---@field file? fun(path: string): prompt.LogSource  the source for one of the log's `files`
 ---@field has_ended boolean?  it cannot be followed
 
 ---@param host prompt.Host
@@ -32,10 +33,11 @@ end
 ---@param query prompt.LogQuery
 ---@return prompt.Log
 local function find_log(host, name, query)
-  if name:find("^/") then return readers.file(host, name, query) end
+  if name:find("^/") then return (name:find("[*?[]") and readers.glob or readers.file)(host, name, query) end
   if query.options["-c"] then return container_log(host, name, query) end
   local is_read, journal = native.pcall(readers.journal, host, name, query)
-  if is_read and not journal.is_empty then return journal end
+  if is_read then journal.files = readers.files_of(host, name, query) end
+  if is_read and (not journal.is_empty or journal.files[1]) then return journal end
   local code = not is_read and journal.code or ""
   if not is_read and (native.is_stop(journal) or code == "ssh.unreachable" or code:find("timeout$")) then
     error(journal, 0)
@@ -57,10 +59,28 @@ local function sources_on(selection, query)
   for _, host in ipairs(selected) do
     for _, name in ipairs(query.names) do
       local label = not query.names[2] and host.name or selected[2] and host.name .. " " .. name or name
-      sources[#sources + 1] = { name = label, read = function() return find_log(host, name, query) end }
+      sources[#sources + 1] = { name = label, read = function() return find_log(host, name, query) end,
+        file = function(path)
+          return { name = selected[2] and host.name .. " " .. path or path,
+            read = function() return readers.file(host, path, query) end }
+        end }
     end
   end
   return sources
+end
+
+--- Reads the logs, and then the files that they name. Those files replace a log that is empty.
+---@param sources prompt.LogSource[]
+---@return prompt.Result[]
+local function read_all(sources)
+  local results, files = {}, {}
+  for _, result in ipairs(hosts.each(sources --[[@as any]], function(source) return source end,
+    function(source) return source.read() end)) do
+    local paths = result.value and result.value.files or {}
+    text.append(files, text.map(paths, (result.host --[[@as prompt.LogSource]]).file))
+    results[#results + 1] = not (paths[1] and result.value.is_empty) and result or nil
+  end
+  return files[1] and text.append(results, read_all(files)) or results
 end
 
 ---@param line prompt.LogLine
@@ -102,6 +122,7 @@ local function remarks(results, query)
   ---@param log prompt.Log
   ---@return string?
   local function remark(log)
+    if query.is_only_new then return nil end
     local missing = not log.lines[1] and text.join(" ", "no lines", query.filter and ("with %q"):format(query.filter),
       query.since and "in the last " .. query.options["--since"])
     return (missing or log.searched) and text.join("; ", missing,
@@ -143,13 +164,13 @@ return function(request)
   if request.options["-f"] and native.internal("prompt/session").is_watching then request.usage("Leave out -f") end
   local are_pods = pods.are_named(query)
   local sources, remark = (are_pods and pods.sources or sources_on)(request.hosts --[[@as string]], query)
-  local host_width = 0
-  for _, source in ipairs((sources[2] or are_pods) and sources or {}) do
-    host_width = math.max(host_width, text.width(source.name))
+  local results, host_width = read_all(sources), 0
+  local has_labels = results[2] or are_pods or results[1] and results[1].host ~= sources[1]
+  for _, result in ipairs(has_labels and results or {}) do
+    host_width = math.max(host_width, text.width(result.item))
   end
-  local results = hosts.each(sources --[[@as any]], function(source) return source end,
-    function(source) return source.read() end)
-  local shown = merged(results, host_width) .. remarks(results, query) .. (remark and output.note(remark) or "")
+  local shown = (query.is_only_new and "" or merged(results, host_width)) .. remarks(results, query)
+    .. (remark and output.note(remark) or "")
   if request.options["-f"] then
     native.write(shown)
     follow(results, host_width, query)

@@ -8,6 +8,7 @@ local USUAL_LINES, LINES_OF_PERIOD, MOST_LINES = 20, 1000, 10000
 ---@class prompt.LogQuery
 ---@field names string[]
 ---@field count integer  the most lines of each log
+---@field is_only_new boolean  with -f -n 0: the old lines only show where the new ones begin
 ---@field since number?  seconds
 ---@field filter string?  as it was typed
 ---@field matches fun(line: string): boolean
@@ -83,10 +84,12 @@ return function(request)
   if not names[1] then request.usage("Name the hosts, and then units, containers or absolute paths") end
   local since = options["--since"] and (native.parse_duration(options["--since"]) or 0)
   if since and since < 1 then request.usage("--since takes a duration, such as 10m or 2h") end
-  local count = tonumber(tostring(options["-n"] or since and LINES_OF_PERIOD or USUAL_LINES):match("^%d+$") or "") or 0
-  if count < 1 or count > MOST_LINES then request.usage("-n takes a number from 1 to " .. MOST_LINES) end
+  local count = tonumber(tostring(options["-n"] or since and LINES_OF_PERIOD or USUAL_LINES):match("^%d+$") or "") or -1
+  if count < (options["-f"] and 0 or 1) or count > MOST_LINES then
+    request.usage(("-n takes a number from 1 to %d, or 0 with -f"):format(MOST_LINES))
+  end
   local filter = options["--grep"] --[[@as string?]]
   local matches, expression = compile(filter or "")
-  return { names = names, count = count, since = since, filter = filter, matches = matches, expression = expression,
-    options = options }
+  return { names = names, count = math.max(count, 1), is_only_new = count == 0, since = since, filter = filter,
+    matches = matches, expression = expression, options = options }
 end

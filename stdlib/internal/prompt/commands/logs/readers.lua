@@ -12,6 +12,8 @@ local OVERLAP, FOLLOW_TIMEOUT = 1000, "720h"
 --- How much of the end of a log a filter searches.
 local SEARCHED_LINES, SEARCHED_MIB = 100000, 64
 local LONGEST_LINE = 4096
+--- Of a pattern. Each file takes a session of ssh.
+local MOST_FILES = 40
 
 ---@class prompt.LogLine
 ---@field time number? seconds since 1970; a file has none
@@ -22,6 +24,7 @@ local LONGEST_LINE = 4096
 ---@class prompt.Log
 ---@field lines prompt.LogLine[]  the last ones that match
 ---@field is_empty boolean?  it has no lines at all
+---@field files string[]?  further logs: those that its unit writes, or that its pattern matches
 ---@field searched string?  the part that was searched, if the log has more
 ---@field follow fun(add: fun(line: prompt.LogLine))  passes the new lines, until the log ends
 
@@ -35,6 +38,15 @@ function finish() { if (matches) { print entry; found++ }; matches = 0 }
 !/^[0-9]/ { entry = entry "\n" $0 }
 tolower(text) ~ ENVIRON["FILTER"] { matches = 1 }
 END { finish(); if (found < count && read >= most) print "cut" }']=]
+
+-- Prints the files that match the pattern $1, except compressed ones. It fails if there are none.
+local GLOB = [=[[ ! -e "$1" ] || { printf '%s\n' "$1"; exit; }
+IFS= code=1
+for file in $1; do
+  case $file in *.gz | *.xz | *.zst | *.bz2) continue ;; esac
+  [ -f "$file" ] && code=0 && printf '%s\n' "$file"
+done
+exit $code]=]
 
 -- The arguments: the file, the filter, the most lines, the bytes to search, the age of the oldest line or 0, a program.
 -- The first line of the output says what was found out about the file. A line without a time has that of the last one.
@@ -78,10 +90,12 @@ end
 
 ---@param at any
 ---@param argv string[]
----@param options { timeout: string? }
+---@param options { timeout: string?, stdin: string?, accept: any }
 ---@param add fun(line: string)
 local function read_lines(at, argv, options, add)
-  place.call(at, "read", argv, { timeout = options.timeout, max_output = "64KiB",
+  local command, stdin = native.globals.require("triage.lib.commands").through_stdin(argv, options.stdin)
+  place.call(at, "read", command, { timeout = options.timeout, accept = options.accept, stdin = stdin,
+    max_output = "64KiB",
     on_line = function(line, stream)
       if stream == "stdout" then add(line) end
     end })
@@ -146,6 +160,42 @@ function readers.journal(host, unit, query)
     for _, line in ipairs(entries[index]) do table.insert(log.lines, line) end
   end
   return log
+end
+
+--- The log files that triage knows of a unit: those that it has open, and the usual ones of its name.
+---@param host prompt.Host
+---@param unit string
+---@param query prompt.LogQuery
+---@return string[]
+function readers.files_of(host, unit, query)
+  local at = place_of(host, query, "which files a unit writes", { "test", "-r", "/proc/1/fd" })
+  local argv, program = native.globals.require("triage.lib.logs.script") { lists_files = true, budget = access.PATIENCE,
+    recent = 0, repeats = 0, has_journal = false, files = {}, remote = {} }
+  local name, files = unit:gsub("%.service$", ""), {}
+  read_lines(at, argv, { stdin = program, accept = "any" }, function(line)
+    local writer, path = line:match("^file (%S+) (.*)")
+    local is_own = writer == name .. ".service" or path and path:match("^/var/log/([^/.]+)") == name
+    files[#files + 1] = is_own and path or nil
+  end)
+  table.sort(files)
+  return files
+end
+
+--- A pattern has no lines of its own.
+---@param host prompt.Host
+---@param pattern string
+---@param query prompt.LogQuery
+---@return prompt.Log
+function readers.glob(host, pattern, query)
+  local argv, files = { "sh", "-c", GLOB, "sh", pattern }, {}
+  local at = place_of(host, query, pattern, { "sh", "-c", 'IFS=; set -- $1; test -r "$1"', "sh", pattern })
+  read_lines(at, argv, { accept = { 0, 1 } }, function(line) files[#files + 1] = line end)
+  if not files[1] or files[MOST_FILES + 1] then
+    error(native.new_error("usage.command", files[1]
+      and ("%s matches %d files; select at most %d"):format(pattern, #files, MOST_FILES)
+      or ("%s matches no uncompressed file that this user may list"):format(pattern)), 0)
+  end
+  return { lines = {}, is_empty = true, files = files, follow = function() end }
 end
 
 ---@param host prompt.Host

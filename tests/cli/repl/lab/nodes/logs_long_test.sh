@@ -38,10 +38,12 @@ lacks 'hunter2|(noisy|talker)[^ ]* (keeps logging|logs |logged|has logged)'
 on_terminal repl <<END
 :logs dk1 logs-$$-talker mailer --grep 'served 7|FIRST' --since 1h -n 2
 :logs dk1 logs-$$-shop --grep 'dk1|absent'
+:logs dk1 logs-$$-writer --since 1h
 END
 shows "talker +sh\[[0-9]+\]: served 799"
 shows 'served 798'
 lacks 'served 797'
 shows 'mailer +first'
+shows '/srv/logs/out .*row 12 is lost'
 shows 'no lines with "dk1\|absent"'
 finish
