@@ -69,7 +69,10 @@ shows '-n takes a number from 1 to 10000, or 0 with -f'
 follows() {
   echo ":logs local $PWD/many logs/a.log -f -n 0"
   local ends=$((SECONDS + LIMIT))
-  until grep -q 'new line' "$TMPDIR/stdout" || ((SECONDS > ends)); do echo 'new line' >>'many logs/a.log' && sleep 0.1; done
+  until grep -q 'new line' "$TMPDIR/stdout" || ((SECONDS > ends)); do
+    echo 'new line' >>'many logs/a.log'
+    sleep 0.1
+  done
   printf '\003'
   until tail -n 1 "$TMPDIR/stdout" | grep -q '> $' || ((SECONDS > ends)); do sleep 0.1; done
   printf '\004'

@@ -55,7 +55,7 @@ t.test("a page that fails only for visitors is shown with its rare exception, an
   local notes = site.triage({ "--only", "logs" }).notes
   site.assert_has(notes, "^node2 requests fail, and shop.service .*KeyError: 'basket'")
   local commands = site.sh("node2", "journalctl -q -t sudo -o cat | grep COMMAND")
-  t.truthy(commands:find("opshost-read", 1, true) and not commands:find("LC_ALL=C", 1, true), commands)
+  t.truthy(commands:find("opshost-read", 1, true) and not commands:find("program=", 1, true), commands)
 end)
 
 t.test("the repaired site has no problem", function()
