@@ -17,9 +17,9 @@ endfunction()
 function(opshost_embed_lua target)
   set(inputs "")
   set(names "")
-  foreach(pattern IN ITEMS stdlib/*.lua stdlib/*.css stdlib/*.txt scripts/*.lua bindings/*.lua docs/reference/help/*.md
-                           docs/reference/ansible.md tools/declarations/*.lua scripts/*/templates/* scripts/*/files/*
-                           examples/runbooks/*.lua)
+  foreach(pattern IN ITEMS stdlib/*.lua stdlib/*.css stdlib/*.txt stdlib/*.sh scripts/*.lua bindings/*.lua
+                           docs/reference/help/*.md docs/reference/ansible.md tools/declarations/*.lua
+                           scripts/*/templates/* scripts/*/files/* examples/runbooks/*.lua)
     file(GLOB_RECURSE found RELATIVE "${CMAKE_SOURCE_DIR}" CONFIGURE_DEPENDS "${CMAKE_SOURCE_DIR}/${pattern}")
     foreach(file IN LISTS found)
       opshost_embedded_name(name "${file}")

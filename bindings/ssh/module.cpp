@@ -222,9 +222,12 @@ void declare_host(Module& module) {
   host.change("open_terminal", open_terminal, {}, "Open an interactive shell at this terminal",
               Says{"open an interactive shell"}, Hidden{}, Timeout{std::chrono::hours(24 * 365)}, Reach::anything);
   host.change("run_at_terminal", run_at_terminal,
-              {{"command", "the program and its arguments"}, {"options", "its user"}}, "Run a program at this terminal",
-              Says{"run {command} with a terminal[ as {as_user}]"}, Hidden{}, Timeout{std::chrono::hours(24 * 365)},
-              Reach::anything);
+              {{"command", "the program that starts the shell"},
+               {"options", "its user"},
+               {"mark", "begins each report in its output"},
+               {"on_report", "gets each report"}},
+              "Run a shell at this terminal", Says{"open an interactive shell[ as {as_user}]"}, Hidden{},
+              Timeout{std::chrono::hours(24 * 365)}, Reach::anything);
   declare_reading(host);
   declare_writing(host);
   declare_jobs(module, host);

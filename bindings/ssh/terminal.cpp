@@ -6,11 +6,14 @@
 #include <termios.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <boost/asio/signal_set.hpp>
 #include <cstdlib>
 #include <optional>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "bindings/ssh/exec/command_line.hpp"
 #include "bindings/ssh/exec/login_noise.hpp"
@@ -79,14 +82,55 @@ class ProgramStart {
   LoginNoise noise_;
 };
 
+/// Takes the reports out of a program's output: see run_at_terminal.
+class Reports {
+ public:
+  Reports(std::string mark, Callback<std::string> on_report)
+      : mark_(std::move(mark)), on_report_(std::move(on_report)) {}
+
+  /// Returns the bytes for the terminal. It holds back an end that may begin a report.
+  std::string take(std::string_view bytes) {
+    constexpr std::size_t kLongestReport = 64UL * 1024;
+    held_ += bytes;
+    std::string shown;
+    for (auto at = held_.find(mark_); at != std::string::npos; at = held_.find(mark_)) {
+      shown.append(held_, 0, at);
+      held_.erase(0, at);
+      // Ctrl-C discards output, and with it perhaps the end of a report. The next line break or escape then ends it.
+      const auto end = held_.find_first_of("\a\n\x1b", mark_.size());
+      if (end == std::string::npos && held_.size() <= kLongestReport) return shown;
+      const bool is_whole = end != std::string::npos && held_[end] == '\a';
+      if (is_whole) whole_.push_back(held_.substr(mark_.size(), end - mark_.size()));
+      held_.erase(0, is_whole ? end + 1 : end);
+    }
+    auto kept = std::min(held_.size(), mark_.size() - 1);
+    while (!held_.ends_with(std::string_view(mark_).substr(0, kept))) --kept;
+    shown.append(held_, 0, held_.size() - kept);
+    held_.erase(0, held_.size() - kept);
+    return shown;
+  }
+
+  Awaitable<void> hand_out(Call& call) {
+    auto reports = std::exchange(whole_, {});
+    for (auto& report : reports) co_await on_report_(call, std::move(report));
+  }
+
+ private:
+  std::string mark_;
+  Callback<std::string> on_report_;
+  std::string held_;
+  std::vector<std::string> whole_;
+};
+
 /// Copies keys to a channel, and its output to the terminal.
 class TerminalRelay {
  public:
-  /// `start`: nullptr for a login shell.
-  TerminalRelay(Call& call, Channel& channel, ProgramStart* start)
+  /// `start` and `reports`: nullptr for a login shell.
+  TerminalRelay(Call& call, Channel& channel, ProgramStart* start, Reports* reports)
       : call_(call),
         channel_(channel),
         start_(start),
+        reports_(reports),
         keyboard_(copy_for_waiting(call.executor(), STDIN_FILENO)),
         resizes_(call.executor(), SIGWINCH) {}
 
@@ -101,6 +145,7 @@ class TerminalRelay {
       send_size();
       const bool has_sent = send_keys();
       const bool has_shown = show_output();
+      if (reports_ != nullptr) co_await reports_->hand_out(call_);
       if (!has_shown && session.has_closed(channel_.raw())) co_return true;
       if (has_sent || has_shown) {
         co_await asio::post(call_.executor(), asio::use_awaitable);
@@ -151,7 +196,8 @@ class TerminalRelay {
           channel_.session().note(libssh2_channel_read_ex(channel_.raw(), stream, buffer_.data(), buffer_.size()));
       if (count <= 0) continue;
       const std::string_view bytes(buffer_.data(), static_cast<std::size_t>(count));
-      (void)opshost::write_all(STDOUT_FILENO, is_starting() ? start_->take(bytes, channel_) : std::string(bytes));
+      const auto output = is_starting() ? start_->take(bytes, channel_) : std::string(bytes);
+      (void)opshost::write_all(STDOUT_FILENO, reports_ == nullptr ? output : reports_->take(output));
       has_shown = true;
     }
     return has_shown;
@@ -171,6 +217,7 @@ class TerminalRelay {
   Call& call_;
   Channel& channel_;
   ProgramStart* start_;
+  Reports* reports_;
   asio::posix::stream_descriptor keyboard_;
   asio::signal_set resizes_;
   const RawTerminal raw_;
@@ -183,7 +230,7 @@ class TerminalRelay {
 
 /// Runs the command line with a terminal of the host. Without `start` it opens a login shell instead.
 Awaitable<std::int64_t> relay_terminal(Call& call, std::shared_ptr<Connection> connection, std::string line,
-                                       ProgramStart* start) {
+                                       ProgramStart* start, Reports* reports) {
   if (!is_terminal(STDIN_FILENO) || !is_terminal(STDOUT_FILENO)) {
     throw Error("usage.argument", "an interactive shell needs a terminal as stdin and stdout");
   }
@@ -211,7 +258,7 @@ Awaitable<std::int64_t> relay_terminal(Call& call, std::shared_ptr<Connection> c
   }
   constexpr std::int64_t kDisconnected = 255;
   try {
-    TerminalRelay relay(call, channel, start);
+    TerminalRelay relay(call, channel, start, reports);
     const bool has_ended = co_await relay.run();
     if (has_ended && start != nullptr && !start->is_over()) throw start->failure();
     co_return has_ended && session->told_end(channel.raw()) ? libssh2_channel_get_exit_status(channel.raw())
@@ -225,17 +272,18 @@ Awaitable<std::int64_t> relay_terminal(Call& call, std::shared_ptr<Connection> c
 }  // namespace
 
 Awaitable<std::int64_t> open_terminal(Call& call, std::shared_ptr<Connection> connection) {
-  return relay_terminal(call, std::move(connection), {}, nullptr);
+  return relay_terminal(call, std::move(connection), {}, nullptr, nullptr);
 }
 
 Awaitable<std::int64_t> run_at_terminal(Call& call, std::shared_ptr<Connection> connection, Command command,
-                                        RunOptions options) {
+                                        RunOptions options, std::string mark, Callback<std::string> on_report) {
   options.pty = true;
   check_command(command, options);
   const CommandToken token;
   std::string line = command_line(command, options, token, user_switch(*connection, options.as_user_password));
   ProgramStart start(*connection, options, token);
-  const std::int64_t exit_code = co_await relay_terminal(call, connection, std::move(line), &start);
+  Reports reports(std::move(mark), std::move(on_report));
+  const std::int64_t exit_code = co_await relay_terminal(call, connection, std::move(line), &start, &reports);
   co_return exit_code;
 }
 

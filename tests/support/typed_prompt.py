@@ -13,12 +13,12 @@ WAITS = r"(\n[\w :@,./!~\[\]-]*> |\[y/N\] |q: stop -- )$"
 
 
 class Prompt:
-    def __init__(self, argv, rows=60, columns=130):
+    def __init__(self, argv, rows=60, columns=130, until=WAITS):
         self.pid, self.terminal = pty.fork()
         if self.pid == 0:
             fcntl.ioctl(0, termios.TIOCSWINSZ, struct.pack("4H", rows, columns, 0, 0))
             os.execvpe(argv[0], argv, dict(os.environ, TERM="xterm"))
-        self.press("")
+        self.press("", until)
 
     def send(self, keys):
         os.write(self.terminal, keys.encode())

@@ -58,6 +58,13 @@ void confirm_changes_as(std::string subject, const std::string& user) {
 
 void share_confirmation_of_user(LineConsent* production) { user_consents().of_production = production; }
 
+Awaitable<bool> confirm_line(Call& call, std::string change) {
+  auto* production = user_consents().of_production;
+  if (production == nullptr) co_return true;
+  const bool agreed = co_await production->ask(call, std::move(change));
+  co_return agreed;
+}
+
 void waive_confirmation_of_user(bool waives) { user_consents().are_waived = waives; }
 
 void forget_confirmed_users() {

@@ -44,6 +44,9 @@ class LineConsent {
 void confirm_changes_as(std::string subject, const std::string& user);
 /// That confirmation then also counts for production. nullptr ends it.
 void share_confirmation_of_user(LineConsent* production);
+/// Asks production's question before the line has begun a call, and in the line's own words. The gate then does not ask
+/// again. True outside production.
+Awaitable<bool> confirm_line(Call& call, std::string change);
 /// While it is true, those changes need no confirmation.
 void waive_confirmation_of_user(bool waives);
 /// The next of those changes is asked about again.

@@ -84,6 +84,21 @@ bool add_note(const std::string& text) {
   return journal::record_in_incident("note", {{"text", note_for_record(text)}});
 }
 
+std::string add_shell_event(const std::string& event, const std::string& host, const std::string& user,
+                            const std::string& text) {
+  auto masked = line_for_record(text);
+  journal::record_in_incident("shell", {{"event", event}, {"host", host}, {"user", user}, {"text", masked}});
+  return masked;
+}
+
+/// The path works for the processes of this user and of root. Each call deletes the file of the one before.
+std::string new_file_in_memory() {
+  static Descriptor file;
+  file = Descriptor(memfd_create("opshost-shell", MFD_CLOEXEC));
+  if (!file) throw Error("local.system", "cannot create a file in memory: " + errno_text(errno));
+  return "/proc/" + std::to_string(::getpid()) + "/fd/" + std::to_string(file.get());
+}
+
 void add_run(const std::string& id) { journal::record_in_incident("run", {{"id", id}}); }
 std::string masked_for_record(const std::string& text) { return text_for_record(text); }
 std::string masked_note(const std::string& text) { return note_for_record(text); }
@@ -135,6 +150,8 @@ void declare_prompt_natives(lua::Module& natives) {
   natives.observe("add_to_record", add_to_record, {{"text"}}, "Record it as output of the current line");
   natives.observe("refuse_all_changes", refuse_all_changes, {{"refuses"}}, "Set --observe-only; returns the old value");
   natives.observe("confirm_changes_as", confirm_changes_as, {{"subject"}, {"user"}}, "Ask before changes of a subject");
+  natives.observe("confirm_line", confirm_line, {{"change"}}, "In production, ask for the whole line; false: refused",
+                  lua::Timeout{kUnlimited});
   natives.observe("waive_confirmation_of_user", waive_confirmation_of_user, {{"waives"}}, "Suspend confirm_changes_as");
   natives.observe("kind_of_script", kind_of_script, {{"text"}}, "procedure, script or module");
   natives.observe("name_server", name_server, {{"address"}, {"name"}}, "Set the inventory's name for HOST:PORT");
@@ -146,6 +163,9 @@ void declare_prompt_natives(lua::Module& natives) {
   natives.observe("incident_name", journal::incident_name, {}, "The incident of this process, or nil");
   natives.observe("name_incident", journal::name_incident, {{"name"}}, "Start to record this process");
   natives.observe("add_incident_note", add_note, {{"text"}}, "False: the note is not in a file");
+  natives.observe("add_incident_shell", add_shell_event, {{"event"}, {"host"}, {"user"}, {"text"}},
+                  "Record an event of a shell session; returns the masked text");
+  natives.observe("new_file_in_memory", new_file_in_memory, {}, "The path of an empty file that never reaches a disk");
   natives.observe("add_incident_run", add_run, {{"id"}}, "Record that the current line began this run");
 }
 

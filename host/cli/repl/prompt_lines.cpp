@@ -52,7 +52,7 @@ bool ReplPrompt::run_command(const std::string& text) {
     lines_.emplace_back(
         ValueMap{{"text", script}, {"failed", !succeeded}, {"shell_line", text_field(result, "typed")}});
   } else if (is_shell_line && !outcome.returned) {
-    // It may have changed something before it was stopped, so `:save` keeps it as a comment.
+    // It may have changed something before it was stopped, so `:save` needs it.
     const auto typed = redact(text.starts_with(":") ? text : mode_ + "> " + text);
     lines_.emplace_back(ValueMap{{"text", typed}, {"failed", true}, {"shell_line", typed}});
   }
@@ -88,7 +88,7 @@ bool ReplPrompt::run_lua(const std::string& text) {
     return true;
   }
   const auto& code = outcome.error.code();
-  const bool is_mistyped = code == "script.syntax" || code == "script.undeclared";
+  const bool is_mistyped = code == "script.syntax" || code == "script.undeclared" || code == "usage.unknown_method";
   if (!is_mistyped) report(outcome, options_, runtime_);
   if (code == "exit") {
     end_ = outcome.exit_code;

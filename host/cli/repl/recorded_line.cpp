@@ -127,12 +127,16 @@ std::string text_for_record(std::string_view text) {
 
 std::string note_for_record(std::string_view text) { return text_for_record(with_masked_prose(redact(text))); }
 
-void begin_recorded_line(const std::string& text, const std::string& site) {
+std::string line_for_record(const std::string& text) {
   constexpr std::size_t kLongestLine = 8UL * 1024;
   const auto masked = trimmed(text).starts_with(":note") ? note_for_record(text) : redact(text, TextKind::lua);
   auto kept = text_for_record(std::string_view(masked).substr(0, kLongestLine));
   if (masked.size() > kLongestLine) kept += "...";
-  journal::record_in_incident("line", {{"text", std::move(kept)}, {"site", site}});
+  return kept;
+}
+
+void begin_recorded_line(const std::string& text, const std::string& site) {
+  journal::record_in_incident("line", {{"text", line_for_record(text)}, {"site", site}});
   begin_transcript();
 }
 

@@ -17,6 +17,8 @@ void end_recorded_line(bool failed);
 /// The text without colours and control characters, and with *** for secrets. It masks more than a screen does, because
 /// a report is passed on.
 std::string text_for_record(std::string_view text);
+/// The same for a typed line, which is also cut if it is long.
+std::string line_for_record(const std::string& text);
 /// The same for a note, whose sentences may name a secret in other ways.
 std::string note_for_record(std::string_view text);
 

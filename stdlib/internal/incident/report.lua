@@ -39,6 +39,14 @@ local function add_changes(page, incident, changes, most)
   if items[1] then page.list(items) end
 end
 
+---@param event incident.ShellEvent
+---@return string
+local function shell_text(event)
+  if event.event == "start" then return ("the shell of %s on %s began"):format(event.user, event.host) end
+  if event.event == "end" then return "the shell ended" end
+  return event.event == "omitted" and "(the same line again, or a private one)" or "$ " .. event.text
+end
+
 ---@param page incident.Format
 ---@param incident incident.Incident
 ---@param entry incident.Entry
@@ -50,7 +58,11 @@ local function add_entry(page, incident, entry)
     return
   end
   local prompt = (entry.site or "") == "" and entry.text:find("^opshost ") and "$ " or (entry.site or "") .. "> "
-  page.block(prompt .. entry.text .. "\n" .. (entry.shown or "(no end is recorded: it still ran, or was killed)"))
+  local shell = text.map(entry.shell, function(event)
+    return ("%s %s\n"):format(clock(incident, event.t), shell_text(event))
+  end)
+  page.block(prompt .. entry.text .. "\n" .. table.concat(shell)
+    .. (entry.shown or "(no end is recorded: it still ran, or was killed)"))
   for _, sentence in ipairs(entry.runs) do page.paragraph(sentence) end
   add_changes(page, incident, entry.changes, MOST_CHANGES_OF_LINE)
 end

@@ -20,7 +20,10 @@ local HIDDEN_LINE = "(not recorded: the line began with a space)"
 ---@field run_ids table<string, true?> the runs of its process
 ---@field runs string[] a sentence for each procedure that it began
 ---@field changes incident.Change[]
+---@field shell incident.ShellEvent[] of the shell session that it opened
 ---@field order integer
+
+---@alias incident.ShellEvent { t: string, event: string, host: string, user: string, text: string }
 
 ---@class incident.Change
 ---@field t string
@@ -65,6 +68,20 @@ local function is_evidence(entry)
 end
 
 ---@param incident incident.Incident
+---@param line incident.Entry?  nil: it was dropped before the incident had a name
+---@param who string
+---@param record table
+local function add_shell_event(incident, line, who, record)
+  local event = { t = record.t, event = tostring(record.event), host = tostring(record.host),
+    user = tostring(record.user), text = tostring(record.text) }
+  if line then table.insert(line.shell, event) end
+  if event.event ~= "change" then return end
+  table.insert(incident.changes, { t = event.t, who = who,
+    state = ("typed in the shell of %s on %s"):format(event.user, event.host),
+    text = native.shorten(native.printable((event.text:gsub("%s*\n%s*", " "))), LONGEST_CHANGE) })
+end
+
+---@param incident incident.Incident
 ---@param path string the file of one process
 ---@param began table<string, incident.Entry[]?> by run: the lines that began or continued it
 local function read_file(incident, path, began)
@@ -86,13 +103,15 @@ local function read_file(incident, path, began)
     elseif (kind == "line" or kind == "note") and type(record.text) == "string" then
       local entry = { t = record.t, who = who, text = record.text, is_note = kind == "note", run_ids = run_ids,
         site = type(record.site) == "string" and record.site or nil, order = #incident.entries + 1, runs = {},
-        changes = {} }
+        changes = {}, shell = {} }
       if is_evidence(entry) then table.insert(incident.entries, entry) end
       if kind == "line" then line, first_line = entry, first_line or entry end
     elseif kind == "shown" and line then
       -- The lines of a prompt at a failed step end before the command line of their run.
       local entry = line.shown and first_line or line
       entry.shown, entry.ended, entry.failed = tostring(record.text), record.t, record.failed == true
+    elseif kind == "shell" then
+      add_shell_event(incident, line, who, record)
     elseif kind == "run" and type(record.id) == "string" then
       run_ids[record.id], began[record.id] = true, text.append(began[record.id] or {}, { line })
     elseif json ~= "" then
@@ -171,6 +190,8 @@ local function add_run(incident, id, lines)
     local line = line_at(incident.entries, id, change.time)
     local host = run:server_name(change) or change.host
     local call = native.text_for_record(change.description or Run.without_checksums(change.call))
+    -- That call has the program that starts the shell, which tells a reader nothing.
+    if line and line.shell[1] then call = "open a shell" end
     local shown = line and { t = change.time, who = line.who, state = outcome_of(change), target = host,
       text = text.join(": ", host, change.step, native.shorten(native.printable(call), LONGEST_CHANGE)) }
     if line then table.insert(line.changes, shown) end

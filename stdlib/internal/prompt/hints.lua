@@ -23,10 +23,12 @@ local METHODS_FOR = { exec = "read run", sh = "read run", shell = "read run", ls
   ps = "containers", cat = "read_file get", rm = "delete remove", rmr = "delete", cp = "get put", log = "logs",
   describe = "inspect status", get = "objects object", sql = "query execute", select = "query", top = "stats" }
 
+--- Replaces the method that only looks similar: `top` is no misspelt `stop`.
 ---@param message string
-local function suggest_method(message)
-  local type, name = message:match('(%w+) has no method "([%w_]+)"$')
-  if not type then return end
+---@return string
+local function with_known_method(message)
+  local problem, type, name = message:match('^(.-(%w+) has no method "([%w_]+)")')
+  if not METHODS_FOR[name or ""] then return message end
   local text, declarations = native.internal("front/text"), native.internal("source/declarations").load({})
   local found = {}
   for _, module in ipairs(declarations.names) do
@@ -36,7 +38,8 @@ local function suggest_method(message)
       end
     end
   end
-  if found[1] then native.say(("Use %s; Tab after the colon lists all.\n"):format(table.concat(found, " or "))) end
+  return found[1] and ("%s. Use %s; Tab after the colon lists all"):format(problem, table.concat(found, " or "))
+    or message
 end
 
 --- True for what people type in a shell: "docker ps", "ls -l /tmp".
@@ -60,14 +63,14 @@ return function(line, failure, hosts)
   if not failure then return suggest_field(line, line:match("^.*[.[](.+)")) end
   local message = failure.message or ""
   if failure.is_mistyped then
-    local hint = looks_like_shell(line) and "; to run a shell command, start it with !: !" .. line or ""
-    return native.say(message:gsub("^repl:1: ", "") .. hint .. "\n")
+    local is_shell_line = failure.code ~= "usage.unknown_method" and looks_like_shell(line)
+    local hint = is_shell_line and "; to run a shell command, start it with !: !" .. line or ""
+    return native.say(with_known_method(message):gsub("^repl:1: ", "") .. hint .. "\n")
   end
   local host = failure.host and failure.code:find("%.unreachable$") and nearest(failure.host, hosts)
   if host and host ~= failure.host then
     native.say(("The inventory has no host %s; did you mean %s?\n"):format(native.short_value(failure.host),
       native.short_value(host)))
   end
-  suggest_method(message)
   suggest_field(line, message:match(" field '(.-)' %(a nil value%)"))
 end

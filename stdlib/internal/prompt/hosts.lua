@@ -52,11 +52,18 @@ function hosts.select(selection)
   return found
 end
 
+--- The user of --sudo or of the inventory; nil: the login.
+---@param host prompt.Host
+---@return string?
+function hosts.default_user(host)
+  return native.chosen_sudo() or type(host.entry) == "table" and require("ssh").default_user(host.entry) or nil
+end
+
 --- The default user on a host that is this machine; nil: the user of opshost.
 ---@param host prompt.Host
 ---@return string?
 function hosts.local_user(host)
-  local user = native.chosen_sudo() or type(host.entry) == "table" and require("ssh").default_user(host.entry)
+  local user = hosts.default_user(host)
   return user and user ~= native.surroundings(true).user and user or nil
 end
 
@@ -84,8 +91,9 @@ hosts.SERVICES = { mysql = true, zk = true, keepalived = true, docker = true }
 ---@param list prompt.Host[]
 ---@param connect fun(host: prompt.Host): any
 ---@param use fun(connection: any, host: prompt.Host): any
+---@param on_result fun(result: prompt.Result)?  gets each result as soon as it is known
 ---@return prompt.Result[]
-function hosts.each(list, connect, use)
+function hosts.each(list, connect, use, on_result)
   local function attempt(result, fn, ...)
     local ok, value = native.pcall(fn, ...)
     if not ok and native.is_stop(value) then error(value, 0) end
@@ -97,6 +105,7 @@ function hosts.each(list, connect, use)
   end)
   require("ops").each(results, { parallel = PARALLEL }, function(result)
     if not result.error then attempt(result, use, result.value, result.host) end
+    if on_result then on_result(result) end
   end)
   native.internal("prompt/access").tell()
   for _, result in ipairs(results) do

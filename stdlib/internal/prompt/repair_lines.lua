@@ -4,12 +4,11 @@ local native = ...
 local text = native.internal("front/text")
 local tokens = native.internal("source/tokens")
 
---- True also for a change that the gate does not see: a procedure in a process of its own, or a `!` line.
+--- The gate does not see the changes of a procedure, which has a process of its own.
 ---@param line prompt.Line
 ---@return boolean
-local function is_change_elsewhere(line)
-  if line.is_shell then return native.internal("prompt/commands/sh/obvious_change")(line.text) ~= nil end
-  if line.shell_line then return false end
+local function starts_procedure(line)
+  if line.is_shell or line.shell_line then return false end
   for path in line.text:gmatch("[%a_][%w_]*%.[%w_.]*[%w_]") do
     if native.internal("prompt/names/library").kind(path) == "procedure" then return true end
   end
@@ -42,10 +41,9 @@ end
 --- Sets `is_omitted` in the other lines. A statement that names a needed variable may alter it, so it is kept. Its
 --- other names, such as an alias or a function, are then needed too, also in the lines that follow it.
 ---@param lines prompt.Line[]
----@param changing integer[]  the numbers of those that have sent a change
 ---@param variables table<string, true?>  the names that the lines have set
 ---@return boolean  false: no line has made a change
-return function(lines, changing, variables)
+return function(lines, variables)
   local needed = {}
   local has_change, has_grown
   repeat
@@ -53,7 +51,7 @@ return function(lines, changing, variables)
     for number = #lines, 1, -1 do
       local line = lines[number]
       local names, shows_value = variables_in(line, variables), (line.values or 0) > 0
-      local is_change = text.find(changing, number) ~= nil or is_change_elsewhere(line)
+      local is_change = line.is_change or starts_procedure(line)
       local sets_needed = has_change and may_alter(line, variables)
         and text.map(names, function(name) return name ~= "_" and needed[name] end)[1]
       local is_needed = not line.failed and (sets_needed or shows_value and needed._)

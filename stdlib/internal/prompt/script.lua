@@ -1,5 +1,5 @@
 -- Converts the lines of a session to a script. It declares their variables, requires their modules, and asks for the
--- secrets that were typed. Failed lines become comments.
+-- secrets that were typed. Failed lines become comments, and a failed change stops the script.
 local native = ...
 
 local names = native.internal("prompt/names")
@@ -17,6 +17,8 @@ local READING = text.words("require print shell connect read read_file exists qu
 ---@field failed boolean?
 ---@field values integer? how many it has shown
 ---@field shell_line string? of :sh or the shell mode, as it was typed; empty for another short command
+---@field is_change boolean?
+---@field may_be_half_done boolean? it has failed, perhaps after a change that later lines need
 ---@field is_omitted boolean? the repair does not need it
 
 --- How often each variable appears. Locals of functions and blocks are included.
@@ -129,7 +131,7 @@ local function may_change(typed, real)
   return false
 end
 
---- Nobody knows for sure that a shell line has only read, so it stays visible.
+--- A shell line that has only read may be the check before a change, so it stays visible.
 ---@param line prompt.Line
 ---@return string
 local function omitted(line)
@@ -169,7 +171,7 @@ return function(lines, variables, modules)
         or real and "it has a secret" or "a script cannot start another one; use opshost run"
       body[i] = ("-- %s:\n--   %s\n"):format(line.failed and "failed" or "left out, because " .. why,
         (native.redact_lua(typed_text(line)):gsub("\n", "\n--   ")))
-      if not line.failed and may_change(line.text, real) then
+      if line.may_be_half_done or not line.failed and may_change(line.text, real) then
         body[i] = body[i] .. native.internal("prompt/stop_line") .. "\n"
       end
     end

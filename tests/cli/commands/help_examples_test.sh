@@ -224,7 +224,8 @@ run_line stopped-runs 'opshost cleanup'
 run_line stopped-runs 'opshost abandon'
 not_run stopped-runs 'hosts locked' "it is a table"
 not_run one-liners 'opshost triage' "its result depends on this machine; tests/project/try_test.sh runs it"
-not_run prompt "shop> :sh db1" "it needs a host; tests/cli/repl/shell_mode.py types such lines"
+not_run prompt "shop> :sh db1" "it needs a host; tests/cli/repl/lab/ssh/shell.py types such lines"
+not_run prompt "shop> :sh @web" "it needs hosts; tests/cli/repl/shell_mode.py types such lines"
 not_run resuming 'a difference' "it is a table"
 not_run resuming skip-rest "it is a table"
 for script in free_disk deploy backup; do

@@ -34,29 +34,28 @@ class ShellMode(unittest.TestCase):
 
     def test_keeps_directory_variables_and_umask(self):
         self.start()
-        self.shows(":sh a", r"sh:a> $")
-        self.shows("cd 'my logs'; umask 027", r"sh:a:/\S*/my logs> $")
-        self.shows("export A=\"it's $(printf 'x\\ny')\"; b=plain; unset LC_ALL; printf end", r"^end\n")
+        self.shows(":sh a,b", r"sh:a,b> $")
+        self.shows("cd 'my logs'; umask 027", r"sh:a,b:/\S*/my logs> $")
+        self.shows("export A=\"it's $(printf 'x\\ny')\"; b=plain; unset LC_ALL; printf end", r"\n  end\n")
         self.shows('echo "[$A] [$b] [${LC_ALL-none}] $(umask) ${PWD##*/}"',
-                   r"\[it's x\ny\] \[plain\] \[none\] 0027 my logs")
-        self.shows("cat /proc/$$/cmdline | grep -c pl''ain", r"^0\n\(exit code 1\)")
+                   r"\[it's x\n  y\] \[plain\] \[none\] 0027 my logs")
+        self.shows("cat /proc/$$/cmdline | grep -c pl''ain", r"\n  0\n.*exit code 1")
         self.shows("cd missing", r"missing.*/my logs> $")
         self.shows("cd /missing", r"missing.*/my logs> $")
         for number, line in enumerate(("b=0 # a comment", "b=1 2>/dev/null", "b=${none:-2 x}", "readonly b=3")):
             self.prompt.enter(line)
-            self.shows("echo $b", f"^{number}")
-        self.shows("cd -", r"sh:a> $")
+            self.shows("echo $b", f"\n  {number}")
+        self.shows("cd -", r"sh:a,b> $")
         self.assertRegex(self.prompt.press("\x04"), r"\n\w+> $")
-        self.assertFalse(Path("state/runs").exists())
 
     def test_no_line_runs_without_its_directory(self):
         self.start()
-        self.prompt.enter(":sh! a")
+        self.prompt.enter(":sh! a,b")
         self.prompt.enter("cd 'my logs'")
         Path("my logs").rmdir()
         self.shows("touch astray", "exit code")
         self.assertFalse(Path("astray").exists())
-        self.shows("cd /", r"sh!:a:/> $")
+        self.shows("cd /", r"sh!:a,b:/> $")
 
     def test_a_group_moves_together(self):
         self.start()
@@ -64,19 +63,26 @@ class ShellMode(unittest.TestCase):
         self.shows("echo same", r"a, b \(2\):\n  same\n")
         # Only the host that comes first gets the directory.
         self.shows('if "mkdir" won 2>/dev/null; then cd won; else cd missing; fi', r"failed on \w\)\n.*sh:a,b> $")
-        self.shows("vi notes", "only one host")
 
-    def test_a_change_asks_and_is_recorded(self):
-        self.start("--incident", "fire")
-        self.prompt.enter(":sh a")
-        self.shows("touch refused", r"`touch` changes something on a.*\[y/N\] $")
+    def test_a_group_runs_bash(self):
+        self.start()
+        self.prompt.enter(":sh a,b")
+        self.shows("ls missing &>/dev/null && echo found", "exit code 2")
+        self.shows("echo {x,y}$?", "x2 y2")
+        self.shows("files=(x y)", "nothing was run")
+        self.shows(":sh a echo {x,y}z", "a: xz yz")
+
+    def test_a_change_asks_in_production_and_is_recorded(self):
+        self.start("--incident", "fire", variables="opshost_production=true")
+        self.shows(":sh a sed -i s/a/b/ refused",
+                   r"changes:\n  a: sed -i s/a/b/ refused\nRun the whole line\? \[y/N\] $")
+        self.shows("no", r"^opshost: a: sed -i s/a/b/ refused was not confirmed; nothing was sent")
+        self.prompt.enter(":sh a,b")
+        self.shows("touch refused", r"a, b: touch refused\n.*\[y/N\] $")
         self.shows("no", "not confirmed")
-        self.shows("echo 'DELETE FROM t' | psql", "`psql DELETE` changes")
-        self.prompt.enter("")
-        self.prompt.enter("export LEVEL=hidden-level")
-        self.prompt.enter("cd 'my logs'")
+        self.shows("level=hidden-level; cd 'my logs'", "my logs> $")
         self.prompt.enter("touch agreed")
-        self.prompt.enter("y")
+        self.shows("y", "my logs> $")
         self.assertEqual([path.name for path in Path().glob("**/*e[ed]d")] + list(Path().glob("refused")), ["agreed"])
         journal = next(Path("state/runs").glob("*/journal.jsonl")).read_text()
         self.assertRegex(journal, "my logs.*touch agreed")
@@ -85,55 +91,73 @@ class ShellMode(unittest.TestCase):
         self.assertRegex(Path("fire.md").read_text(), "(?s)touch refused.*cd 'my logs'.*touch agreed")
 
     def test_pasted_input_never_answers(self):
-        for variables in ("", "opshost_production=true"):
-            self.start(variables=variables)
-            self.prompt.enter(":sh a")
-            for keys in ("touch pasted\ry\r", PASTE.format("touch pasted\ny")):
-                self.assertRegex(self.prompt.press(keys, until=r"\[y/N\] $"), "touch")
-                self.shows("n", "not confirmed")
-                self.assertFalse(Path("pasted").exists())
+        self.start(variables="opshost_production=true")
+        self.prompt.enter(":sh a,b")
+        for keys in ("touch pasted\ry\r", PASTE.format("touch pasted\ny")):
+            self.assertRegex(self.prompt.press(keys, until=r"\[y/N\] $"), "touch")
+            self.shows("n", "not confirmed")
+            self.assertFalse(Path("pasted").exists())
 
     def test_observe_only_and_watch_refuse(self):
         self.start("--observe-only")
         self.shows(":watch :sh a", "Name a shell line")
-        self.prompt.enter(":sh a")
-        self.shows("touch refused", "gate.observe_only")
-        self.shows("vi refused", "gate.observe_only")
+        self.shows(":watch :sh a perl -e 1", "counts as a change")
+        self.shows(":sh a", "gate.observe_only")
+        self.prompt.enter(":sh a,b")
+        self.shows("sort -o refused site.ini", "gate.observe_only")
+        self.shows("sort site.ini | head -n 1", "a ansible")
         self.assertFalse(Path("refused").exists())
 
-    def test_ctrl_c_keeps_the_output_and_the_mode(self):
+    def test_a_group_streams_and_ctrl_c_keeps_the_mode(self):
         self.start()
-        self.prompt.enter(":sh a")
-        shown = self.prompt.press("echo pid $$; exec sleep 600\r", until=r"pid \d+\n")
-        self.assertRegex(self.prompt.press("\x03"), r"sh:a> $")
+        self.prompt.enter(":sh a,b")
+        shown = self.prompt.press("echo pid $$; exec sleep 600\r", until=r"(?s)(\n[ab]: pid \d+.*){2}\n")
+        self.assertRegex(self.prompt.press("\x03"), r"sh:a,b> $")
         self.assertFalse(Path("/proc", re.search(r"pid (\d+)", shown)[1]).exists())
         self.prompt.enter(":save stopped.lua")
-        self.assertIn("--   sh:a> echo pid $$; exec sleep 600\n", Path("stopped.lua").read_text())
-
-    def test_the_verb_of_a_server_program_is_a_change(self):
-        self.start()
-        for line in ("pg_ctlcluster 15 main start", "pg_ctl -D none promote", "nginx -s reload"):
-            self.shows(":sh a PATH=/nowhere " + line, "Use :sh!")
+        self.assertIn("--   sh:a,b> echo pid $$; exec sleep 600\nerror(", Path("stopped.lua").read_text())
 
     def test_loops_and_documents_take_several_lines(self):
         self.start()
-        self.prompt.enter(":sh a")
+        self.prompt.enter(":sh a,b")
         keys = PASTE.format("for n in 1 2; do\n echo n$n\ndone\ntr a-z A-Z <<END\nvi it's\nEND")
-        self.assertIn("n1\nn2\nVI IT'S\n", self.prompt.press(keys, until=r"VI IT'S\n.*> $"))
+        self.assertRegex(self.prompt.press(keys, until=r"VI IT'S\n.*> $"), r"n1\n  n2\n.*\n  VI IT'S\n")
 
-    def test_a_terminal_has_the_directory_and_the_variables(self):
-        self.start()
+    def test_a_shell_session_is_recorded_and_becomes_a_manual_task(self):
+        os.environ.update(HOME=str(self.folder), SHELL="/bin/bash")
+        Path(".profile").write_text("PS1='inner> '; alias mend='touch mended'")
+        self.start("--incident", "fire")
         self.prompt.enter(":sh a")
-        self.prompt.enter("cd 'my logs'; export COLOUR=green PS1='inner> '")
-        self.prompt.press("sh\r", until=r"inner> $")
-        shown = self.prompt.press('test -t 0 && echo "$COLOUR ${PWD##*/}"\r', until=r"\ninner> $")
-        self.assertIn("green my logs", shown)
-        self.assertRegex(self.prompt.press("exit 3\r"), r"exit code 3\)\n.*sh:a")
-        self.assertEqual(list(Path(os.environ["TMPDIR"]).glob("tmp.*")), [])
+        self.prompt.enter("mend; expr 4700 + 11")
+        self.shows("exit", r"the shell on a ended with exit code 0\)")
+        self.assertTrue(Path("mended").exists())
+        self.prompt.enter(":sh a touch later; echo finished")
+        self.prompt.enter(":save --changes repair.lua")
+        report = opshost("incident", "fire")
+        self.assertRegex(report, r"(?s)the shell of \S+ on a began\n\S+ \$ mend; expr 4700 \+ 11\n.*the shell ended")
+        self.assertNotRegex(report, r"\n4711")
+        Path("later").unlink()
+        ended = subprocess.run([OPSHOST, "run", "repair.lua"], input="", capture_output=True, text=True,
+                               start_new_session=True)
+        self.assertIn("answer.needed", ended.stderr)
+        attended = Prompt([OPSHOST, "run", "repair.lua"], until=r"(?s)Manual task.*\n  \$ mend.*Press Enter")
+        self.addCleanup(attended.close)
+        self.assertFalse(Path("later").exists())
+        attended.press("\r", until="finished")
+        self.assertTrue(Path("later").exists())
+
+    def test_save_drops_no_change(self):
+        self.start()
+        for line in (":sh a perl -e 'mkdir q(edited)'", "!perl -e 'mkdir q(here)'", ":sh a touch half && false",
+                     ":sh a touch reloaded"):
+            self.prompt.enter(line)
+        self.shows(":save --changes repair.lua", "It stops at a change")
+        self.assertRegex(Path("repair.lua").read_text(),
+                         r"(?s)\nreq[^\n]*edited.*\nio[^\n]*here.*touch half.*\nerror\(.*touch reloaded")
 
     def test_tab_completes_programs_and_paths(self):
         self.start()
-        self.prompt.enter(":sh a")
+        self.prompt.enter(":sh a,b")
         Path("my logs/a;b.log").touch()
         for typed, rest in (("sha256su", "m"), ("ls my", "\\ logs/"), ("cat my\\ logs/a", "\\;b.log")):
             self.assertIn(rest, self.prompt.complete(typed, rest)[0])
@@ -142,7 +166,7 @@ class ShellMode(unittest.TestCase):
         self.start()
         self.shows(":save --changes early.lua", "no change")
         for line in ('unused = local.read{"false"}', 'old = local.read{"cat", "site.ini"}', 'name = "repai" .. "red"',
-                     ":sh a cat site.ini", 'a:run{"touch", name}', ":sh! a", "cd 'my logs'", "level=4",
+                     ":sh a cat site.ini", 'a:run{"touch", name}', ":sh! a,b", "cd 'my logs'", "level=4",
                      "touch level$level; : kill -9 4194000 web-7c9d8f6b5-x2x9k", "exit", "old.stdout"):
             self.prompt.enter(line)
         self.shows(":save --changes repair.lua", "out of date")
@@ -170,8 +194,8 @@ class ShellMode(unittest.TestCase):
 
     def test_a_secret_variable_is_neither_recorded_nor_saved(self):
         self.start()
-        for line in (":sh! a", "export PGPASSWORD=hunter2x9 K=plain-value", "touch one", "API_TOKEN=other3x9 touch two",
-                     ":save saved.lua"):
+        for line in (":sh! a,b", "export PGPASSWORD=hunter2x9 K=plain-value", "touch one",
+                     "API_TOKEN=other3x9 touch two", ":save saved.lua"):
             self.prompt.enter(line)
         self.assertNotRegex(next(Path("state/runs").glob("*/journal.jsonl")).read_text(), "hunter|other3|plain-value")
         script = Path("saved.lua").read_text()

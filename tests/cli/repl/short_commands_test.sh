@@ -23,32 +23,17 @@ exits 1 "a script has no hosts as variables"
 
 on_terminal repl -i shop.ini <<'END'
 :sh here,there printf '<b>\033[2J ```\npassword: hunter%s\n' 2
-:sh here touch forgotten
-:sh here env A=1 timeout 5 touch forgotten
-:watch :sh! here touch watched
+:watch :sh here touch watched
 END
 shows 'here, there (2):'
 shows '<b>\x1b[2J'
-shows 'changes something, and :sh is for lines that only read; nothing was run. Use :sh!'
-shows ':watch'
-holds "nothing was changed or recorded" test ! -e forgotten -a ! -e watched -a ! -e state/runs -a ! -e state/incidents
-on_terminal repl -i shop.ini <<'END'
-:sh here sudo -u postgres psql shop -Atc "select 1; DELETE FROM orders WHERE note = \"x\""
-:sh here docker exec cache redis-cli -n 2 config set maxmemory 1g
-:sh here PGUSER=app psql -c 'select pg_terminate_backend(7)'
-:sh here psql() { echo re''ad; }; psql -c "select 1 where 'x' like '; DELETE'" | grep -v 'psql -c drop'
-:sh here echo redis-cli del key''s
-END
-shows "\`psql DELETE\` changes something"
-shows "\`redis-cli CONFIG SET\` changes something"
-shows "\`psql pg_terminate_backend\` changes something"
-shows 'here: read'
-shows 'here: redis-cli del keys'
+shows ':watch repeats only reads'
+holds "nothing was changed or recorded" test ! -e watched -a ! -e state/runs -a ! -e state/incidents
 on_terminal repl -i shop.ini <<'END'
 :sh -t 2s here echo stre''amed; sleep 60
 :sh -t 2s here,there echo par''tial; sleep 60
 END
-same "one host's output streams, and several keep theirs after a timeout" "1 1" \
+same "one host's output streams, and several keep theirs after a timeout" "1 2" \
   "$(grep -c streamed "$TMPDIR/stdout") $(grep -c partial "$TMPDIR/stdout")"
 shows '-t TIMEOUT allows more time'
 # The first host that runs the line differs from the other one.
@@ -80,7 +65,7 @@ for _, name in ipairs { "a", "b" } do local.mkdir(name) end error("later")
 :note it was <i>the disk</i>
 :note the password of app is hunter2; tried -phunter2, pass=hunter2 and curl -u admin:hunter2. The key is duplicate
 :save session.lua
-:sh here : DB_PASSWORD=hunter2; : curl -u admin:hunter2; : sshpass -p hunter2
+:sh here true DB_PASSWORD=hunter2; true curl -u admin:hunter2; true sshpass -p hunter2
 END
 shows 'masked: the password *** app is *** tried *** pass=*** and curl -u *** The key is duplicate'
 name=$(ls state/incidents)
@@ -105,7 +90,7 @@ run eval --incident ../x 1
 exits 1 "a name with a slash"
 rm -r repaired a b
 run run session.lua
-holds "the saved session has the real calls" test "$status" = 0 -a -e repaired
+holds "the saved session has the real calls, and stops at the failed change" test "$status" = 1 -a -e repaired
 
 for first in ':sh! here cp orders archive/' ':sh! here,there touch archive/x' ':sh here test -d archive' \
   ':sh here,there test -d archive' '!cp orders archive/'; do

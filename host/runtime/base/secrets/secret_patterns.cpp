@@ -115,8 +115,11 @@ class Finder {
       if (!kMarks[static_cast<unsigned char>(text_[i])]) continue;
       const std::size_t known = found_.size();
       look_at(i);
-      // Skip the blanked range.
-      if (found_.size() > known) i = std::max(i, found_.back().end - 1);
+      // Skip the blanked range. Its opening quote still counts, or the closing one would seem to begin a string.
+      while (found_.size() > known && i + 1 < found_.back().end) {
+        ++i;
+        if (kind_ == TextKind::lua) follow_string(i);
+      }
     }
     return std::move(found_);
   }

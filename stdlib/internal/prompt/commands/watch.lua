@@ -42,7 +42,7 @@ local function result_of(action)
   if native.is_stop(failure) then error(failure, 0) end
   local code = native.to_error(failure).code
   if code == "gate.observe_only" then
-    text.fail("usage.command", "This line changes something, and :watch repeats only reads; nothing was sent")
+    text.fail("usage.command", "This line counts as a change, and :watch repeats only reads; nothing was sent")
   end
   if text.find({ "usage", "script", "inventory", "answer" }, code:match("^%a+")) then error(failure, 0) end
   return table.concat(parts) .. native.internal("prompt/hosts").failure_text(failure)

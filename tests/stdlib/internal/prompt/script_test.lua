@@ -54,6 +54,21 @@ local db = mysql.connect{host = "db1", password = require("ops").secret.input("p
 ]])
   end)
 
+  case("a secret in a string is found after a quoted one", function()
+    t.equal(native.redact_lua('f({ password = "one-1" }, "TOKEN=two-2 run")'),
+      'f({ password = "***" }, "TOKEN=*** run")')
+  end)
+
+  case("a habit of another tool gets its own method, and no similar name", function()
+    require "docker"
+    local say, said = native.say, nil
+    function native.say(text) said = text end
+    native.internal("prompt/hints")("c:top()", { code = "usage.unknown_method", is_mistyped = true,
+      message = 'repl:1: Container has no method "top"; did you mean "stop"?' }, {})
+    native.say = say
+    t.equal(said, 'Container has no method "top". Use :stats; Tab after the colon lists all\n')
+  end)
+
   case("the script stops at a change that is left out", function()
     t.equal(script({}, { { text = "db:execute(copy) -- password='hunter-two'" } }), [[
 -- left out, because it has a secret:

@@ -31,7 +31,8 @@ return function(typed)
     and not text.find({ "if", "for", "while", "until", "case" }, typed:match("%a+"))
   if is_simple and not typed:find(";") then return false end
   -- With -n the shell of this machine only parses it.
-  local parsed = native.globals.require("local").read({ "/bin/sh", "-n" },
+  local shell = native.is_executable("/bin/bash") and "/bin/bash" or "/bin/sh"
+  local parsed = native.globals.require("local").read({ shell, "-n" },
     { stdin = typed, accept = "any", env = { LC_ALL = "C" } })
   local message = parsed.stderr:lower()
   return text.map(ENDS_EARLY, function(words) return message:find(words, 1, true) end)[1] ~= nil

@@ -1,14 +1,12 @@
--- The shell mode: each line runs on the same hosts as the same user, with the directory and the variables so far.
+-- The shell mode of a group: each line runs on its hosts as the same user, with the directory and the variables so far.
 local native = ...
 
-local hosts = native.internal("prompt/hosts")
-local obvious_change = native.internal("prompt/commands/sh/obvious_change")
+local only_reads = native.internal("prompt/commands/sh/only_reads")
 local output = native.internal("prompt/output")
 local place = native.internal("place")
 local sending = native.internal("prompt/commands/sh/sending")
 local session = native.internal("prompt/session")
 local ShellState = native.internal("prompt/commands/sh/shell_state")
-local terminal = native.internal("prompt/commands/sh/terminal")
 local text = native.internal("front/text")
 
 local require = native.globals.require
@@ -17,9 +15,9 @@ local mode = {}
 
 ---@class prompt.Shell
 ---@field request prompt.Request  that has started the mode
+---@field selection string  without the hosts that were left out
 ---@field hosts prompt.Host[]
 ---@field user string?  of -u
----@field places table<prompt.Host, any>  they keep the connections
 ---@field states table<prompt.Host, prompt.ShellState>
 ---@field mark string  for the reports of the state
 ---@field version integer  counts the lines that may have changed the state
@@ -30,33 +28,26 @@ local shell
 --- Runs what stdin has. The shell has read all of it before the line starts, so the line gets an empty stdin.
 local FROM_STDIN = 'eval "$(cat)"; '
 
+--- `$?` after Ctrl-C, and after a timeout, a signal or a lost connection.
+local INTERRUPTED, FAILED = 130, 255
+--- Lines that only set what the next line's shell would lack.
+local NOT_KEPT = { "^alias +[^ ]+=[^;&|]*$", "^shopt +%-[su][%w_ ]*$", "^set +[-+][%w +-]*$", "^[%w_]+%+?=%b()$" }
+
 ---@param request prompt.Request
+---@param selected prompt.Host[]
 ---@return prompt.Done
-function mode.enter(request)
-  if session.is_watching then request.usage("Name a shell line") end
-  if request.options["--diff"] then request.usage("--diff needs a shell line") end
+function mode.enter(request, selected)
   if session.mode and session.mode.has_session then
     text.fail("usage.command", "Leave the SQL mode first, with Ctrl-D; that rolls back an open transaction")
   end
-  local user, places, states = request.options["-u"] --[[@as string?]], {}, {}
-  local selected = hosts.select(request.hosts --[[@as string]])
-  local results = hosts.each(selected, function(host) return sending.connect(host, user) end, function(at, host)
-    local directory = place.call(at, "read", { "sh", "-c", "pwd" }, { as_user = user }).stdout:gsub("\n$", "")
-    places[host], states[host] = at, ShellState.new(directory)
-  end)
-  local failed = text.map(results, function(result) return result.error and result end)
-  if failed[1] then
-    native.write(sending.grouped(failed))
-    local hint = selected[#failed + 1] and (" To leave out a host: %s %s,!%s"):format(request.name, request.hosts,
-      failed[1].item)
-    native.say("The shell mode has not started." .. (hint or "") .. "\n")
-    return { failed = true }
-  end
-  shell = { request = request, hosts = selected, user = user, places = places, states = states,
-    mark = "opshost-" .. native.sha256(tostring(native.now()) .. tostring(states)):sub(1, 16), version = 0 }
+  local states = {}
+  for _, host in ipairs(selected) do states[host] = ShellState.new() end
+  shell = { request = request, selection = request.hosts --[[@as string]], hosts = selected, states = states,
+    user = request.options["-u"] --[[@as string?]], version = 0,
+    mark = "opshost-" .. native.sha256(tostring(native.now()) .. tostring(states)):sub(1, 16) }
   session.mode = mode --[[@as prompt.Mode]]
-  native.say(("%s Ctrl-C stops a command, and Ctrl-D returns to Lua.\n"):format(request.name == ":sh!"
-    and "Each line is recorded as a change." or "An obvious change asks first."))
+  native.say(("Each line runs on %d hosts, without a terminal. Ctrl-C stops it, and Ctrl-D returns to Lua.\n")
+    :format(#selected))
   return {}
 end
 
@@ -67,7 +58,7 @@ function mode.label()
     return state.directory == state.home and "" or ":" .. state.directory
   end))
   local user = shell.user and shell.user .. "@" or ""
-  return ("%s:%s%s%s"):format(shell.request.name:sub(2), user, shell.request.hosts,
+  return ("%s:%s%s%s"):format(shell.request.name:sub(2), user, shell.selection,
     directories[2] and ":..." or directories[1])
 end
 
@@ -102,51 +93,43 @@ function mode.complete(line)
   local host = shell.hosts[1]
   local function read(script)
     local command, input = command_of(shell.states[host], script, "read")
-    return place.call(shell.places[host], "read", { "sh", "-c", command },
+    return place.call(sending.connect(host, shell.user), "read", { "sh", "-c", command },
       { accept = "any", as_user = shell.user, stdin = input }).stdout
   end
-  return native.internal("prompt/live/commands").complete_shell({ selection = shell.request.hosts --[[@as string]],
+  return native.internal("prompt/live/commands").complete_shell({ selection = shell.selection,
     key = shell.mark .. " " .. shell.version, read = read }, line)
 end
 
---- The rest of a pasted text must not answer a question.
-local function discard_pasted_input()
-  if native.has_typed_ahead() then native.say("A question follows, so the input after this line was discarded.\n") end
-  native.discard_typed_ahead()
+--- The rest of a pasted text must not answer the question.
+---@param line string
+local function confirm(line)
+  if shell.request.prompt.is_production and not native.is_observe_only() then
+    if native.has_typed_ahead() then native.say("A question follows, so the input after this line was discarded.\n") end
+    native.discard_typed_ahead()
+  end
+  sending.confirm(line, shell.hosts, shell.user)
 end
 
---- Asks before a line that looks like a change. In production the gate asks instead; with --observe-only it refuses.
----@param change string?  the part that looks like one; nil: the mode takes each line for a change
-local function confirm(change)
-  if native.is_observe_only() then return end
-  local is_production = shell.request.prompt.is_production
-  if is_production or change then discard_pasted_input() end
-  if is_production or not change then return end
-  local names = text.map(shell.hosts, function(host) return host.name end)
-  local where = names[4] and #names .. " hosts" or table.concat(names, ", ")
-  native.flush_output()
-  native.show(native.printable(("`%s` changes something on %s. Run the line? [y/N] "):format(change, where)))
-  local answer = (native.read_line() or ""):lower()
-  local is_confirmed = answer == "y" or answer == "yes"
-  if not is_confirmed then text.fail("usage.command", "The line was not confirmed; nothing was run") end
-  native.add_to_record("(confirmed as a change)\n")
-end
-
---- One host needs no name above its output, and silence is success, as in a shell.
+--- Silence is success, as in a shell.
 ---@param results prompt.Result[]
 ---@return string
 local function describe(results)
-  local is_silent = not text.map(results, function(result)
+  local has_news = text.any(results, function(result)
     local answer = result.value
     return result.error or answer.stdout_tail or answer.stdout .. (answer.stderr or "") ~= "" or answer.exit_code ~= 0
-  end)[1]
-  if is_silent then return "" end
-  local answer = not results[2] and results[1].value
-  if not answer then return sending.grouped(results) end
-  local streams = text.map({ answer.stdout_tail or answer.stdout, answer.stderr }, function(stream)
-    return stream ~= "" and native.safe_lines(stream, 0).text
   end)
-  return table.concat(streams) .. sending.ending(answer)
+  return has_news and sending.grouped(results) or ""
+end
+
+--- A host that has missed a line is out of step, and would delay each later line.
+---@param was_sent table<prompt.Host, true?>
+local function leave_out_unreached(was_sent)
+  local reached = text.map(shell.hosts, function(host) return was_sent[host] and host end)
+  local names = text.map(shell.hosts, function(host) return not was_sent[host] and host.name end)
+  if not reached[1] or not names[1] then return end
+  shell.hosts, shell.selection = reached, shell.selection .. ",!" .. table.concat(names, ",!")
+  native.write(output.note(native.printable(("the mode continues without %s; %s %s starts it again with all hosts")
+    :format(table.concat(names, ", "), shell.request.name, shell.request.hosts))))
 end
 
 --- The hosts of a group stay in step: a directory counts only if each of them has entered its own.
@@ -156,6 +139,7 @@ local function keep_state(line, parts)
   local reports, stayed, has_moved = {}, {}, false
   for _, host in ipairs(shell.hosts) do
     local report, state = ShellState.report_of(parts[host] or {}), shell.states[host]
+    if report and not state.home then state.home, state.directory = report.start, report.start end
     -- Such a line starts in the login's directory, so that is where a failed one ends.
     local has_not_left = report and report.has_failed_cd and ShellState.only_leaves(line)
     local moves = report and report.directory ~= state.directory and not has_not_left
@@ -172,49 +156,33 @@ local function keep_state(line, parts)
   end
 end
 
----@param line string
----@param program string
+---@param typed string
 ---@return prompt.Done
-local function run_at_terminal(line, program)
-  if shell.hosts[2] then
-    text.fail("usage.command", "`%s` needs a terminal, which only one host can have; nothing was run. Use :sh HOST",
-      program)
+local function run_on_hosts(typed)
+  if text.any(NOT_KEPT, function(pattern) return typed:find(pattern) end) then
+    text.fail("usage.command", "Each line has a new shell, which keeps no alias, array or option; nothing was run. "
+      .. "Put this before its command, on the same line")
   end
-  confirm(shell.request.name == ":sh" and obvious_change(line) or nil)
-  local host = shell.hosts[1]
-  local state, user = shell.states[host], shell.user
-  if not user and not host.is_local then
-    user = native.chosen_sudo() or type(host.entry) == "table" and require("ssh").default_user(host.entry) or nil
-  end
-  local exit_code = terminal.run { host = host, at = shell.places[host], user = user,
-    variables = state:variables_script(), line = state:place_script(line) .. line }
-  native.write(sending.ending { exit_code = exit_code })
-  native.add_to_record("(it ran with a terminal, whose session is not recorded)\n")
-  return { failed = exit_code ~= 0, script = ("-- with a terminal on %s: %s\n%s"):format(host.name,
-    (native.redact(line):gsub("[\r\n]", "\n-- ")), native.internal("prompt/stop_line")) }
-end
-
----@param line string
----@return prompt.Done
-local function run_on_hosts(line)
-  local is_change_mode = shell.request.name == ":sh!"
-  local change = not is_change_mode and obvious_change(line) or nil
-  local verb = (is_change_mode or change) and "run" or "read"
-  if verb == "run" then confirm(change) end
-  local mark, parts, saved = ShellState.may_change(line) and shell.mark or nil, {}, {}
+  local verb = shell.request.name == ":sh" and only_reads(typed) and "read" or "run"
+  if verb == "run" then confirm(typed) end
+  local mark, parts, lines, saved = ShellState.may_change(typed) and shell.mark or nil, {}, {}, {}
   for _, host in ipairs(shell.hosts) do
-    parts[host], saved[host] = {}, { shell.states[host]:saved(line) }
+    parts[host], lines[host] = {}, shell.states[host]:with_exit_code(typed)
+    saved[host] = { shell.states[host]:saved(lines[host]) }
   end
   ---@type prompt.ShellLine
-  local sent = { selection = shell.request.hosts --[[@as string]], hosts = shell.hosts, user = shell.user, verb = verb,
-    timeout = shell.request.options["-t"] --[[@as string?]], has_no_timeout = true,
-    connect = function(host) return shell.places[host] end,
-    command_for = function(host) return command_of(shell.states[host], line, verb, mark) end,
+  local sent = { selection = shell.selection, hosts = shell.hosts, user = shell.user, verb = verb,
+    has_pipe = not mark and typed:find("|") ~= nil, timeout = shell.request.options["-t"] --[[@as string?]],
+    has_no_timeout = true,
+    command_for = function(host) return command_of(shell.states[host], lines[host], verb, mark) end,
     take_report = mark and function(host, printed) return ShellState.take_report(parts[host], printed, mark) end }
-  local results = sending.run(sent, describe)
-  if mark then keep_state(line, parts) end
+  for _, host in ipairs(shell.hosts) do shell.states[host].exit_code = INTERRUPTED end
+  local results, was_sent = sending.run(sent, describe)
+  for _, result in ipairs(results) do shell.states[result.host].exit_code = (result.value or {}).exit_code or FAILED end
+  leave_out_unreached(was_sent)
+  if mark then keep_state(typed, parts) end
   -- Each saved line has the state in its own text, so an assignment needs no call.
-  local assignments = ShellState.assignments_of(line)
+  local assignments = ShellState.assignments_of(typed)
   local script = assignments and "-- " .. assignments
     or sending.script_of(sent, results, function(host) return unpack(saved[host], 1, 2) end)
   return { failed = sending.has_failed(results), script = script, typed = assignments }
@@ -227,8 +195,8 @@ function mode.run(line)
     session.mode = nil
     return {}
   end
-  local label, program = mode.label(), terminal.needed_by(line)
-  local done = program and run_at_terminal(line, program) or run_on_hosts(line)
+  local label = mode.label()
+  local done = run_on_hosts(line)
   done.typed = label .. "> " .. (done.typed or line)
   return done
 end

@@ -15,30 +15,72 @@ local sending = {}
 ---@field hosts prompt.Host[]
 ---@field user string?  of -u
 ---@field verb "read"|"run"
+---@field has_pipe boolean
 ---@field timeout string?  of -t
+---@field needs_all boolean?  nothing is shown before all hosts have ended
 ---@field has_no_timeout boolean?  without -t
----@field command_for fun(host: prompt.Host): string, any  for `sh -c`, and its stdin
----@field connect (fun(host: prompt.Host): any)?  default: sending.connect
+---@field command_for fun(host: prompt.Host): string, any  for `bash -c`, and its stdin
 ---@field take_report (fun(host: prompt.Host, line: string): string?)?  gets each line; returns its part of the output
 
 --- A timeout cannot be switched off.
 local UNLIMITED = "365d"
+--- How long a group waits for the probe of a host that was tried before. The first probe also has to log in.
+local PATIENCE = "5s"
+local PROBE = "command -v bash; command -v stdbuf; :"
+
+--- By the host's name: the answer to the last probe; false: none has been answered.
+---@type table<string, string|false|nil>
+local programs = {}
+--- The handles stay, and with them their connections.
+local places = {}
 
 ---@param host prompt.Host
 ---@param user string?
 ---@return any place
 function sending.connect(host, user)
-  return user and native.internal("prompt/access").place(host, user) or hosts.place(host)
+  local key = text.join(" ", host.name, user)
+  places[key] = places[key] or user and native.internal("prompt/access").place(host, user) or hosts.place(host)
+  return places[key]
 end
 
---- What commands had printed when a timeout, a lost connection or Ctrl-C ended them.
+--- Refuses a change under --observe-only and :watch, and asks in production. The gate would do both, but with the words
+--- of the call, and only for the hosts that connect first.
+---@param action string
 ---@param selected prompt.Host[]
----@param live table<prompt.Host, prompt.LiveOutput?>  of those that have not ended by themselves
-local function show_partial(selected, live)
-  local partial = text.map(selected, function(host)
-    return live[host] and live[host].count > 0 and { item = host.name, value = live[host] }
-  end)
-  native.write(output.grouped(partial, LiveOutput.text))
+---@param user string?
+function sending.confirm(action, selected, user)
+  local names = text.map(selected, function(host) return host.name end)
+  local users = text.unique(text.map(selected, function(host)
+    return user or hosts.default_user(host) or "the login"
+  end))
+  local change = text.join(" as ", text.named(names, ", ", 10),
+    (users[2] or users[1] ~= "the login") and table.concat(users, " or ")) .. ": " .. native.redact(action)
+  if native.is_observe_only() then
+    text.fail("gate.observe_only", "%s: this is not known to only read, so --observe-only refuses it", change)
+  end
+  if not native.confirm_line(native.printable(change)) then
+    text.fail("gate.not_confirmed", "%s was not confirmed; nothing was sent", change)
+  end
+end
+
+--- Finds the host's shell. In a group it runs before each line, so that a frozen host fails soon, and before a change.
+---@param line prompt.ShellLine
+---@param at any
+---@param host prompt.Host
+local function probe(line, at, host)
+  local known = programs[host.name]
+  if known and (host.is_local or not line.hosts[2]) then return end
+  programs[host.name] = known or false
+  local timeout = known ~= nil and line.hosts[2] and (line.timeout or PATIENCE) or nil
+  programs[host.name] = host.is_local and native.globals.require("local").read({ "sh", "-c", PROBE }).stdout
+    or at:read({ "sh", "-c", PROBE }, { as_user = false, timeout = timeout }).stdout
+end
+
+--- Without --norc, bash reads ~/.bashrc if it finds that sshd has started it.
+---@param host prompt.Host
+---@return string[]
+local function shell_of(host)
+  return (programs[host.name] or ""):find("/bash\n") and { "bash", "--norc", "-c" } or { "sh", "-c" }
 end
 
 --- The output is on the screen already, so the message need not quote it.
@@ -60,13 +102,16 @@ local function send(line, at, host, live)
   local function on_line(printed)
     local shown = printed
     if line.take_report then shown = line.take_report(host, printed) end
-    if shown then live:add(shown) end
+    if shown then live:add(host, shown) end
   end
-  local answer = place.call(at, line.verb, { "sh", "-c", command }, { accept = "any", as_user = line.user,
+  -- grep would hold back the lines of `tail -f`. A change does not get stdbuf, which a daemon would inherit.
+  local unbuffers = line.verb == "read" and line.has_pipe and (programs[host.name] or ""):find("/stdbuf\n")
+  local argv = text.append(text.append(unbuffers and { "stdbuf", "-oL" } or {}, shell_of(host)), { command })
+  local answer = place.call(at, line.verb, argv, { accept = "any", as_user = line.user,
     stdin = input, timeout = line.timeout or line.has_no_timeout and UNLIMITED or nil, on_line = on_line,
     max_output = line.take_report and 1 or LiveOutput.MOST_BYTES })
   if not line.take_report then return answer end
-  return { stdout = live:text(), exit_code = answer.exit_code, signal = answer.signal }
+  return { stdout = live:text(host), exit_code = answer.exit_code, signal = answer.signal }
 end
 
 ---@param answer table  CommandResult
@@ -81,38 +126,24 @@ end
 ---@return string
 function sending.grouped(results) return output.grouped(results, answer_text) end
 
---- How a command has ended, if that was not with 0.
----@param answer table  CommandResult
----@return string
-function sending.ending(answer)
-  if answer.signal then return output.note("ended by " .. answer.signal) end
-  return answer.exit_code ~= 0 and output.note("exit code " .. answer.exit_code) or ""
-end
-
 ---@param line prompt.ShellLine
 ---@param describe (fun(results: prompt.Result[]): string)?  for output that has not streamed; default: sending.grouped
 ---@return prompt.Result[]
+---@return table<prompt.Host, true?>  the hosts that were sent the line
 function sending.run(line, describe)
-  local live, has_streamed = {}, false
-  local may_stream = not line.hosts[2] and not native.internal("prompt/session").is_watching
-  local connect = line.connect or function(host) return sending.connect(host, line.user) end
-  local ok, results = native.pcall(hosts.each, line.hosts, connect, function(at, host)
-    local own = LiveOutput.new(host.name)
-    local function send_own() return send(line, at, host, own) end
-    live[host] = own
-    local answer = may_stream and own:stream_if_slow(send_own) or send_own()
-    live[host], has_streamed = nil, own.is_streaming == true
-    return answer
-  end)
-  native.internal("process/frame").shielded(show_partial, line.hosts, live)
-  if not ok then error(results, 0) end
-  for _, result in ipairs(results) do without_output(result) end
-  if has_streamed then
-    native.write(sending.ending(results[1].value))
-  else
-    output.page((describe or sending.grouped)(results))
+  local may_stream = not line.needs_all and not native.internal("prompt/session").is_watching
+  local live, was_sent = LiveOutput.new(line.hosts, describe or sending.grouped, may_stream), {}
+  local function connect(host) return sending.connect(host, line.user) end
+  local function use(at, host)
+    probe(line, at, host)
+    was_sent[host] = true
+    return send(line, at, host, live)
   end
-  return results
+  local function on_result(result)
+    without_output(result)
+    live:add_result(result)
+  end
+  return live:show(function() return hosts.each(line.hosts, connect, use, on_result) end), was_sent
 end
 
 ---@param results prompt.Result[]
@@ -135,7 +166,7 @@ function sending.script_of(line, results, saved_for)
     local command, option = (saved_for or line.command_for)(host)
     local options = text.join(", ", user and "as_user = " .. native.lua_string(user),
       line.timeout and "timeout = " .. native.lua_string(line.timeout), saved_for and option)
-    return ('%s({ "sh", "-c", %s }%s)'):format(line.verb, native.lua_string(command),
+    return ('%s({ "%s", %s }%s)'):format(line.verb, table.concat(shell_of(host), '", "'), native.lua_string(command),
       options == "" and "" or ", { " .. options .. " }")
   end
   for _, result in ipairs(results) do

@@ -8,8 +8,9 @@ local text = native.internal("front/text")
 local quoted = native.shell_word
 
 ---@class prompt.ShellState
----@field home string  the directory in which a command starts
----@field directory string
+---@field home string?  the directory in which a command starts; nil before the first report
+---@field directory string?
+---@field exit_code integer  of the last line
 ---@field previous string?  for `cd -`
 ---@field umask string?  nil: that of the login
 ---@field variables table<string, string|false>  those that differ from the login's; false: it is unset
@@ -18,6 +19,7 @@ ShellState.__index = ShellState
 
 --- What a shell has reported. Its environments are from before and after the line.
 ---@class prompt.ShellReport
+---@field start string  the directory before the line
 ---@field directory string
 ---@field has_failed_cd boolean
 ---@field umask string
@@ -26,7 +28,7 @@ ShellState.__index = ShellState
 
 --- The shell sets these by itself.
 local OF_SHELL = { _ = true, PWD = true, OLDPWD = true, SHLVL = true }
-local CHANGES_STATE = text.words("cd export readonly unset umask source . eval read for")
+local CHANGES_STATE = text.words("cd pushd export declare typeset readonly unset umask source . eval read for")
 local ASSIGNMENT = "^([%a_][%w_]*)="
 local KEYWORDS = text.words("if then else elif do while until { ! command builtin")
 
@@ -36,15 +38,19 @@ local REPORTING = [[
 opshost_say() { printf %%s "%s $1 "; command -p od -An -v -tx1 "$2" | command -p tr -d ' \n'; echo; }
 cd() { command cd "$@" && return; echo "%s failed-cd "; return 1; }
 source() { . "$@"; }
-opshost_say before /proc/self/environ; set -a
+opshost_say before /proc/self/environ; pwd | opshost_say start -; set -a
 eval %s
 set -- $?; set +aeu
 opshost_say after /proc/self/environ; umask | opshost_say umask -; pwd | opshost_say directory -; exit "$1"]]
 
----@param directory string
 ---@return prompt.ShellState
-function ShellState.new(directory)
-  return setmetatable({ home = directory, directory = directory, variables = {} }, ShellState)
+function ShellState.new() return setmetatable({ variables = {}, exit_code = 0 }, ShellState) end
+
+--- Lets `$?` in the line be the exit code of the line before.
+---@param line string
+---@return string
+function ShellState:with_exit_code(line)
+  return self.exit_code ~= 0 and line:find("%${?%?") and ("(exit %d); %s"):format(self.exit_code, line) or line
 end
 
 --- True if the line may set the directory, a variable or the umask of its shell.
@@ -160,7 +166,8 @@ end
 function ShellState.report_of(parts)
   local directory, umask = (parts.directory or ""):match("^(/.*)\n$"), (parts.umask or ""):match("^(%d+)\n$")
   if not directory or not umask or not parts.before or (parts.after or "") == "" then return nil end
-  return { directory = directory, umask = umask, has_failed_cd = parts["failed-cd"] ~= nil,
+  return { start = (parts.start or ""):sub(1, -2), directory = directory, umask = umask,
+    has_failed_cd = parts["failed-cd"] ~= nil,
     before = environment_of(parts.before), after = environment_of(parts.after) }
 end
 

@@ -126,7 +126,7 @@ def production():
         marked.write(plain.read() + "opshost_production=true\n")
     other = Prompt([OPSHOST, "repl", "-i", "production.ini"])
     try:
-        check("the become variables take one line", other.enter(":sh node2 id -un"), r"--sudo switches\n[^\n]*admin")
+        check("a read gives no warning about the become variables", other.enter(":sh node2 id -un"), r"^node2: admin")
         check("one question has both reasons", other.enter(":sql node2 DELETE FROM typed.orders WHERE id = 9"),
               r"in production.*run as root.*\[y/N\]")
         check("no second question", other.enter("y"), "0 rows affected")
@@ -152,17 +152,13 @@ def names_and_help():
 
 
 def shell_mode():
-    shows(":sh node2 -u root", "sh:root@node2> ")
-    completes("cat /root/typed.l", "og")
-    shows("cd /root; export COLOUR=green PS1='inner> '", "sh:root@node2:/root> ")
-    check("a stream", prompt.press("tail -f typed.log\r", until="only for root"), "only for root")
-    check("Ctrl-C", prompt.press("\x03"), r"^(\^C)?\s*[\w ]*sh:root@node2:/root> ")
+    prompt.press(":sh node2 -u root\r", until="# $")
+    check("a stream", prompt.press("tail -f typed.log | grep only\r", until="for root"), "for root")
+    prompt.press("\x03", until="# $")
     check("tail has ended", on("node2", "pgrep -c tail || :"), "^0")
-    prompt.press("sh\r", until="inner> $")
-    check("a terminal", prompt.press('test -t 0 && echo "$COLOUR $PWD $(id -un)"\r', until="\ninner> $"),
-          "green /root root")
-    shows("exit", "sh:root@node2:/root> ")
-    check("the file of its variables", on("node2", "ls /tmp | grep -c '^tmp\\.' || :"), "^0")
+    shows("exit 3", "the shell on node2 ended with exit code 3")
+    shows(":sh @web -u root", "sh:root@@web> ")
+    completes("cat /etc/keepalived/keepalived.c", "onf")
     shows(":sh @web", "sh:@web> ")
     on("node1", "mkdir /tmp/only-here")
     shows("cd /tmp/only-here", "failed on node2.*sh:@web> ")
