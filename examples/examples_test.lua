@@ -16,6 +16,8 @@ t.test("check_disks reports the worst state, and a full disk before a host that 
   t.equal({ warning.exit_code, warning.output }, { 1, "DISKS WARNING: web2 /srv/my data 80%\n" })
   t.equal(site:run({ "check_disks.lua", "web3", "web4" }, { fails = "exit" }).exit_code, 2)
   t.equal(site:run({ "check_disks.lua", "web2", "web4" }, { fails = "exit" }).exit_code, 3)
+  t.equal(site:run({ "check_disks.lua", "-w", "85", "web2" }).output, "DISKS OK\n")
+  t.equal(site:run({ "check_disks.lua", "-w", "high", "web2" }, { fails = "exit" }).exit_code, 3)
 end)
 
 t.test("report_tables writes CSV, in which a name stays text", function(site)

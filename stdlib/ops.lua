@@ -10,11 +10,8 @@ local module = declare.module("ops", "The root module: concurrency, waiting, dea
 Calls look synchronous; while one waits, other fibers run. `ops.each` runs a function for many items in
 parallel, `ops.deadline` limits the time of a block, `ops.wait_until` waits for a condition, `ops.try` catches errors.
 
-`ops.args` is the list of the script's command-line arguments, which follow its name. `ops.null` is the null of
-documents (`data`). Compare values with it, because it is true in conditions.
-
-A script makes no change if an option such as `--limit` or `--dry-run` is among its arguments, unless `--` comes before
-it: see `opshost help plain-scripts`.]],
+`ops.options` reads the command line of a plain script; `ops.args` has its raw words: see `opshost help plain-scripts`.
+`ops.null` is the null of documents (`data`). Compare values with it, because it is true in conditions.]],
   example = [[
 local ops = require "ops"
 local results = ops.each({ "a", "b", "c" }, { parallel = 2 }, function(item)
@@ -34,7 +31,12 @@ module.error("wait.not_boolean", "the function of a condition did not return a b
   "return true or false, and the observed state")
 module.error("ops.unknown_code", "ops.try was given an unknown error code", "use the code the message suggests")
 
-module.error("time.syntax", "the text is not a time in the format of RFC 3339, or has no zone",
+module.error("usage.script", "an option or argument of a script is missing or wrong",
+  "run the script with --help to see its options")
+module.error("usage.options_late", "a script made a change before it had read its options",
+  "call ops.options before the first change, and end the script if that call fails")
+
+module.error("time.syntax", "the text is not a time in a known format, or has no zone",
   "give the date, the time and the zone; for a text without a zone, set the option `zone`")
 
 module.record("ItemResult", "The result of one item", {
@@ -66,6 +68,30 @@ module.record("RetryOptions", "How often to retry", {
   { "repeatable", "boolean", "true: also retry a change whose reply was lost (sending it twice ends in the same state)",
     default = false },
 })
+
+module.record("ScriptOptions", "The command line of a plain script", {
+  { "summary", "string", "what the script does, for --help" },
+  { "params", "any", "name -> parameter, one of `procedure.param`; the name max_age gives the flag --max-age",
+    required = true },
+  { "positional", "string[]", "the parameters that are arguments without a flag, in order; a list takes the rest" },
+  { "short", "any", 'letter -> name of a parameter: { w = "warning" } gives -w' },
+})
+
+module.fn { "options",
+  params = { { "declaration", "ScriptOptions", "the parameters" } },
+  returns = "any",
+  returns_doc = "name -> value. With --help, it prints the help and ends the script",
+  raises = { "usage.script" },
+  doc = "Declare and parse the command-line options and arguments of a plain script (argparse, getopt)",
+  example = [[
+local ops, param = require "ops", require("ops.procedure").param
+local p = ops.options {
+  params = { unit = param.string { default = "nginx" }, wait = param.duration { default = "30s" } },
+  positional = { "unit" },
+}
+print(p.unit, p.wait)]],
+  run = function(declaration) return native.internal("script_options/parse")(declaration) end,
+}
 
 module.record("PrintOptions", "What to print", {
   { "columns", "string[]", "the fields to print, in order; default: all" },
@@ -301,18 +327,21 @@ local function check_zone(name, zone)
 end
 
 module.fn { "parse_time",
-  params = { { "text", "string", '"2026-03-01T05:02:11.5Z" or "2026-03-01 13:02:11+08:00"' },
+  params = { { "text", "string", '"2026-03-01T05:02:11.5Z", "2026-03-01 13:02:11+08:00", '
+    .. '"01/Mar/2026:13:02:11 +0800", "2026/03/01 13:02:11", "Mar  1 05:02:11 2026 GMT" or '
+    .. '"Sun, 01 Mar 2026 05:02:11 GMT"' },
     { "options", "ParseTimeOptions?", "the zone of a text without one" } },
   returns = "number",
   returns_doc = "seconds since 1970, as from os.time(), with their fraction",
   raises = { "time.syntax" },
-  doc = "Parse a timestamp: a date and time in RFC 3339 (ISO 8601), as Kubernetes and Docker write it",
+  doc = "Parse a timestamp: RFC 3339 (ISO 8601), or a date of nginx's and Apache's logs, of openssl or of HTTP",
   example = [[
 local ops = require "ops"
 print(os.time() - ops.parse_time("2026-03-01T13:02:11+08:00"), "seconds ago")]],
   run = function(text, options)
     check_zone("ops.parse_time", options.zone)
-    local seconds, problem = native.internal("calendar").parse(text, options.zone)
+    local calendar = native.internal("calendar")
+    local seconds, problem = calendar.parse(calendar.as_rfc3339(text), options.zone)
     return seconds or error(native.new_error("time.syntax", native.describe(text) .. ": " .. problem), 0)
   end,
 }

@@ -95,7 +95,8 @@ struct Response {
   std::optional<std::map<std::string, Secret>> cookies{};
 };
 OPSHOST_RECORD(Response, "An HTTP response", (status, "the status code"), (reason, "the text after the status code"),
-               (headers, "by name in lower case; values of repeated headers are joined with \", \""),
+               (headers,
+                "by name, in any letter case; `pairs` gives lower case. Repeated headers are joined with \", \""),
                (body, "the bytes"), (url, "the URL after redirects"),
                (set_cookie, "each Set-Cookie header by itself, with its attributes; nil if there is none"),
                (cookies, "only with the option `cookies`: those cookies, with the server's changes"))

@@ -93,6 +93,14 @@ void declare_reading(Module& module) {
                  "Check whether a TCP port accepts connections", Raises{"local.unreachable"}, Hidden{});
   module.observe("read_file", read_actual_file, {{"path", "the file"}, {"options", "options"}}, "Read a whole file",
                  kReadsFiles, Raises{"local.too_large"}, Touches{"this machine", 1}, Returns{"its bytes"});
+  // lua/lines.lua splits the blocks, because a waiting call for each line would be slow.
+  module.observe("lines", actual_line_blocks, {{"path", "the file"}},
+                 "Read a text file of any size line by line, in constant memory", kReadsFiles,
+                 Raises{"local.too_large"}, Touches{"this machine", 1},
+                 Returns{"the lines, without their line breaks and without a byte order mark"},
+                 Example{"for line in require(\"local\").lines(\"/etc/passwd\") do\n"
+                         "  if line:find(\"^root:\") then print(line) end\n"
+                         "end"});
   const Raises reads_stdin{"local.no_stdin", "local.too_large", "local.system"};
   module.observe("read_stdin", read_stdin, {{"options", "size limit and timeout"}},
                  "Read all of standard input (stdin), from a pipe or a file; only in a plain script", reads_stdin,

@@ -68,7 +68,7 @@ void declare_reading(HandleBuilder<Host>& host) {
   host.observe(
       "get", download,
       {{"path", "the file or directory on the host"},
-       {"local_path", "the local target"},
+       {"local_path", "the local target; a file may also go into an existing directory"},
        {"options", "options of the copy"}},
       "Copy a file or directory from the host to this machine; each file is replaced atomically, but not by a plan",
       kConnecting, kFiles, kAsUser, Raises{"ssh.local_file", "ssh.checksum", "ssh.timeout"}, TouchesPath{1});
@@ -125,7 +125,7 @@ void declare_writing(HandleBuilder<Host>& host) {
               kAsUser, Raises{"ssh.exists"}, Checks{&check_rename});
   host.change("put", put_file,
               {{"local_path", "the local file or directory"},
-               {"path", "the target on the host"},
+               {"path", "the target on the host; a file may also go into an existing directory"},
                {"options", "options of the copy"}},
               "Copy a file or directory from this machine to the host; each file is replaced atomically",
               Says{"copy {local_path} to {path}[ as {as_user}]"}, SendsFile{1}, Repeatable{}, kConnecting, kFiles,

@@ -9,20 +9,18 @@ local options_json, verb, selection = ...
 if verb ~= "read" and verb ~= "run" then error("use `opshost hosts read` or `opshost hosts run`", 0) end
 local options, command = data.from_json(options_json), { select(4, ...) }
 
---- The hosts of the inventory; without one, the names as ssh takes them.
+--- The hosts of the inventory. Without one, or with "USER@HOST" or "HOST:PORT", the names as ssh.connect takes them.
 ---@return table[]
 local function chosen_hosts()
-  local hosts, failure = ops.try(function() return inventory.hosts(selection) end, { "inventory.not_chosen" })
+  local is_selection = ("," .. selection):find(",[@!&]") or selection:find("[*?]") or selection:find("[^,@]%[")
+  if is_selection then return inventory.hosts(selection) end
+  local has_login = selection:find("@") or (selection .. ","):find(":%d+,")
+  local hosts = not has_login and ops.try(function() return inventory.hosts(selection) end, { "inventory.not_chosen" })
   if hosts then return hosts end
   hosts = {}
   local seen = {}
   for name in selection:gmatch("[^,]+") do
-    if name:find("^[@!&]") or name:find("[*?[]") then error(failure, 0) end
-    local user, address = name:match("^(.+)@(.+)$")
-    local host, port = (address or name):match("^([^:]+):(%d+)$")
-    if not seen[name] then
-      hosts[#hosts + 1] = { name = name, host = host or address or name, user = user, port = tonumber(port or "") }
-    end
+    if not seen[name] then hosts[#hosts + 1] = { name = name, host = name } end
     seen[name] = true
   end
   return hosts

@@ -84,6 +84,22 @@ function calendar.parse(text, default_zone)
   return clock - offset + (fraction and tonumber("0." .. fraction) or 0)
 end
 
+--- Rewrites the dates of logs, openssl and HTTP for calendar.parse. Any other text stays as it is.
+---@param text string
+---@return string
+function calendar.as_rfc3339(text)
+  local trimmed = native.internal("plain_text").trim(text)
+  -- The access log has its date in brackets, and `openssl x509 -dates` after a name.
+  local bare = trimmed:match("^%[(.*)%]$") or trimmed:match("^%a+=(.*)") or trimmed
+  local day, month, year, time, zone = bare:match("^(%d%d)/(%a+)/(%d%d%d%d):(%d%d:%d%d:%d%d)(.*)$")
+  if not day then day, month, year, time, zone = bare:match("^%a+, (%d%d?) (%a+) (%d%d%d%d) (%d%d:%d%d:%d%d)(.*)$") end
+  if not day then month, day, time, year, zone = bare:match("^(%a+) +(%d%d?) (%d%d:%d%d:%d%d) (%d%d%d%d)(.*)$") end
+  if MONTHS[month] then
+    return ("%s-%02d-%02dT%s%s"):format(year, MONTHS[month], day, time, zone == " GMT" and "Z" or zone)
+  end
+  return (bare:gsub("^(%d%d%d%d)/(%d%d)/(%d%d) ", "%1-%2-%3 "))
+end
+
 --- calendar.parse for fields of a server's document.
 ---@param text any
 ---@return number?  nil: it is no time

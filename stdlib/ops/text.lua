@@ -75,9 +75,9 @@ end
 module.fn { "lines",
   params = { { "text", "string", "the output of a command" } },
   returns = "string[]",
-  returns_doc = "the lines without their line breaks",
+  returns_doc = "the lines without their line breaks, and without a byte order mark",
   doc = "Split a text into its lines",
-  run = lines,
+  run = function(text) return lines(text:sub(1, 3) == "\239\187\191" and text:sub(4) or text) end,
 }
 
 module.fn { "trim",

@@ -40,9 +40,11 @@ inventory_host.bindings.docker = {
   end,
 }
 
---- The host for "db2", "admin@db2" or "@group". Endpoints and all other values stay as they are.
+--- The host for "db2", "admin@db2:2222" or "@group". Endpoints and all other values stay as they are.
 local function named_host(name)
-  if type(name) ~= "string" or not name:find("^[%w._@-]+$") then return name end
+  if type(name) ~= "string" then return name end
+  -- Without a user, the port might be that of the engine.
+  if not (name:find("^[%w._@-]+$") or select(2, native.internal("host_name").split(name))) then return name end
   local host = inventory_host.chosen_host(name)
   return host ~= name and host or { name = name, address = name, groups = {}, vars = {}, is_unlisted = true }
 end

@@ -3,6 +3,10 @@ local native = ...
 
 local module = native.internal("declare").module("http", "Requests to web servers")
 
+for _, name in ipairs { "get", "head", "query", "post", "put", "patch", "delete" } do
+  module.exports[name] = native.internal("http/headers")(module.exports[name])
+end
+
 --- Failures of the server. Mistakes of the script, such as a missing certificate file, are raised.
 local UNHEALTHY = { "http.status", "http.unreachable", "http.connection_lost", "http.tls", "http.protocol",
   "http.timeout",

@@ -7,7 +7,7 @@ Talks to the API server of a cluster, from version 1.20 on. `connect` takes a co
 read as kubectl reads it: `KUBECONFIG`, certificates, tokens, credential plugins, and a pod's service account.
 
 Kinds have the names that kubectl takes: "deployment", "deploy", "widgets.example.com". Documents keep the spelling
-of the server; values of Secrets are `ops.secret`, so they are redacted.
+of the server; values of Secrets are already decoded from Base64, and are `ops.secret`, so they are redacted.
 
 After `kubectl delete pod --force` the containers of a pod run for a few more seconds. A node finds the container for
 `Pod:run` by the pod's name, so a program for a new pod of that name may then start in the old container. `delete` and

@@ -47,6 +47,10 @@ Awaitable<std::string> read_actual_file(Call& call, std::string path, ReadFileOp
   co_return co_await read_file(call, gate::downloads::actual_path(path), options);
 }
 
+Awaitable<Stream<std::string>> actual_line_blocks(Call& call, std::string path) {
+  co_return co_await line_blocks(call, gate::downloads::actual_path(path));
+}
+
 Awaitable<FileInfo> stat_actual_path(Call& call, std::string path, StatOptions options) {
   auto info = co_await stat_path(call, gate::downloads::actual_path(path), options);
   name_as_given(info, path);

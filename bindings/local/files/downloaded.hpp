@@ -13,6 +13,7 @@ std::string download_target(const std::string& path);
 Awaitable<void> divert_download(Call& call, std::string path);
 
 Awaitable<std::string> read_actual_file(Call& call, std::string path, ReadFileOptions options);
+Awaitable<Stream<std::string>> actual_line_blocks(Call& call, std::string path);
 Awaitable<FileInfo> stat_actual_path(Call& call, std::string path, StatOptions options);
 Awaitable<std::optional<FileInfo>> find_actual_path(Call& call, std::string path);
 Awaitable<std::string> actual_checksum(Call& call, std::string path, ChecksumOptions options);

@@ -10,7 +10,9 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string_view>
+#include <utility>
 
 #include "bindings/local/accounts.hpp"
 #include "bindings/local/files/file_work.hpp"
@@ -62,7 +64,7 @@ void read_pieces(const OpenFile& file, const std::string& path, const StopFlag& 
 Error too_large(const std::string& path, const std::string& size, Size limit) {
   return refusal("local.too_large", "read", path, EFBIG,
                  quoted_path(path) + " has " + size + ", more than max_size = \"" + format_size(limit) +
-                     "\": raise it, or take a part with a program (head, tail, grep)");
+                     "\": raise it, or read it line by line with local.lines");
 }
 
 std::string read_whole(const std::string& path, Size limit, const StopFlag& flag) {
@@ -80,6 +82,45 @@ std::string read_whole(const std::string& path, Size limit, const StopFlag& flag
     return true;
   });
   return content;
+}
+
+/// Reads a file in blocks of whole lines. It stays open, so a log that is rotated meanwhile is read to its end.
+class LineBlocks {
+ public:
+  explicit LineBlocks(std::string path) : path_(std::move(path)), file_(open_file(path_)) {}
+
+  /// One or more lines, without the line break of the last one; nullopt: the file has ended.
+  std::optional<std::string> next(const StopFlag& flag) {
+    constexpr Size kLongestLine = 64_MiB;
+    auto end = std::string::npos;
+    read_pieces(file_, path_, flag, [&](std::string_view bytes) {
+      const auto last_break = bytes.rfind('\n');
+      if (last_break != std::string_view::npos) end = unread_.size() + last_break;
+      unread_.append(bytes);
+      return end == std::string::npos && unread_.size() <= kLongestLine.bytes;
+    });
+    if (end != std::string::npos) {
+      auto block = std::exchange(unread_, unread_.substr(end + 1));
+      block.resize(end);
+      return block;
+    }
+    if (unread_.size() > kLongestLine.bytes) {
+      throw refusal("local.too_large", "read", path_, EFBIG,
+                    quoted_path(path_) + " has a line of more than " + format_size(kLongestLine) +
+                        ": use local.read_file with a larger max_size");
+    }
+    return unread_.empty() ? std::nullopt : std::optional(std::exchange(unread_, {}));
+  }
+
+ private:
+  std::string path_;
+  OpenFile file_;
+  std::string unread_;
+};
+
+Awaitable<std::optional<std::string>> next_line_block(Call& call, std::shared_ptr<LineBlocks> blocks) {
+  auto work = [blocks = std::move(blocks)](const StopFlag& flag) { return blocks->next(flag); };
+  co_return co_await on_file_thread(call, std::move(work));
 }
 
 struct FreeDigest {
@@ -179,6 +220,13 @@ Awaitable<std::string> read_file(Call& call, std::string path, ReadFileOptions o
     return read_whole(path, options.max_size, flag);
   };
   co_return co_await on_file_thread(call, std::move(work));
+}
+
+Awaitable<Stream<std::string>> line_blocks(Call& call, std::string path) {
+  check_path(path);
+  auto work = [path = std::move(path)](const StopFlag&) { return std::make_shared<LineBlocks>(path); };
+  const auto blocks = co_await on_file_thread(call, std::move(work));
+  co_return Stream<std::string>([blocks](Call& step) { return next_line_block(step, blocks); });
 }
 
 Awaitable<std::string> checksum(Call& call, std::string path, ChecksumOptions options) {

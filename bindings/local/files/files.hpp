@@ -8,6 +8,7 @@
 
 #include "bindings/common/files.hpp"
 #include "host/runtime/fiber/call.hpp"
+#include "host/runtime/fiber/stream.hpp"
 
 namespace opshost::local {
 
@@ -48,6 +49,9 @@ OPSHOST_DERIVED_RECORD(FileInfo, place::FileInfo, "A file, directory or link",
 
 /// Returns the whole content. Also throws local.too_large.
 Awaitable<std::string> read_file(Call& call, std::string path, ReadFileOptions options);
+
+/// Streams the file in blocks of whole lines, each without its last line break. Also throws local.too_large.
+Awaitable<Stream<std::string>> line_blocks(Call& call, std::string path);
 
 /// Replaces the content atomically and durably: readers see the old or the new content, also after a power failure.
 /// Keeps mode, owner, ACL and security label of an existing file. Follows links, but breaks hard links. Also throws

@@ -61,6 +61,9 @@ else
   end
 end
 
+local line_blocks = module.exports.lines
+function module.exports.lines(...) return native.internal("local/lines")(line_blocks(...), (...)) end
+
 for _, name in ipairs { "read_stdin", "stdin_lines" } do
   local read = module.exports[name]
   module.exports[name] = function(...)

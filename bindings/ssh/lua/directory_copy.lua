@@ -3,6 +3,7 @@
 local native = ...
 
 local downloads = native.internal("plan/downloads")
+local into_directory = native.internal("ssh/into_directory")
 local with_local_reads = native.internal("with_local_reads")
 
 local MOST_ENTRIES = 100000
@@ -157,7 +158,8 @@ local function copy_entries(entries, target, copy_file, options, is_download)
   local total, copied = 0, 0
   for _, entry in ipairs(entries) do total = total + (entry.info.type == "file" and entry.info.size or 0) end
   local function on_progress(done) options.on_progress(copied + done, total) end
-  local file_options = for_one_file(options, is_download or nil, options.on_progress and on_progress)
+  local file_options =
+    into_directory.exact(for_one_file(options, is_download or nil, options.on_progress and on_progress))
   for _, entry in ipairs(entries) do
     if entry.info.type == "directory" and not entry.existing then
       target.make_directory(entry.to, directory_mode(entry.info.mode))

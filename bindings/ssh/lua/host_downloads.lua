@@ -88,7 +88,8 @@ function host_downloads.getter(names, from, to, given)
     end
   end
   return function(host, name)
-    local path = root and prepared_path(root .. "/" .. directories[name], from) or to
+    local path = root and prepared_path(root .. "/" .. directories[name], from)
+      or native.internal("ssh/into_directory").local_target(from, to, options)
     if root then downloads.of_groups[path] = to end
     local ok, result = native.pcall(host.get, host, from, path, options)
     if root then downloads.of_groups[path] = nil end

@@ -43,6 +43,7 @@ local methods = native.methods("ssh", "Host")
 default_user.accept_false(methods)
 if native.is_plan() then native.internal("plan/preview_methods")(methods, "Host") end
 methods.get = native.internal("plan/downloads").guarded("Host:get", methods.get)
+native.internal("ssh/into_directory").add(methods)
 native.internal("ssh/directory_copy")(methods)
 
 module.method("Host", edit.declaration(module, {

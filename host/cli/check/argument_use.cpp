@@ -20,6 +20,8 @@ struct SourceFacts {
   bool has_define = false;
   bool reads_args = false;
   bool loads_unknown_code = false;
+  bool declares_options = false;
+  std::vector<std::string> flags{};
   std::vector<std::string> modules;
 };
 
@@ -54,6 +56,16 @@ void note_require(SourceLexer after, SourceFacts& facts) {
   facts.defines = facts.defines || name.text == "ops.procedure" || name.text == "ops.library";
 }
 
+/// Notes `NAME = param.KIND` and `NAME = procedure.param.KIND`. `after`: a copy of the lexer, after the `=`.
+void note_parameter(const Token& name, SourceLexer after, SourceFacts& facts) {
+  auto owner = after.next();
+  if (is_name(owner, "procedure") && after.next().is(".")) owner = after.next();
+  if (!is_name(owner, "param") || !after.next().is(".")) return;
+  std::string flag(name.text);
+  std::ranges::replace(flag, '_', '-');
+  facts.flags.push_back("--" + flag);
+}
+
 /// Built-in files always write `ops.args`. In other files, `ops` may have any name.
 SourceFacts facts_of_source(const std::string& text, bool is_built_in) {
   SourceFacts facts;
@@ -61,6 +73,7 @@ SourceFacts facts_of_source(const std::string& text, bool is_built_in) {
   SourceLexer lexer(text);
   Token previous;
   Token owner;  // the token before `previous`
+  Token before_owner;
   for (auto token = lexer.next(); token.kind != Token::Kind::end; token = lexer.next()) {
     if (token.kind == Token::Kind::broken) break;
     blocks.add(token);
@@ -71,10 +84,15 @@ SourceFacts facts_of_source(const std::string& text, bool is_built_in) {
     const bool is_string = token.kind == Token::Kind::string;
     const bool is_args = token.text == "args" && (is_string || previous.is("."));
     if (is_args && (!is_built_in || is_name(owner, "ops"))) facts.reads_args = true;
+    // Also require("ops").options.
+    const bool is_of_ops = previous.is(".") && (owner.is(")") ? before_owner : owner).text == "ops";
+    if (is_name(token, "options") && is_of_ops) facts.declares_options = true;
+    if (token.is("=") && previous.kind == Token::Kind::name) note_parameter(previous, lexer, facts);
     const bool loads = is_name(token, "dofile") || is_name(token, "loadfile") || is_name(token, "loadstring") ||
                        (is_name(token, "load") && !previous.is(".") && !previous.is(":"));
     if (loads) facts.loads_unknown_code = true;
     if (is_name(token, "require") && !previous.is(".") && !previous.is(":")) note_require(lexer, facts);
+    before_owner = owner;
     owner = previous;
     previous = token;
   }
@@ -95,6 +113,8 @@ ArgumentUse argument_use_of(const std::string& text, const lua::Vm& vm) {
   const auto add = [&](const SourceFacts& facts) {
     use.may_read = use.may_read || facts.reads_args || facts.loads_unknown_code;
     if (script.returns_value && (facts.defines || facts.loads_unknown_code)) use.may_be_procedure = true;
+    use.declares_options = use.declares_options || (facts.declares_options && !use.is_procedure);
+    use.flags.insert(facts.flags.begin(), facts.flags.end());
     for (const auto& module : facts.modules) {
       if (seen.insert(module).second) pending.push_back(module);
     }
@@ -111,6 +131,7 @@ ArgumentUse argument_use_of(const std::string& text, const lua::Vm& vm) {
       add({.loads_unknown_code = true, .modules = {}});
     }
   }
+  if (use.declares_options) use.may_be_procedure = false;
   return use;
 }
 

@@ -5,6 +5,8 @@
 #include "host/cli/completion/sources.hpp"
 #include "host/cli/natives/front_end.hpp"
 #include "host/cli/option_choices.hpp"
+#include "host/cli/run/script_options.hpp"
+#include "host/cli/short_options.hpp"
 #include "host/runtime/base/text/utf8.hpp"
 
 namespace opshost::cli {
@@ -47,28 +49,59 @@ void offer_parameter(const Value& parameter, const Position& position, const Mod
   for (const auto& choice : text_list_field(parameter, "choices")) offers.add(choice, "");
 }
 
-/// Behind a procedure's name: its flags, and the command's own options.
+const Value* parameter_with_flag(const ValueList& parameters, const std::string& flag) {
+  const auto found = std::ranges::find_if(parameters, [&flag](const Value& parameter) {
+    return flag.starts_with('-') && (text_field(parameter, "flag") == flag || text_field(parameter, "short") == flag);
+  });
+  return found == parameters.end() ? nullptr : &*found;
+}
+
+/// The positional parameter of a script that takes the word at the cursor; nullptr: none.
+const Value* positional_at(const Position& position, const ValueList& parameters, const std::vector<Option>& ours) {
+  std::size_t before = 0;
+  for (std::size_t i = 1; i < position.arguments.size(); ++i) {
+    const auto& word = position.arguments[i];
+    if (!word.starts_with('-')) ++before;
+    const auto* parameter = parameter_with_flag(parameters, word);
+    const auto option = std::ranges::find(ours, long_name_of(word), &Option::name);
+    if (parameter != nullptr && text_field(*parameter, "kind") != "boolean") ++i;
+    if (option != ours.end() && !option->value_name.empty()) ++i;
+  }
+  // The list has them in their order.
+  for (const auto& parameter : parameters) {
+    if (!text_field(parameter, "flag").empty()) continue;
+    const auto kind = text_field(parameter, "kind");
+    if (before == 0 || kind == "hosts" || kind == "strings") return &parameter;
+    --before;
+  }
+  return nullptr;
+}
+
+/// After the name of a procedure or a script: its parameters, and the command's own options.
 void offer_flags(const Position& position, const Modules& modules, Offers& offers) {
-  const auto parameters = parameters_of(position.arguments.front(), modules);
-  if (!parameters) return offers.add_files(":files");
+  const auto declared = parameters_of(position.arguments.front(), modules);
+  if (!declared) return offers.add_files(":files");
+  const auto& parameters = declared->list;
   const auto equals = position.word.find('=');
   const bool has_value = position.word.starts_with("--") && equals != std::string::npos;
   const auto flag = has_value ? position.word.substr(0, equals) : position.arguments.back();
   if (has_value) offers.take_off(equals + 1);
-  for (const auto& parameter : *parameters) {
-    const bool takes_value = has_value || text_field(parameter, "kind") != "boolean";
-    if (text_field(parameter, "flag") == flag && takes_value)
-      return offer_parameter(parameter, position, modules, offers);
+  if (const auto* parameter = parameter_with_flag(parameters, flag)) {
+    const bool takes_value = has_value || text_field(*parameter, "kind") != "boolean";
+    if (takes_value) return offer_parameter(*parameter, position, modules, offers);
   }
   auto ours = position.command->options;
-  std::erase_if(ours, [&parameters](const Option& option) {
-    const auto is_its = [&option](const Value& parameter) { return text_field(parameter, "flag") == option.name; };
-    return option.behind == Behind::never || std::any_of(parameters->begin(), parameters->end(), is_its);
+  std::erase_if(ours, [&](const Option& option) {
+    const bool may_follow = declared->is_plain ? may_follow_script(option) : option.behind != Behind::never;
+    return !may_follow || parameter_with_flag(parameters, option.name) != nullptr;
   });
   for (const auto& option : ours) {
-    if (option.name == flag && !option.value_name.empty()) return offer_value(option, position, modules, offers);
+    if (option.name == long_name_of(flag) && !option.value_name.empty())
+      return offer_value(option, position, modules, offers);
   }
-  for (const auto& parameter : *parameters) offers.add(text_field(parameter, "flag"), text_field(parameter, "doc"));
+  const auto* positional = position.word.starts_with('-') ? nullptr : positional_at(position, parameters, ours);
+  if (positional != nullptr) return offer_parameter(*positional, position, modules, offers);
+  for (const auto& parameter : parameters) offers.add(text_field(parameter, "flag"), text_field(parameter, "doc"));
   offer_options(ours, offers);
 }
 

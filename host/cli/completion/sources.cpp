@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "host/cli/check/argument_use.hpp"
 #include "host/cli/check/script_kind.hpp"
 #include "host/cli/natives/front_end.hpp"
 #include "host/cli/project.hpp"
@@ -103,10 +104,11 @@ void offer_help(const Modules& modules, Offers& offers) {
   for (const auto& name : std::get<ValueList>(names.data())) offers.add(std::get<std::string>(name.data()), "");
 }
 
-std::optional<ValueList> parameters_of(const std::string& script, const Modules& modules) {
+std::optional<ScriptParameters> parameters_of(const std::string& script, const Modules& modules) {
   const auto runtime = open_session({}, modules);
   const auto source = find_named_script(script, *runtime);
-  if (kind_of(source.text) != ScriptKind::procedure) return std::nullopt;
+  const bool is_plain = kind_of(source.text) != ScriptKind::procedure;
+  if (is_plain && !argument_use_of(source.text, runtime->vm()).declares_options) return std::nullopt;
   runtime->vm().context().only_declares = true;
   lua_State* state = runtime->vm().state();
   int count = 0;
@@ -118,7 +120,7 @@ std::optional<ValueList> parameters_of(const std::string& script, const Modules&
   (void)runtime->run_prepared(
       2, [&found](lua_State* thread, int results) { found = lua::value_from_lua(thread, results); });
   const auto* list = found.get_if<ValueList>();
-  return list == nullptr ? std::nullopt : std::optional(*list);
+  return list == nullptr ? std::nullopt : std::optional(ScriptParameters{.list = *list, .is_plain = is_plain});
 }
 
 }  // namespace opshost::cli

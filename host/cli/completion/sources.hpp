@@ -14,7 +14,12 @@ void offer_scripts(bool only_procedures, const Modules& modules, Offers& offers)
 /// Modules, functions, errors and topics of `opshost help`.
 void offer_help(const Modules& modules, Offers& offers);
 
-/// The parameters of a procedure: {name, flag, kind, doc, choices}. nullopt: it is none, or cannot be loaded.
-std::optional<ValueList> parameters_of(const std::string& script, const Modules& modules);
+struct ScriptParameters {
+  ValueList list;  ///< {name, flag, short, kind, doc, choices}; a positional parameter has no flag
+  bool is_plain = false;
+};
+
+/// The parameters of a procedure, or of a script's ops.options. nullopt: it declares none, or cannot be loaded.
+std::optional<ScriptParameters> parameters_of(const std::string& script, const Modules& modules);
 
 }  // namespace opshost::cli

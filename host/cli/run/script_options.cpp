@@ -4,8 +4,8 @@
 #include <array>
 #include <utility>
 
-#include "host/cli/check/argument_use.hpp"
 #include "host/cli/check/script_kind.hpp"
+#include "host/cli/natives/front_end.hpp"
 #include "host/cli/short_options.hpp"
 #include "host/runtime/base/command.hpp"
 #include "host/runtime/base/exit_code_of.hpp"
@@ -13,6 +13,7 @@
 #include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/gate/unfollowed_option.hpp"
 #include "host/runtime/log/log.hpp"
+#include "host/runtime/lua/sandbox/sandbox.hpp"
 #include "host/runtime/terminal/output.hpp"
 #include "host/runtime/terminal/output_format.hpp"
 
@@ -22,6 +23,13 @@ namespace {
 
 /// A procedure refuses these after its name, but a session that is open can still follow them.
 constexpr auto kFollowedLate = std::to_array<std::string_view>({"--observe-only", "--verbose", "--log", "--unchecked"});
+/// The further options that mean something for a plain script.
+constexpr auto kForScripts = std::to_array<std::string_view>(
+    {"--inventory", "--limit", "--vault-password-file", "--sudo", "--sudo-user", "--json", "--yes", "--answer",
+     "--answers", "--masked", "--unmasked", "--details", "--page", "--markdown", "--save"});
+/// The session is open when the script is read, so these come too late after its name.
+constexpr auto kOfSession =
+    std::to_array<std::string_view>({"--memory", "--scripts", "--project", "--jit", "--unsafe-lua"});
 /// An operator who gives one of these expects no change. The last ones are those of Ansible, Puppet and PowerShell.
 constexpr auto kPromiseNoChange = std::to_array<std::string_view>(
     {"--help", "-h", "--observe-only", "--dry-run", "--dryrun", "--check", "-C", "--noop", "--what-if"});
@@ -60,6 +68,10 @@ std::optional<Error> unread_words(const std::string& name, const std::vector<std
 
 }  // namespace
 
+bool may_follow_script(const Option& option) {
+  return is_among(kForScripts, option.name) || is_among(kFollowedLate, option.name);
+}
+
 ScriptOptions::ScriptOptions(std::string name, const lua::ScriptSource& script, std::vector<std::string>& words,
                              const SessionOptions& session, Runtime& runtime)
     : name_(std::move(name)), script_(script), words_(words), session_(session), runtime_(runtime) {}
@@ -71,8 +83,9 @@ void ScriptOptions::take(const std::vector<Option>& ours) {
   for (auto& option : followed) {
     if (option.behind != Behind::never || is_among(kFollowedLate, option.name)) continue;
     option.set = [this, name = option.name](const std::string&) {
-      throw Error("usage.option", name_ + " takes no arguments, so it would ignore " + name +
-                                      "; put the option before the name of the script");
+      const auto why = declares_options_ ? name + " cannot follow " + name_
+                                         : name_ + " takes no arguments, so it would ignore " + name;
+      throw Error("usage.option", why + "; put the option before the name of the script");
     };
   }
   const auto earlier_log = session_.log_file;
@@ -86,6 +99,32 @@ void ScriptOptions::take(const std::vector<Option>& ours) {
   runtime_.gate().observe_only = session_.observe_only;
   use_json_output(session_.json);
   choose_inventory(session_.inventory);
+}
+
+/// The options of opshost have to be in effect before the script starts, so its source decides which flags are its own.
+/// ops.options checks that against the declaration.
+void ScriptOptions::take_beside_declared(std::vector<Option> ours, const ArgumentUse& use) {
+  declares_options_ = true;
+  std::erase_if(ours, [&use](const Option& option) {
+    return use.flags.contains(option.name) || !(may_follow_script(option) || is_among(kOfSession, option.name));
+  });
+  take(ours);
+  ValueMap is_of_opshost;
+  for (const auto& option : ours) is_of_opshost.emplace_back(option.name, true);
+  (void)call_front_end(runtime_, "script_options/begin", {name_, summary_of(script_.text), std::move(is_of_opshost)});
+  unfollowed_option().before_change = [this] {
+    if (has_parsed_options()) return;
+    throw Error("usage.options_late", name_ + " has not read its options yet, so its change was not sent");
+  };
+}
+
+bool ScriptOptions::has_parsed_options() const {
+  lua_State* state = runtime_.vm().state();
+  lua::push_natives(state);
+  lua_getfield(state, -1, "has_parsed_options");
+  const bool has_parsed = lua_toboolean(state, -1) != 0;
+  lua_pop(state, 2);
+  return has_parsed;
 }
 
 void ScriptOptions::refuse_changes(const Error& why) {
@@ -121,8 +160,16 @@ void ScriptOptions::guard_against(const std::string& word, bool is_plain) {
 
 std::optional<int> ScriptOptions::follow(const std::vector<Option>& ours, const RunOptions& options) {
   // The words of `opshost hosts` are a command for the hosts.
-  if (name_ == "shared.hosts" || (words_.empty() && !option_for_procedures(name_, options))) return std::nullopt;
+  if (name_ == "shared.hosts") return std::nullopt;
+  // Reading the modules of the script takes time.
+  const bool may_declare = script_.text.find(".options") != std::string::npos;
+  if (words_.empty() && !may_declare && !option_for_procedures(name_, options)) return std::nullopt;
   const auto use = argument_use_of(script_.text, runtime_.vm());
+  if (use.declares_options) {
+    if (const auto ignored = option_for_procedures(name_, options)) throw Error(*ignored);
+    take_beside_declared(ours, use);
+    return read_inventory(session_, runtime_);
+  }
   const bool is_plain = !use.may_be_procedure;
   const bool takes_options = is_plain && !use.may_read;
   if (takes_options) take(ours);
@@ -146,11 +193,12 @@ std::optional<int> ScriptOptions::follow(const std::vector<Option>& ours, const 
 
 Outcome ScriptOptions::run(const std::string& chunk_name, ProcedureSlot& procedure) {
   // A later "--" is passed on, because the script may use it as a separator itself.
-  const bool has_dashes = !words_.empty() && words_.front() == "--";
+  const bool has_dashes = !declares_options_ && !words_.empty() && words_.front() == "--";
   const std::vector<std::string> arguments(words_.begin() + (has_dashes ? 1 : 0), words_.end());
   auto outcome = runtime_.run_text(script_.text, chunk_name, arguments, procedure.keeper());
   unfollowed_option() = {};
   runtime_.gate().observe_only = session_.observe_only;
+  if (declares_options_ && outcome.returned && !has_parsed_options()) failure_as_script_ = unread_words(name_, words_);
   if (!failure_as_script_ || outcome.exit_code != 0 || procedure.is_procedure()) return outcome;
   return {.error = *failure_as_script_, .exit_code = exit_code_of(*failure_as_script_)};
 }

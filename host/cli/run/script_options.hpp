@@ -3,11 +3,15 @@
 #include <string>
 #include <vector>
 
+#include "host/cli/check/argument_use.hpp"
 #include "host/cli/command.hpp"
 #include "host/cli/run/procedure_run.hpp"
 #include "host/cli/session.hpp"
 
 namespace opshost::cli {
+
+/// True if this option of opshost is followed after the name of a script that calls ops.options.
+bool may_follow_script(const Option& option);
 
 class ScriptOptions {
  public:
@@ -18,8 +22,8 @@ class ScriptOptions {
   ScriptOptions& operator=(const ScriptOptions&) = delete;
   ~ScriptOptions();
 
-  /// If the script cannot read its arguments, follows the options of `ours`, which write to the session and to
-  /// `options`, and removes them from the words. Returns the exit code, or nullopt to continue. Throws
+  /// If the script declares its options or cannot read its arguments, follows the options of `ours`, which write to the
+  /// session and to `options`, and removes them from the words. Returns the exit code, or nullopt to continue. Throws
   /// Error("usage.option") for a word or an option that nothing would read.
   std::optional<int> follow(const std::vector<Option>& ours, const RunOptions& options);
 
@@ -28,6 +32,8 @@ class ScriptOptions {
 
  private:
   void take(const std::vector<Option>& ours);
+  void take_beside_declared(std::vector<Option> ours, const ArgumentUse& use);
+  [[nodiscard]] bool has_parsed_options() const;
   void guard_against(const std::string& word, bool is_plain);
   void refuse_changes(const Error& why);
 
@@ -36,6 +42,7 @@ class ScriptOptions {
   std::vector<std::string>& words_;
   const SessionOptions& session_;
   Runtime& runtime_;
+  bool declares_options_ = false;
   std::optional<Error> failure_as_script_;  ///< applies unless the file returns a procedure
 };
 

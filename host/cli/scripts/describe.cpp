@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "host/cli/check/argument_use.hpp"
+#include "host/cli/check/script_kind.hpp"
 #include "host/cli/commands.hpp"
 #include "host/cli/natives/front_end.hpp"
 #include "host/runtime/base/digest.hpp"
@@ -19,7 +21,12 @@ int describe_procedure(const std::string& name, const SessionOptions& session, c
   runtime->begin_plan();
   const auto script = find_named_script(name, *runtime);
   ProcedureSlot procedure;
-  const auto outcome = runtime->run_text(script.text, script.chunk_name, {}, procedure.keeper());
+  std::vector<std::string> words;
+  if (argument_use_of(script.text, runtime->vm()).declares_options) {
+    (void)call_front_end(*runtime, "script_options/begin", {name, summary_of(script.text), ValueMap()});
+    words.emplace_back("--help");
+  }
+  const auto outcome = runtime->run_text(script.text, script.chunk_name, words, procedure.keeper());
   if (!outcome.returned) return report(outcome, session, *runtime);
   if (!procedure.is_procedure()) {
     say("opshost: " + name + " is a plain script: its file returns no procedure.define{...}\n");

@@ -3,6 +3,7 @@
 -- `docker_endpoint`.
 local native = ...
 
+local host_name = native.internal("host_name")
 local limit = native.internal("inventory/limit")
 local lookalikes = native.internal("inventory/lookalikes")
 local refused_variables = native.internal("inventory/refused_variables")
@@ -155,12 +156,27 @@ inventory_host.chosen_host = chosen_host
 --- as they are, and `connect` refuses them.
 local function options_of_name(name, field)
   if field ~= "host" or name:find("^@") then return { [field] = name } end
-  local user, rest = name:match("^([%w._-]+)@(.+)$")
-  local address = rest or name
-  if address:find("[/@%s]") then return name end
-  local host, port = address:match("^([^:]+):(%d+)$")
-  if not host then host, port = address:match("^%[(.+)%]:(%d+)$") end
-  return { host = host or address, user = user, port = port and tonumber(port) }
+  local host, user, port = host_name.split(name)
+  return host and { host = host, user = user, port = port } or name
+end
+
+--- The same for the option `host`. A name that the inventory has stays whole.
+local function with_split_host(options)
+  local name = rawget(options, "host")
+  if type(name) ~= "string" or native.is_unknown(name) or is_host(options) then return options end
+  local host, user, port = host_name.split(name)
+  if not host or host == name or chosen_host(name) ~= name then return options end
+  local split = {}
+  for option, value in pairs(options) do split[option] = value end
+  split.host = host
+  for option, value in pairs { user = user, port = port } do
+    if split[option] ~= nil and split[option] ~= value then
+      raw_error(native.new_error("usage.argument", ("the host %s contradicts the option %s = %s; omit one of them")
+        :format(native.describe(name), option, native.describe(split[option]))), 0)
+    end
+    split[option] = value
+  end
+  return split
 end
 
 --- The options that mean the same as `connect(HOST)`, so that a caller can add others.
@@ -196,7 +212,7 @@ function inventory_host.accepts(connect, field, make, servers_of)
   return function(options, ...)
     if type(options) == "string" then options = options_of_name(options, field) end
     if type(options) ~= "table" then return connect(options, ...) end
-    local all, host = merged(options, field, make)
+    local all, host = merged(field == "host" and with_split_host(options) or options, field, make)
     local handle = connect(all, ...)
     return limit.note(handle, host and limit.servers_of(host) or servers_of and servers_of(all) or {})
   end

@@ -1,4 +1,5 @@
 -- Parameters of a procedure: one declaration for the flags of `opshost run`, the fields of `p` and `opshost describe`.
+-- The definition of a plain script (ops.options) also has `positional`, a list of names, and `short`, letter -> name.
 local native = ...
 
 local raw_error = error
@@ -35,12 +36,13 @@ function params.is_param(value)
   return type(value) == "table" and getmetatable(value) == "param"
 end
 
-function params.check_name(name)
+--- `reserved`: the names that are refused; default: those of a procedure.
+function params.check_name(name, reserved)
   if type(name) ~= "string" or not name:find("^%l[%l%d_]*$") then
     fail("procedure.definition", "the name of a parameter must be lower-case words joined by _, got"
       .. " " .. native.describe(name))
   end
-  if RESERVED[name] then
+  if (reserved or RESERVED)[name] then
     fail("procedure.definition", 'a parameter must not be called "' .. name .. '": that is an option of opshost itself')
   end
 end
@@ -53,6 +55,22 @@ function params.is_list(param)
   return TYPES[param.kind]:sub(-2) == "[]"
 end
 
+function params.is_required(param)
+  return param.default == nil and not param.optional
+end
+
+local function is_positional(definition, name)
+  for _, positional in ipairs(definition.positional or {}) do
+    if positional == name then return true end
+  end
+  return false
+end
+
+--- The parameter as the operator knows it: "--unit", or "UNIT" for a positional one.
+function params.label(definition, name)
+  return is_positional(definition, name) and name:upper() or params.flag(name)
+end
+
 -- Sorted, so that messages and help are always the same.
 local function names_of(definition)
   local names = {}
@@ -61,6 +79,22 @@ local function names_of(definition)
   return names
 end
 params.names = names_of
+
+--- The data for help and completion. The positional parameters come first, in their order, and have no `flag`.
+function params.describe(definition)
+  local list, short = {}, {}
+  for letter, name in pairs(definition.short or {}) do short[name] = "-" .. letter end
+  local function add(name, flag)
+    local param = definition.params[name]
+    list[#list + 1] = { name = name, flag = flag, short = short[name], kind = param.kind, doc = param.doc,
+      default = param.default, choices = param.choices, required = params.is_required(param) }
+  end
+  for _, name in ipairs(definition.positional or {}) do add(name, nil) end
+  for _, name in ipairs(names_of(definition)) do
+    if not is_positional(definition, name) then add(name, params.flag(name)) end
+  end
+  return list
+end
 
 -- The given text for a message; hidden if the parameter's name is that of a secret.
 local function shown(text, name)
@@ -143,10 +177,13 @@ end
 local function flags_of(definition)
   local flags, list = {}, {}
   for _, name in ipairs(names_of(definition)) do
-    flags[params.flag(name)] = name
-    list[#list + 1] = params.flag(name)
-    if definition.params[name].kind == "boolean" then flags["--no-" .. params.flag(name):sub(3)] = name end
+    if not is_positional(definition, name) then
+      flags[params.flag(name)] = name
+      list[#list + 1] = params.flag(name)
+      if definition.params[name].kind == "boolean" then flags["--no-" .. params.flag(name):sub(3)] = name end
+    end
   end
+  for letter, name in pairs(definition.short or {}) do flags["-" .. letter] = name end
   return flags, list
 end
 
@@ -168,18 +205,19 @@ end
 
 -- Refuses secrets, because parameters are stored in the journal, and every user of the machine can see the command
 -- line.
-local function check_no_secret(name, value)
+local function check_no_secret(definition, name, value)
   local is_secret = native.is_secret_field(name, value)
   if not is_secret and not native.blanked_place({ [name] = value }) then return end
-  fail("usage.parameter", params.flag(name) .. (is_secret and " is" or " contains")
+  fail("usage.parameter", params.label(definition, name) .. (is_secret and " is" or " contains")
     .. " a secret, and the journal stores no secrets; give a reference (env:NAME, file:PATH, command:PROGRAM)"
-    .. " and read it in the procedure: ops.secret.from(p." .. name .. ")")
+    .. " and read it in the " .. (definition.positional and "script" or "procedure") .. ": ops.secret.from(p." .. name
+    .. ")")
 end
 
 --- True if --help or -h is given as a flag, not as a value.
 function params.asks_for_help(definition, words)
   local flags, i = flags_of(definition), 1
-  while i <= #words do
+  while i <= #words and not (definition.positional and words[i] == "--") do
     if words[i] == "--help" or words[i] == "-h" then return true end
     local name = flags[words[i]]
     i = i + (name and definition.params[name].kind ~= "boolean" and 2 or 1)
@@ -187,35 +225,61 @@ function params.asks_for_help(definition, words)
   return false
 end
 
---- Parses the words after the procedure's name.
+local function refuse_flag(definition, flag, list)
+  local none = "this " .. (definition.positional and "script" or "procedure") .. " has none"
+  local known = "; " .. (#list > 0 and "there are " .. table.concat(list, ", ") or none)
+  if flag:sub(1, 1) ~= "-" then fail("usage.parameter", 'parameters are flags, got "' .. flag .. '"' .. known) end
+  local near = native.nearest(flag, list)
+  local instead = near == "" and native.habit(flag)
+  fail("usage.parameter", "there is no " .. (definition.positional and "option" or "parameter") .. ' "' .. flag .. '"'
+    .. near .. (instead and "; " .. instead or known))
+end
+
+--- Gives the words that are no flags to the positional parameters. A list is the last one, and takes the rest.
+local function set_positional(given, definition, words)
+  local names = definition.positional
+  for i, word in ipairs(words) do
+    local name = names[math.min(i, #names)]
+    local param = definition.params[name]
+    if i > #names and not (param and params.is_list(param)) then
+      fail("usage.parameter", "one argument too many: " .. native.describe(word))
+    end
+    if param.kind == "strings" then
+      -- A comma may be part of the name of a file.
+      given[name] = given[name] or {}
+      table.insert(given[name], word)
+    else
+      set(given, definition, name, word, name:upper())
+    end
+  end
+end
+
+--- Parses the words after the name of the procedure or script.
 function params.parse(definition, words)
   local flags, list = flags_of(definition)
-  local given, i = {}, 1
+  local given, positional, has_flags_ended, i = {}, {}, false, 1
   while i <= #words do
     local flag, text = words[i]:match("^(%-%-[^=]+)=(.*)$")
     flag = flag or words[i]
-    local name = flags[flag]
-    if not name then
-      if flag:sub(1, 1) ~= "-" then
-        fail("usage.parameter", "parameters are flags, got \"" .. flag .. '"; ' .. (#list > 0
-          and "there are " .. table.concat(list, ", ") or "this procedure has none"))
+    if definition.positional and (has_flags_ended or not flag:find("^%-[^%d.]")) then
+      table.insert(positional, words[i])
+    elseif definition.positional and flag == "--" then
+      has_flags_ended = true
+    else
+      local name = flags[flag] or refuse_flag(definition, flag, list)
+      if definition.params[name].kind == "boolean" and not text then
+        text = flag:sub(1, 5) == "--no-" and params.flag(name) ~= flag and "false" or "true"
+      elseif not text then
+        i = i + 1
+        text = words[i] or fail("usage.parameter", flag .. " needs a value")
       end
-      local near = native.nearest(flag, list)
-      local instead = near == "" and native.habit(flag)
-      fail("usage.parameter", 'there is no parameter "' .. flag .. '"' .. near .. (instead and "; " .. instead
-        or #list > 0 and "; there are " .. table.concat(list, ", ") or "; this procedure has none"))
+      set(given, definition, name, text, flag)
     end
-    if definition.params[name].kind == "boolean" and not text then
-      text = flag:sub(1, 5) == "--no-" and params.flag(name) ~= flag and "false" or "true"
-    elseif not text then
-      i = i + 1
-      text = words[i] or fail("usage.parameter", flag .. " needs a value")
-    end
-    set(given, definition, name, text, flag)
     i = i + 1
   end
-  local p = with_defaults(definition, given, params.flag)
-  for name, value in pairs(p) do check_no_secret(name, value) end
+  set_positional(given, definition, positional)
+  local p = with_defaults(definition, given, function(name) return params.label(definition, name) end)
+  for name, value in pairs(p) do check_no_secret(definition, name, value) end
   return p
 end
 

@@ -69,7 +69,7 @@ local function hide_unknown_files()
   if certain.has_unknown_downloads then return end
   certain.has_unknown_downloads = true
   local machine = native.globals.require("local")
-  for _, name in ipairs { "read_file", "stat", "exists", "checksum", "list" } do
+  for _, name in ipairs { "read_file", "lines", "stat", "exists", "checksum", "list" } do
     local read = machine[name]
     rawset(machine, name, function(...)
       local path = ...

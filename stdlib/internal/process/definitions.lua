@@ -74,7 +74,9 @@ function definitions.targets(definition, p, as_locks)
   local targets = text.unique(text.map(definitions.hosts(definition, p), function(host)
     if host.param.lock == false then return nil end
     local word = as_locks and host.param.kind == "host" and host.param.lock_as and host.param.lock_as(p)
-    return word and ("%s on %s"):format(word, host.name) or host.name
+    -- "root@web1:22" and "web1" are one host.
+    local name = definition.uses.ssh and native.internal("host_name").split(host.name) or host.name
+    return word and ("%s on %s"):format(word, name) or name
   end))
   table.sort(targets)
   return targets
@@ -86,15 +88,8 @@ end
 ---@return table
 function definitions.describe(procedure, name)
   local definition = definitions.of(procedure, name)
-  local list = {}
-  for _, param in ipairs(params.names(definition)) do
-    local declared = definition.params[param]
-    list[#list + 1] = { name = param, flag = params.flag(param), kind = declared.kind, doc = declared.doc,
-      default = declared.default, choices = declared.choices,
-      required = declared.default == nil and not declared.optional }
-  end
   return { name = definition.name, summary = definition.summary, source = definition.source, uses = definition.uses,
-    on_failure = definition.on_failure, params = list }
+    on_failure = definition.on_failure, params = params.describe(definition) }
 end
 
 return definitions

@@ -21,6 +21,14 @@ server_test("get, head and what comes back", function(base)
   t.equal(http.get_json(base .. "/echo").method, "GET")
 end)
 
+server_test("the headers of a response have any letter case", function(base)
+  local headers = http.get(base .. "/echo").headers
+  t.equal({ headers["X-Kind"], headers["X-KIND"], headers["X-Missing"] }, { "echo", "echo" })
+  t.truthy(data.to_json(headers):find('"x-kind":"echo"', 1, true), "they are plain data")
+  local failure = t.raises("http.status", nil, function() http.post(base .. "/echo", { accept = { 201 } }) end)
+  t.equal(failure.detail.headers["X-Kind"], "echo")
+end)
+
 server_test("the four changes, with bytes, JSON and a file", function(base)
   t.equal(echo(http.post(base .. "/echo", { body = "a\0b\255" })).body, "a\0b\195\191")
   local sent = echo(http.put(base .. "/echo", { json = { name = "x", list = { 1, 2 } } }))

@@ -77,11 +77,10 @@ TEST_CASE_FIXTURE(FileErrors, "more than there may be") {
   CHECK_ERROR(
       failing([&] { read(folder / "big", {.max_size = {5}}); }), "local.too_large",
       in_quotes("big") +
-          " has 6 bytes, more than max_size = \"5B\": raise it, or take a part with a program (head, tail, grep)");
+          " has 6 bytes, more than max_size = \"5B\": raise it, or read it line by line with local.lines");
   CHECK_ERROR(failing([&] { read("/proc/self/status", {.max_size = {10}}); }), "local.too_large",
-              "\"/proc/self/status\" has more than 10 bytes, more than max_size = \"10B\": raise it, or take a part "
-              "with a program "
-              "(head, tail, grep)");
+              "\"/proc/self/status\" has more than 10 bytes, more than max_size = \"10B\": raise it, or read it "
+              "line by line with local.lines");
   put("two", "");
   CHECK_ERROR(
       failing([&] { list(folder.path(), {.max_entries = 1}); }), "local.too_large",

@@ -9,7 +9,7 @@ VERDICT='The plan has failed: no earlier change can cure this error, so the run 
 ON='local on = require("ops.ensure").on(ctx, machine) '
 COMMAND='ctx:step("stop", { run = function() machine.run { "true" } end }) '
 # It cannot write a file of this machine. A plan does not connect for it.
-REMOTE='local host = require("ssh").connect { host = "web1.invalid" }
+REMOTE='local host = require("ssh").connect { host = "127.0.0.1", port = 1 }
 ctx:step("drain", { run = function() host:run { "true" } end }) '
 echo 'port = {{ prot }}' >app.j2
 echo '{% if %}' >broken.j2

@@ -3,18 +3,13 @@
 local native = ...
 
 local documents = native.internal("k8s/documents")
+local quantity = native.internal("k8s/quantity")
 
 local one_way = {}
 
-local UNITS = { [""] = 1, m = 1e-3, k = 1e3, M = 1e6, G = 1e9, T = 1e12, P = 1e15, E = 1e18, Ki = 2 ^ 10, Mi = 2 ^ 20,
-  Gi = 2 ^ 30, Ti = 2 ^ 40, Pi = 2 ^ 50, Ei = 2 ^ 60 }
-
----@param quantity any
+---@param size any
 ---@return number
-local function bytes(quantity)
-  local number, unit = tostring(quantity):match("^([%d.]+)(%a*)$")
-  return tonumber(quantity) or (tonumber(number) or 0) * (UNITS[unit] or 0)
-end
+local function bytes(size) return tonumber(size) or quantity.parse(tostring(size)) or 0 end
 
 ---@alias k8s.OneWayTest fun(old: any, new: any): any
 

@@ -357,6 +357,16 @@ function calls.is_in_past()
   return watch ~= nil and watch.count < watch.log.finished
 end
 
+--- The recorded arguments of the finished change that the current function repeats next, if that is a call of `name`.
+---@param name string
+---@return any[]?
+function calls.next_finished_arguments(name)
+  local watch = calls.is_in_past() and watches[native.step_path()]
+  local call = watch and watch.log.calls[watch.count + 1]
+  local sent = call and call.called == name and call.changes[1]
+  return sent and native.change_intent(sent.id).arguments or nil
+end
+
 --- True if an earlier attempt of the current function has come further than it is now.
 ---@return boolean
 function calls.has_come_further()

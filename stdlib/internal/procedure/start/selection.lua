@@ -28,19 +28,20 @@ end
 return function(definition, p)
   if not native.chosen_inventory() and not definition.uses.ssh then return end
   for _, name in ipairs(params.names(definition)) do
+    local flag = params.label(definition, name)
     if definition.params[name].kind == "hosts" and p[name] and host_selection.is_selection(p[name]) then
-      p[name] = selected(params.flag(name), p[name])
+      p[name] = selected(flag, p[name])
     elseif definition.params[name].kind == "host" and p[name] and p[name]:find("^@") then
-      local hosts = selected(params.flag(name), { p[name] })
+      local hosts = selected(flag, { p[name] })
       if #hosts > 1 then
-        fail(("%s takes one host, but %s has %d; name one of them"):format(params.flag(name), p[name], #hosts))
+        fail(("%s takes one host, but %s has %d; name one of them"):format(flag, p[name], #hosts))
       end
       p[name] = hosts[1]
     elseif definition.params[name].kind == "hosts" and not definition.uses.ssh then
       -- With ssh, host_names.lua looks the names up.
       for _, host in ipairs(p[name] or {}) do
         local hint = host_selection.group_hint(host)
-        if hint then fail(("%s: the inventory has no host %s%s"):format(params.flag(name), host, hint)) end
+        if hint then fail(("%s: the inventory has no host %s%s"):format(flag, host, hint)) end
       end
     end
   end

@@ -150,6 +150,10 @@ calls.temp = function(host, options)
   return path
 end
 
+calls.lines = function(host, path)
+  return native.globals.require("ops.text").lines(existing(host, path, "file").content)
+end
+
 calls.put = function(host, from, path, options)
   local source, backup = host.local_file(from), host.backups[Tree.parent(path)]
   if backup then

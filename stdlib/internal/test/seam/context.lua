@@ -156,6 +156,7 @@ end)
 local function naming_host(connect, field)
   return function(options, ...)
     local host = type(options) == "table" and (rawget(options, "address") and options or rawget(options, field))
+    if field == "host" and type(host) == "string" then host = native.internal("host_name").split(host) or host end
     if type(options) == "string" then host = native.internal("inventory/connect_options").name_in(options) end
     local name = type(host) == "table" and rawget(host, "name") or type(host) == "string" and host
     return context.with({ host = name }, connect, options, ...)

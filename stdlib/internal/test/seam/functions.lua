@@ -17,7 +17,7 @@ end
 --- They only compute, although their module has servers.
 local PURE = set_of [[
 mysql.parse mysql.parse_changes mysql.to_epoch mysql.from_epoch mysql.to_seconds mysql.normalize_replica_status
-zk.server_names k8s.manifest k8s.open_secret k8s.to_base64 k8s.bypasses_proxy
+zk.server_names k8s.manifest k8s.open_secret k8s.to_base64 k8s.bypasses_proxy k8s.quantity
 ]]
 
 --- Credentials, and opshost's own bookkeeping. A test has built-in answers for them.
@@ -29,7 +29,7 @@ local.divert_download local.withdraw_download ssh.make_local_directory
 ]]
 
 --- What a test file may call itself, and what a mocked run may read of its own files, such as a template.
-functions.FILE_READS = set_of "local.read_file local.stat local.exists local.list local.checksum"
+functions.FILE_READS = set_of "local.read_file local.lines local.stat local.exists local.list local.checksum"
 
 ---@param info table a function of native.declarations
 ---@return boolean

@@ -78,12 +78,19 @@ local function read_own_file(site, call)
   if not is_script and not functions.FILE_READS[call.call] then return nil end
   local path = disk.resolve(site.test.folder, is_script and argv[7] or arguments[1])
   local modelled = site.hosts["local"] and site.hosts["local"].tree:node(path)
+  -- The target of a download may be a directory of the model.
+  if modelled and call.is_comparison and call.call == "local.exists" then return nil end
   if modelled and modelled.type == "file" then
     path = disk.scratch() .. path:match("/[^/]*$")
     native.create_file(path, modelled.content)
   end
   if is_script then argv[7] = path else arguments[1] = path end
   local ok, result = pcall(disk.real[call.call], unpack(arguments, 1, arguments.n))
+  if ok and call.call == "local.lines" then
+    local next_block = result
+    result = {}
+    for block in next_block do table.insert(result, block) end
+  end
   return ok and { result = codec.encode(result, describe.other) }
     or { error = codec.encode_error(result, describe.other) }
 end

@@ -108,7 +108,8 @@ test("what is no regular file is not read either: there, where it would keep the
   t.raises("ssh.local_file", 'cannot write "' .. here .. '/fifo" here: it is not a regular file (fifo)',
     function() host:get(folder .. "/x", here .. "/fifo") end)
   t.equal(machine.stat(here .. "/fifo").type, "fifo")
-  t.raises("ssh.local_file", 'cannot write "' .. here .. '" here: Is a directory',
+  machine.mkdir(here .. "/x")
+  t.raises("ssh.local_file", 'cannot write "' .. here .. '/x" here: Is a directory',
     function() host:get(folder .. "/x", here) end)
 end)
 
