@@ -273,13 +273,34 @@ end
 -- If both sides are on this machine, the side that will not write starts first, without its partner.
 local function comes_first(of, writes) return of.other ~= nil and of.other.host == of.side.host and not writes end
 
+--- Makes a side read-only, in case its own options have opened it.
+function M.keep_read_only(ctx, world, of)
+  local name = of.side.container
+  ctx:step("keep " .. name .. " read-only", {
+    title = "set read_only in " .. name .. ", if it is writable",
+    trust_done = true,
+    done = function()
+      local now = M.look_here(world, of)
+      return now.role ~= "RW" and not now.is_unknown, now.role or now.error or "it does not answer"
+    end,
+    run = function() M.run_sql(world, name, "SET GLOBAL read_only = 1") end,
+  })
+end
+
+-- Not recorded: the operator may open the partner while the run is stopped.
+local function is_replaced_meanwhile(ctx, world, of)
+  return of.other and not ctx.planning and M.look(world.swarm, of.other).role == "RW"
+    and M.look_here(world, of).role == "RO"
+end
+
 --- Brings a side back: container, server, replication. `writes`: make it writable. `partner_dead`: the operator decided
 --- to continue although the other side does not answer.
 function M.start(ctx, world, of, writes, partner_dead)
   network_steps.start(ctx, world, snapshot.container(world.before, of.side.container))
   M.start_server(ctx, world, of)
+  if of.is_replaced then M.keep_read_only(ctx, world, of) end
   M.replicate(ctx, world, of, partner_dead or comes_first(of, writes))
-  if not writes then return end
+  if not writes or of.is_replaced or is_replaced_meanwhile(ctx, world, of) then return end
   if partner_dead then M.await_relay_log(ctx, world, of) end
   local levelled = of.other and not partner_dead and M.await_level(ctx, world, of) or false
   M.open_for_writing(ctx, world, of, partner_dead, levelled)

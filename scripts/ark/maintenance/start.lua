@@ -5,6 +5,7 @@ local assumptions = require "ark.lib.assumptions"
 local broker_steps = require "ark.lib.broker_steps"
 local closing = require "ark.lib.checks.closing"
 local comparison = require "ark.lib.maintenance.comparison"
+local component = require "ark.lib.recovery.component"
 local container_steps = require "ark.lib.container_steps"
 local database_steps = require "ark.lib.database_steps"
 local docker_steps = require "ark.lib.docker_steps"
@@ -39,8 +40,8 @@ local function writes(world, of)
   return of.side.role == "RW" and world.decided[of.pair.name] ~= "switch"
 end
 
--- Checks the partner of a side that is to become writable, before anything is started. If the partner is writable, the
--- procedure stops. If it does not answer, the operator decides. Only for partners on other hosts, because this host's
+-- Checks the partner of a side that is to become writable, before anything is started. If the partner is writable, it
+-- stays the primary. If it does not answer, the operator decides. Only for partners on other hosts, because this host's
 -- databases do not run yet.
 local function check_other(ctx, world, of)
   local alone
@@ -55,12 +56,13 @@ local function check_other(ctx, world, of)
     return { role = other.role, own = own.role }
   end, { recheck = true })
   local place = of.other.host .. "/" .. of.other.container
-  if state.role == "RW" then
-    ctx:refuse(("%s was writable on %s before the stop, and now %s is writable. With two primaries the data would "
-      .. "diverge. Find out which one has the latest data, and make the other read-only; nothing was "
-      .. "started"):format(name, of.side.host, place), state)
-  end
-  if state.role ~= "RO" then
+  if state.role == "RW" and state.own == "RW" then
+    ctx:refuse(("%s is writable on %s and in %s, and its data diverges. Find out which server the clients use, make "
+      .. "the other read-only (SET GLOBAL read_only = 1), and run this again"):format(name, of.side.host, place))
+  elseif state.role == "RW" then
+    of.is_replaced = true
+    ctx:log(("%s has become the primary of %s, so %s comes back as its replica"):format(place, name, of.side.container))
+  elseif state.role ~= "RO" then
     alone = ctx:choose("the other side of " .. name .. " does not answer", {
       text = ("%s does not answer. What %s wrote last may be there only. Make %s writable alone, or stop here?"):format(
         place, name, of.side.host .. "/" .. of.side.container),
@@ -108,8 +110,8 @@ local function middleware(world)
   for _, container in ipairs(snapshot.of_class(world.before, "middleware")) do
     if container.running then
       container.place = #site.middleware_first + 1
-      for index, component in ipairs(site.middleware_first) do
-        if container.component == component then container.place = index end
+      for index, name in ipairs(site.middleware_first) do
+        if container.component == name then container.place = index end
       end
       list[#list + 1] = container
     end
@@ -176,6 +178,16 @@ local function is_due(world, fault)
   return before ~= nil and before.running and before.class ~= "database"
 end
 
+-- They run outside of Docker, and do not come back by themselves after a power cycle.
+local function recover_business_databases(ctx, world)
+  closing.is_deferred = true
+  local _, failure = ctx:try("business databases", function()
+    ctx:call("ark.recovery.business_database", { target = world.machine.name, fault = "crash" })
+  end, { "procedure.goal", "procedure.failed", "procedure.require", "procedure.refused", "ssh.*", "mysql.*" })
+  closing.is_deferred = false
+  if failure then ctx:log("not recovered: " .. failure.message) end
+end
+
 -- Returns the last line of the run; nil: something is broken.
 local function compare(ctx, world)
   put_policies_back(ctx, world)
@@ -187,8 +199,8 @@ local function compare(ctx, world)
   await(ctx, "the databases are as before", function() return comparison.databases(world) end)
   await(ctx, "the brokers are as before", function() return comparison.brokers(world) end)
   await(ctx, "the DRDS nodes are as before", function() return comparison.drds(world) end)
-  local state, coverage = closing.check(ctx, world,
-    { owns = function(fault) return is_due(world, fault) end, lacks_mysql = true })
+  local state, coverage = closing.check(ctx, world, { owns = function(fault) return is_due(world, fault) end,
+    lacks_mysql = true, recover_business = function() recover_business_databases(ctx, world) end })
   -- Butler would show that alarm until ark.recover has run, which this run would block.
   if state == "broken" then return nil end
   ctx:manual("Butler", {
@@ -251,7 +263,6 @@ return procedure.define {
     grace = param.duration { default = site.times.grace, doc = "stop timeout of a container that is restarted" },
     mq_grace = param.duration { default = site.times.broker_grace, doc = "stop timeout of a message broker" },
   },
-  -- http is for the site's own functions.
-  uses = { docker = "change", ssh = "change", zk = "observe", http = "change" },
+  uses = component.USES,
   run = run,
 }

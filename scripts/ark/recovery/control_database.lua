@@ -218,17 +218,7 @@ local function member_of(ctx, side, open_world)
       side.container_runs and "start the container " .. member.name .. ", if it is stopped")
     if not without_server then database_steps.start_server(ctx, world, of) end
   end
-  function member.fence()
-    ctx:step("keep " .. member.name .. " read-only", {
-      title = "set read_only in " .. member.name .. ", if it is writable",
-      trust_done = true,
-      done = function()
-        local now = database_steps.look_here(member.world(), of)
-        return now.role ~= "RW" and not now.is_unknown, now.role or now.error or "it does not answer"
-      end,
-      run = function() database_steps.run_sql(world, member.name, "SET GLOBAL read_only = 1") end,
-    })
-  end
+  function member.fence() database_steps.keep_read_only(ctx, member.world(), of) end
   return member
 end
 

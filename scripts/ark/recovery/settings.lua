@@ -71,7 +71,7 @@ settings.replication_repairs = 5
 -- Before the repair of a duplicate key, the tables of its transaction are copied to this schema, on that server alone.
 -- If they have more than `most`, database support has to repair it.
 settings.saved_tables = { schema = "opshost_saved", most = "2GiB" }
--- How often a run recovers the same thing that fails or breaks again, until a person has to look.
+-- How often a run, and each resume of it, recovers the same thing that fails or breaks again.
 settings.attempts = 3
 -- Further columns whose values are not shown, besides those that opshost knows as possible secrets: Lua patterns for
 -- their names in lower case.

@@ -35,9 +35,9 @@ test("both sides on one host, where they were on two", function()
     { false, "pair: both servers are on h1" })
 end)
 
-test("the other side writes", function()
+test("a pair that was switched meanwhile is no difference", function()
   t.equal(compared({ side("h1", "RW"), side("h2", "RO") }, { side("h1", "RO"), side("h2", "RW") }),
-    { false, "pair writes on h2, before on h1" })
+    { true, "1 control databases are as they were" })
 end)
 
 test("what was wrong before is no difference, but after a stop that was begun twice", function()

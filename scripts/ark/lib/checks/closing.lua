@@ -46,27 +46,29 @@ end
 ---@field owns fun(fault: table): boolean  whether the procedure answers for a finding, or a fault without a repair
 ---@field container string?  the only one that the procedure is for
 ---@field port integer?  the same for a business database
----@field lacks_mysql boolean?  the procedure's `uses` lacks mysql
+---@field lacks_mysql boolean?  true: ask the business databases with the client on their hosts
+---@field recover_business fun()?  steps for the host's business databases, if one is broken; another check follows
 
 --- The faults of the host, as texts: those that the procedure owns, and the others.
 ---@param world any
 ---@param options ark.Closing
----@return { own: string[], others: string[], coverage: string }
+---@return { own: string[], others: string[], coverage: string, has_business: boolean? }
 local function find_faults(world, options)
   -- Loaded here, because these need most of the library.
   local targets, site = require "ark.lib.recovery.targets", require("ark.lib.recovery.world").of_hosts(world.hosts)
   site.lacks_mysql = options.lacks_mysql
   local seen, host = require("ark.lib.recovery.diagnosis").read(site), world.machine.name
-  local own, others = {}, {}
+  local own, others, has_business = {}, {}, nil
   for _, one in ipairs(targets.select(seen.findings, { host = host })) do
     table.insert(options.owns(one) and own or others, ("%s: %s"):format(agendas.name(one), one.seen))
+    has_business = has_business or one.port and true
   end
   for _, one in ipairs(seen.unseen) do
     if one.is_fault and one.host == host then table.insert(options.owns(one) and own or others, one.seen) end
   end
   local unseen = targets.unseen(seen.unseen, { host = host })
   local left_out = M.left_out(seen, { host = host, container = options.container, port = options.port }, unseen)
-  return { own = own, others = others,
+  return { own = own, others = others, has_business = has_business,
     coverage = ("%d containers were checked%s"):format(seen.count, left_out and "; " .. left_out or "") }
 end
 
@@ -78,9 +80,17 @@ end
 ---@return "healthy"|"broken"|"skipped" state
 ---@return string? coverage  what was checked and what was not
 function M.check(ctx, world, options)
+  if ctx.planning and options.recover_business and not M.is_deferred then
+    ctx:log("If a business database of the host is broken then, ark.recovery.business_database runs here. This plan "
+      .. "does not list its changes")
+  end
   if ctx.planning or M.is_deferred then return "skipped" end
   -- Recorded, because a caller may go on to stop something: its resume or rollback must not judge the site again.
   local found = ctx:fact("closing health check", function() return find_faults(world, options) end)
+  if found.has_business and options.recover_business then
+    options.recover_business()
+    found = ctx:fact("closing health check, 2", function() return find_faults(world, options) end)
+  end
   local host = world.machine.name
   local function listed(list)
     return ("; run ark.recover --target %s:\n  %s"):format(host, table.concat(list, "\n  "))

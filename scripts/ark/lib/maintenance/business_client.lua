@@ -1,5 +1,5 @@
--- Reads a business database with the mysql client of its host. ark.maintenance.start cannot add the mysql binding to
--- its `uses`: every procedure that calls it would have to declare that too.
+-- Reads a business database with the mysql client of its host, for the closing check of ark.maintenance.start. Sites'
+-- recordings of a start have these calls.
 local answers = require "ark.lib.answers"
 local ops = require "ops"
 local secret = require "ops.secret"

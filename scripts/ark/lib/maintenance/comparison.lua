@@ -46,16 +46,6 @@ function M.probes(world)
   return verdict(problems, "no probe of " .. #list .. " containers fails")
 end
 
--- The host that should have the writable side of a pair; after a switch this is the other host.
-local function writer(world, pair)
-  if not pair.writable then return nil end
-  local host = pair.writable.host
-  if world.decided[pair.name] ~= "switch" then return host end
-  for _, side in ipairs(pair.sides) do
-    if side.host ~= host then return side.host end
-  end
-end
-
 -- Problems of a pair that existed before the stop, and so do not count. If the stop was started twice, only problems of
 -- the layout count as old: the others were caused by the first stop.
 local function wrong_before(pair)
@@ -65,6 +55,7 @@ local function wrong_before(pair)
   return known
 end
 
+--- Either side may be the primary: the operator may have switched a pair during the maintenance.
 function M.databases(world)
   local problems, looked_at = {}, 0
   local now = {}
@@ -76,10 +67,6 @@ function M.databases(world)
       local known = wrong_before(pair)
       for _, problem in ipairs(is.problems) do
         if not known[problem] then problems[#problems + 1] = pair.name .. ": " .. problem end
-      end
-      local before, after = writer(world, pair), is.writable and is.writable.host
-      if before and after and before ~= after then
-        problems[#problems + 1] = ("%s writes on %s, before on %s"):format(pair.name, after, before)
       end
     end
   end

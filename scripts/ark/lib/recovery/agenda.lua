@@ -9,7 +9,8 @@ Agenda.__index = Agenda
 --- `left`: what waits for a person, a list of {name, finding, failure}. `failure` is the error that says for what; nil:
 --- it waits for `other`, the name of another one.
 function M.new()
-  return setmetatable({ left = {}, tries = {}, failed = {}, decided = {}, agreed = {}, crashed = {} }, Agenda)
+  return setmetatable({ left = {}, tries = {}, spent = {}, failed = {}, decided = {}, agreed = {}, crashed = {} },
+    Agenda)
 end
 
 --- The name of a finding, for people and for the paths of its steps.
@@ -47,10 +48,12 @@ function Agenda:stages(list, phases)
   return stages
 end
 
---- The name under which a finding is recovered now, which no other attempt has.
+--- The name under which a finding is recovered now, which no other attempt has. Each resume gets new attempts: those
+--- of a round from the journal (`is_replaying`) do not count.
 function Agenda:begin(finding)
   local name = name_of(finding)
   self.tries[name] = (self.tries[name] or 0) + 1
+  if not self.is_replaying then self.spent[name] = (self.spent[name] or 0) + 1 end
   return self.tries[name] == 1 and name or ("%s, attempt %d"):format(name, self.tries[name])
 end
 
@@ -114,10 +117,18 @@ function Agenda:open(list, most)
   for _, finding in ipairs(list) do
     local name = name_of(finding)
     local is_decided = finding.is_decided_once and self.decided[finding.pair or name]
-    local is_over = most and (is_decided or (self.tries[name] or 0) >= most)
+    local is_over = most and (is_decided or (self.spent[name] or 0) >= most)
     if not self:is_left(finding) and not is_over then found[#found + 1] = finding end
   end
   return found
+end
+
+--- Whether one of these findings stays only because a person has decided about it.
+function Agenda:has_decided(list)
+  for _, finding in ipairs(self:open(list)) do
+    if finding.is_decided_once and self.decided[finding.pair or name_of(finding)] then return true end
+  end
+  return false
 end
 
 --- The error that ends a run which has left something: its text is `text`, and a question without an answer comes

@@ -3,6 +3,7 @@ local addresses = require "ark.lib.addresses"
 local broker_group = require "ark.lib.recovery.broker_group"
 local container_types = require "ark.lib.containers.types"
 local health = require "ark.lib.health"
+local held_back = require "ark.lib.recovery.held_back"
 local kinds = require "ark.lib.recovery.kinds"
 local network_steps = require "ark.lib.network_steps"
 local ops = require "ops"
@@ -119,7 +120,8 @@ local function outage_without(world, containers, container)
   return is_last and is_service and ("no container of %s runs"):format(container.component) or nil
 end
 
---- A container without a restart policy was stopped on purpose: by a person, or by ark.maintenance.stop.
+--- A container without a restart policy was stopped on purpose: by a person, or by ark.maintenance.stop. Returns
+--- what ark.lib.recovery.held_back finds.
 function M.stopped(world, containers, found)
   local left = {}
   for _, container in ipairs(containers) do
@@ -139,14 +141,19 @@ function M.stopped(world, containers, found)
       end
     end
   end
+  local held, advice = held_back.find(world, containers, left), {}
+  for _, one in ipairs(held) do
+    advice[one.host] = (world.away or {})[one.host] and "End its maintenance with ark.maintenance.start"
+      or ("To start it, run ark.recover --target %s --answer 'held back on %s=start'"):format(one.host, one.host)
+  end
   for _, container in ipairs(left) do
     local outage = outage_without(world, containers, container)
     if outage then
-      found:leave(("%s, and %s on %s is stopped with the restart policy \"no\". End its maintenance with "
-        .. "ark.maintenance.start, or name it with --target"):format(outage, container.name, container.host),
-        container.host, container.pair)
+      found:leave(("%s, and %s on %s is stopped with the restart policy \"no\". %s"):format(outage, container.name,
+        container.host, advice[container.host] or "To start it, name it with --target"), container.host, container.pair)
     end
   end
+  return held
 end
 
 --- The network of the platform in which a container has an address although the platform does not manage it, and that

@@ -51,8 +51,9 @@ local function look_at_all(world, containers, states, listed, found)
   return values
 end
 
---- Returns the data of ark.lib.recovery.findings, and {count, awaited, states}: the number of containers that were
---- looked at; by host that is down the containers that come back after it; and the state of each host.
+--- Returns the data of ark.lib.recovery.findings, and {count, awaited, states, held_back}: the number of containers
+--- that were looked at; by host that is down the containers that come back after it; the state of each host; and what
+--- a maintenance may have held back.
 function M.read(world)
   local containers, found = survey.containers(world.swarm), findings.new()
   local states, listed = container_faults.hosts(world, found)
@@ -64,6 +65,7 @@ function M.read(world)
   decision.decide(found.findings, (values[database_faults.all] or {}).pairs or {}, containers)
   local data = found:data()
   data.count, data.awaited, data.states = #containers, values[container_faults.lost] or {}, states
+  data.held_back = values[container_faults.stopped]
   return data
 end
 

@@ -2,6 +2,7 @@
 local agendas = require "ark.lib.recovery.agenda"
 local closing = require "ark.lib.checks.closing"
 local diagnosis = require "ark.lib.recovery.diagnosis"
+local held_back = require "ark.lib.recovery.held_back"
 local maintenance = require "ark.lib.recovery.maintenance"
 local ops = require "ops"
 local planned = require "shared.planned"
@@ -272,7 +273,8 @@ local function recover_all(ctx, world, list, states, round)
 end
 
 -- What is to do, or nil. Only a look that finds something is recorded: at the end a resume looks anew, because what was
--- repaired meanwhile may show more. The second result is the look, if it is not from the journal.
+-- repaired meanwhile may show more. `is_over`: it has found only what a person has decided about. The second result is
+-- the look, if it is not from the journal.
 ---@param ctx any
 ---@param world any
 ---@param round integer
@@ -284,8 +286,11 @@ local function look_for_work(ctx, world, round)
     return ctx:fact(named("what is broken", round), function()
       now = M.look(ctx, world)
       local open = world.agenda:open(now.findings, settings.attempts)
-      if #open == 0 then ctx:fail("nothing is to do") end
-      return { findings = open, notes = now.notes, awaited = now.awaited, states = now.states }
+      local held = held_back.unasked(world, now.held_back or {}, world.asked_hosts)
+      local is_over = #open == 0 and #held == 0
+      if is_over and not world.agenda:has_decided(now.findings) then ctx:fail("nothing is to do") end
+      return { findings = open, notes = now.notes, awaited = now.awaited, states = now.states, held_back = held,
+        is_over = is_over or nil }
     end)
   end, { "procedure.failed" })
   return seen, now
@@ -299,13 +304,23 @@ end
 local function one_round(ctx, world, round)
   local seen, now = look_for_work(ctx, world, round)
   for _, note in ipairs(round == 1 and (seen or now).notes or {}) do ctx:log(note) end
-  world.last_look = not seen and now or nil
-  if not seen then return false end
+  world.last_look = (not seen or seen.is_over) and now or nil
+  world.agenda.is_replaying = now == nil
+  if not seen or seen.is_over and now then return false end
+  -- An earlier command ended here, and its operator may have changed their mind.
+  if seen.is_over then world.agenda.decided = {} end
+  local is_released = false
+  for _, held in ipairs(seen.held_back or {}) do
+    world.asked_hosts[held.host] = true
+    is_released = held_back.offer(ctx, world, held) or is_released
+  end
   agree(ctx, world, seen, round)
   -- A plan changes nothing, so there is nothing new to see after it.
   if round == 1 then world.is_planned = planned.is_plan(ctx, "look at the site again") end
   -- A plan does not come to the verdict, so it lists here what the run will not repair.
   for _, text in ipairs(world.is_planned and now and now.left_alone or {}) do ctx:found(text) end
+  -- The other containers may need those that were released.
+  if is_released and not world.is_planned then return true end
   local has_changed = recover_all(ctx, world, seen.findings, seen.states, round)
   return not world.is_planned and (has_changed or now == nil)
 end
@@ -316,7 +331,7 @@ end
 ---@param world any
 ---@param phases string[]
 function M.run(ctx, world, phases)
-  world.agenda, world.phases = agendas.new(), phases
+  world.agenda, world.phases, world.asked_hosts = agendas.new(), phases, {}
   local round = 1
   closing.is_deferred = true
   while one_round(ctx, world, round) do round = round + 1 end

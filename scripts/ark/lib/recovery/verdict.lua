@@ -58,6 +58,9 @@ function M.give(ctx, world)
   if problems[1] then problems[#problems + 1] = left_out end
   local text = table.concat(problems, "\n")
   if #agenda.left > 0 then error(agenda:failure(text), 0) end
+  -- These need another command than a resume, and an unfinished run would keep that command off its hosts.
+  local needs_new_run = (seen.left_alone or {})[1] or world.forced_failure or world.force
+  if needs_new_run and #broken == 0 then return ctx:found(text) end
   if text ~= "" then ctx:fail(text) end
   local verdict = not is_there(world) and "no longer exists, and is not needed"
     or left_out and "is healthy as far as it was checked" or "is healthy"

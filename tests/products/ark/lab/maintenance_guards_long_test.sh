@@ -191,15 +191,6 @@ procedure run stop ark1 --writable-side outage
 exits 0 "an outage once more"
 cp first.json answers.json
 
-sql ark2 hitsdb-mysql_minidbpaas_2 "SET GLOBAL read_only = 0"
-for verb in plan run; do
-  procedure "$verb" start ark1
-  says_first "$verb, the other side has become writable" 5 \
-    "hitsdb-mysql_minidbpaas was writable on ark1 before the stop, and now ark2/$(container hitsdb-mysql_minidbpaas_2) is writable. With two primaries the data would diverge. Find out which one has the latest data, and make the other read-only; nothing was started; seen: {role = \"RW\"} [procedure.refused]"
-  holds "nothing was started" test "$(on_machine ark1 systemctl is-active docker docker.socket | sort -u)" = inactive
-done
-sql ark2 hitsdb-mysql_minidbpaas_2 "SET GLOBAL read_only = 1"
-
 # The other side is dead: a person decides.
 engine ark2 exec "$(container hitsdb-mysql_minidbpaas_2)" myadm stop >/dev/null
 procedure run start ark1

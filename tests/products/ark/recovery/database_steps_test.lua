@@ -29,6 +29,7 @@ local function database(server, status)
     if words == "myadm stop" then server.runs = server.stuck == true end
     if words:find("START SLAVE", 1, true) then server.threads = true end
     if words:find("read_only = 0", 1, true) then server.role = "RW" end
+    if words:find("read_only = 1", 1, true) then server.role = "RO" end
   end
   return {
     status = status or "running", on_run = on_run, answers = {
@@ -81,6 +82,16 @@ test("the side that writes: container, server, replication, both level, writable
     "already both sides of pair are level", "did make own writable" })
   t.equal(one.machine.did, { "start own", "exec own: myadm start", "exec own: my 3306 -e START SLAVE",
     "exec own: my 3306 -e SET GLOBAL read_only = 0" })
+end)
+
+test("a primary whose partner was opened during the maintenance comes back as its replica", function(site)
+  for _, is_known in ipairs { true, false } do
+    local own, of = { runs = false, role = is_known and "RW" or "RO", lag = 0 }, of_pair()
+    of.is_replaced = is_known
+    local one = world(database(own, "exited"), database { runs = true, role = "RW", threads = true, lag = 0 })
+    driver.run(site, { START, one, of, true, false })
+    t.equal({ own.role, own.threads }, { "RO", true })
+  end
 end)
 
 test("a server that replicates by itself, and is behind, is not opened before it is level", function(site)

@@ -20,7 +20,7 @@ return { read = function()
   for name, phase, after in machine.read_file("faults"):gmatch("(%S+) (%S+) (%S+)") do
     if not machine.exists("site/" .. name) and machine.exists("site/" .. after) then
       list[#list + 1] = { host = "h1", container = name, phase = phase, fault = "software",
-        procedure = "container", seen = "broken" }
+        procedure = "container", seen = "broken", is_decided_once = name == "declined" or nil }
     end
   end
   return { findings = list, notes = {}, unseen = {}, unprobed = {},
@@ -33,6 +33,8 @@ local text = procedure.param.string {}
 return procedure.define { summary = "repair", uses = { ["local"] = "change" },
   params = { target = text, container = text, fault = text },
   run = function(ctx, p)
+    if machine.exists("cause") and p.container == "declined" then return end
+    if machine.exists("cause") then ctx:fail("its start script is missing") end
     ctx:step("repair", { run = function()
       machine.run { "sh", "-c", 'echo "$0" >>repairs; touch "site/$0"; [ "$0" != fatal ] || kill -KILL $PPID', p.container }
     end })
@@ -75,6 +77,22 @@ answers '"Butler": "green"'
 run resume --answers answers.json last
 exits 0 "the yes is kept"
 same "each was repaired once" "first agreed last new" "$(repairs)"
+
+for name in failing declined; do
+  site "$name start ."
+  touch cause
+  answers '"begin": "yes", "Butler": "green"'
+  begin
+  exits 2 "$name: the cause is there"
+  for _ in 1 2 3; do
+    run resume --answers answers.json last
+    exits 2 "$name: a resume that is too early"
+  done
+  rm cause
+  run resume --answers answers.json last
+  exits 0 "$name: each resume gets a new attempt"
+  same "it was repaired once" "$name" "$(repairs)"
+done
 
 site "fatal start ." "other start ."
 answers '"begin": "yes"'
