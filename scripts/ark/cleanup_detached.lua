@@ -115,9 +115,13 @@ local function run(ctx, p)
   local rows = { { "host", "what", "name", "address", "why" } }
   for _, one in ipairs(found) do rows[#rows + 1] = { one.host, one.kind, one.name, one.address, one.why } end
   ctx:log(report.columns(rows, 5))
-  for _, one in ipairs(found) do
-    ctx:group(one.host .. " " .. one.name, function() remove(ctx, world, one) end)
-  end
+  ctx:section("recovery 5.3", {
+    deviation = "The guide's -i HOST also deletes the containers of that host; --host only narrows the search.",
+  }, function()
+    for _, one in ipairs(found) do
+      ctx:group(one.host .. " " .. one.name, function() remove(ctx, world, one) end)
+    end
+  end)
 end
 
 return procedure.define {

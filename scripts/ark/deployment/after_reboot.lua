@@ -39,8 +39,10 @@ local function run(ctx, p)
   closing.is_deferred = false
   local world = worlds.of_host(ctx, p.target)
   if has_network then
-    -- So that the next boot needs nothing of this.
-    boot_steps.keep_module(ctx, world.machine)
+    ctx:section("deployment 7.2", function()
+      -- So that the next boot needs nothing of this.
+      boot_steps.keep_module(ctx, world.machine)
+    end)
   else
     ctx:log(("no container on %s has an address of its own: the hosts' network needs nothing after a reboot"):format(
       p.target))

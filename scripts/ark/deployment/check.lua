@@ -121,7 +121,7 @@ local function run(ctx, p)
   local password = p.sudo_password and secret.from(p.sudo_password) or nil
   local sorted = survey.sort(ctx:fact("hosts", inventory.hosts))
   if #sorted.hosts == 0 then ctx:refuse("the inventory has no host for the platform") end
-  if p.fix and fix(ctx, sorted, about, password) then return end
+  if p.fix and ctx:section("deployment 3.2", function() return fix(ctx, sorted, about, password) end) then return end
   local world = survey.read(sorted, about, password)
   local rows = findings.judge(world)
   if p.ask then ask_person(ctx, rows, world.hosts) end

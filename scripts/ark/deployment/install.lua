@@ -17,39 +17,20 @@ local trust_steps = require "ark.lib.deployment.trust_steps"
 local vendor_installer = require "ark.lib.deployment.vendor_installer"
 local param = procedure.param
 
-local function set_up_hosts(ctx, world)
-  ctx:group("requirements", function() readiness.correct(ctx, world.sorted, world.found, world.accepted) end)
-  ctx:group("settings", function() host_steps.run(ctx, world) end)
-end
-
-local function install_base(ctx, world)
-  ctx:group("settings", function() engine_steps.run(ctx, world) end)
-  ctx:group("engines", function() engine_steps.start(ctx, world) end)
-  ctx:group("registry", function() base_steps.run_registry(ctx, world) end)
-  ctx:group("containers", function() base_steps.run(ctx, world) end)
-end
-
 local function all_scripts(world)
   local all = { unpack(world.base) }
   for _, script in ipairs(world.scripts) do all[#all + 1] = script end
   return all
 end
 
-local function install_middleware(ctx, world)
-  run_script_files.keep(ctx, world.client, world.scripts_folder, all_scripts(world))
-  middleware_steps.run(ctx, world)
-  ctx:log(("The site runs. For ark.recover, add these variables to the inventory: control_host: %s, run_scripts: %s")
-    :format(world.client.name, world.scripts_folder))
-end
-
 -- `is_done(world, machine)`: whether a host has what later steps need of this one, and what was seen. The test of the
 -- network leaves nothing behind that would tell.
 local STEPS = {
-  { name = "trust", run = trust_steps.run, is_done = trust_steps.is_done },
-  { name = "hosts", run = set_up_hosts, is_done = host_steps.is_done },
-  { name = "base", run = install_base, is_done = base_steps.is_done },
-  { name = "network", run = network_check.run },
-  { name = "middleware", run = install_middleware },
+  { name = "trust", is_done = trust_steps.is_done },
+  { name = "hosts", is_done = host_steps.is_done },
+  { name = "base", is_done = base_steps.is_done },
+  { name = "network" },
+  { name = "middleware" },
 }
 
 local NAMES, NUMBERS = {}, {}
@@ -75,9 +56,40 @@ local function is_done_everywhere(world, step)
   return #lacks == 0, #lacks == 0 and "on all hosts" or table.concat(lacks, "; ")
 end
 
+local function install(ctx, world, step)
+  if step == "trust" then
+    ctx:section("deployment 6 step 1", {
+      deviation = "The guide runs the vendor's bin/setup.sh, as --installer vendor does. These steps are our own.",
+    }, function() trust_steps.run(ctx, world) end)
+  elseif step == "hosts" then
+    ctx:section("deployment 6 step 2", function()
+      ctx:group("requirements", function() readiness.correct(ctx, world.sorted, world.found, world.accepted) end)
+      ctx:group("settings", function() host_steps.run(ctx, world) end)
+    end)
+  elseif step == "base" then
+    ctx:section("deployment 6 step 3", function()
+      ctx:group("settings", function() engine_steps.run(ctx, world) end)
+      ctx:group("engines", function() engine_steps.start(ctx, world) end)
+      ctx:group("registry", function() base_steps.run_registry(ctx, world) end)
+      ctx:group("containers", function() base_steps.run(ctx, world) end)
+    end)
+  elseif step == "network" then
+    ctx:section("deployment 6 step 4", function() network_check.run(ctx, world) end)
+  else
+    ctx:section("deployment 6 step 5", function()
+      run_script_files.keep(ctx, world.client, world.scripts_folder, all_scripts(world))
+      middleware_steps.run(ctx, world)
+    end)
+    ctx:log(("The site runs. For ark.recover, add these variables to the inventory: control_host: %s, run_scripts: %s")
+      :format(world.client.name, world.scripts_folder))
+  end
+end
+
 local function run(ctx, p)
   local is_chosen, last = chosen(ctx, p.steps)
-  if vendor_installer.is_chosen(ctx, p) then return vendor_installer.run(ctx, p, is_chosen, last) end
+  if vendor_installer.is_chosen(ctx, p) then
+    return ctx:section("deployment 6", function() vendor_installer.run(ctx, p, is_chosen, last) end)
+  end
   local world = installation.read(ctx, p)
   if is_chosen.base or is_chosen.middleware then
     existing.require_same(ctx, world.of, is_chosen.middleware and all_scripts(world) or world.base)
@@ -93,7 +105,7 @@ local function run(ctx, p)
     end
   end
   for _, step in ipairs(STEPS) do
-    if is_chosen[step.name] then ctx:group(step.name, function() step.run(ctx, world) end) end
+    if is_chosen[step.name] then ctx:group(step.name, function() install(ctx, world, step.name) end) end
   end
 end
 

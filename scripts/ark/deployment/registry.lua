@@ -117,10 +117,15 @@ local function run(ctx, p)
   end
   check_links(ctx, machine, p.root)
   local list = ctx:fact("packages", function() return read_packages(ctx, machine, p) end)
-  check_room(ctx, machine, p.root, list)
-  for _, package in ipairs(list) do unpack_package(ctx, machine, p.root, package) end
-  ctx:wait("the registry has all images", function() return has_all(machine, p.root, "http://127.0.0.1:" .. p.port) end,
-    { timeout = site.times.registry })
+  ctx:section("deployment 7.1", {
+    deviation = "The guide unpacks into data/ and moves its content up. This unpacks in place, oldest package first.",
+  }, function()
+    check_room(ctx, machine, p.root, list)
+    for _, package in ipairs(list) do unpack_package(ctx, machine, p.root, package) end
+    ctx:wait("the registry has all images", function()
+      return has_all(machine, p.root, "http://127.0.0.1:" .. p.port)
+    end, { timeout = site.times.registry })
+  end)
 end
 
 return procedure.define {

@@ -1,17 +1,18 @@
 -- opshost run ark.maintenance.start --inventory FILE --target HOST: brings a host back after ark.maintenance.stop. The
 -- journal of that stop says what to restore, and which side of a database was writable. Each step first checks whether
 -- it is already done, because Docker starts containers by itself, in any order.
+-- The steps stand in their default order, which is `start_order` of ark.site.
 local assumptions = require "ark.lib.assumptions"
-local broker_steps = require "ark.lib.broker_steps"
 local closing = require "ark.lib.checks.closing"
 local comparison = require "ark.lib.maintenance.comparison"
 local component = require "ark.lib.recovery.component"
 local container_steps = require "ark.lib.container_steps"
-local database_steps = require "ark.lib.database_steps"
-local docker_steps = require "ark.lib.docker_steps"
+local control_databases = require "ark.lib.control_databases"
+local docker_service = require "ark.lib.docker_service"
 local drained_nodes = require "ark.lib.maintenance.drained_nodes"
 local drds_steps = require "ark.lib.drds_steps"
 local inventory = require "ops.inventory"
+local name_servers = require "ark.lib.name_servers"
 local network_steps = require "ark.lib.network_steps"
 local part_order = require "ark.lib.maintenance.part_order"
 local procedure = require "ops.procedure"
@@ -19,6 +20,8 @@ local site = require "ark.site"
 local site_access = require "ark.lib.site_access"
 local snapshot = require "ark.lib.snapshot"
 local param = procedure.param
+
+-- Before anything is started ------------------------------------------------------------------------------------------
 
 local function stop_of(ctx, target)
   local stop = ctx:last("ark.maintenance.stop", { target = target })
@@ -33,8 +36,6 @@ local function stop_of(ctx, target)
   }
 end
 
--- Control databases ---------------------------------------------------------------------------------------------------
-
 -- Whether a side becomes writable: it was before, and the stop did not switch the pair over.
 local function writes(world, of)
   return of.side.role == "RW" and world.decided[of.pair.name] ~= "switch"
@@ -48,11 +49,11 @@ local function check_other(ctx, world, of)
   local name = of.pair.name
   if not of.other or of.other.host == of.side.host then return false end
   local state = ctx:fact("the other side of " .. name, function()
-    local other = database_steps.look(world.swarm, of.other)
+    local other = control_databases.look(world.swarm, of.other)
     if other.is_unknown then
       ctx:refuse(("%s may be writable: %s; see ark.doctor"):format(other.container, other.error))
     end
-    local own = database_steps.look_here(world, of)
+    local own = control_databases.look_here(world, of)
     return { role = other.role, own = own.role }
   end, { recheck = true })
   local place = of.other.host .. "/" .. of.other.container
@@ -83,27 +84,6 @@ local function sides_in_order(world)
   return list
 end
 
--- A side without a role had no running server: start only its container, if that ran.
-local function start_database(ctx, world, of)
-  local container = snapshot.container(world.before, of.side.container)
-  if of.side.role then
-    ctx:group(of.pair.name .. " " .. of.side.role, function()
-      database_steps.start(ctx, world, of, writes(world, of), of.partner_dead)
-    end)
-    return
-  end
-  ctx:log("the server in " .. container.name .. " did not run before the stop and is not started")
-  if container.running then network_steps.start(ctx, world, container) end
-end
-
-local function check_databases(ctx, world)
-  for _, of in ipairs(world.sides) do
-    if writes(world, of) then of.partner_dead = check_other(ctx, world, of) end
-  end
-end
-
--- Middleware ----------------------------------------------------------------------------------------------------------
-
 -- In the order of their start: containers that others need first.
 local function middleware(world)
   local list = {}
@@ -121,22 +101,6 @@ local function middleware(world)
     return one.name < other.name
   end)
   return list
-end
-
--- Starts one after the other: the test container for the network, and those that others need. Then the rest at once.
-local function start_middleware(ctx, world)
-  local rest = {}
-  local list = middleware(world)
-  for _, container in ipairs(list) do
-    if container.place <= #site.middleware_first or container == world.witness then
-      network_steps.start(ctx, world, container)
-    else
-      rest[#rest + 1] = container
-    end
-  end
-  ctx:each(rest, { parallel = site.parallel }, function(container)
-    container_steps.start(ctx, world.machine, container)
-  end)
 end
 
 -- Chooses the test container for the network: the first in the order of the start that has an address of its own.
@@ -158,7 +122,68 @@ local function choose_witness(ctx, world)
   end
 end
 
--- All of it -----------------------------------------------------------------------------------------------------------
+-- 3.2, 3.3: the base, the middleware and the brokers ------------------------------------------------------------------
+
+-- In the reverse order of their stop.
+local function start_base(ctx, world)
+  local base = docker_service.base_in_stop_order(world.before)
+  for index = #base, 1, -1 do
+    if base[index].running then container_steps.start(ctx, world.machine, base[index]) end
+  end
+end
+
+-- Starts one after the other: the test container for the network, and those that others need. Then the rest at once.
+local function start_middleware(ctx, world)
+  local rest = {}
+  for _, container in ipairs(middleware(world)) do
+    if container.place <= #site.middleware_first or container == world.witness then
+      network_steps.start(ctx, world, container)
+    else
+      rest[#rest + 1] = container
+    end
+  end
+  ctx:each(rest, { parallel = site.parallel }, function(container)
+    container_steps.start(ctx, world.machine, container)
+  end)
+end
+
+local function start_broker(ctx, world, broker)
+  network_steps.start(ctx, world, broker)
+  container_steps.await_well(ctx, world.machine, broker, world.mq_grace)
+  name_servers.await_registration(ctx, world, broker)
+end
+
+-- 3.4: control databases ----------------------------------------------------------------------------------------------
+
+-- `is_primary`: make it writable. `partner_dead`: the operator continues although the other side does not answer.
+local function start_side(ctx, world, of, is_primary, partner_dead)
+  -- If both sides are on this machine, the replica starts first, without its partner.
+  local comes_first = of.other ~= nil and of.other.host == of.side.host and not is_primary
+  network_steps.start(ctx, world, snapshot.container(world.before, of.side.container))
+  control_databases.start_server(ctx, world, of)
+  if of.is_replaced then control_databases.keep_read_only(ctx, world, of) end
+  control_databases.replicate(ctx, world, of, partner_dead or comes_first)
+  -- Not recorded: the operator may also open the partner while the run is stopped.
+  if not is_primary or of.is_replaced or not ctx.planning and control_databases.is_replaced(world, of) then return end
+  if partner_dead then control_databases.await_relay_log(ctx, world, of) end
+  local levelled = of.other and not partner_dead and control_databases.await_level(ctx, world, of) or false
+  control_databases.open_for_writing(ctx, world, of, partner_dead, levelled)
+end
+
+-- A side without a role had no running server: start only its container, if that ran.
+local function start_database(ctx, world, of)
+  local container = snapshot.container(world.before, of.side.container)
+  if of.side.role then
+    ctx:group(of.pair.name .. " " .. of.side.role, function()
+      start_side(ctx, world, of, writes(world, of), of.partner_dead)
+    end)
+    return
+  end
+  ctx:log("the server in " .. container.name .. " did not run before the stop and is not started")
+  if container.running then network_steps.start(ctx, world, container) end
+end
+
+-- 3.5: checks ---------------------------------------------------------------------------------------------------------
 
 local function put_policies_back(ctx, world)
   for _, container in ipairs(world.before.containers) do
@@ -212,6 +237,41 @@ local function compare(ctx, world)
   return world.machine.name .. " is back" .. (coverage and ": " .. coverage or "")
 end
 
+-- The procedure -------------------------------------------------------------------------------------------------------
+
+local function start_part(ctx, world, part, drained)
+  if part == "Docker" then
+    ctx:section("maintenance 3.1", {
+      deviation = "The kernel module is loaded first, because Docker starts containers that need the network.",
+    }, function()
+      network_steps.load_module(ctx, world.machine, world.before.machine.module)
+      docker_service.start(ctx, world.machine, world.before.machine.socket)
+    end)
+  elseif part == "base" then
+    ctx:section("maintenance 3.2", function() start_base(ctx, world) end)
+  elseif part == "middleware" then
+    ctx:section("maintenance 3.3.1", {
+      deviation = "The guide starts all containers. This starts those that ran, and first those that others need.",
+    }, function() start_middleware(ctx, world) end)
+  elseif part == "brokers" then
+    ctx:section("maintenance 3.3.2", {
+      deviation = "The guide restarts the broker. It has not started with Docker, so a start is enough.",
+    }, function()
+      for _, broker in ipairs(snapshot.of_class(world.before, "broker")) do
+        if broker.running then start_broker(ctx, world, broker) end
+      end
+    end)
+  elseif part == "DRDS" then
+    ctx:section("maintenance 3.3.3", function() drds_steps.bring_back(ctx, world, drained) end)
+  else
+    ctx:section("maintenance 3.4", {
+      deviation = "A primary becomes writable only when both servers are in sync, and not if its partner is writable.",
+    }, function()
+      for _, of in ipairs(world.sides) do start_database(ctx, world, of) end
+    end)
+  end
+end
+
 local function run(ctx, p)
   local hosts = ctx:fact("hosts", inventory.hosts)
   local world = site_access.open(ctx, hosts, p.target, p.swarm)
@@ -223,32 +283,19 @@ local function run(ctx, p)
   world.grace, world.mq_grace = p.grace, p.mq_grace
   world.sides = sides_in_order(world)
   ctx:log("back to what run " .. stop.run .. " found before it stopped " .. p.target)
-  check_databases(ctx, world)
+  for _, of in ipairs(world.sides) do
+    if writes(world, of) then of.partner_dead = check_other(ctx, world, of) end
+  end
   world.machine:know(snapshot.names(world.before))
 
   world.order = part_order.of_run(ctx, "start_order")
   choose_witness(ctx, world)
 
-  local parts = {
-    -- First the kernel module: when the daemon starts, it starts containers that need the network.
-    Docker = function()
-      network_steps.load_module(ctx, world.machine, world.before.machine.module)
-      docker_steps.start(ctx, world.machine, world.before.machine.socket)
-    end,
-    base = function() docker_steps.start_base(ctx, world) end,
-    middleware = function() start_middleware(ctx, world) end,
-    brokers = function()
-      for _, broker in ipairs(snapshot.of_class(world.before, "broker")) do
-        if broker.running then broker_steps.start(ctx, world, broker) end
-      end
-    end,
-    DRDS = function() drds_steps.bring_back(ctx, world, stop.drained) end,
-    databases = function()
-      for _, of in ipairs(world.sides) do start_database(ctx, world, of) end
-    end,
-  }
-  for _, part in ipairs(world.order) do ctx:group(part, parts[part]) end
-  local last_line = ctx:group("as before", function() return compare(ctx, world) end)
+  for _, part in ipairs(world.order) do ctx:group(part, function() start_part(ctx, world, part, stop.drained) end) end
+  local last_line = ctx:section("maintenance 3.5", {
+    deviation = "The guide only looks at Butler. This first compares the site with its state before the stop, and "
+      .. "recovers the host's business databases.",
+  }, function() return ctx:group("as before", function() return compare(ctx, world) end) end)
   if last_line then ctx:log(last_line) end
 end
 

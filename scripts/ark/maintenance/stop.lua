@@ -1,205 +1,108 @@
 -- opshost run ark.maintenance.stop --inventory FILE --target HOST: takes one host out of an Ark site for maintenance.
 -- Stops nothing on any other host. The run's journal records what ran; ark.maintenance.start reads it.
+-- The steps stand in their default order, which is `stop_order` of ark.site.
 local assumptions = require "ark.lib.assumptions"
-local broker_steps = require "ark.lib.broker_steps"
 local business_host = require "ark.lib.maintenance.business_host"
+local checks = require "ark.lib.maintenance.stop_checks"
 local container_steps = require "ark.lib.container_steps"
-local database_steps = require "ark.lib.database_steps"
-local docker_steps = require "ark.lib.docker_steps"
-local drained_nodes = require "ark.lib.maintenance.drained_nodes"
+local control_databases = require "ark.lib.control_databases"
+local docker_service = require "ark.lib.docker_service"
 local drds_steps = require "ark.lib.drds_steps"
-local ensembles = require "ark.lib.ensembles"
 local guards = require "ark.lib.guards"
 local inventory = require "ops.inventory"
-local ops = require "ops"
+local library = require "ark.library"
+local name_servers = require "ark.lib.name_servers"
 local part_order = require "ark.lib.maintenance.part_order"
 local procedure = require "ops.procedure"
 local site = require "ark.site"
 local site_access = require "ark.lib.site_access"
 local snapshot = require "ark.lib.snapshot"
-local survey = require "ark.lib.survey"
 local param = procedure.param
 
--- The last stop without a start after it, as far as this machine knows. Part of what ran before it may be stopped
--- already.
-local function last_stop(ctx, target)
-  local stop = ctx:last("ark.maintenance.stop", { target = target })
-  local start = ctx:last("ark.maintenance.start", { target = target })
-  if not stop or start and start.run > stop.run and start.state == "done" then return {} end
-  return {
-    run = stop.run, done = stop.state == "done", before = stop.facts.before, decided = stop.facts.decided,
-    drained = drained_nodes.of_stop(stop.facts),
-  }
-end
-
--- The records of such a stop. If it had stopped Docker and Docker runs again, only the operator knows whether the host
--- was brought back by hand or just switched on.
-local function earlier_stop(ctx, world)
-  local earlier = ctx:fact("earlier stop", function() return last_stop(ctx, world.machine.name) end)
-  local runs = ctx:fact("Docker runs", function() return world.machine:docker_runs() end)
-  if not earlier.done or not runs then return earlier end
-  local answer = ctx:choose("earlier stop", {
-    text = ("Run %s stopped %s, no start followed, and Docker runs there again. Is the host still out of service (the "
-      .. "next start then restores the state before that run), or was it brought back by hand?"):format(earlier.run,
-      world.machine.name),
-    choices = { "still out", "brought back" },
-    assume = "still out",
-  })
-  return answer == "still out" and earlier or {}
-end
-
--- Checks ------------------------------------------------------------------------------------------------------------
-
-local function addresses_of_machine(world)
-  local list = { world.machine.address, world.machine.name }
-  for _, container in ipairs(world.before.containers) do list[#list + 1] = container.address end
-  return list
-end
-
--- `judge`: guards.managers or guards.all_managers.
-local function managers_hold(world, judge)
-  local here = survey.have_manager(world.before.containers)
-  return judge(survey.managers(world.swarm, survey.containers(world.swarm)), world.before.node, here)
-end
-
--- `judge`: a function of ark.lib.guards. `name`: "swarm", or "middleware" for that one and the host's others.
-local function ensemble_holds(world, name, judge)
-  local found = name == "swarm" and { managers = world.before.managers, containers = {} }
-    or { managers = {}, containers = survey.containers(world.swarm) }
-  local texts = {}
-  for _, ensemble in ipairs(ensembles.read(world.swarm, found)) do
-    if ensemble.name == name or ensemble.hosts[world.before.node] then
-      local holds, seen = judge(ensemble, addresses_of_machine(world))
-      texts[#texts + 1] = (ensemble.name ~= name and ensemble.name .. ": " or "") .. seen
-      if not holds then return false, texts[#texts] end
-    end
-  end
-  return true, #texts > 0 and table.concat(texts, "; ") or "the site has no such ensemble"
-end
+-- 2.1, 2.2: checks ----------------------------------------------------------------------------------------------------
 
 local function check_site(ctx, world)
-  ctx:require("every container of the host has a class", function() return guards.classed(world.before.containers) end)
-  ctx:require("Docker's own stop ends what is excluded", function()
-    return docker_steps.ends_what_is_left(world.machine, world.excluded)
+  ctx:section("maintenance 2.2.2", function()
+    local containers = world.before.containers
+    ctx:require("every container of the host has a class", function() return guards.classed(containers) end)
+    ctx:require("Docker's own stop ends what is excluded", function()
+      return docker_service.ends_what_is_left(world.machine, world.excluded)
+    end)
+    ctx:require("no container of the host is paused", function() return guards.none_paused(containers) end)
   end)
-  ctx:require("no container of the host is paused", function() return guards.none_paused(world.before.containers) end)
-  ctx:require("Swarm's managers run without the host", function() return managers_hold(world, guards.all_managers) end,
-    { recheck = false })
-  ctx:require("Swarm's ZooKeeper is whole without the host", function()
-    return ensemble_holds(world, "swarm", guards.whole)
-  end)
-  ctx:require("the middleware's ZooKeeper is whole without the host", function()
-    return ensemble_holds(world, "middleware", guards.whole)
-  end, { recheck = false })
-  for _, broker in ipairs(snapshot.of_class(world.before, "broker")) do
-    ctx:require("another broker of the group of " .. broker.name .. " is listed", function()
-      return broker_steps.other_is_listed(world, broker)
+  ctx:section("maintenance 2.1.1", function()
+    ctx:require("Swarm's managers run without the host", function()
+      return checks.managers_hold(world, guards.all_managers)
     end, { recheck = false })
-  end
+  end)
+  ctx:section("maintenance 2.1.2", {
+    deviation = "The guide checks only Swarm's ZooKeeper; this also checks the other ensembles and the brokers.",
+  }, function()
+    ctx:require("Swarm's ZooKeeper is whole without the host", function()
+      return checks.ensemble_holds(world, "swarm", guards.whole)
+    end)
+    ctx:require("the middleware's ZooKeeper is whole without the host", function()
+      return checks.ensemble_holds(world, "middleware", guards.whole)
+    end, { recheck = false })
+    for _, broker in ipairs(snapshot.of_class(world.before, "broker")) do
+      ctx:require("another broker of the group of " .. broker.name .. " is listed", function()
+        return name_servers.other_is_listed(world, broker)
+      end, { recheck = false })
+    end
+  end)
 end
 
-local function say_what_it_is(ctx, world)
-  local before = world.before
-  local counts = {}
-  for _, container in ipairs(before.containers) do counts[container.class] = (counts[container.class] or 0) + 1 end
-  local words = {}
-  for class, count in pairs(counts) do words[#words + 1] = count .. " " .. class end
-  table.sort(words)
-  local manager = before.primary_manager
-  if manager and manager:find(world.machine.address .. ":", 1, true) then
-    ctx:log("the Swarm manager on " .. world.machine.name .. " leads; another one will take over")
-  end
+local function identify_host(ctx, world)
+  local before, name = world.before, world.machine.name
   for _, pair in ipairs(before.databases) do
     if not pair.healthy and not pair.partly_stopped then
       ctx:log(pair.name .. " is not healthy: " .. table.concat(pair.problems, "; "))
     end
   end
-  if before.machine.client_node then words[#words + 1] = "it is a client node" end
-  for _, container in ipairs(before.containers) do
-    if container.component == site.components.drds_manager then words[#words + 1] = "the DRDS-Manager runs on it" end
-  end
   ctx:confirm("what the host is", {
-    text = ("%s is to be stopped. What is on it: %s.%s Is that right?"):format(world.machine.name,
-      table.concat(words, ", "), business_host.survey(ctx, world)),
+    text = ("%s is to be stopped. What is on it: %s.%s Is that right?"):format(name, checks.describe(before),
+      business_host.survey(ctx, world)),
   })
-  if before.machine.client_node then
-    ctx:manual("back up the client node", {
-      text = ("%s is a client node (%s is there). If its disk may be lost, save installer and image registry.")
-        :format(world.machine.name, before.machine.client_node),
-      answer = "saved", recheck = false,
-      hook = "ark.client_node.back_up",
-      args = { host = world.machine.name },
-    })
-  end
-end
-
--- Control databases ---------------------------------------------------------------------------------------------------
-
-local CHOICES = { "outage", "switch", "stop" }
-
--- Only the writable side is on the host. No console can switch a control database, so the operator has to choose.
-local function choose_for(ctx, of, given)
-  local choice = given
-  if given == "ask" then
-    choice = ctx:choose(of.pair.name .. " writes on the host", {
-      text = ("The primary of %s is on %s, its replica on %s. Accept that it cannot be written to until "
-        .. "the host is back (outage), have it switched over first (switch), or stop here (stop)?"):format(
-        of.pair.name, of.side.host, of.other.host),
-      choices = CHOICES,
-      assume = "outage",
-    })
-  end
-  if choice == "stop" then
-    ctx:refuse(of.pair.name .. " writes on " .. of.side.host .. ", and you chose to stop")
-  end
-  return choice
-end
-
-local function choose_for_both(ctx, pair, host)
-  local answer = ctx:choose("both sides of " .. pair.name .. " are on the host", {
-    text = ("Primary and replica of %s are on %s: the database is down until the host is back. Stop them?"):format(
-      pair.name, host),
-    choices = { "yes", "no" },
-    assume = "yes",
+  if not before.machine.client_node then return end
+  ctx:manual("back up the client node", {
+    text = ("%s is a client node (%s is there). If its disk may be lost, save installer and image registry.")
+      :format(name, before.machine.client_node),
+    answer = "saved", recheck = false,
+    hook = "ark.client_node.back_up",
+    args = { host = name },
   })
-  if answer == "no" then
-    ctx:refuse("both sides of " .. pair.name .. " are on " .. host .. ", and the answer was no")
-  end
-  return "both"
 end
 
--- Returns a decision for each pair: "outage", "switch", "both", or "replica" if the writable side is on another host.
-local function decide(ctx, world, given, earlier)
-  local decided = {}
-  for _, pair in ipairs(world.before.databases) do
-    local sides = snapshot.sides(world.before, pair.name)
-    local of = sides[1]
-    if of and #pair.sides > 2 then
-      ctx:refuse(("%s has %d containers, so its partner is unknown; correct that with `classes` of ark.site"):format(
-        pair.name, #pair.sides))
-    end
-    for _, one in ipairs(sides) do
-      ctx:require("the role of " .. one.side.container .. " is known", function()
-        return database_steps.role_is_known(world, one)
-      end)
-    end
-    if of and earlier[pair.name] and not of.side.server_runs then
-      decided[pair.name] = earlier[pair.name]
-    elseif #sides == 2 then
-      decided[pair.name] = choose_for_both(ctx, pair, world.machine.name)
-    elseif of and of.other and of.side.role == "RW" then
-      decided[pair.name] = choose_for(ctx, of, given)
-    elseif of then
-      decided[pair.name] = "replica"
-    end
-    if of and #sides == 1 then
-      ctx:require("the other side of " .. pair.name .. " is well", function()
-        return database_steps.survivor(world, of)
-      end, { recheck = false })
-    end
-  end
-  return decided
+-- 2.3.3: brokers ------------------------------------------------------------------------------------------------------
+
+local function stop_broker(ctx, world, broker)
+  ctx:guard("another broker of the group of " .. broker.name .. " stays", function()
+    return name_servers.other_is_listed(world, broker)
+  end, function()
+    container_steps.hold_back(ctx, world.machine, broker)
+    container_steps.stop(ctx, world.machine, broker, world.mq_grace, function()
+      local entry, is_known = name_servers.entry_of(world, broker)
+      return is_known and not entry, is_known and "the brokers the name servers list" or "no name server can be queried"
+    end)
+  end)
 end
+
+-- 2.3.1: other middleware ---------------------------------------------------------------------------------------------
+
+local function stop_middleware(ctx, world, part)
+  local first, last = checks.middleware(world, part)
+  ctx:each(first, { parallel = site.parallel }, function(container)
+    container_steps.stop(ctx, world.machine, container, world.grace)
+  end)
+  local function stop_last()
+    for _, container in ipairs(last) do container_steps.stop(ctx, world.machine, container, world.grace) end
+  end
+  if part ~= "middleware" then return stop_last() end
+  ctx:guard("the middleware's ZooKeeper keeps its quorum", function() return checks.keeps_quorum(world) end,
+    stop_last)
+end
+
+-- 2.3.2: control databases --------------------------------------------------------------------------------------------
 
 local function switch(ctx, world, of)
   local from, to = of.side.host .. "/" .. of.side.container, of.other.host .. "/" .. of.other.container
@@ -210,13 +113,45 @@ local function switch(ctx, world, of)
     hook = "ark.database.switch",
     args = { pair = of.pair.name, from = of.side, to = of.other },
     done = function()
-      local own = database_steps.look_here(world, of)
-      local other = database_steps.look(world.swarm, of.other)
+      local own = control_databases.look_here(world, of)
+      local other = control_databases.look(world.swarm, of.other)
       return own.role ~= "RW" and other.role == "RW", ("%s is %s, %s is %s"):format(from, own.role or "stopped", to,
         tostring(other.role))
     end,
     timeout = site.times.start,
   })
+end
+
+local function stop_server(ctx, world, name, impact)
+  local container = snapshot.container(world.before, name)
+  ctx:step("stop the server in " .. name, {
+    host = world.machine.name, subject = name,
+    title = "stop MySQL in " .. name,
+    impact = impact,
+    trust_done = true,
+    done = function()
+      local runs, seen = control_databases.server_runs(world.machine, name)
+      return not runs, seen
+    end,
+    run = function()
+      world.machine:container(name):run(library:command "commands.database_stop",
+        { timeout = site.times.database_stop, repeatable = true })
+    end,
+    timeout = site.times.database_stop,
+  })
+  container_steps.hold_back(ctx, world.machine, container)
+  container_steps.stop(ctx, world.machine, container, world.grace)
+end
+
+-- Stops the server, then the container, while the other side serves the database. `alone`: do not check the other
+-- side. `is_switched`: the other server has become the primary before.
+local function stop_side(ctx, world, of, alone, is_switched)
+  local name = of.side.container
+  if alone then return stop_server(ctx, world, name, of.pair.name .. " is down until the host is back") end
+  local impact = of.side.role == "RW" and not is_switched and of.pair.name .. " is read-only until the host is back"
+  ctx:guard("the other side of " .. of.pair.name .. " carries it", function()
+    return control_databases.survivor(world, of)
+  end, function() stop_server(ctx, world, name, impact or nil) end)
 end
 
 local function stop_databases(ctx, world)
@@ -225,93 +160,94 @@ local function stop_databases(ctx, world)
     ctx:group(name, function()
       for _, of in ipairs(sides) do
         if world.decided[name] == "switch" then switch(ctx, world, of) end
-        database_steps.stop(ctx, world, of, world.decided[name] == "both", world.decided[name] == "switch")
+        stop_side(ctx, world, of, world.decided[name] == "both", world.decided[name] == "switch")
       end
     end)
   end
 end
 
--- Everything else -----------------------------------------------------------------------------------------------------
-
-local CLASS_WORDS = {
-  base = "part of the base", database = "a control database", broker = "a broker", drds_server = "a DRDS node",
-  unknown = "of no known class",
-}
-
--- The containers that are left for Docker's own stop. Refuses those that have to stop before it or in a certain order.
-local function excluded_names(ctx, before, list)
-  local names = {}
-  for _, name in ipairs(list) do
-    local container = snapshot.container(before, name)
-    if not container then ctx:refuse("--exclude names a container the host does not have: " .. name) end
-    if container.class ~= "middleware" then
-      ctx:refuse(("--exclude is for middleware, and %s is %s (%s): it must stop in a fixed order"):format(name,
-        CLASS_WORDS[container.class], container.why))
-    end
-    names[name] = true
-  end
-  return names
-end
-
--- The middleware to stop: containers that others need come last, the reverse of the start.
-local function middleware(world, part)
-  local first, last, places = {}, {}, { [site.components.zookeeper] = 0 }
-  for index, component in ipairs(site.middleware_first) do places[component] = index end
-  for _, container in ipairs(snapshot.of_class(world.before, "middleware")) do
-    local is_in_part = part_order.part_of(world.order, container) == part
-    if is_in_part and not world.excluded[container.name] and container.running then
-      table.insert(places[container.component] and last or first, container)
-    end
-  end
-  table.sort(last, function(one, other)
-    if one.component ~= other.component then return places[one.component] > places[other.component] end
-    return one.name < other.name
-  end)
-  return first, last
-end
-
--- A host can have servers of several ensembles. If the one that was stopped last was a leader, its ensemble serves
--- again only after an election. That must not stop the run halfway.
-local function keeps_quorum(world)
-  local holds, seen = ensemble_holds(world, "middleware", guards.quorum)
-  if holds then return true, seen end
-  ops.try(function()
-    ops.wait_until(function() return ensemble_holds(world, "middleware", guards.no_election) end,
-      { timeout = site.times.election, every = "500ms", what = "the election of a ZooKeeper leader" })
-  end, { "wait.timeout" })
-  return ensemble_holds(world, "middleware", guards.quorum)
-end
-
-local function stop_middleware(ctx, world, part)
-  local first, last = middleware(world, part)
-  ctx:each(first, { parallel = site.parallel }, function(container)
-    container_steps.stop(ctx, world.machine, container, world.grace)
-  end)
-  local function stop_last()
-    for _, container in ipairs(last) do container_steps.stop(ctx, world.machine, container, world.grace) end
-  end
-  if part ~= "middleware" then return stop_last() end
-  ctx:guard("the middleware's ZooKeeper keeps its quorum", function() return keeps_quorum(world) end, stop_last)
-end
+-- 2.4, 2.5: the base and Docker ---------------------------------------------------------------------------------------
 
 local function stop_base(ctx, world)
-  local function holds() return managers_hold(world, guards.managers) end
+  local function holds() return checks.managers_hold(world, guards.managers) end
   ctx:guard("a majority of Swarm's managers stays", holds, function()
-    for _, container in ipairs(docker_steps.base_in_stop_order(world.before)) do
+    for _, container in ipairs(docker_service.base_in_stop_order(world.before)) do
       if container.running then container_steps.stop(ctx, world.machine, container, world.grace) end
     end
   end)
 end
 
-local function stop_docker(ctx, world)
+local function await_last_container(ctx, world)
   -- With live-restore a container survives the daemon.
   ctx:wait("wait until no container runs", function()
-    return docker_steps.nothing_runs(world.machine, world.excluded)
+    return docker_service.nothing_runs(world.machine, world.excluded)
   end, { title = "no container runs" })
-  for _, user in ipairs(docker_steps.users_of_docker(world.machine)) do
-    ctx:log(user .. " runs on " .. world.machine.name .. " and may start Docker again: stop it before power-off")
+  for _, user in ipairs(site.docker_users) do
+    if world.machine:unit(user) == "running" then
+      ctx:log(user .. " runs on " .. world.machine.name .. " and may start Docker again: stop it before power-off")
+    end
   end
-  docker_steps.stop(ctx, world)
+end
+
+local function stop_docker(ctx, world)
+  local machine = world.machine
+  ctx:step("stop " .. site.docker.socket, {
+    trust_done = true,
+    done = function()
+      local state = machine:unit(site.docker.socket)
+      return state == nil or state == "stopped", state or "there is no such unit"
+    end,
+    run = function() machine:stop_unit(site.docker.socket) end,
+  })
+  ctx:step("stop " .. site.docker.service, {
+    trust_done = true,
+    -- Checks the unit and the processes. A docker client would connect to the socket and start the daemon.
+    done = function()
+      local state, processes = machine:unit(site.docker.service), machine:daemons()
+      return state ~= "running" and state ~= "changing" and #processes == 0,
+        ("the service is %s, daemons: %d"):format(state or "not there", #processes)
+    end,
+    run = function() machine:stop_unit(site.docker.service) end,
+    timeout = site.times.docker,
+  })
+  ctx:wait("no container outlives " .. site.docker.service, function()
+    return docker_service.no_process_is_left(world)
+  end, { timeout = site.times.grace })
+end
+
+-- The procedure -------------------------------------------------------------------------------------------------------
+
+local function stop_part(ctx, world, part, earlier)
+  if part == "DRDS" then
+    ctx:section("maintenance 2.3.4", {
+      deviation = "The guide takes the DRDS nodes last. They come first, while their console and its database run.",
+    }, function() drds_steps.drain(ctx, world, earlier.drained) end)
+  elseif part == "brokers" then
+    ctx:section("maintenance 2.3.3", {
+      deviation = "The brokers come before the other middleware, while the name servers can show that they have left.",
+    }, function()
+      for _, broker in ipairs(snapshot.of_class(world.before, "broker")) do stop_broker(ctx, world, broker) end
+    end)
+  elseif part == "middleware" or part == "DRDS-Manager" or part == "name servers" then
+    ctx:section("maintenance 2.3.1", {
+      deviation = "The guide's command would also kill the databases and brokers; this leaves them out.",
+    }, function() stop_middleware(ctx, world, part) end)
+  elseif part == "databases" then
+    ctx:section("maintenance 2.3.2", {
+      deviation = "The guide stops both servers of each pair. This stops those on the host, and keeps them from "
+        .. "starting with Docker.",
+    }, function() stop_databases(ctx, world) end)
+  elseif part == "base" then
+    ctx:section("maintenance 2.4", function() stop_base(ctx, world) end)
+  else
+    ctx:section("maintenance 2.5", {
+      deviation = "The socket stops first, because the next docker command would start the daemon again.",
+    }, function()
+      await_last_container(ctx, world)
+      stop_docker(ctx, world)
+    end)
+    world.last_line = business_host.last_line(world)
+  end
 end
 
 local function run(ctx, p)
@@ -320,18 +256,20 @@ local function run(ctx, p)
   world.hosts = hosts
   assumptions:require(ctx, world,
     { "settings", "sudo", "host tools", "Swarm", "database tools", "DRDS ports", "gateway" })
-  local earlier = earlier_stop(ctx, world)
+  local earlier = checks.earlier_stop(ctx, world)
   world.before = ctx:fact("before", function()
     return snapshot.merge(earlier.before, snapshot.take(world.swarm, world.machine))
   end)
   snapshot.complete(world.before, world.machine)
   world.grace, world.mq_grace = p.grace, p.mq_grace
-  world.excluded = excluded_names(ctx, world.before, p.exclude)
+  world.excluded = checks.excluded_names(ctx, world.before, p.exclude)
   world.machine:know(snapshot.names(world.before))
 
   check_site(ctx, world)
-  say_what_it_is(ctx, world)
-  world.decided = decide(ctx, world, p.writable_side, earlier.decided or {})
+  ctx:section("maintenance 2.2.1", function() identify_host(ctx, world) end)
+  ctx:section("maintenance 2.2.3", function()
+    world.decided = checks.decide(ctx, world, p.writable_side, earlier.decided or {})
+  end)
   ctx:fact("decided", function() return world.decided end)
 
   world.order = part_order.of_run(ctx, "stop_order")
@@ -340,24 +278,8 @@ local function run(ctx, p)
 
   ctx:point_of_no_return("stop " .. world.machine.name, ("no rollback starts the containers again. Bring the host back "
     .. "with ark.maintenance.start --target %s; abandon an unfinished stop first"):format(world.machine.name))
-  local last_line
-  local parts = {
-    DRDS = function() drds_steps.drain(ctx, world, earlier.drained) end,
-    brokers = function()
-      for _, broker in ipairs(snapshot.of_class(world.before, "broker")) do broker_steps.stop(ctx, world, broker) end
-    end,
-    middleware = function() stop_middleware(ctx, world, "middleware") end,
-    ["DRDS-Manager"] = function() stop_middleware(ctx, world, "DRDS-Manager") end,
-    ["name servers"] = function() stop_middleware(ctx, world, "name servers") end,
-    databases = function() stop_databases(ctx, world) end,
-    base = function() stop_base(ctx, world) end,
-    Docker = function()
-      stop_docker(ctx, world)
-      last_line = business_host.last_line(world)
-    end,
-  }
-  for _, part in ipairs(world.order) do ctx:group(part, parts[part]) end
-  ctx:log(last_line)
+  for _, part in ipairs(world.order) do ctx:group(part, function() stop_part(ctx, world, part, earlier) end) end
+  ctx:log(world.last_line)
 end
 
 return procedure.define {

@@ -5,24 +5,28 @@ local library = require "ark.library"
 local revival = require "ark.lib.recovery.revival"
 local settings = require "ark.recovery.settings"
 
+local function recover(ctx, world, container)
+  revival.revive(ctx, world, container)
+  ctx:step("its monitor runs", {
+    trust_done = true,
+    done = function()
+      local result, state = world.machine:ask(container.name, settings.commands.adha_monitor, { accept = { 0, 1 } })
+      if not result then return false, state end
+      return result.exit_code == 0, result.exit_code == 0 and "process " .. result.stdout:match("%d+") or "no process"
+    end,
+    run = function()
+      world.machine:container(container.name):run(library:command("commands.after_start." .. container.component),
+        { repeatable = true })
+    end,
+  })
+end
+
 return component.define {
   name = "adha",
   summary = "Recover the console of the databases' high availability (ADHA)",
   source = "Ark fault recovery guide 4.3",
   can_be_remade = true,
   recover = function(ctx, world, container)
-    revival.revive(ctx, world, container)
-    ctx:step("its monitor runs", {
-      trust_done = true,
-      done = function()
-        local result, state = world.machine:ask(container.name, settings.commands.adha_monitor, { accept = { 0, 1 } })
-        if not result then return false, state end
-        return result.exit_code == 0, result.exit_code == 0 and "process " .. result.stdout:match("%d+") or "no process"
-      end,
-      run = function()
-        world.machine:container(container.name):run(library:command("commands.after_start." .. container.component),
-          { repeatable = true })
-      end,
-    })
+    ctx:section("recovery 4.3.2", function() recover(ctx, world, container) end)
   end,
 }

@@ -69,7 +69,9 @@ end
 
 local function show_overload(ctx, world, fault)
   if fault ~= "hardware" then return end
-  ctx:log(ctx:fact("load", function() return (overload.describe(world, world.machine)) end))
+  ctx:section("recovery 3.4", function()
+    ctx:log(ctx:fact("load", function() return (overload.describe(world, world.machine)) end))
+  end)
 end
 
 return component.define {
@@ -84,10 +86,12 @@ return component.define {
       local now = starting.look(ctx, world, container, revival.look)
       return world.force == "restart" and revival.judge(ctx, world, container, now) or now
     end)
-    if state and state.is == "failing" then
-      restart_console(ctx, world, container, console, state)
-    else
-      revival.revive(ctx, world, container)
-    end
+    ctx:section("recovery 1.4", function()
+      if state and state.is == "failing" then
+        restart_console(ctx, world, container, console, state)
+      else
+        revival.revive(ctx, world, container)
+      end
+    end)
   end,
 }

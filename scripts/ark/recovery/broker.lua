@@ -1,12 +1,12 @@
 -- opshost run ark.recovery.broker --inventory FILE --target HOST [--fault hardware]: recovers a message broker. One
 -- whose disk is lost gets a new container with the same address, and a store from its old container or from its group.
 local broker_group = require "ark.lib.recovery.broker_group"
-local broker_steps = require "ark.lib.broker_steps"
 local broker_store = require "ark.lib.recovery.broker_store"
 local component = require "ark.lib.recovery.component"
 local container_steps = require "ark.lib.container_steps"
-local patience = require "ark.lib.patience"
+local name_servers = require "ark.lib.name_servers"
 local ops = require "ops"
+local patience = require "ark.lib.patience"
 local remake = require "ark.lib.recovery.remake"
 local revival = require "ark.lib.recovery.revival"
 local settings = require "ark.recovery.settings"
@@ -20,12 +20,12 @@ local function look(world, container)
   local state = revival.look(world, container)
   if state.is ~= "well" or not container.address then return state end
   local _, entry, is_known = patience.look(ops.seconds(settings.times.listed), function()
-    local entry, is_known = broker_steps.entry_of(world, container)
+    local entry, is_known = name_servers.entry_of(world, container)
     return entry ~= nil or not is_known, entry, is_known
   end)
   if entry then return state end
   if not is_known then return { is = "unknown", seen = state.seen .. ", but no name server can be queried for it" } end
-  local doubt = container.address == world.machine.address and broker_steps.unclaimed_entry(world)
+  local doubt = container.address == world.machine.address and name_servers.unclaimed_entry(world)
   return doubt and { is = "unknown", seen = doubt } or { is = "failing", seen = "no name server lists it" }
 end
 
@@ -110,19 +110,23 @@ local function prepare(ctx, world, container, is_begun)
     ctx:fail(container.name .. " was not changed, because you chose not to risk its messages")
   end
   if group.source == "peer" then
-    group.copy = broker_store.fetch(ctx, worlds.also(ctx, world, group.peer_host).machine, world.machine,
-      group.peer_name, group.is_peer_stopped)
+    ctx:section("recovery 3.2 step 4", function()
+      group.copy = broker_store.fetch(ctx, worlds.also(ctx, world, group.peer_host).machine, world.machine,
+        group.peer_name, group.is_peer_stopped)
+    end)
   end
   return group, group.has_copy and (group.source == "unfinished" and "finish" or "keep") or nil
 end
 
 local function restore(ctx, world, container, group, kept, name)
   container.store_owner = group.owner ~= "0:0" and group.owner or nil
-  if group.source == "own" then
-    broker_store.restore(ctx, world.machine, container.name, name, { old = kept ~= "" and kept or group.old })
-  elseif group.source == "peer" then
-    broker_store.restore(ctx, world.machine, container.name, name, { copy = group.copy })
-  end
+  ctx:section("recovery 3.2 step 7", function()
+    if group.source == "own" then
+      broker_store.restore(ctx, world.machine, container.name, name, { old = kept ~= "" and kept or group.old })
+    elseif group.source == "peer" then
+      broker_store.restore(ctx, world.machine, container.name, name, { copy = group.copy })
+    end
+  end)
 end
 
 -- Without a volume, only the running container can change the owner. Then the broker has to start again.
@@ -151,8 +155,14 @@ return component.define {
   restore = restore,
   after = after,
   recover = function(ctx, world, container)
-    if container.store_owner then correct_owner(ctx, world, container) end
-    if not revival.revive(ctx, world, container, { grace = world.mq_grace, look = look }) then return end
-    if container.address then broker_steps.await_registration(ctx, world, container) end
+    if container.store_owner then
+      ctx:section("recovery 3.2 step 8", {
+        deviation = "The store first gets its old owner, because docker cp may have given it to root.",
+      }, function() correct_owner(ctx, world, container) end)
+    end
+    ctx:section("recovery 1.2", function()
+      if not revival.revive(ctx, world, container, { grace = world.mq_grace, look = look }) then return end
+      if container.address then name_servers.await_registration(ctx, world, container) end
+    end)
   end,
 }

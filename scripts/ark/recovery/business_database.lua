@@ -160,10 +160,12 @@ end
 -- Whether there is a primary in time. ADHA needs up to a minute.
 local function await_writer(ctx, world, pair)
   local _, late = ctx:try("automatic switch", function()
-    ctx:wait("a side of " .. named(pair.own) .. " is writable", function()
-      local now = look_at_both(world, pair)
-      return now.own == "RW" or now.other == "RW", now.seen
-    end, { title = named(pair.own) .. " has a primary", timeout = settings.times.switch, recheck = false })
+    ctx:section("recovery 4.1.1", function()
+      ctx:wait("a side of " .. named(pair.own) .. " is writable", function()
+        local now = look_at_both(world, pair)
+        return now.own == "RW" or now.other == "RW", now.seen
+      end, { title = named(pair.own) .. " has a primary", timeout = settings.times.switch, recheck = false })
+    end)
   end, { "procedure.goal" })
   return not late
 end
@@ -268,7 +270,7 @@ local function member_of(ctx, world, listed, name, pair)
   end
   function member.start()
     local server = member.server()
-    start_server(ctx, there, instance, server)
+    ctx:section("recovery 4.1.3 step 1", function() start_server(ctx, there, instance, server) end)
   end
   -- One that comes back writable beside its successor must not be written to. The successor itself is never shut.
   -- A replica that `is_started` here may be writable by its own options, and lacks its primary's last writes.
@@ -322,7 +324,7 @@ local function serve(ctx, world, listed, fault)
   function pair.decide_roles()
     if not pair.other.role then pair_recovery.bring_back(ctx, pair, false) end
     if listed.other and (has_waited or not await_writer(ctx, world, listed)) then
-      force_switch(ctx, world, listed, before)
+      ctx:section("recovery 4.1.2", function() force_switch(ctx, world, listed, before) end)
     end
   end
   ctx:log(("%s: %s"):format(before.seen, service_of(before)))

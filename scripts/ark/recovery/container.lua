@@ -8,5 +8,9 @@ return component.define {
   summary = "Recover a container of an Ark site that has no procedure of its own",
   source = "Ark fault recovery guide 1.12, 2.13, 3.14",
   can_be_remade = true,
-  recover = function(ctx, world, container) revival.revive(ctx, world, container) end,
+  recover = function(ctx, world, container)
+    ctx:section("recovery 1.12", {
+      deviation = "The container is restarted only if its probe fails; --force restart does it in any case.",
+    }, function() revival.revive(ctx, world, container) end)
+  end,
 }

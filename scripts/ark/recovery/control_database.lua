@@ -3,8 +3,8 @@
 -- one.
 local component = require "ark.lib.recovery.component"
 local container_steps = require "ark.lib.container_steps"
+local control_databases = require "ark.lib.control_databases"
 local database_server = require "ark.lib.recovery.database_server"
-local database_steps = require "ark.lib.database_steps"
 local last_writer = require "ark.lib.recovery.last_writer"
 local ops = require "ops"
 local pair_recovery = require "ark.lib.recovery.pair"
@@ -149,9 +149,9 @@ local function open(ctx, world, of, has_partner, is_early)
     end
     return true, "none is seen writable"
   end, function()
-    if not has_partner then database_steps.await_relay_log(ctx, world, of, is_early) end
-    local levelled = has_partner and not is_early and database_steps.await_level(ctx, world, of)
-    database_steps.open_for_writing(ctx, world, of, not has_partner, levelled)
+    if not has_partner then control_databases.await_relay_log(ctx, world, of, is_early) end
+    local levelled = has_partner and not is_early and control_databases.await_level(ctx, world, of)
+    control_databases.open_for_writing(ctx, world, of, not has_partner, levelled)
   end)
 end
 
@@ -159,9 +159,9 @@ end
 -- replica. Returns whether it was opened. `why`: what is wrong with the replica.
 local function open_early(ctx, world, of, why)
   local is_possible = ctx:fact("the primary can be opened", function()
-    if database_steps.look_here(world, of).role == "RW" then return false end
+    if control_databases.look_here(world, of).role == "RW" then return false end
     -- In a plan it is not started yet.
-    return ctx.planning or database_steps.lack(world, of) == nil
+    return ctx.planning or control_databases.lack(world, of) == nil
   end, { if_unrecorded = false })
   if not is_possible then return false end
   local answer = ctx:choose("the primary first", {
@@ -173,7 +173,7 @@ local function open_early(ctx, world, of, why)
   })
   if answer == "wait" then return false end
   ctx:guard("the primary has all changes", function()
-    local lack = database_steps.lack(world, of)
+    local lack = control_databases.lack(world, of)
     return lack == nil, lack or "it is in sync"
   end, function() open(ctx, world, of, true, true) end)
   ctx:log(("%s is writable again, and has no redundancy until %s is repaired"):format(of.pair.name, place(of.other)))
@@ -216,9 +216,9 @@ local function member_of(ctx, side, open_world)
   function member.start(without_server)
     container_steps.start(ctx, member.world().machine, { name = member.name },
       side.container_runs and "start the container " .. member.name .. ", if it is stopped")
-    if not without_server then database_steps.start_server(ctx, world, of) end
+    if not without_server then control_databases.start_server(ctx, world, of) end
   end
-  function member.fence() database_steps.keep_read_only(ctx, member.world(), of) end
+  function member.fence() control_databases.keep_read_only(ctx, member.world(), of) end
   return member
 end
 
@@ -247,7 +247,7 @@ local function recover_pair(ctx, world, found, container, is_lost)
     local lost = { host = world.machine.name, container = container.name, address = container.address }
     rebuild.ask(ctx, world.machine, container.name, lost,
       other.role and { host = other.side.host, container = other.name },
-      function() return database_steps.look_here(world, own) end)
+      function() return control_databases.look_here(world, own) end)
   end
   function pair.decide_roles()
     pair.primary = choose_primary(ctx, pair)
@@ -326,5 +326,9 @@ return component.define {
   can_be_remade = true,
   assumes = { "sudo", "database tools" },
   prepare = prepare,
-  recover = recover,
+  recover = function(ctx, world, container, fault)
+    ctx:section("recovery 4.2", {
+      deviation = "Both servers start read-only. The last primary is opened once it has all changes of the other.",
+    }, function() recover(ctx, world, container, fault) end)
+  end,
 }

@@ -7,5 +7,9 @@ return component.define {
   summary = "Recover a CSB broker of an Ark site",
   source = "Ark fault recovery guide 2.6, 3.7",
   can_be_remade = true,
-  recover = function(ctx, world, container) revival.revive(ctx, world, container) end,
+  recover = function(ctx, world, container)
+    ctx:section("recovery 2.6", {
+      deviation = "The container is restarted only if its probe fails; --force restart does it in any case.",
+    }, function() revival.revive(ctx, world, container) end)
+  end,
 }

@@ -95,7 +95,7 @@ return component.define {
   recover = function(ctx, world, container, fault)
     local were_lost = world.force == "dncs-lost"
       or ctx:fact("all nodes are lost", function() return are_all_lost(world, fault) end)
-    revival.revive(ctx, world, container, { look = look })
-    restore_domains(ctx, world, were_lost)
+    ctx:section("recovery 1.6", function() revival.revive(ctx, world, container, { look = look }) end)
+    ctx:section("recovery 3.8", function() restore_domains(ctx, world, were_lost) end)
   end,
 }

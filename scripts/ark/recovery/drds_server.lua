@@ -149,5 +149,9 @@ return component.define {
   summary = "Recover a node of a DRDS instance of an Ark site",
   source = "Ark fault recovery guide 1.3, 2.3, 3.3",
   takes_lost = true,
-  recover = recover,
+  recover = function(ctx, world, container, fault)
+    ctx:section("recovery 1.3", {
+      deviation = "After a crash, or if you choose so, the node's container is started instead of being replaced.",
+    }, function() recover(ctx, world, container, fault) end)
+  end,
 }

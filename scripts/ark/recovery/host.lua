@@ -5,7 +5,7 @@ local assumptions = require "ark.lib.assumptions"
 local closing = require "ark.lib.checks.closing"
 local component = require "ark.lib.recovery.component"
 local container_steps = require "ark.lib.container_steps"
-local docker_steps = require "ark.lib.docker_steps"
+local docker_service = require "ark.lib.docker_service"
 local files = require "local"
 local managers = require "ark.lib.recovery.managers"
 local network_steps = require "ark.lib.network_steps"
@@ -105,7 +105,7 @@ local function start_docker(ctx, world)
   local is_late = network_steps.load_module(ctx, machine, module)
   stop_hung_docker(ctx, machine)
   local with_socket = ctx:fact("has a socket", function() return machine:unit(site.docker.socket) ~= nil end)
-  docker_steps.start(ctx, machine, with_socket)
+  docker_service.start(ctx, machine, with_socket)
   -- A connection to its socket would start it.
   await_answer(ctx, "Docker on " .. machine.name, function()
     return machine:docker_runs() and machine.engine:alive()
@@ -134,7 +134,7 @@ local function containers_of(ctx, world)
 end
 
 local function start_base(ctx, world)
-  local base = docker_steps.base_in_stop_order(world.before)
+  local base = docker_service.base_in_stop_order(world.before)
   for index = #base, 1, -1 do
     local container = base[index]
     if container.is_gone then
@@ -203,18 +203,25 @@ local function run(ctx, p)
   if (p.force == nil) ~= (p.container == nil) or p.force and p.force ~= "restart" then
     ctx:refuse("a base container can only be restarted: give --force restart and --container")
   end
-  power_on(ctx, world)
-  await_answer(ctx, machine.name, function() return machine:answers() end, settings.times.boot)
-  assumptions:require(ctx, world, { "sudo", "host tools" })
-  local is_late = start_docker(ctx, world)
+  local is_late = ctx:section("recovery 2.13", function()
+    power_on(ctx, world)
+    await_answer(ctx, machine.name, function() return machine:answers() end, settings.times.boot)
+    assumptions:require(ctx, world, { "sudo", "host tools" })
+    return start_docker(ctx, world)
+  end)
   local containers = ctx:fact("containers", function() return containers_of(ctx, world) end)
   world.before = { node = machine.name, containers = containers }
-  ctx:group("base", function()
-    start_base(ctx, world)
-    restart_hung(ctx, world, p.container)
-  end)
   local witness = network_steps.witness_after_boot(containers)
-  ctx:group("network", function() check_network(ctx, world, witness, is_late) end)
+  ctx:section("deployment 7.2", {
+    deviation = "The network containers are restarted only if a container does not reach its gateway, or the kernel "
+      .. "module was missing.",
+  }, function()
+    ctx:group("base", function()
+      start_base(ctx, world)
+      restart_hung(ctx, world, p.container)
+    end)
+    ctx:group("network", function() check_network(ctx, world, witness, is_late) end)
+  end)
   ctx:log(machine.name .. " is back; its other containers come next")
   closing.end_recovery(ctx, world, "Docker and the base", {
     owns = function(fault) return fault.procedure == "host" and fault.host == machine.name end,

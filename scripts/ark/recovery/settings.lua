@@ -68,6 +68,8 @@ settings.overload = { cpu = 30, disk = 30, traffic = 100e6 }
 
 -- How often an applier that stops again and again is repaired, until a person has to look.
 settings.replication_repairs = 5
+-- Guide 4.1.3: the value for SET GLOBAL while a replica applies events that its parallel workers have refused.
+settings.slave_parallel_workers = 0
 -- Before the repair of a duplicate key, the tables of its transaction are copied to this schema, on that server alone.
 -- If they have more than `most`, database support has to repair it.
 settings.saved_tables = { schema = "opshost_saved", most = "2GiB" }

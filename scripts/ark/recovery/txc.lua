@@ -28,6 +28,8 @@ return component.define {
   prepare = ask_about_transactions,
   recover = function(ctx, world, container, fault)
     if fault == "hardware" and not container.is_asked_about then ask_about_transactions(ctx, world, container) end
-    revival.revive(ctx, world, container)
+    ctx:section("recovery 1.5", {
+      deviation = "The container is restarted only if its probe fails; --force restart does it in any case.",
+    }, function() revival.revive(ctx, world, container) end)
   end,
 }

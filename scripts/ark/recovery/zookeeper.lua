@@ -70,7 +70,10 @@ return component.define {
   can_be_remade = true,
   of_host = recover_service,
   recover = function(ctx, world, container)
-    if not revival.revive(ctx, world, container, { look = look, settled = look }) then return end
+    local was_broken = ctx:section("recovery 4.3.1", {
+      deviation = "A server that only waits for its quorum is not restarted.",
+    }, function() return revival.revive(ctx, world, container, { look = look, settled = look }) end)
+    if not was_broken then return end
     ctx:log(("the top nodes of %s: %s"):format(container.name, ctx:fact("top nodes of " .. container.name, function()
       return zookeepers.top_nodes(world, container)
     end, { if_unrecorded = "not listed" })))

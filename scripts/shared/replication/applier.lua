@@ -95,7 +95,7 @@ function M.apply_on_one_thread(ctx, policy, server)
       end,
       run = function()
         server.stop()
-        server.set(before.workers.name, 0)
+        server.set(before.workers.name, policy.workers or 0)
         server.start()
         is_started = true
       end,

@@ -25,6 +25,7 @@ local M = {}
 ---@class shared.RepairPolicy  What differs between the libraries
 ---@field times table<"start"|"catch_up"|"in_sync"|"compare", any>
 ---@field repairs integer  the most repairs in one run
+---@field workers integer?  the parallel workers while it applies on one thread; default: 0
 ---@field saved_tables {schema: string, most: string, setting: string}  `setting`: the name of `most`, for a message
 ---@field rows table  parse, compare and checksum of shared.replication.refused_row
 ---@field poll function  shared.patience.look

@@ -15,6 +15,8 @@ local moved_modules = {}
 local WAS_FLAT = { ark = true, hotdb = true, tianqing = true }
 local OF_ARK_MAINTENANCE = { "broker_steps", "container_steps", "database_steps", "docker_steps", "drds_ports",
   "drds_steps", "guards", "network_steps", "site_access", "snapshot" }
+local RENAMED = { ["ark.lib.broker_steps"] = "ark.lib.name_servers",
+  ["ark.lib.docker_steps"] = "ark.lib.docker_service", ["ark.lib.database_steps"] = "ark.lib.control_databases" }
 --- Two modules have the words of each of these names.
 local AMBIGUOUS = { ["mysql_ha.internal.drift"] = "decision.drift", ["mysql_ha.internal.probe"] = "evidence.probe",
   ["mysql_ha.internal.timeouts"] = "checks.timeouts" }
@@ -58,6 +60,7 @@ function moved_modules.present_name(name)
   if not is_built_in or built_in[name] or private.is_exported_copy(name) then return nil end
   local lib, former = library .. ".lib.", AMBIGUOUS[name] or rest:match("^internal%.(.+)")
   local present = lib .. (former or text.find(OF_ARK_MAINTENANCE, name:match("^ark%.maintenance%.(.+)")) or rest)
+  if RENAMED[name] or RENAMED[present] then return RENAMED[name] or RENAMED[present] end
   if built_in[present] and (former or WAS_FLAT[library]) then return present end
   for _, module in ipairs(former and text.keys(built_in) or {}) do
     if text.starts(module, lib) and has_words_of(former, module:sub(#lib + 1)) then return module end

@@ -7,6 +7,9 @@ local function definition(name)
   return require("ark.recovery." .. name)
 end
 
+--- Calls a local function of a procedure. `source`: from products.ark.local_function.
+function drivers.call_local(ctx, source, ...) return assert(load(source))()(ctx, ...) end
+
 function drivers.recover(ctx, name, ...) definition(name).recover(ctx, ...) end
 
 function drivers.prepare_and_recover(ctx, name, world, container, fault)

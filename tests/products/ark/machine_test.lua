@@ -1,7 +1,7 @@
 -- What a machine's processes, its routes and Swarm's answers say.
 local answers = require "ark.lib.answers"
 local container_class = require "ark.lib.container_class"
-local docker_steps = require "ark.lib.docker_steps"
+local docker_service = require "ark.lib.docker_service"
 local machine = require "ark.lib.machine"
 local site = require "ark.site"
 local t = require "testing"
@@ -50,7 +50,7 @@ end)
 test("the base stops with what carries the network last", function()
   local function base(name, why) return { class = "base", name = name, why = why or "", running = true } end
   local names = {}
-  for _, container in ipairs(docker_steps.base_in_stop_order { containers = {
+  for _, container in ipairs(docker_service.base_in_stop_order { containers = {
     base "ovs", base "swarm-manager", base "vlan", base("plugin", "its image has networkplugin in it"),
     { class = "middleware", name = "m" }, base "swarm-agent",
   } }) do

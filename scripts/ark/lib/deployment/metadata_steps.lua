@@ -1,5 +1,5 @@
 -- The control databases of a new site: pairs whose sides replicate from each other, one of them writable.
-local database_steps = require "ark.lib.database_steps"
+local control_databases = require "ark.lib.control_databases"
 local library = require "ark.library"
 local pairs_of_databases = require "ark.lib.pairs"
 local secret = require "ops.secret"
@@ -9,7 +9,7 @@ local survey = require "ark.lib.survey"
 
 local M = {}
 
--- The pairs of a task: a list of {name, sides}, with sides as ark.lib.database_steps has them. The first one is to
+-- The pairs of a task: a list of {name, sides}, with sides as ark.lib.control_databases has them. The first one is to
 -- write.
 local function read_pairs(ctx, scripts)
   local list = {}
@@ -35,7 +35,7 @@ local function look(world, pair)
   local seen = {}
   for i, side in ipairs(pair.sides) do
     local machine = world.of[side.host]
-    local now = machine:docker_runs() and database_steps.look(machine.engine, side) or { container_runs = false }
+    local now = machine:docker_runs() and control_databases.look(machine.engine, side) or { container_runs = false }
     now.host, now.container = side.host, side.container
     seen[i] = now
   end
@@ -121,7 +121,7 @@ local function engine_of(machine)
   end }
 end
 
--- The steps of ark.lib.database_steps for one side of a pair.
+-- The steps of ark.lib.control_databases for one side of a pair.
 local function of_side(world, pair, index)
   local side, other = pair.sides[index], pair.sides[3 - index]
   return { machine = world.of[side.host], swarm = engine_of(world.of[other.host]) }, { pair = pair, side = side,
@@ -153,14 +153,14 @@ end
 local function start_new(ctx, world, pair)
   local writing, its_side = of_side(world, pair, 1)
   local reading, other_side = of_side(world, pair, 2)
-  database_steps.start_server(ctx, writing, its_side)
-  database_steps.start_server(ctx, reading, other_side)
+  control_databases.start_server(ctx, writing, its_side)
+  control_databases.start_server(ctx, reading, other_side)
   ctx:require("both sides have the same databases", function() return have_same_databases(world, pair) end)
   if was_joined(ctx, world, pair) then return await_well(ctx, world, pair) end
   join(ctx, world, pair)
-  database_steps.replicate(ctx, reading, other_side)
-  database_steps.replicate(ctx, writing, its_side)
-  database_steps.open_for_writing(ctx, writing, its_side, false, false)
+  control_databases.replicate(ctx, reading, other_side)
+  control_databases.replicate(ctx, writing, its_side)
+  control_databases.open_for_writing(ctx, writing, its_side, false, false)
 end
 
 local function is_empty(ctx, pair, state)

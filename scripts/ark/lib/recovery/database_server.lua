@@ -11,7 +11,7 @@
 --   run_unlogged(statements)     runs them in one session, without the binary log
 -- What changes something may run twice.
 local answers = require "ark.lib.answers"
-local database_steps = require "ark.lib.database_steps"
+local control_databases = require "ark.lib.control_databases"
 local library = require "ark.library"
 local settings = require "ark.recovery.settings"
 local survey = require "ark.lib.survey"
@@ -27,11 +27,11 @@ M.command = survey.batch_client
 
 --- The server of one side of a control database. Only changes need `world.machine`, which is its machine.
 function M.in_container(world, side)
-  local function run(statement) database_steps.run_sql(world, side.container, statement) end
+  local function run(statement) control_databases.run_sql(world, side.container, statement) end
   return {
     name = side.container,
     side = side,
-    look = function() return database_steps.look(world.swarm, side) end,
+    look = function() return control_databases.look(world.swarm, side) end,
     query = function(sql, timeout)
       return M.rows(world.swarm:container(side.id):read(M.command(sql), { timeout = timeout }).stdout)
     end,

@@ -45,10 +45,14 @@ function M.replace(ctx, world, container, about)
   container.mounts = ctx:fact("its volumes", function() return remake.volumes(ctx, world, container) end)
   require_others(ctx, world, container)
   local grace = container_types.of(container).grace or about.grace or world.grace
-  local kept = remake.make(ctx, world, container, grace, {
+  local data = {
     prepare = about.prepare and function(is_begun) return about.prepare(ctx, world, container, is_begun) end,
     restore = about.restore and function(...) about.restore(ctx, world, container, ...) end,
-  })
+  }
+  local kept = ctx:section("recovery 2.4", {
+    deviation = "The guide deletes the old container first. This keeps it until the new one is healthy, and after a "
+      .. "crash it tries a restart first.",
+  }, function() return remake.make(ctx, world, container, grace, data) end)
   about.recover(ctx, world, container, "hardware")
   if about.after then about.after(ctx, world, container) end
   remake.discard(ctx, world, container, kept)

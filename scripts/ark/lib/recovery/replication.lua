@@ -1,5 +1,5 @@
 -- Makes a server replicate from its partner again: shared.replication.repair, with Ark's settings and its support.
-local database_steps = require "ark.lib.database_steps"
+local control_databases = require "ark.lib.control_databases"
 local pair_evidence = require "ark.lib.pair_evidence"
 local pairs_of_databases = require "ark.lib.pairs"
 local patience = require "ark.lib.patience"
@@ -36,7 +36,7 @@ local function escalate(ctx, server, state, why)
     hook = "ark.support.repair_replication",
     args = { server = server.name, state = state },
     done = function()
-      local both, seen = database_steps.threads(server.look())
+      local both, seen = control_databases.threads(server.look())
       return both, seen
     end,
     timeout = settings.times.catch_up,
@@ -46,15 +46,19 @@ end
 --- Makes a server replicate from its partner. `partner`: the other server; nil if it is dead. `on_delay`: optional,
 --- called as on_delay(why) before a repair or a long wait, and perhaps more than once.
 function M.restore(ctx, server, partner, on_delay)
-  repair.restore(ctx, {
+  local policy = {
     times = { start = site.times.start, in_sync = site.times.in_sync, catch_up = settings.times.catch_up,
       compare = settings.times.compare },
-    repairs = settings.replication_repairs,
+    repairs = settings.replication_repairs, workers = settings.slave_parallel_workers,
     saved_tables = { schema = settings.saved_tables.schema, most = settings.saved_tables.most,
       setting = "saved_tables.most in ark.recovery.settings" },
-    rows = refused_row, poll = patience.look, threads = database_steps.threads,
+    rows = refused_row, poll = patience.look, threads = control_databases.threads,
     require_source = require_source, unequal = unequal, escalate = escalate,
-  }, server, partner, on_delay)
+  }
+  ctx:section("recovery 4.1.3", {
+    deviation = "A duplicate key is replaced only after a question and a copy of its tables. Afterwards "
+      .. "slave_parallel_workers gets its earlier value, and not 16.",
+  }, function() repair.restore(ctx, policy, server, partner, on_delay) end)
 end
 
 return M

@@ -1,11 +1,11 @@
 -- Finds what is broken in services that span hosts, although each of their containers looks well.
 local answers = require "ark.lib.answers"
-local broker_steps = require "ark.lib.broker_steps"
 local container_faults = require "ark.lib.recovery.container_faults"
 local container_types = require "ark.lib.containers.types"
 local domains = require "ark.lib.recovery.domains"
 local drds_ports = require "ark.lib.drds_ports"
 local ensembles = require "ark.lib.ensembles"
+local name_servers = require "ark.lib.name_servers"
 local ops = require "ops"
 local patience = require "ark.lib.patience"
 local settings = require "ark.recovery.settings"
@@ -125,7 +125,7 @@ function M.brokers(world, containers, found)
     found:miss("the registration of the brokers: " .. table.concat(seen.problems, "; "))
   end
   for _, broker in ipairs(#seen.asked > 0 and left or {}) do
-    local doubt = next(broker.addresses) == nil and broker_steps.unclaimed_entry(world)
+    local doubt = next(broker.addresses) == nil and name_servers.unclaimed_entry(world)
     if doubt then
       found:miss(("the registration of %s: %s"):format(broker.name, doubt), broker.host)
     else

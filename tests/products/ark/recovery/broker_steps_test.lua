@@ -1,9 +1,11 @@
 -- A broker comes back in its own time, with name servers that are made up.
 local driver = require "products.driver"
 local fake = require "products.ark.fake_machine"
+local local_function = require "products.ark.local_function"
 local t = require "testing"
 local test = t.test
 
+local CALL, START = "products.ark.drivers.call_local", local_function("maintenance/start.lua", "start_broker")
 local LISTED = "ark-cluster  broker-a  0  10.96.14.33:10911\n"
 
 -- Two name servers, of which each lists what `lists[n]` says, and the broker, whose probe ends with `probe`.
@@ -40,7 +42,7 @@ test("a broker that takes its time to register is not started again", function(s
     if looks == 7 then lists[2] = LISTED end
   end }
   local one = world(lists, { exit_code = 0 })
-  local run = driver.run(site, { "ark.lib.broker_steps.start", one, BROKER }, options)
+  local run = driver.run(site, { CALL, START, one, BROKER }, options)
   t.equal(one.machine.did, { "start broker" })
   t.equal({ run.said, looks }, { { "did start broker", "already probe of broker", "did registration of broker" }, 7 })
 end)
@@ -49,7 +51,7 @@ test("one whose probe fails is started again, with its grace", function(site)
   local probe = { exit_code = 1 }
   local options = { tick = function() probe.exit_code = 0 end }
   local one = world({ LISTED, LISTED }, probe)
-  local run = driver.run(site, { "ark.lib.broker_steps.start", one, BROKER }, options)
+  local run = driver.run(site, { CALL, START, one, BROKER }, options)
   t.equal(one.machine.did, { "start broker", "restart broker 60" })
   t.equal(run.said, { "did start broker", "did probe of broker", "already registration of broker" })
 end)
@@ -59,7 +61,7 @@ test("one that never registers is named, and left as it is", function(site)
     { {}, "no name server lists 10.96.14.33" }, { { LISTED }, "not each name server lists 10.96.14.33" },
   } do
     local one = world(case[1], { exit_code = 0 })
-    local failure = driver.run(site, { "ark.lib.broker_steps.start", one, BROKER }, { fails = "procedure.goal" })
+    local failure = driver.run(site, { CALL, START, one, BROKER }, { fails = "procedure.goal" })
     t.equal({ failure.message, one.machine.did },
       { 'the step "registration of broker" waited; last seen: ' .. case[2], { "start broker" } })
   end

@@ -1,11 +1,14 @@
 -- One side of a control database stops and comes back, with servers that are made up: what no real one does on demand.
-local database_steps = require "ark.lib.database_steps"
+local control_databases = require "ark.lib.control_databases"
 local driver = require "products.driver"
 local fake = require "products.ark.fake_machine"
+local local_function = require "products.ark.local_function"
 local t = require "testing"
 local test = t.test
 
-local START, STOP = "ark.lib.database_steps.start", "ark.lib.database_steps.stop"
+local CALL = "products.ark.drivers.call_local"
+local START = local_function("maintenance/start.lua", "start_side")
+local STOP = local_function("maintenance/stop.lua", "stop_side")
 
 local function said(text) return { exit_code = 0, stdout = text, stderr = "" } end
 local ROLE_AND_REPLICATION =
@@ -77,7 +80,7 @@ end
 test("the side that writes: container, server, replication, both level, writable", function(site)
   local own = { runs = false, role = "RO", lag = 0 }
   local one = world(database(own, "exited"), database { runs = true, role = "RO", threads = true, lag = 0 })
-  local run = driver.run(site, { START, one, of_pair(), true, false })
+  local run = driver.run(site, { CALL, START, one, of_pair(), true, false })
   t.equal(run.said, { "did start own", "did start the server in own", "did replicate in own",
     "already both sides of pair are level", "did make own writable" })
   t.equal(one.machine.did, { "start own", "exec own: myadm start", "exec own: my 3306 -e START SLAVE",
@@ -89,7 +92,7 @@ test("a primary whose partner was opened during the maintenance comes back as it
     local own, of = { runs = false, role = is_known and "RW" or "RO", lag = 0 }, of_pair()
     of.is_replaced = is_known
     local one = world(database(own, "exited"), database { runs = true, role = "RW", threads = true, lag = 0 })
-    driver.run(site, { START, one, of, true, false })
+    driver.run(site, { CALL, START, one, of, true, false })
     t.equal({ own.role, own.threads }, { "RO", true })
   end
 end)
@@ -102,7 +105,7 @@ test("a server that replicates by itself, and is behind, is not opened before it
     seen[#seen + 1] = own.role
   end }
   local one = world(database(own, "exited"), database { runs = true, role = "RO", threads = true, lag = 0 })
-  driver.run(site, { START, one, of_pair(), true, false }, options)
+  driver.run(site, { CALL, START, one, of_pair(), true, false }, options)
   t.equal({ own.lag, own.role, seen }, { 0, "RW", { "RO", "RO", "RO", "RO", "RO", "RO", "RO" } })
   t.equal(one.machine.did, { "start own", "exec own: myadm start", "exec own: my 3306 -e SET GLOBAL read_only = 0" })
 end)
@@ -110,7 +113,7 @@ end)
 test("one that never gets level is not opened", function(site)
   local own = { runs = true, role = "RO", threads = true, lag = 600 }
   local one = world(database(own), database { runs = true, role = "RO", threads = true, lag = 0 })
-  local failure = driver.run(site, { START, one, of_pair(), true, false }, { fails = "procedure.goal" })
+  local failure = driver.run(site, { CALL, START, one, of_pair(), true, false }, { fails = "procedure.goal" })
   t.equal({ failure.message, one.machine.did },
     { 'the step "replicate in own" waited; last seen: 600 s behind', {} })
 end)
@@ -118,7 +121,7 @@ end)
 test("the other side that does not follow holds it back", function(site)
   local own = { runs = true, role = "RO", threads = true, lag = 0 }
   local one = world(database(own), database { runs = true, role = "RO", threads = true, lag = 3 })
-  local failure = driver.run(site, { START, one, of_pair(), true, false }, { fails = "procedure.goal" })
+  local failure = driver.run(site, { CALL, START, one, of_pair(), true, false }, { fails = "procedure.goal" })
   t.equal({ failure.message, one.machine.did },
     { 'the step "both sides of pair are level" waited; last seen: h2/other is not in sync: 3 s behind', {} })
 end)
@@ -126,12 +129,12 @@ end)
 test("a receiver that has just connected knows of no lag: what it has applied counts", function(site)
   local own = { runs = true, role = "RO", threads = true, lag = 0, applied = 97 }
   local options = { tick = function() own.applied = own.applied + 1 end }
-  driver.run(site, { START, world(database(own), database { runs = true, role = "RO", threads = true, lag = 0 }),
+  driver.run(site, { CALL, START, world(database(own), database { runs = true, role = "RO", threads = true, lag = 0 }),
     of_pair(), true, false }, options)
   t.equal({ own.applied, own.role }, { 100, "RW" })
   own.applied, own.role = 97, "RO"
   local one = world(database(own), database { runs = true, role = "RO", threads = true, lag = 0 })
-  t.equal({ database_steps.may_write(one, of_pair(), false, true) },
+  t.equal({ control_databases.may_write(one, of_pair(), false, true) },
     { false, "h1/own is not in sync: it has applied bin.1:97, and h2/other has written bin.1:100" })
 end)
 
@@ -150,7 +153,7 @@ test("whatever breaks between the look and the change holds it back", function(s
     local own = { runs = true, role = "RO", threads = true, lag = 0 }
     local other = { runs = true, role = "RO", threads = true, lag = 0 }
     local one = world(database(own), database(other))
-    local failure = driver.run(site, { START, one, of_pair(), true, false },
+    local failure = driver.run(site, { CALL, START, one, of_pair(), true, false },
       { fails = "procedure.guard", before_change = function() case[1](own, other) end })
     t.equal({ failure.message, own.role, one.machine.did }, {
       'the guard "only one side of pair is writable" does not allow make own writable; seen: ' .. case[2], "RO", {} })
@@ -160,21 +163,21 @@ end)
 test("a plan is not held back by what only a run makes level", function()
   local own = { runs = true, role = "RO", threads = false }
   local one = world(database(own), database { runs = true, role = "RO", threads = true, connecting = true })
-  t.equal({ database_steps.may_write(one, of_pair(), false, false) }, { true, "h2/other is read-only" })
+  t.equal({ control_databases.may_write(one, of_pair(), false, false) }, { true, "h2/other is read-only" })
 end)
 
 test("a dead other side: a person said to go on, and its receiver finds nobody", function(site)
   local own = { runs = true, role = "RO", threads = true, connecting = true }
   local one = world(database(own), database({ runs = false, role = "RO" }))
-  local run = driver.run(site, { START, one, of_pair(), true, true })
+  local run = driver.run(site, { CALL, START, one, of_pair(), true, true })
   t.equal({ own.role, run.said[#run.said] }, { "RW", "did make own writable" })
   own.role = "RO"
-  t.equal({ database_steps.may_write(one, of_pair(), false, false) }, { false, "h2/other does not answer" })
+  t.equal({ control_databases.may_write(one, of_pair(), false, false) }, { false, "h2/other does not answer" })
 end)
 
 test("with a dead other side, the relay log is applied before the server is opened", function(site)
   local own = { runs = true, role = "RO", threads = true, connecting = true, applied = 97 }
-  driver.run(site, { START, world(database(own), database { runs = false }), of_pair(), true, true },
+  driver.run(site, { CALL, START, world(database(own), database { runs = false }), of_pair(), true, true },
     { tick = function() own.applied = own.applied + 1 end })
   t.equal({ own.applied, own.role }, { 100, "RW" })
 end)
@@ -185,7 +188,7 @@ test("both sides on the host: the read-only one first, which finds its partner w
   local one = world(database(own, "exited"), database(other, "exited"), true)
   local pair = of_pair(true)
   local first = { pair = pair.pair, side = pair.other, other = pair.side }
-  local run = driver.run(site, { START, one, first, false, false })
+  local run = driver.run(site, { CALL, START, one, first, false, false })
   t.equal(run.said, { "did start other", "did start the server in other", "did replicate in other" })
   -- It connects once there is somebody, some time after.
   local looks = 0
@@ -193,7 +196,7 @@ test("both sides on the host: the read-only one first, which finds its partner w
     looks = looks + 1
     if looks == 3 then other.connecting, other.lag = false, 0 end
   end
-  local second = driver.run(site, { START, one, pair, true, false }, { tick = tick })
+  local second = driver.run(site, { CALL, START, one, pair, true, false }, { tick = tick })
   t.equal(second.said, { "did start own", "did start the server in own", "did replicate in own",
     "did both sides of pair are level", "did make own writable" })
   t.equal({ own.role, other.role, looks }, { "RW", "RO", 3 })
@@ -204,7 +207,7 @@ end)
 test("the server first, then the container, held back from coming up with Docker", function(site)
   local one = world(database { runs = true, role = "RW", threads = true, lag = 0 },
     database { runs = true, role = "RO", threads = true, lag = 0 })
-  driver.run(site, { STOP, one, of_pair(), false })
+  driver.run(site, { CALL, STOP, one, of_pair(), false })
   t.equal(one.machine.did, { "exec own: myadm stop", "policy of own no", "stop own 30" })
 end)
 
@@ -213,7 +216,7 @@ test("a replica with another source, or one that receives nothing and reports no
     ["it has not applied its primary's changes within 10s"] = { source = "own.example", applied = 90 } } do
     other.runs, other.role, other.threads, other.lag = true, "RO", true, 0
     local one = world(database { runs = true, role = "RW", threads = true, lag = 0 }, database(other))
-    local failure = driver.run(site, { STOP, one, of_pair(), false }, { fails = "procedure.guard" })
+    local failure = driver.run(site, { CALL, STOP, one, of_pair(), false }, { fails = "procedure.guard" })
     t.truthy(failure.message:find(seen, 1, true), failure.message)
     t.equal(one.machine.did, {})
   end
@@ -222,7 +225,7 @@ end)
 test("a stop that ended and left the server: its container is not stopped", function(site)
   local one = world(database { runs = true, role = "RW", threads = true, lag = 0, stuck = true },
     database { runs = true, role = "RO", threads = true, lag = 0 })
-  local failure = driver.run(site, { STOP, one, of_pair(), false }, { fails = "procedure.goal" })
+  local failure = driver.run(site, { CALL, STOP, one, of_pair(), false }, { fails = "procedure.goal" })
   t.equal({ failure.message, one.machine.did },
     { 'the step "stop the server in own" waited; last seen: its server runs', { "exec own: myadm stop" } })
 end)
@@ -230,17 +233,17 @@ end)
 test("a container that is paused holds a server: it is never taken for stopped", function()
   local machine = fake.machine { containers = { own = database({ runs = true, role = "RO" }, "paused"),
     gone = database({}, "exited"), again = database({}, "restarting") } }
-  t.equal({ database_steps.server_runs(machine, "own") }, { true, "paused" })
-  t.equal({ database_steps.server_runs(machine, "again") }, { true, "restarting" })
-  t.equal({ database_steps.server_runs(machine, "gone") }, { false, "exited" })
-  t.equal({ database_steps.server_runs(machine, "none") }, { false, "gone" })
+  t.equal({ control_databases.server_runs(machine, "own") }, { true, "paused" })
+  t.equal({ control_databases.server_runs(machine, "again") }, { true, "restarting" })
+  t.equal({ control_databases.server_runs(machine, "gone") }, { false, "exited" })
+  t.equal({ control_databases.server_runs(machine, "none") }, { false, "gone" })
 end)
 
 test("a server that runs has to tell its role; one that does not run has none to get back", function()
   local function known(server, role)
     local of = of_pair()
     of.side.role = role
-    return { database_steps.role_is_known(world(database(server), database {}), of) }
+    return { control_databases.role_is_known(world(database(server), database {}), of) }
   end
   t.equal(known({ runs = true }, "RO"), { true, "own is RO" })
   t.equal(known({ runs = false }), { true, "own: no server runs in it" })
@@ -253,7 +256,7 @@ test("the other side breaks between the stop of the server and that of its conta
   local function before_change(name)
     if name == "stop" then other.threads, other.errno = false, 1062 end
   end
-  local failure = driver.run(site, { STOP, one, of_pair(), false },
+  local failure = driver.run(site, { CALL, STOP, one, of_pair(), false },
     { fails = "procedure.guard", before_change = before_change })
   t.equal({ failure.message, one.machine.did },
     { 'the guard "the other side of pair carries it" does not allow stop own; seen: h2/other: it does not replicate: '

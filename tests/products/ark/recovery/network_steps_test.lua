@@ -1,13 +1,15 @@
 -- Docker and the network come back in an order: the module, the daemon, the base, and a container that reaches its
 -- gateway before the next one starts. With machines that are made up.
-local docker_steps = require "ark.lib.docker_steps"
+local docker_service = require "ark.lib.docker_service"
 local driver = require "products.driver"
 local fake = require "products.ark.fake_machine"
+local local_function = require "products.ark.local_function"
 local network_steps = require "ark.lib.network_steps"
 local t = require "testing"
 local test = t.test
 
 local ROUTES = { exit_code = 0, stdout = "Iface\tDestination\tGateway\neth0\t00000000\t010E600A\t0003\n", stderr = "" }
+local CALL, STOP = "products.ark.drivers.call_local", local_function("maintenance/stop.lua", "stop_docker")
 local START = "ark.lib.network_steps.start"
 local PING = "ping -c 1 -W 2 10.96.14.1"
 
@@ -91,13 +93,13 @@ end
 
 test("Docker's end: the socket first, then the daemon, and no container is left", function(site)
   local one = world {}
-  local run = driver.run(site, { "ark.lib.docker_steps.stop", one })
+  local run = driver.run(site, { CALL, STOP, one })
   t.equal(one.machine.did, { "stop unit docker.socket", "stop unit docker" })
   t.equal(run.said, { "did stop docker.socket", "did stop docker", "already no container outlives docker" })
 end)
 
 test("a container that outlives the daemon is named", function(site)
-  local failure = driver.run(site, { "ark.lib.docker_steps.stop", world { processes = SHIM } },
+  local failure = driver.run(site, { CALL, STOP, world { processes = SHIM } },
     { fails = "procedure.goal" })
   t.equal(failure.message, 'the step "no container outlives docker" waited; last seen: these still run without Docker: '
     .. "left (process 44)")
@@ -105,9 +107,9 @@ end)
 
 test("with live-restore nothing can be left to Docker's own stop", function()
   local plain, live = fake.machine {}, fake.machine { info = { LiveRestoreEnabled = true } }
-  t.equal({ docker_steps.ends_what_is_left(live, {}) }, { true, "nothing is left to Docker's own stop" })
-  t.equal({ docker_steps.ends_what_is_left(plain, { one = true }) }, { true, "it has no live-restore" })
-  t.equal({ docker_steps.ends_what_is_left(live, { one = true }) },
+  t.equal({ docker_service.ends_what_is_left(live, {}) }, { true, "nothing is left to Docker's own stop" })
+  t.equal({ docker_service.ends_what_is_left(plain, { one = true }) }, { true, "it has no live-restore" })
+  t.equal({ docker_service.ends_what_is_left(live, { one = true }) },
     { false, "Docker has live-restore there, so stopping it leaves the containers running; stop them by hand, or leave "
       .. "--exclude "
       .. "out" })

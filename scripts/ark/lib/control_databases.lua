@@ -1,16 +1,14 @@
--- Steps for one side of a control database. The server is stopped before its container, and gets its old role back.
+-- One side of a control database: its probes, and the steps of maintenance guide 3.4, which recoveries and the
+-- installation use too.
 local answers = require "ark.lib.answers"
-local container_steps = require "ark.lib.container_steps"
 local guards = require "ark.lib.guards"
 local library = require "ark.library"
-local network_steps = require "ark.lib.network_steps"
 local ops = require "ops"
 local pair_evidence = require "ark.lib.pair_evidence"
 local pairs_of_databases = require "ark.lib.pairs"
 local patience = require "ark.lib.patience"
 local relay_log = require "ark.lib.recovery.relay_log"
 local site = require "ark.site"
-local snapshot = require "ark.lib.snapshot"
 local survey = require "ark.lib.survey"
 local sync = require "shared.lib.sync"
 
@@ -72,37 +70,6 @@ function M.survivor(world, of)
     return holds or lag == 0, holds, seen
   end)
   return holds, seen
-end
-
-local function stop_both(ctx, world, name, impact)
-  local container = snapshot.container(world.before, name)
-  ctx:step("stop the server in " .. name, {
-    host = world.machine.name, subject = name,
-    title = "stop MySQL in " .. name,
-    impact = impact,
-    trust_done = true,
-    done = function()
-      local runs, seen = M.server_runs(world.machine, name)
-      return not runs, seen
-    end,
-    run = function()
-      world.machine:container(name):run(library:command "commands.database_stop",
-        { timeout = site.times.database_stop, repeatable = true })
-    end,
-    timeout = site.times.database_stop,
-  })
-  container_steps.hold_back(ctx, world.machine, container)
-  container_steps.stop(ctx, world.machine, container, world.grace)
-end
-
---- Stops the server, then the container, while the other side serves the database. `alone`: do not check the other
---- side. `is_switched`: the other server has become the primary before.
-function M.stop(ctx, world, of, alone, is_switched)
-  local name = of.side.container
-  if alone then return stop_both(ctx, world, name, of.pair.name .. " is down until the host is back") end
-  local impact = of.side.role == "RW" and not is_switched and of.pair.name .. " is read-only until the host is back"
-  ctx:guard("the other side of " .. of.pair.name .. " carries it", function() return M.survivor(world, of) end,
-    function() stop_both(ctx, world, name, impact or nil) end)
 end
 
 -- Start ---------------------------------------------------------------------------------------------------------------
@@ -270,9 +237,6 @@ function M.open_for_writing(ctx, world, of, partner_dead, levelled)
   end)
 end
 
--- If both sides are on this machine, the side that will not write starts first, without its partner.
-local function comes_first(of, writes) return of.other ~= nil and of.other.host == of.side.host and not writes end
-
 --- Makes a side read-only, in case its own options have opened it.
 function M.keep_read_only(ctx, world, of)
   local name = of.side.container
@@ -287,23 +251,10 @@ function M.keep_read_only(ctx, world, of)
   })
 end
 
--- Not recorded: the operator may open the partner while the run is stopped.
-local function is_replaced_meanwhile(ctx, world, of)
-  return of.other and not ctx.planning and M.look(world.swarm, of.other).role == "RW"
+--- Whether the partner of the side on this machine is the only primary.
+function M.is_replaced(world, of)
+  return of.other and M.look(world.swarm, of.other).role == "RW"
     and M.look_here(world, of).role == "RO"
-end
-
---- Brings a side back: container, server, replication. `writes`: make it writable. `partner_dead`: the operator decided
---- to continue although the other side does not answer.
-function M.start(ctx, world, of, writes, partner_dead)
-  network_steps.start(ctx, world, snapshot.container(world.before, of.side.container))
-  M.start_server(ctx, world, of)
-  if of.is_replaced then M.keep_read_only(ctx, world, of) end
-  M.replicate(ctx, world, of, partner_dead or comes_first(of, writes))
-  if not writes or of.is_replaced or is_replaced_meanwhile(ctx, world, of) then return end
-  if partner_dead then M.await_relay_log(ctx, world, of) end
-  local levelled = of.other and not partner_dead and M.await_level(ctx, world, of) or false
-  M.open_for_writing(ctx, world, of, partner_dead, levelled)
 end
 
 return M

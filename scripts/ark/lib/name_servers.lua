@@ -1,9 +1,6 @@
--- Steps for a message broker. It needs enough time to write its messages to disk, and another broker of its group has
--- to run meanwhile.
+-- What the name servers know about a message broker.
 local addresses = require "ark.lib.addresses"
-local container_steps = require "ark.lib.container_steps"
 local guards = require "ark.lib.guards"
-local network_steps = require "ark.lib.network_steps"
 local site = require "ark.site"
 local survey = require "ark.lib.survey"
 
@@ -45,17 +42,6 @@ function M.other_is_listed(world, container)
   return guards.other_broker(world.before.brokers, now.brokers, container.address)
 end
 
-function M.stop(ctx, world, container)
-  local name = "another broker of the group of " .. container.name .. " stays"
-  ctx:guard(name, function() return M.other_is_listed(world, container) end, function()
-    container_steps.hold_back(ctx, world.machine, container)
-    container_steps.stop(ctx, world.machine, container, world.mq_grace, function()
-      local entry, is_known = M.entry_of(world, container)
-      return is_known and not entry, is_known and "the brokers the name servers list" or "no name server can be queried"
-    end)
-  end)
-end
-
 --- Waits until every name server lists a broker. Only waits: a broker registers with each in turn, and a restart would
 --- not speed that up.
 function M.await_registration(ctx, world, container)
@@ -66,13 +52,6 @@ function M.await_registration(ctx, world, container)
     end
     return entry.everywhere, (entry.everywhere and "each" or "not each") .. " name server lists " .. container.address
   end, { timeout = site.times.start, recheck = false })
-end
-
---- Done when its probe succeeds and every name server lists it.
-function M.start(ctx, world, container)
-  network_steps.start(ctx, world, container)
-  container_steps.await_well(ctx, world.machine, container, world.mq_grace)
-  M.await_registration(ctx, world, container)
 end
 
 return M
