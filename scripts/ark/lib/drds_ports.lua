@@ -11,8 +11,7 @@ local CANNOT_TELL = 125
 
 --- "3306 and 3406"
 function M.words()
-  local words = {}
-  for _, port in ipairs(site.drds_ports) do words[#words + 1] = tostring(port) end
+  local words = ops.list.map(site.drds_ports, function(port) return tostring(port) end)
   return table.concat(words, " and ")
 end
 
@@ -46,8 +45,7 @@ local function find_lookers(world)
 end
 
 local function is_open(world, looker, address, port)
-  local command = {}
-  for _, word in ipairs(site.commands.connect) do command[#command + 1] = word end
+  local command = { unpack(site.commands.connect) }
   command[#command + 1], command[#command + 2] = address, tostring(port)
   local result = survey.ask(world.swarm, looker, command)
   if not result or result.exit_code >= CANNOT_TELL then return nil end

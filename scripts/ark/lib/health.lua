@@ -42,8 +42,7 @@ local NOT_FOUND = 127
 
 -- The result of a probe that connects to a port.
 local function probe_port(handle, port)
-  local command = {}
-  for _, word in ipairs(site.commands.connect) do command[#command + 1] = word end
+  local command = { unpack(site.commands.connect) }
   command[#command + 1], command[#command + 2] = "127.0.0.1", port
   local result = container_command.read(handle, command)
   local is_unknown = result.exit_code >= CANNOT_TELL

@@ -66,8 +66,7 @@ function M.reaches_gateway(machine, container)
   local gateway, is_unknown = answers.gateway(routes.stdout)
   if is_unknown then return false, container.name .. ": " .. answers.unexpected(site.commands.routes, routes), true end
   if not gateway then return false, container.name .. " has no default route" end
-  local command = {}
-  for _, word in ipairs(site.commands.ping) do command[#command + 1] = word end
+  local command = { unpack(site.commands.ping) }
   command[#command + 1] = gateway
   local result, why = machine:ask(container.name, command, { accept = "any" })
   if result and result.exit_code == 0 then return true, container.name .. " pings its gateway " .. gateway end

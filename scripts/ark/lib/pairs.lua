@@ -1,5 +1,6 @@
 -- The definition of a healthy database pair, for ark.facts, ark.recover and the guards: both servers answer, exactly
 -- one is writable, and each replicates from the other and is in sync. ark.lib.pair_evidence reads what a status lacks.
+local ops = require "ops"
 local site = require "ark.site"
 local sync = require "shared.lib.sync"
 
@@ -45,11 +46,7 @@ function M.side_problem(side, partner)
 end
 
 local function with_role(sides, role)
-  local found = {}
-  for _, side in ipairs(sides) do
-    if side.role == role then found[#found + 1] = side end
-  end
-  return found
+  return ops.list.filter(sides, function(side) return side.role == role end)
 end
 
 -- "No side is writable" is only certain if both roles are known.

@@ -17,11 +17,9 @@ function M.policy(document)
 end
 
 local function mounts(document)
-  local list = {}
-  for _, mount in ipairs(document.Mounts or {}) do
-    list[#list + 1] = (mount.Source or "") .. ":" .. (mount.Destination or "")
-  end
-  return list
+  return ops.list.map(document.Mounts or {}, function(mount)
+    return (mount.Source or "") .. ":" .. (mount.Destination or "")
+  end)
 end
 
 -- The address in each network; "" for one that does not run, and of which a list does not name the networks.
@@ -57,11 +55,9 @@ local function node_of(nodes, machine)
 end
 
 local function nodes_of_drds(containers)
-  local nodes = {}
-  for _, container in ipairs(survey.select(containers, { class = "drds_server", running = true })) do
-    nodes[#nodes + 1] = container.host .. "/" .. container.name
-  end
-  return nodes
+  return ops.list.map(survey.select(containers, { class = "drds_server", running = true }), function(container)
+    return container.host .. "/" .. container.name
+  end)
 end
 
 local function of_machine(machine)
@@ -176,9 +172,7 @@ function M.container(snapshot, name) return survey.select(snapshot.containers, {
 
 --- The names of all containers.
 function M.names(snapshot)
-  local names = {}
-  for index, container in ipairs(snapshot.containers) do names[index] = container.name end
-  return names
+  return ops.list.map(snapshot.containers, function(container) return container.name end)
 end
 
 local ROLE_ORDER = { RO = 1, RW = 2 }

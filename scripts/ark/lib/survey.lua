@@ -75,8 +75,7 @@ end
 
 --- The command that runs a SQL statement in a database's container.
 function M.client(statement)
-  local words = {}
-  for _, word in ipairs(site.commands.database_client) do words[#words + 1] = word end
+  local words = { unpack(site.commands.database_client) }
   words[#words + 1] = "-e"
   words[#words + 1] = statement
   return words

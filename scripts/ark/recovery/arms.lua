@@ -11,8 +11,7 @@ local starting = require "ark.lib.containers.starting"
 -- Consoles ------------------------------------------------------------------------------------------------------------
 
 local function with(command, name)
-  local words = {}
-  for _, word in ipairs(command) do words[#words + 1] = word end
+  local words = { unpack(command) }
   words[#words + 1] = name
   return words
 end

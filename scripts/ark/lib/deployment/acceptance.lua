@@ -36,8 +36,7 @@ end
 
 --- Waits until the site is well.
 function M.await(ctx, world)
-  local machines = {}
-  for index, host in ipairs(world.hosts) do machines[index] = world.of[host.name] end
+  local machines = ops.list.map(world.hosts, function(host) return world.of[host.name] end)
   ctx:wait("the site is well", function()
     local problems, failure = ops.try(function() return look(engines.open(machines)) end, { "docker.*", "zk.*" })
     if failure then return false, failure.message end

@@ -1,4 +1,5 @@
 -- The run scripts of the base, made from the settings of the site.
+local ops = require "ops"
 local run_scripts = require "ark.lib.run_scripts"
 local site = require "ark.deployment.site"
 
@@ -17,10 +18,7 @@ end
 --- without a registry; `registry`: the name under which the hosts know it.
 function M.image(wanted, images, registry)
   if M.registry_of(wanted) then return wanted end
-  local found = {}
-  for _, image in ipairs(images) do
-    if image:find(wanted, 1, true) then found[#found + 1] = image end
-  end
+  local found = ops.list.filter(images, function(image) return image:find(wanted, 1, true) end)
   if #found == 1 then return registry .. "/" .. found[1] end
   return nil, #found == 0 and "no package has an image whose name contains " .. wanted
     or ("several images have %s in their names: %s"):format(wanted, table.concat(found, ", "))
@@ -40,11 +38,9 @@ local function script_of(entry, host, words)
 end
 
 local function entries_for(mode)
-  local entries = {}
-  for _, entry in ipairs(site.base_containers) do
-    if not entry.mode or entry.mode == (mode or "physical") then entries[#entries + 1] = entry end
-  end
-  return entries
+  return ops.list.filter(site.base_containers, function(entry)
+    return not entry.mode or entry.mode == (mode or "physical")
+  end)
 end
 
 --- The run scripts of the base: a list as `ark.lib.deployment.task` has them, in the order of their start; and a list

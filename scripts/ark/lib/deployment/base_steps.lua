@@ -6,17 +6,14 @@ local boot_steps = require "ark.lib.deployment.boot_steps"
 local library = require "ark.library"
 local maker = require "ark.lib.deployment.container_maker"
 local network_steps = require "ark.lib.network_steps"
+local ops = require "ops"
 local settings = require "ark.deployment.site"
 local site = require "ark.site"
 
 local M = {}
 
 local function of_host(scripts, name, is_wanted)
-  local list = {}
-  for _, script in ipairs(scripts) do
-    if script.host == name and is_wanted(script) then list[#list + 1] = script end
-  end
-  return list
+  return ops.list.filter(scripts, function(script) return script.host == name and is_wanted(script) end)
 end
 
 local function is_saved(script) return script.saved ~= nil end

@@ -1,4 +1,5 @@
 -- What a check of the environment has found: judges a site by the requirements, and shows them with the hosts across.
+local ops = require "ops"
 local requirements = require "ark.lib.deployment.requirements"
 
 local M = {}
@@ -45,8 +46,7 @@ end
 local function columns_of(rows, hosts)
   local columns, by_text = {}, {}
   for j, host in ipairs(hosts) do
-    local texts = {}
-    for i, row in ipairs(rows) do texts[i] = cell_text(row.cells[j]) end
+    local texts = ops.list.map(rows, function(row) return cell_text(row.cells[j]) end)
     local text = table.concat(texts, "\n")
     if not by_text[text] then
       by_text[text] = { index = j, names = {} }
@@ -99,8 +99,7 @@ end
 
 --- The names of hosts by their indexes, as one text. `most`: how many at least are named; default is all.
 function M.each_name(hosts, indexes, most)
-  local names = {}
-  for i, j in ipairs(indexes) do names[i] = hosts[j].name end
+  local names = ops.list.map(indexes, function(j) return hosts[j].name end)
   return names_text(names, most or #names)
 end
 

@@ -6,6 +6,7 @@ local library = require "ark.library"
 local maker = require "ark.lib.deployment.container_maker"
 local metadata_steps = require "ark.lib.deployment.metadata_steps"
 local network_check = require "ark.lib.deployment.network_check"
+local ops = require "ops"
 local settings = require "ark.deployment.site"
 local site = require "ark.site"
 local version = require "ops.version"
@@ -40,11 +41,7 @@ function M.parts(scripts, release)
 end
 
 local function of_host(scripts, host)
-  local list = {}
-  for _, script in ipairs(scripts) do
-    if script.host == host.name then list[#list + 1] = script end
-  end
-  return list
+  return ops.list.filter(scripts, function(script) return script.host == host.name end)
 end
 
 -- Calls fn(machine, script) for all scripts, on all hosts at the same time, several on each.

@@ -106,8 +106,7 @@ local function keys_of(parameter, file, taken)
 end
 
 local function names_of(properties)
-  local names = {}
-  for i, property in ipairs(properties) do names[i] = property.name end
+  local names = ops.list.map(properties, function(property) return property.name end)
   return table.concat(names, ", ")
 end
 

@@ -1,4 +1,5 @@
 -- Reads ark.properties and all that is wrong with it, of this machine or of the client host.
+local ops = require "ops"
 local parameters = require "ark.lib.deployment.parameters"
 local properties_file = require "ark.lib.deployment.properties_file"
 local site = require "ark.deployment.site"
@@ -20,15 +21,12 @@ end
 local function line_of(note) return (note.line and "line " .. note.line .. ": " or "") .. note.text end
 
 local function lines_of(notes)
-  local lines = {}
-  for i, note in ipairs(notes) do lines[i] = line_of(note) end
-  return lines
+  return ops.list.map(notes, function(note) return line_of(note) end)
 end
 
 -- What is missing or wrong in a file: a list of {line, text} in the order of the lines; what is missing comes last.
 local function problems_of(file, rows)
-  local list = {}
-  for _, problem in ipairs(file.problems) do list[#list + 1] = problem end
+  local list = { unpack(file.problems) }
   for _, row in ipairs(rows) do
     if row.problem then
       local name = row.key and ("%s (%s)"):format(row.parameter, row.key) or row.parameter

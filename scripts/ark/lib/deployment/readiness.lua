@@ -2,6 +2,7 @@
 -- first change, the rest is corrected.
 local findings = require "ark.lib.deployment.findings"
 local fixes = require "ark.lib.deployment.fixes"
+local ops = require "ops"
 local requirements = require "ark.lib.deployment.requirements"
 local survey = require "ark.lib.deployment.survey"
 
@@ -9,10 +10,9 @@ local M = {}
 
 -- Failures that count: texts as `findings.failures` has them. `is_wanted(requirement)`: which.
 local function failures(world, accepted, is_wanted)
-  local rows = {}
-  for _, row in ipairs(findings.judge(world)) do
-    if not accepted[row.requirement.number] and is_wanted(row.requirement) then rows[#rows + 1] = row end
-  end
+  local rows = ops.list.filter(findings.judge(world), function(row)
+    return not accepted[row.requirement.number] and is_wanted(row.requirement)
+  end)
   return findings.failures(rows, world.hosts)
 end
 
@@ -61,10 +61,7 @@ end
 
 --- Corrects what opshost can, and looks at the hosts again. `found`: from M.require_hosts.
 function M.correct(ctx, sorted, found, accepted)
-  local rows = {}
-  for _, row in ipairs(findings.judge(found)) do
-    if not accepted[row.requirement.number] then rows[#rows + 1] = row end
-  end
+  local rows = ops.list.filter(findings.judge(found), function(row) return not accepted[row.requirement.number] end)
   fixes.run(ctx, sorted, found, rows)
   ctx:require("the hosts are as required", function() return M.are_met(sorted, found.about, accepted) end)
 end

@@ -123,10 +123,7 @@ local function vlan(host, world)
   if not host.seen.has_ping then return "ask", "the host has no ping" end
   if not host.seen.reaches_gateway then return "fail", gateway .. " does not answer" end
   if not world.others.used then return "ask", "the VLAN has too many addresses to check them all" end
-  local used = {}
-  for _, address in ipairs(world.others.used) do
-    if address ~= gateway then used[#used + 1] = address end
-  end
+  local used = ops.list.filter(world.others.used, function(address) return address ~= gateway end)
   if #used > 0 then return "fail", table.concat(used, ", ") .. (#used == 1 and " is" or " are") .. " in use" end
   return "ask", "no other address answers a ping, but some machines ignore pings"
 end

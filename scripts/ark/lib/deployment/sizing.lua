@@ -2,6 +2,7 @@
 -- of any product counts once, the service machines of all products are added. That gives the printed numbers of
 -- physical combinations. The numbers of virtual combinations follow no rule.
 local data = require "data"
+local ops = require "ops"
 local tables = require "ark.lib.deployment.resource_tables"
 
 local M = {}
@@ -18,11 +19,7 @@ function M.products(names)
     if not known[product] then return nil, name end
     chosen[product] = true
   end
-  local list = {}
-  for _, product in ipairs(tables.products) do
-    if chosen[product] then list[#list + 1] = product end
-  end
-  return list
+  return ops.list.filter(tables.products, function(product) return chosen[product] end)
 end
 
 local function add(plan, class, count, purpose)

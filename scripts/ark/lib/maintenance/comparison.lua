@@ -13,11 +13,9 @@ end
 
 -- Excluded, because the console may bring DRDS nodes back under another name.
 local function expected(world)
-  local list = {}
-  for _, container in ipairs(world.before.containers) do
-    if container.running and container.class ~= "drds_server" then list[#list + 1] = container end
-  end
-  return list
+  return ops.list.filter(world.before.containers, function(container)
+    return container.running and container.class ~= "drds_server"
+  end)
 end
 
 function M.containers(world)

@@ -213,8 +213,7 @@ local function check_listing(world, found, pair, platform)
   local writers = {}
   for _, one in ipairs(pair) do writers[#writers + 1] = one.side and one.side.role == "RW" and one.instance or nil end
   if #writers ~= 1 then return end
-  local listed = {}
-  for index, one in ipairs(pair) do listed[index] = one.instance end
+  local listed = ops.list.map(pair, function(one) return one.instance end)
   if not instances.listing_problem(listed, writers[1]) then return end
   platform.listed = nil
   local problem = instances.listing_problem(instances.list(world, platform), writers[1])

@@ -72,8 +72,7 @@ end
 
 --- The command that prints the metrics of the last days.
 function M.command(days)
-  local command = {}
-  for _, word in ipairs(settings.commands.metrics) do command[#command + 1] = word end
+  local command = { unpack(settings.commands.metrics) }
   command[#command + 1] = tostring(days)
   return command
 end

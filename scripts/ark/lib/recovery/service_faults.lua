@@ -70,10 +70,7 @@ local ASKED = { [site.components.name_server] = true, [settings.components.dncs]
 
 --- The probes of all other servers.
 function M.failing(world, containers, found)
-  local others = {}
-  for _, container in ipairs(containers) do
-    if not ASKED[container.component] then others[#others + 1] = container end
-  end
+  local others = ops.list.filter(containers, function(container) return not ASKED[container.component] end)
   container_faults.failing(world, others, found)
 end
 
