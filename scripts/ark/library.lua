@@ -3,7 +3,6 @@ return require("ops.library").define {
   oldest_run = "0.7.0",
   settings_files = { ark = "ark.site", ["ark.recovery"] = "ark.recovery.settings",
     ["ark.deployment"] = "ark.deployment.site" },
-  settings_warnings = "ark.lib.checks.settings",
   settings_errors = "ark.lib.checks.setting_errors",
   assumptions = "ark.lib.assumptions",
   checks = "health checks that get a container, and run wherever its probe runs",

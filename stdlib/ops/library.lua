@@ -32,8 +32,8 @@ module.record("LibraryDefinition", "A library", {
     .. " the defaults" },
   { "settings_warnings", "string", "a module whose function warnings(name, defaults) returns a list of texts about"
     .. " settings that a site has changed; `opshost check`, plans and runs print them" },
-  { "settings_errors", "string", "a module whose function errors(name) returns a list of texts about changed settings"
-    .. " that cannot work; `opshost check` fails, and plans and new runs are refused" },
+  { "settings_errors", "string", "a module whose function errors(name, defaults) returns a list of texts about changed"
+    .. " settings that cannot work; `opshost check` fails, and plans and new runs are refused" },
   { "hooks", "any", '"NAME.HOOK" -> what the function with this name in `hooks` of site.lua does, and what it gets' },
   { "checks", "string", "what the functions in `checks.NAME` of site.lua do; without it, site.lua must have none" },
   { "assumptions", "string", "the module that returns its `ops.doctor.declare(...)`, for help" },

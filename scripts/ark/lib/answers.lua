@@ -164,14 +164,6 @@ function M.swarm_nodes(info)
   return nodes
 end
 
---- "HOST:PORT" of the leading manager, as reported by another one; nil: the manager itself leads.
-function M.primary_manager(info)
-  for _, row in ipairs(info.SystemStatus or info.DriverStatus or {}) do
-    if row[1] == "Primary" then return row[2] end
-  end
-  return nil
-end
-
 -- /proc/net/route has addresses as numbers in the byte order of the machine.
 local function address_of(hex)
   local bytes = {}

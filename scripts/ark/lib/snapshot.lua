@@ -1,7 +1,6 @@
 -- The state of a site before a machine is stopped: what the stop must not affect elsewhere, and what the start has to
 -- restore. Plain data, because it is stored in the journal.
 local addresses = require "ark.lib.addresses"
-local answers = require "ark.lib.answers"
 local ops = require "ops"
 local site = require "ark.site"
 local survey = require "ark.lib.survey"
@@ -68,7 +67,7 @@ local function of_machine(machine)
   }
 end
 
---- Returns {node, machine, primary_manager, containers, databases, brokers, managers, ensembles, drds}. `containers`
+--- Returns {node, machine, containers, databases, brokers, managers, ensembles, drds}. `containers`
 --- has only those of the machine; the other fields describe the whole site.
 function M.take(swarm, machine)
   local node, listed = node_of(survey.hosts(swarm), machine), {}
@@ -82,7 +81,7 @@ function M.take(swarm, machine)
   local containers = {}
   for index in ipairs(of_node) do containers[index] = looks[index].value end
   return {
-    node = node, machine = of_machine(machine), primary_manager = answers.primary_manager(swarm:info()),
+    node = node, machine = of_machine(machine),
     containers = containers, databases = found.databases, brokers = found.brokers.brokers, managers = found.managers,
     ensembles = require("ark.lib.ensembles").read(swarm, found), drds = nodes_of_drds(found.containers),
   }

@@ -104,7 +104,7 @@ local function middleware(world)
 end
 
 -- Chooses the test container for the network: the first in the order of the start that has an address of its own.
-local function choose_witness(ctx, world)
+local function choose_witness(world)
   local order, by_part = {}, { middleware = middleware(world), brokers = {}, databases = {} }
   for _, broker in ipairs(snapshot.of_class(world.before, "broker")) do
     if broker.running then table.insert(by_part.brokers, broker) end
@@ -117,9 +117,6 @@ local function choose_witness(ctx, world)
     for _, container in ipairs(by_part[part] or {}) do order[#order + 1] = container end
   end
   world.witness = network_steps.witness(order)
-  if not world.witness then
-    ctx:log("no container of " .. world.machine.name .. " has an address of its own: the gateway is not checked")
-  end
 end
 
 -- 3.2, 3.3: the base, the middleware and the brokers ------------------------------------------------------------------
@@ -289,7 +286,7 @@ local function run(ctx, p)
   world.machine:know(snapshot.names(world.before))
 
   world.order = part_order.of_run(ctx, "start_order")
-  choose_witness(ctx, world)
+  choose_witness(world)
 
   for _, part in ipairs(world.order) do ctx:group(part, function() start_part(ctx, world, part, stop.drained) end) end
   local last_line = ctx:section("maintenance 3.5", {

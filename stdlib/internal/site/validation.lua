@@ -235,7 +235,8 @@ function validation.settings()
     local problems = settings.loaded[library].problems
     if problems[1] then error(native.new_error("script.site", table.concat(problems, "\n  ")), 0) end
     local definition = assert(registry.section(library)).library.definition
-    local errors = definition.settings_errors and native.globals.require(definition.settings_errors).errors(library)
+    local errors = definition.settings_errors
+      and native.globals.require(definition.settings_errors).errors(library, settings.loaded[library].defaults)
     if errors and errors[1] then
       local place = (file.settings or {})[library] and ("%s: in settings.%s,"):format(file.path, library)
         or settings.loaded[library].copy .. ":"

@@ -72,6 +72,7 @@ while read -r file module; do
 done <<'END'
 ark/guards.lua ark.lib.guards
 ark/maintenance/snapshot.lua ark.lib.snapshot
+ark/lib/database_steps.lua ark.lib.control_databases
 everyday/internal/compose_tag.lua everyday.lib.compose.tag
 shared/internal/sync.lua shared.lib.sync
 END

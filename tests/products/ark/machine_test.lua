@@ -41,12 +41,6 @@ test("the gateway of /proc/net/route", function()
   t.equal(answers.gateway(head .. "eth0\t000E600A\t00000000\t0001\n"), nil)
 end)
 
-test("the manager that leads", function()
-  t.equal(answers.primary_manager { SystemStatus = { { "Role", "replica" }, { "Primary", "10.0.0.1:4000" } } },
-    "10.0.0.1:4000")
-  t.equal(answers.primary_manager { SystemStatus = { { "Role", "primary" } } }, nil)
-end)
-
 test("the base stops with what carries the network last", function()
   local function base(name, why) return { class = "base", name = name, why = why or "", running = true } end
   local names = {}

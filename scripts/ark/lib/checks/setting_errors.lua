@@ -1,4 +1,5 @@
 -- Finds settings that have the right type, but cannot work.
+local kinds = require "ark.lib.recovery.kinds"
 local ops = require "ops"
 local part_order = require "ark.lib.maintenance.part_order"
 local settings = require "ark.recovery.settings"
@@ -46,9 +47,31 @@ local function field_problem(component, field, declared)
   return nil
 end
 
+--- The list `recoveries` is replaced as a whole, and the first entry that matches counts. An entry that names the same
+--- component or class replaces a built-in one on purpose.
+---@param defaults table
+---@return string?
+local function hidden_recoveries(defaults)
+  local hidden = {}
+  for _, entry in ipairs(defaults.recoveries) do
+    for _, name in ipairs(entry.components or { entry.class ~= "business_database" and entry.class or nil }) do
+      local procedure, _, own = kinds.of({ class = entry.class or "middleware", component = name })
+      local is_named = own and (own.components or own.class == name)
+      if procedure ~= entry.procedure and not is_named then
+        hidden[#hidden + 1] = ("%s (%s instead of %s)"):format(name, procedure, entry.procedure)
+      end
+    end
+  end
+  return hidden[1] and ("the setting `recoveries` of ark.recovery hides built-in recoveries: %s. The list is replaced "
+    .. "as a whole, and its first matching entry counts. Copy the entries from `opshost help ark.recovery.settings`, "
+    .. "and add yours before the last one"):format(table.concat(hidden, ", "))
+end
+
 ---@param section string
+---@param defaults table
 ---@return string[]
-function M.errors(section)
+function M.errors(section, defaults)
+  if section == "ark.recovery" then return { hidden_recoveries(defaults) } end
   if section ~= "ark" then return {} end
   local errors = part_order.problems("stop_order")
   for _, problem in ipairs(part_order.problems("start_order")) do errors[#errors + 1] = problem end

@@ -1,5 +1,4 @@
 -- Finds settings that name something which does not exist. A procedure would skip that part in silence.
-local kinds = require "ark.lib.recovery.kinds"
 local ops = require "ops"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
@@ -50,34 +49,6 @@ function M.recoveries()
     end
   end
   return true, ""
-end
-
---- The list `recoveries` is replaced as a whole, and the first entry that matches counts. An entry that names the same
---- component or class replaces a built-in one on purpose.
----@param defaults table
----@return string? warning
-local function hidden_recoveries(defaults)
-  local hidden = {}
-  for _, entry in ipairs(defaults.recoveries) do
-    for _, name in ipairs(entry.components or { entry.class ~= "business_database" and entry.class or nil }) do
-      local procedure, _, own = kinds.of({ class = entry.class or "middleware", component = name })
-      local is_named = own and (own.components or own.class == name)
-      if procedure ~= entry.procedure and not is_named then
-        hidden[#hidden + 1] = ("%s (%s instead of %s)"):format(name, procedure, entry.procedure)
-      end
-    end
-  end
-  return hidden[1] and ("the setting `recoveries` of ark.recovery hides built-in recoveries: %s. The list is replaced "
-    .. "as a whole, and its first matching entry counts. Copy the entries from `opshost help ark.recovery.settings`, "
-    .. "and add yours before the last one"):format(table.concat(hidden, ", "))
-end
-
---- What a site has changed about its recoveries, with an effect that it probably does not intend.
----@param section string
----@param defaults table
----@return string[]
-function M.warnings(section, defaults)
-  return section == "ark.recovery" and { hidden_recoveries(defaults) } or {}
 end
 
 return M

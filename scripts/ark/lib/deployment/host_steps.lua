@@ -57,12 +57,10 @@ local function set_time(ctx, machine, server)
     for _, one in ipairs(settings.time_services) do
       if machine.ssh:exists(one.file) then return one end
     end
-    return {}
+    ctx:fail(machine.name .. " has none of the `time_services` of ark.deployment; install chrony there, then resume")
   end)
-  if not found.unit then
-    ctx:log(machine.name .. " has no time synchronisation service; install chrony there")
-    return
-  end
+  -- A run of 0.7.0 may have recorded that there is none.
+  if not found.unit then return end
   ctx:step("time from " .. server, {
     done = function()
       local state = machine:unit(found.unit)

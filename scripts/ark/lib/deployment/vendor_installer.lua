@@ -92,6 +92,7 @@ local function read_properties(ctx, world)
   -- vlan_id is one of the keys that the guide prints.
   local mode = virtual_mode.is_meant(found.values.mode) and "virtual" or found.values["VLAN id"] and "physical" or nil
   found = properties_check.read(place, world.folder, mode or "virtual", world.client.name)
+  for _, warning in ipairs(found.warnings) do ctx:log(warning) end
   if #found.problems > 0 then
     ctx:log("opshost guesses most keys, so the installer may accept this: " .. properties_check.problem_text(found))
   end

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# A site's `recoveries` replaces the whole list. What it hides by mistake gives a warning.
+# A site's `recoveries` replaces the whole list. What it hides by mistake is refused.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 
-# check LUA: the statement edits `list`, which has the built-in entries.
+# check LUA [EXIT_CODE]: the statement edits `list`, which has the built-in entries.
 check() {
   {
     sed -n '/^settings.recoveries = {/,/^}/p' "$OPSHOST_SOURCE/scripts/ark/recovery/settings.lua" |
@@ -12,11 +12,11 @@ check() {
     echo 'return { settings = { ark = { recovery = { recoveries = list } } } }'
   } >site.lua
   run check site.lua
-  exits 0 "$1"
+  exits "${2:-1}" "$1"
 }
 hidden() { sed -n 's/.*hides built-in recoveries: \(.*\)\. The list is replaced.*/\1/p' "$TMPDIR/stderr"; }
 
-check 'table.insert(list, 1, { procedure = "container", components = { "orders", "csb-broker" } })'
+check 'table.insert(list, 1, { procedure = "container", components = { "orders", "csb-broker" } })' 0
 same "an entry that names its components" "" "$(hidden)"
 check 'table.remove(list, 2)'
 same "a missing entry" "database (container instead of control_database)" "$(hidden)"
