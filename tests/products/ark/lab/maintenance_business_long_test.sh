@@ -30,8 +30,8 @@ holds "it has asked Butler" grep -q 'Butler: done' <("$OPSHOST" show last)
 same "writable servers of 3701" 1 "$(for host in ark1 ark2; do
   on_machine "$host" my 3701 -N -B -e 'SELECT @@read_only'
 done | grep -c 0)"
-same "the old primary is a replica with the new row" $'1\t1' \
-  "$(sql ark1 ${pair}_1 'SELECT @@read_only, COUNT(*) FROM lab.note WHERE id = 79')"
+same "the old primary is a replica with the new row" $'1\n1' \
+  "$(sql ark1 ${pair}_1 'SELECT @@read_only; SELECT COUNT(*) FROM lab.note WHERE id = 79')"
 sql ark2 ${pair}_2 "DELETE FROM lab.note WHERE id = 79; SET GLOBAL read_only = 1"
 sql ark1 ${pair}_1 "SET GLOBAL read_only = 0"
 
