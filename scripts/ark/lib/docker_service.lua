@@ -6,6 +6,8 @@ local survey = require "ark.lib.survey"
 
 local M = {}
 
+---@param container table
+---@return integer
 local function place_in_order(container)
   local text = container.name .. " " .. (container.why or "")
   for index, word in ipairs(site.base_stop_order) do
@@ -15,6 +17,8 @@ local function place_in_order(container)
 end
 
 --- The base containers in the order of their stop: those that provide the network last.
+---@param before table
+---@return table[]
 function M.base_in_stop_order(before)
   local base = snapshot.of_class(before, "base")
   local place = {}
@@ -24,6 +28,8 @@ function M.base_in_stop_order(before)
 end
 
 --- Whether no container has survived the daemon, as they do with live-restore.
+---@param world any
+---@return boolean, string
 function M.no_process_is_left(world)
   local left = {}
   for _, shim in ipairs(world.machine:shims()) do
@@ -38,6 +44,9 @@ function M.no_process_is_left(world)
 end
 
 --- Whether stopping Docker also stops the excluded containers. With live-restore it does not.
+---@param machine any
+---@param excluded table<string, boolean>
+---@return boolean, string
 function M.ends_what_is_left(machine, excluded)
   if next(excluded) == nil then return true, "nothing is left to Docker's own stop" end
   if not machine:docker_runs() then return true, "Docker is stopped" end
@@ -47,6 +56,9 @@ function M.ends_what_is_left(machine, excluded)
 end
 
 --- Whether no container of the machine runs, except excluded ones.
+---@param machine any
+---@param excluded table<string, boolean>
+---@return boolean, string
 function M.nothing_runs(machine, excluded)
   if not machine:docker_runs() then return true, "Docker is stopped" end
   local running = {}
@@ -59,6 +71,9 @@ function M.nothing_runs(machine, excluded)
 end
 
 --- Starts Docker. `with_socket`: also start its socket, which was active before.
+---@param ctx any
+---@param machine any
+---@param with_socket boolean?
 function M.start(ctx, machine, with_socket)
   ctx:step("start " .. site.docker.service, {
     trust_done = true,
