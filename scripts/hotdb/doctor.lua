@@ -9,10 +9,9 @@ local hosts, programs = inventory.hosts(), {}
 if #site_access.select(hosts, "nodes") == 0 then
   error(("the inventory has no compute nodes; add them to the group %s"):format(site.groups.nodes), 0)
 end
-for _, one in ipairs { { "nodes", "node" }, { "platform", "platform" }, { "storage", "backup_program" },
-  { "storage", "listener" } } do
-  for _, program in ipairs(site_access.programs(site_access.select(hosts, one[1]), one[2])) do
-    program.is_optional = one[1] == "storage"
+for _, kind in ipairs(site_access.KINDS) do
+  for _, program in ipairs(site_access.all(hosts, kind)) do
+    program.is_optional = site_access.GROUPS[kind] == "storage"
     programs[#programs + 1] = program
   end
 end

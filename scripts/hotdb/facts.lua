@@ -4,12 +4,12 @@ local config_db = require "hotdb.lib.config_db"
 local inventory = require "ops.inventory"
 local ops = require "ops"
 local pairs_of_nodes = require "hotdb.lib.pair"
-local program_steps = require "hotdb.lib.program_steps"
+local probes = require "hotdb.lib.program.probes"
 local site_access = require "hotdb.lib.site_access"
 local snapshot = require "hotdb.lib.snapshot"
 
 local hosts = inventory.hosts()
-local nodes = site_access.programs(site_access.select(hosts, "nodes"), "node")
+local nodes = site_access.all(hosts, "node")
 if #nodes == 0 then error("the inventory has no compute nodes: the group hotdb_nodes is empty or missing", 0) end
 
 local is_unknown = false
@@ -52,7 +52,7 @@ print("Compute nodes")
 local states, rows = site_access.ask_all(nodes, snapshot.of_node), {}
 for i, state in ipairs(states) do
   rows[i] = node_row(state)
-  if not state.running and not program_steps.is_stopped(nodes[i], state.ports) then rows[i].state = "UNKNOWN" end
+  if not state.running and not probes.is_stopped(nodes[i], state.ports) then rows[i].state = "UNKNOWN" end
   is_unknown = is_unknown or not state.version and rows[i].state ~= "stopped"
 end
 ops.print(rows,
@@ -64,10 +64,8 @@ local _, seen = db:is_level()
 print(("\nConfig database %s: %s"):format(db.database, seen))
 
 local others = {}
-for _, group in ipairs { { "platform", "platform" }, { "storage", "backup_program" }, { "storage", "listener" } } do
-  for _, program in ipairs(site_access.programs(site_access.select(hosts, group[1]), group[2])) do
-    others[#others + 1] = program
-  end
+for _, kind in ipairs { "platform", "backup_program", "listener" } do
+  for _, program in ipairs(site_access.all(hosts, kind)) do others[#others + 1] = program end
 end
 if #others > 0 then
   print("\nOther programs")

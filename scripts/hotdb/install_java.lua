@@ -4,7 +4,7 @@ local inventory = require "ops.inventory"
 local java = require "hotdb.lib.java"
 local package_file = require "hotdb.lib.package_file"
 local precondition = require "hotdb.lib.precondition"
-local preflight = require "hotdb.lib.preflight"
+local preflight = require "hotdb.lib.checks.preflight"
 local procedure = require "ops.procedure"
 local site = require "hotdb.site"
 local site_access = require "hotdb.lib.site_access"
@@ -90,7 +90,9 @@ local function run(ctx, p)
     or ctx:refuse("java_8.JAVA_BIN in hotdb.site must have the form /FOLDER/bin/java", site.java_8.JAVA_BIN)
   local archive = open_archive(ctx, p.package, home)
   local pending = ctx:fact("hosts without Java 8", function() return find_pending(ctx, p.hosts, home) end)
-  ctx:each(site_access.programs(pending, "node"), {}, function(one) install(ctx, one.machine, archive, home) end)
+  ctx:section("1.4.1", function()
+    ctx:each(site_access.programs(pending, "node"), {}, function(one) install(ctx, one.machine, archive, home) end)
+  end)
   ctx:log(("Java 8 is in %s on %s"):format(home, table.concat(p.hosts, ", ")))
 end
 

@@ -4,10 +4,9 @@ local java = require "hotdb.lib.java"
 local library = require "hotdb.library"
 local node_upgrade = require "hotdb.lib.node_upgrade"
 local package_file = require "hotdb.lib.package_file"
-local preflight = require "hotdb.lib.preflight"
+local preflight = require "hotdb.lib.checks.preflight"
 local procedure = require "ops.procedure"
 local site = require "hotdb.site"
-local site_access = require "hotdb.lib.site_access"
 local this_machine = require "local"
 ---@diagnostic disable-next-line: undefined-field (the stubs have only the functions of a module)
 local param = procedure.param
@@ -51,15 +50,16 @@ end
 ---@param ctx any
 ---@param p {nodes: string[], package: string, folder: string}
 local function run(ctx, p)
-  local hosts, records = preflight.hosts(ctx, { node = p.nodes }, preflight.ACCESS), {}
-  for i, name in ipairs(p.nodes) do records[i] = site_access.host(hosts, "nodes", name) end
-  local nodes, package = site_access.programs(records, "node"), node_upgrade.open_package(ctx, p, "node")
+  local nodes = preflight.programs(ctx, "node", p.nodes, preflight.ACCESS)
+  local package = node_upgrade.open_package(ctx, p, "node")
   ctx:require("the package has the licence tool", function()
     if package_file.text(package, TOOL) then return true, TOOL end
     return false, ("%s has no %s; use a package of version 2.5.6 or later"):format(package.name, TOOL)
   end)
   for _, node in ipairs(nodes) do java.require_8(ctx, node.machine) end
-  ctx:each(nodes, {}, function(node) collect(ctx, node.machine, package, p.folder) end)
+  ctx:section("2.1.2", { deviation = "Uses the tool of the new package, before the upgrade." }, function()
+    ctx:each(nodes, {}, function(node) collect(ctx, node.machine, package, p.folder) end)
+  end)
   ctx:log(("send the files in %s to the vendor, and give the licences that you get to the upgrade with --licence")
     :format(p.folder))
 end

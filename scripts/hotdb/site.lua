@@ -10,7 +10,6 @@ site.owner = { user = "hotdb", group = "hotdb" }
 --   group hotdb_nodes      compute nodes
 --   group hotdb_platform   the host of the management platform
 --   group hotdb_storage    hosts with the clients' data, a backup program and a listener
---   hotdb_room             name of the room (data centre) of a host
 --   hotdb_address          address that the other nodes use for this one; default is that of the host
 --   hotdb_manager_user, hotdb_manager_password   account for the manager port of a compute node
 --   hotdb_config_user, hotdb_config_password     account for upgrades of the config database; default is the one that

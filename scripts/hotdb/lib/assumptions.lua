@@ -1,14 +1,13 @@
 -- What the library assumes about a HotDB site. The checks take a list of `hotdb.lib.program`.
 local backup_tasks = require "hotdb.lib.backup_tasks"
+local config_checks = require "hotdb.lib.checks.config_db"
 local config_db = require "hotdb.lib.config_db"
-local config_steps = require "hotdb.lib.config_steps"
 local connections = require "hotdb.lib.connections"
 local doctor = require "ops.doctor"
 local keepalived_form = require "hotdb.lib.keepalived_form"
 local licences = require "hotdb.lib.licence"
 local ops = require "ops"
-local platform_page = require "hotdb.lib.platform_page"
-local program_steps = require "hotdb.lib.program_steps"
+local probes = require "hotdb.lib.program.probes"
 local site = require "hotdb.site"
 local snapshot = require "hotdb.lib.snapshot"
 local tools = require "shared.tools"
@@ -32,13 +31,7 @@ end
 ---@param kinds string names in `site.programs`
 ---@return fun(programs: any[]): any[]
 local function of_kind(kinds)
-  return function(programs)
-    local list = {}
-    for _, program in ipairs(programs) do
-      if kinds:find(program.kind, 1, true) then list[#list + 1] = program end
-    end
-    return list
-  end
+  return function(programs) return ops.list.filter(programs, function(one) return kinds:find(one.kind, 1, true) end) end
 end
 
 local all, nodes, with_database = of_kind "node platform backup_program listener", of_kind "node",
@@ -48,13 +41,11 @@ local all, nodes, with_database = of_kind "node platform backup_program listener
 ---@param programs any[]
 ---@return any[]
 local function running_nodes(programs)
-  local list = {}
-  for _, node in ipairs(nodes(programs)) do
+  return ops.list.filter(nodes(programs), function(node)
     -- The check itself reports the error, in the row of this node.
     local ok, processes = pcall(node.processes, node)
-    if not ok or #processes > 0 then list[#list + 1] = node end
-  end
-  return list
+    return not ok or #processes > 0
+  end)
 end
 
 --- The parsers raise a text for output of an unknown format.
@@ -91,8 +82,7 @@ local function check_times()
   return true, "all are valid"
 end
 
----@param program any
----@return boolean?, string?
+---@type hotdb.Check
 local function check_tools(program)
   local machine = program.machine
   local missing = tools.missing(machine, TOOLS)
@@ -104,8 +94,7 @@ local function check_tools(program)
   return true, "all are there"
 end
 
----@param program any
----@return boolean?, string?
+---@type hotdb.Check
 local function check_owner(program)
   local user, group = site.owner.user, site.owner.group
   if program.machine:read({ "getent", "group", group }, { accept = { 0, 2 } }).exit_code ~= 0 then
@@ -115,8 +104,7 @@ local function check_owner(program)
   return name == user .. "\n", "user " .. name:gsub("\n$", "")
 end
 
----@param program any
----@return boolean?, string?
+---@type hotdb.Check
 local function check_files(program)
   local files = { program.about.control }
   for _, setting in pairs(program.about.ports) do files[2] = setting[1] end
@@ -129,24 +117,21 @@ local function check_files(program)
   return true, program.folder
 end
 
----@param program any
----@return boolean?, string?
+---@type hotdb.Check
 local function check_processes(program)
   local process = program:processes()[1]
   if process then return true, ("process %d"):format(process.pid) end
-  return program_steps.is_stopped(program, program:ports())
+  return probes.is_stopped(program, program:ports())
 end
 
----@param program any
----@return boolean?, string?
+---@type hotdb.Check
 local function check_logs(program)
   if next(program:log_sizes()) then return true, program:path("logs") end
   if #program:processes() == 0 then return true, "it is stopped, and has no log" end
   return false, program:path("logs") .. " has no file *.log"
 end
 
----@param node any
----@return boolean?, string?
+---@type hotdb.Check
 local function check_manager(node)
   local state = snapshot.of_node(node)
   if not state.version then return nil, state.problem or "the node has stopped" end
@@ -154,8 +139,7 @@ local function check_manager(node)
   return true, "version " .. state.version
 end
 
----@param program any
----@return boolean?, string?
+---@type hotdb.Check
 local function check_account(program)
   local db = assert(config_db.open(program))
   for _, name in ipairs(db.names) do
@@ -165,8 +149,7 @@ local function check_account(program)
   return true, db:shown(table.concat(db.names, ", "))
 end
 
----@param node any
----@return boolean?, string?
+---@type hotdb.Check
 local function check_keepalived(node)
   local settings = node:settings(node:text("conf/server.xml"), "conf/server.xml")
   local role, text = settings:get("haState") or "master", node.machine:text(site.keepalived_conf)
@@ -222,12 +205,12 @@ return doctor.declare("hotdb", {
     end) },
   { id = "mysql clients", text = "The hosts of the nodes and of the platform have mysql and mysqldump.",
     source = "handbook", setting = "mysql_bin in hotdb.site", subjects = with_database,
-    check = config_steps.has_clients },
+    check = config_checks.has_clients },
   { id = "keepalived", text = "keepalived.conf of a pair has the vendor's check scripts and one VRRP instance.",
     source = "handbook", setting = "keepalived_conf or keepalived_scripts in hotdb.site", subjects = nodes,
     check = parsing(check_keepalived) },
   { id = "page", text = "The platform answers HTTP on 127.0.0.1.", source = INSTALL, subjects = of_kind "platform",
-    check = installed(function(platform) return platform_page.answers(platform, platform:ports().platform) end) },
+    check = installed(function(platform) return probes.page_answers(platform, platform:ports().platform) end) },
   { id = "start scripts", text = "The start scripts ask nothing, and return while the program runs.",
     source = "handbook", needs_change = "a program would have to restart" },
   { id = "failover", text = "A node opens its service port when its host gets the virtual address.", source = INSTALL,

@@ -7,8 +7,8 @@ local site_hooks = require "shared.site_hooks"
 
 local M = {}
 
--- Dumps that run on a host, as text: "mysqldump (process 71) on db1".
-local function dumps_on(machine)
+--- Dumps that run on a host, as text: "mysqldump (process 71) on db1".
+function M.dumps_on(machine)
   local list = {}
   -- POSIX lets ps read "pid=,comm=" as one column with the heading ",comm=".
   local text = machine:read({ "ps", "-e", "-o", "pid=", "-o", "comm=" }).stdout
@@ -19,12 +19,11 @@ local function dumps_on(machine)
   end
   return list
 end
-M.dumps_on = dumps_on
 
 --- Whether no dump runs on these hosts, a list of `hotdb.lib.machine`. Returns a boolean and what was seen.
 function M.none_runs(machines)
   local found = {}
-  for _, result in ipairs(ops.each(machines, {}, dumps_on)) do
+  for _, result in ipairs(ops.each(machines, {}, M.dumps_on)) do
     for _, dump in ipairs(result.value) do found[#found + 1] = dump end
   end
   if #found == 0 then return true, "no dump runs on the storage hosts" end

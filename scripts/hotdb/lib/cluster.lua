@@ -1,7 +1,10 @@
--- A cluster of compute nodes, as its members see each other. The conditions work on data that was read before, so they
--- can be tested without servers. Each returns a boolean and what was seen.
+-- A cluster of compute nodes, as its members see each other. Its conditions return a boolean and what was seen.
+local config_checks = require "hotdb.lib.checks.config_db"
 local manager = require "hotdb.lib.manager"
 local ops = require "ops"
+local patience = require "shared.patience"
+local precondition = require "hotdb.lib.precondition"
+local site = require "hotdb.site"
 local site_access = require "hotdb.lib.site_access"
 
 local M = {}
@@ -18,12 +21,7 @@ function M.look(nodes, before)
 end
 
 --- Whether every node has answered. `views`: from `look`.
-function M.all_answer(views)
-  for _, view in ipairs(views) do
-    if not view.members then return false end
-  end
-  return true
-end
+function M.all_answer(views) return #ops.list.filter(views, function(view) return view.members end) == #views end
 
 -- What one node sees: the names of members that it misses, those of strangers, and those of primaries.
 local function read_view(view, views, names)
@@ -91,6 +89,88 @@ function M.are_one(states)
   end
   return #states == first.cluster.size, ("%d nodes are given, and %s has %d members (clusterSize)"):format(#states,
     first.cluster.name, first.cluster.size)
+end
+
+--- Refuses nodes that are no whole cluster, before their states are recorded.
+function M.check(ctx, nodes, before, downtime)
+  local states = ops.list.map(nodes, function(node) return before[node.name] end)
+  precondition.check(ctx, "the nodes are one cluster", M.are_one(states))
+  precondition.check(ctx, "all members see each other and one primary", M.agree(M.look(nodes, before)))
+  if downtime then return end
+  precondition.check(ctx, "a majority is left without any one node",
+    M.has_majority_without_one(#states, states[1].cluster.size))
+end
+
+--- All nodes but one, and the view of that one: {name, host}.
+function M.without(upgrade, node)
+  local others = ops.list.filter(upgrade.nodes, function(other) return other ~= node end)
+  return others, { name = node.name, host = upgrade.before[node.name].cluster.host }
+end
+
+--- The name of the primary. For facts: what is recorded is what the members agree on.
+function M.primary_now(ctx, upgrade)
+  local agree, seen, primary = M.agree(M.look(upgrade.nodes, upgrade.before))
+  return agree and primary or ctx:refuse("the members of the cluster do not agree; resume when they do", seen)
+end
+
+--- Whether all members see each other and one primary, and serve. Returns a boolean and what was seen.
+function M.are_complete(upgrade)
+  local agree, seen = M.agree(M.look(upgrade.nodes, upgrade.before))
+  if not agree then return agree, seen end
+  for _, node in ipairs(upgrade.nodes) do
+    local port = upgrade.before[node.name].ports.service
+    if not node.machine:port_answers(port) then
+      return false, ("the service port %d of %s does not answer"):format(port, node.name)
+    end
+  end
+  return agree, seen
+end
+
+--- The next node to upgrade, which is the primary only if no other is left: an election may have moved it.
+function M.next_node(ctx, upgrade, pending, place)
+  local name = ctx:fact("node " .. place, function()
+    local primary = M.primary_now(ctx, upgrade)
+    return (ops.list.filter(pending, function(node) return node.name ~= primary end)[1] or pending[1]).name
+  end)
+  for i, node in ipairs(pending) do
+    if node.name == name then return table.remove(pending, i) end
+  end
+end
+
+--- Whether the others serve without a node.
+function M.others_serve(upgrade, node)
+  local majority, count = M.has_majority_without_one(#upgrade.nodes, upgrade.before[node.name].cluster.size)
+  if not majority then return majority, count end
+  local others, leaving = M.without(upgrade, node)
+  return M.agree(M.look(others, upgrade.before), leaving)
+end
+
+-- The same in a rollback. A member that it has just restarted may still be joining, so members that answer get time to
+-- agree. A node that does not run has no vote to lose, and its undos bring a member back.
+local function may_stop_in_rollback(upgrade, node)
+  if #node:processes() == 0 then return true, node.name .. " does not run" end
+  local _, serve, seen = patience.look(site.times.election, function()
+    local serve, seen = M.others_serve(upgrade, node)
+    return serve or not M.all_answer(M.look((M.without(upgrade, node)), upgrade.before)), serve, seen
+  end)
+  return serve, seen
+end
+
+--- Calls `body`, an undo that takes a node out of service.
+function M.guard_undo(ctx, upgrade, node, body)
+  -- A guard checks only before a change, and the body may first ask a person to drain the node.
+  if not ctx.planning then
+    local serve, seen = may_stop_in_rollback(upgrade, node)
+    if not serve then
+      ctx:refuse(("%s is not stopped, because the cluster could lose its majority without it. Repair the other "
+        .. "members, then roll back again. To accept an outage, stop %s yourself first"):format(node.name, node.name),
+        seen)
+    end
+  end
+  ctx:guard("the others serve", function() return may_stop_in_rollback(upgrade, node) end, function()
+    -- The old version starts only with config databases that are in sync.
+    config_checks.while_level(ctx, upgrade.config, body)
+  end)
 end
 
 return M

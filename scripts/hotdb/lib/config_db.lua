@@ -4,6 +4,7 @@ local mysql = require "mysql"
 local ops = require "ops"
 local replicas = require "hotdb.lib.checks.replicas"
 local secret = require "ops.secret"
+local site_access = require "hotdb.lib.site_access"
 local widening = require "hotdb.lib.widening"
 
 local M = {}
@@ -273,19 +274,13 @@ end
 
 --- The names of all databases that the account can use on a server.
 function ConfigDb:databases(name)
-  local names = {}
-  for i, row in ipairs(self.servers[name]:query("SELECT schema_name AS name FROM information_schema.schemata")) do
-    names[i] = row.name
-  end
-  return names
+  return site_access.names(self.servers[name]:query("SELECT schema_name AS name FROM information_schema.schemata"))
 end
 
 --- The names of its tables, in their order.
 function ConfigDb:tables(name)
-  local tables = {}
-  for i, row in ipairs(self.servers[name]:query("SELECT table_name AS name FROM information_schema.tables "
-    .. "WHERE table_schema = ? ORDER BY table_name", { self.database })) do tables[i] = row.name end
-  return tables
+  return site_access.names(self.servers[name]:query("SELECT table_name AS name FROM information_schema.tables "
+    .. "WHERE table_schema = ? ORDER BY table_name", { self.database }))
 end
 
 --- A live column, as `hotdb.lib.sql_rule` asks for it; nil: there is none.

@@ -10,13 +10,6 @@ local function is_address_of(host, address)
   return address == host.name or address == host.address or address == host.vars.hotdb_address
 end
 
-local function find_host(hosts, address)
-  for _, host in ipairs(hosts) do
-    if is_address_of(host, address) then return host end
-  end
-  return nil
-end
-
 local function read(node, db)
   if not node:text("conf/server.xml") then return { runs = #node:processes() > 0 } end
   local seen = { runs = #node:processes() > 0, is_named = db:is_named_by(node), room = snapshot.room_of(node) }
@@ -47,7 +40,7 @@ local function candidates(db, hosts)
   local list, is_client, strangers = site_access.select(hosts, "nodes"), {}, {}
   local clients, sees_others = db:clients()
   for _, client in ipairs(clients) do
-    local host = find_host(hosts, client.address)
+    local host = ops.list.filter(hosts, function(one) return is_address_of(one, client.address) end)[1]
     if not host then
       strangers[#strangers + 1] = client
     else
@@ -64,44 +57,32 @@ end
 --- `hosts`: the inventory's. `nodes`: the own ones, which are left out. `before`: an earlier result; hosts that were
 --- silent then are not asked again. The second result is for `ask_about`.
 function M.find(db, hosts, nodes, before)
-  local is_own, is_silent, others, found = {}, {}, {}, {}
-  for _, node in ipairs(nodes) do is_own[node.name] = true end
+  local own, is_silent = site_access.names(nodes), {}
   for _, one in ipairs(before or {}) do is_silent[one.name] = one.is_silent end
   local list, is_client, strangers, sees_others = candidates(db, hosts)
-  for _, host in ipairs(list) do
-    if not is_own[host.name] then others[#others + 1] = host end
-  end
-  for _, one in ipairs(site_access.ask_all(site_access.programs(others, "node"), function(node)
+  local others = ops.list.filter(list, function(host) return not ops.list.contains(own, host.name) end)
+  local seen = site_access.ask_all(site_access.programs(others, "node"), function(node)
     return look(node, db, is_client[node.name] == true, is_silent[node.name] == true) or false
-  end)) do
-    if one then found[#found + 1] = one end
-  end
-  return found, { strangers = strangers, sees_others = sees_others }
+  end)
+  return ops.list.filter(seen, function(one) return one end), { strangers = strangers, sees_others = sees_others }
 end
 
 --- Whether a node that runs uses the database: its server.xml may have another name for the server.
 function M.uses(db, node)
   if db:is_named_by(node) then return true end
-  for _, client in ipairs((db:clients())) do
-    if is_address_of(node.machine.host, client.address) then return true end
-  end
-  return false
+  local host = node.machine.host
+  return ops.list.filter((db:clients()), function(client) return is_address_of(host, client.address) end)[1] ~= nil
 end
 
 --- Whether none of these nodes, from `find`, works with the database. Returns a boolean and what was seen.
 function M.none_works(others)
-  local working = {}
-  for _, one in ipairs(others) do
-    if one.works then working[#working + 1] = one.name .. " " .. one.about end
-  end
-  return #working == 0, #working == 0 and "no other compute node works with it" or table.concat(working, "; ")
+  local working = ops.list.filter(others, function(one) return one.works end)
+  return #working == 0, #working == 0 and "no other compute node works with it" or M.text(working, "; ")
 end
 
---- These nodes as text for people, a line for each.
-function M.text(others)
-  local lines = {}
-  for i, one in ipairs(others) do lines[i] = one.name .. " " .. one.about end
-  return table.concat(lines, "\n")
+--- These nodes as text for people, by default a line for each.
+function M.text(others, separator)
+  return table.concat(ops.list.map(others, function(one) return one.name .. " " .. one.about end), separator or "\n")
 end
 
 --- Asks a person about nodes that the inventory may lack. `unknown`: the second result of `find`. `shown`: the database

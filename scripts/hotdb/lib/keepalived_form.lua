@@ -1,6 +1,7 @@
 -- The two forms of keepalived.conf in a pair of compute nodes: which one a file has, and how to give it the other one.
 -- Only the settings that differ are changed, because each host has its own network interface.
 local keepalived = require "keepalived"
+local ops = require "ops"
 local site = require "hotdb.site"
 
 local M = {}
@@ -9,21 +10,14 @@ local EVENTS = { primary = "notify_master", backup = "notify_backup", fault = "n
 
 local function last_word(command) return command[#command] end
 
--- The vrrp_script that checks the connection. Its last word is that of one of the forms.
-local function connect_script(conf)
-  for _, script in ipairs(conf.scripts) do
-    for _, form in pairs(site.keepalived_forms) do
-      if last_word(script.command) == form.connect then return script end
-    end
-  end
-  return nil
+local function find_script(conf, argument)
+  return ops.list.filter(conf.scripts, function(script) return last_word(script.command) == argument end)[1]
 end
 
-local function process_script(conf)
-  for _, script in ipairs(conf.scripts) do
-    if last_word(script.command) == "process" then return script end
-  end
-  return nil
+-- The vrrp_script that checks the connection. Its last word is that of one of the forms.
+local function connect_script(conf)
+  local forms = site.keepalived_forms
+  return find_script(conf, forms.master.connect) or find_script(conf, forms.backup.connect)
 end
 
 local function compare(problems, what, seen, wanted)
@@ -54,7 +48,7 @@ function M.problems(conf, role)
   local connect = connect_script(conf)
   if connect then compare(problems, "the argument of " .. connect.name, last_word(connect.command), form.connect) end
   compare_script(problems, connect, "connect")
-  compare_script(problems, process_script(conf), "process")
+  compare_script(problems, find_script(conf, "process"), "process")
   local arguments = {}
   for _, notify in ipairs(instance.notify) do arguments[notify.event] = last_word(notify.command) end
   for event, wanted in pairs(form.notify) do

@@ -10,12 +10,11 @@ local Machine = shared.new_class()
 --- `host`: a record from the inventory. Returns a machine as `shared.machine` has it, with
 ---   address            where this machine reaches it
 ---   internal_address   where the other nodes reach it (`hotdb_address`)
----   room               its room, or nil (`hotdb_room`)
 ---   host               the record itself
 function M.open(host)
   local one = shared.open(Machine, host)
   one.address, one.internal_address = host.address, host.vars.hotdb_address or host.address
-  one.room, one.host = host.vars.hotdb_room, host
+  one.host = host
   return one
 end
 

@@ -1,6 +1,5 @@
 -- The manager port of a compute node: a MySQL server that knows only the vendor's commands. Each function returns plain
 -- records, with numbers as numbers.
-local library = require "hotdb.library"
 local mysql = require "mysql"
 local ops = require "ops"
 local output = require "hotdb.lib.output"
@@ -103,12 +102,10 @@ end
 --- The members of a cluster, as this node sees them: a list of {role, host, port, server_port, manager_port}. `role`:
 --- "PRIMARY" or "SECONDARY". Without a meaning for single nodes and pairs.
 function Manager:cluster()
-  local members = {}
-  for i, row in ipairs(rows_of(self, "show @@cluster")) do
-    members[i] = { role = row.status:upper(), host = row.host, port = number(row.port),
+  return ops.list.map(rows_of(self, "show @@cluster"), function(row)
+    return { role = row.status:upper(), host = row.host, port = number(row.port),
       server_port = number(row.server_port), manager_port = number(row.manager_port) }
-  end
-  return members
+  end)
 end
 
 --- The licence: {valid, nodes, databases, seconds}. `nodes`, `databases`: how many data nodes and logical databases it
@@ -126,11 +123,8 @@ local SYSTEM_DATABASES = { information_schema = true, mysql = true, performance_
 
 --- The number of logical databases.
 function Manager:count_databases()
-  local count = 0
-  for _, row in ipairs(rows_of(self, "show @@database")) do
-    if not SYSTEM_DATABASES[row.database:lower()] then count = count + 1 end
-  end
-  return count
+  local rows = rows_of(self, "show @@database")
+  return #ops.list.filter(rows, function(row) return not SYSTEM_DATABASES[row.database:lower()] end)
 end
 
 --- The clients' sessions: {count, running}. `running`: those with a statement or transaction that has not ended.
@@ -165,17 +159,6 @@ function Manager:datasources()
   -- A node that is offline may not have opened them yet.
   if #sources == 0 and self:server().status == "ON" then output.unknown(self.name, "show @@datasource", "no row") end
   return sources
-end
-
---- Has the node check its configuration and load it again; refused with the reason if it is wrong. Call it in a step.
-function Manager:reload_config()
-  self.db:execute(library:command "commands.reload", nil, { timeout = site.times.reload, repeatable = true })
-end
-
---- Opens the service port of this node and closes that of its partner. Send it only to the node whose host has the
---- virtual address: for others the service would be lost. Call it in a step.
-function Manager:online()
-  self.db:execute(library:command "commands.online", nil, { timeout = site.times.storage, repeatable = true })
 end
 
 return M

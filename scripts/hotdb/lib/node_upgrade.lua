@@ -1,24 +1,24 @@
 -- What every upgrade of compute nodes has in common, whatever their form: the checks before it, the page that a person
--- signs, the config database, and the new folders.
+-- signs, and the conditions of its rollback. Changes nothing.
 local build = require "hotdb.lib.build"
-local config_steps = require "hotdb.lib.config_steps"
+local config_checks = require "hotdb.lib.checks.config_db"
 local config_users = require "hotdb.lib.config_users"
 local environment = require "hotdb.lib.program.environment"
-local folder_swap = require "hotdb.lib.folder_swap"
 local installed = require "hotdb.lib.installed"
 local licences = require "hotdb.lib.licence"
-local ops = require "ops"
+local new_folder = require "hotdb.lib.new_folder"
 local package_file = require "hotdb.lib.package_file"
 local packages = require "hotdb.lib.package"
 local page = require "hotdb.lib.page"
 local precondition = require "hotdb.lib.precondition"
-local program = require "hotdb.lib.program"
-local program_steps = require "hotdb.lib.program_steps"
+local probes = require "hotdb.lib.program.probes"
 local procedure = require "ops.procedure"
+local program = require "hotdb.lib.program"
 local site = require "hotdb.site"
+local site_access = require "hotdb.lib.site_access"
 local sql_files = require "hotdb.lib.sql_files"
-local sql_verdicts = require "hotdb.lib.sql.verdicts"
 local version = require "ops.version"
+local way_back = require "hotdb.lib.program.way_back"
 local param = procedure.param
 
 local M = {}
@@ -37,6 +37,13 @@ function M.params()
       optional = true, doc = "the build that runs, such as 2.5.3-20190821; default: that of the package with its files",
     },
     sql = param.strings { default = {}, doc = "the vendor's SQL files for the config database, in their order" },
+  }
+end
+
+--- The parameter `allow` of an upgrade whose SQL may run beside running nodes.
+function M.allow_param(when)
+  return param.strings {
+    default = {}, doc = when .. ": statements to accept although the compatibility check refuses them, as FILE:LINE",
   }
 end
 
@@ -108,24 +115,24 @@ function M.open(ctx, nodes, package, states)
       if not upgrade.from or version.compare(upgrade.from, from) < 0 then upgrade.from = from end
     end
   end
-  for _, node in ipairs(upgrade.pending) do folder_swap.check(ctx, node, package, states[node.name].version) end
+  for _, node in ipairs(upgrade.pending) do new_folder.check(ctx, node, package, states[node.name].version) end
   return upgrade
 end
 
 --- Finds the config database, reads and judges the SQL files, and compares the settings. A person decides about
---- conflicts. Adds to the upgrade: `config` (see `config_steps.find`), `files`, `verdicts` and `settings` by the node's
---- name.
+--- conflicts. Adds to the upgrade: `config` (see `config_checks.find`), `files`, `verdicts`, and `settings` by the
+--- node's name.
 function M.prepare(ctx, upgrade, p)
   local first = upgrade.nodes[1]
   -- The upgrade of a single node has no such parameter, and reading an undeclared one raises.
   local allow = rawget(p, "allow")
-  upgrade.config = config_steps.find(ctx, first, { from = upgrade.before[first.name].version, allow = allow,
-    hosts = ops.list.map(upgrade.nodes, function(node) return node.name end),
+  upgrade.config = config_checks.find(ctx, first, { from = upgrade.before[first.name].version, allow = allow,
+    hosts = site_access.names(upgrade.nodes),
     manager = function() return first:manager(upgrade.before[first.name].ports.manager) end })
-  upgrade.files = config_steps.read_files(ctx, p.sql)
-  config_steps.check_files(ctx, upgrade.config, upgrade.files, upgrade.from, upgrade.to)
-  config_steps.check_dump(ctx, upgrade.config, first)
-  upgrade.verdicts = sql_verdicts.judge(ctx, upgrade.config, upgrade.files)
+  upgrade.files = config_checks.read_files(ctx, p.sql)
+  config_checks.check_files(ctx, upgrade.config, upgrade.files, upgrade.from, upgrade.to)
+  config_checks.check_dump(ctx, upgrade.config, first)
+  upgrade.verdicts = config_checks.judge(ctx, upgrade.config, upgrade.files)
   M.compare_settings(ctx, upgrade, p)
 end
 
@@ -135,7 +142,7 @@ function M.compare_settings(ctx, upgrade, p)
   local old_package = M.old_packages(ctx, p, upgrade.package)
   for _, node in ipairs(upgrade.pending) do
     local state = upgrade.before[node.name]
-    upgrade.settings[node.name] = folder_swap.compare(ctx, node, upgrade.package, state.version,
+    upgrade.settings[node.name] = new_folder.compare(ctx, node, upgrade.package, state.version,
       old_package(build.of(state)))
     upgrade.settings[node.name].licence = p.licence
   end
@@ -168,6 +175,22 @@ local function rollback_text(upgrade)
     .. "serves clients. After that, a rollback needs stopped nodes, and loses later changes to the config database."
 end
 
+--- The sessions that these nodes had before the run, and how many of them were active.
+function M.count_sessions(upgrade, nodes)
+  local sessions, running = 0, 0
+  for _, node in ipairs(nodes) do
+    local state = upgrade.before[node.name]
+    sessions, running = sessions + state.sessions.count, running + state.sessions.running
+  end
+  return sessions, running
+end
+
+--- What clients notice while these nodes are stopped and no other one serves.
+function M.downtime(upgrade, nodes)
+  return ("%d sessions end, %d of them with an active statement or transaction; no client can connect until the new "
+    .. "version serves"):format(M.count_sessions(upgrade, nodes))
+end
+
 --- Has a person sign what will happen. A plan shows the same text. `effects`: what clients will notice. Without
 --- `upgrade.config` it is about the nodes alone. `more`: another section of the page (`hotdb.lib.page`), or nil.
 function M.confirm(ctx, upgrade, effects, more)
@@ -191,7 +214,7 @@ function M.confirm(ctx, upgrade, effects, more)
     add("Other compute nodes with this config database:", config_users.text(upgrade.others))
   end
   for _, node in ipairs(upgrade.pending) do
-    add(("Settings of %s that change:"):format(node.name), folder_swap.differences(node, upgrade.settings[node.name]))
+    add(("Settings of %s that change:"):format(node.name), new_folder.differences(node, upgrade.settings[node.name]))
     sections[#sections + 1] = upgrade.settings[node.name].review_files(upgrade.before[node.name].log_sizes)
   end
   sections[#sections + 1] = environment.review(ctx, upgrade.nodes)
@@ -207,55 +230,29 @@ end
 --- Whether these nodes of an upgrade are all stopped. Returns a boolean and what was seen.
 function M.are_stopped(upgrade, nodes)
   for _, node in ipairs(nodes) do
-    local stopped, seen = program_steps.is_stopped(node, upgrade.before[node.name].ports)
+    local stopped, seen = probes.is_stopped(node, upgrade.before[node.name].ports)
     if not stopped then return false, node.name .. ": " .. seen end
   end
   return true, "no process of them is left"
 end
 
--- Whether no node works with the config database, neither one of the upgrade nor another one.
-local function nothing_runs(upgrade)
+--- Whether no node works with the config database, neither one of the upgrade nor another one.
+function M.nothing_runs(upgrade)
   local stopped, seen = M.are_stopped(upgrade, upgrade.nodes)
   if not stopped then return false, seen end
   return no_other_works(upgrade)
 end
 
--- The restore of the config database follows the undos of the folders, so its condition is checked before them.
-local function protect_other_nodes(ctx, upgrade, dump)
+--- The restore of the config database follows the undos of the folders, so its condition is checked before them.
+function M.protect_other_nodes(ctx, upgrade, dump)
   local function check()
     local free, working = no_other_works(upgrade)
     -- With the copy, the restore has begun, and the old version has to come back.
-    if free or upgrade.nodes[1].machine:exists(config_steps.copy_of(dump)) then return end
+    if free or upgrade.nodes[1].machine:exists(config_checks.copy_of(dump)) then return end
     ctx:refuse("nothing was rolled back, because other compute nodes now use the config database, and restoring it "
       .. "would break them. Stop them and roll back again, or abandon this run", working)
   end
-  for _, node in ipairs(upgrade.nodes) do program_steps.protect(node, check) end
-end
-
---- Backs up the config database, runs the SQL files there, and waits until the other config databases have the same.
---- `options.keep`: nodes run meanwhile, so a rollback does not restore it.
-function M.change_config_db(ctx, upgrade, options)
-  local function may_restore()
-    local stopped, seen = nothing_runs(upgrade)
-    if not stopped then ctx:refuse("a compute node is using the config database; stop it, then resume", seen) end
-  end
-  ctx:group("config database", function()
-    local dump = config_steps.back_up(ctx, upgrade.config, upgrade.nodes[1], upgrade.from)
-    upgrade.copy = ("%s on %s"):format(config_steps.copy_of(dump), upgrade.nodes[1].name)
-    config_steps.apply(ctx, upgrade.config, upgrade.files, dump,
-      { keep = options and options.keep, may_restore = may_restore })
-    if upgrade.others then protect_other_nodes(ctx, upgrade, dump) end
-    config_steps.await_others(ctx, upgrade.config)
-  end)
-end
-
---- Changes the config database, and replaces the folders of all nodes that do not have the new version, while none
---- runs.
-function M.replace_together(ctx, upgrade)
-  ctx:guard("no node runs", function() return nothing_runs(upgrade) end, function()
-    M.change_config_db(ctx, upgrade)
-    ctx:each(upgrade.pending, {}, function(node) M.replace(ctx, upgrade, node) end)
-  end)
+  for _, node in ipairs(upgrade.nodes) do way_back.protect(node, check) end
 end
 
 --- The nodes that serve clients with a version, as text: "hotdb1, hotdb2"; nil: none does. `states`: by their names.
@@ -293,12 +290,7 @@ function M.end_way_back(ctx, upgrade, way_on)
         .. "%s"):format(upgrade.to, way_on, upgrade.copy), serving)
     end
   end
-  for _, node in ipairs(upgrade.nodes) do program_steps.protect(node, check) end
-end
-
---- Replaces the folder of a stopped node. `options`: see `folder_swap.replace`.
-function M.replace(ctx, upgrade, node, options)
-  folder_swap.replace(ctx, node, upgrade.settings[node.name], options)
+  for _, node in ipairs(upgrade.nodes) do way_back.protect(node, check) end
 end
 
 --- Checks that the licence of a node is enough after the upgrade.
@@ -310,7 +302,7 @@ function M.require_licence(ctx, upgrade, node)
 end
 
 --- How a node serves before the upgrade, for `program_steps.stop`: a rollback brings it back to that. `roles`: the open
---- and closed ports: `program_steps.SERVING` or `WAITING`.
+--- and closed ports: `probes.SERVING` or `WAITING`.
 function M.goal_before(upgrade, node, roles)
   local state = upgrade.before[node.name]
   return { ports = state.ports, version = state.version, log_sizes = state.log_sizes, open = roles.open,

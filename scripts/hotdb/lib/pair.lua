@@ -5,8 +5,8 @@ local keepalived = require "keepalived"
 local keepalived_form = require "hotdb.lib.keepalived_form"
 local machine = require "local"
 local ops = require "ops"
-local patience = require "hotdb.lib.patience"
-local program_steps = require "hotdb.lib.program_steps"
+local patience = require "shared.patience"
+local probes = require "hotdb.lib.program.probes"
 local site = require "hotdb.site"
 
 local M = {}
@@ -88,7 +88,9 @@ local function ports_problems(node, goal, ports, add)
   end
 end
 
-local function settings_problems(node, wanted, add)
+-- `partner`: the address of the primary, for the backup.
+local function settings_problems(node, partner, add)
+  local wanted = { haState = partner and "backup" or "master", haNodeHost = partner or "" }
   local settings = node:settings(node:text("conf/server.xml"), "conf/server.xml")
   for _, key in ipairs { "haState", "haNodeHost" } do
     local seen = settings:get(key) or ""
@@ -141,9 +143,8 @@ end
 function Pair:has_roles(primary, ports)
   local problems = {}
   local function add(node, text) problems[#problems + 1] = node.name .. ": " .. text end
-  settings_problems(primary, { haState = "master", haNodeHost = "" }, add)
-  settings_problems(self:partner(primary), { haState = "backup",
-    haNodeHost = self:partner_address(primary, ports[primary.name]) }, add)
+  settings_problems(primary, nil, add)
+  settings_problems(self:partner(primary), self:partner_address(primary, ports[primary.name]), add)
   return #problems == 0, #problems == 0 and primary.name .. " is the master" or table.concat(problems, "; ")
     .. "; use hotdb.pair.rebuild first"
 end
@@ -159,19 +160,18 @@ function Pair:problems(primary, ports, open_db)
   end
   local looks = {
     { name = "primary", look = function(add)
-      ports_problems(primary, program_steps.SERVING, ports[primary.name], add)
+      ports_problems(primary, probes.SERVING, ports[primary.name], add)
       local address, port = self:address(), ports[primary.name].service
       -- The switch is watched from here.
       if primary.machine:port_answers(port) and not machine.port_answers(address, port) then
         add(nil, ("port %d of %s cannot be reached from this machine"):format(port, address))
       end
-      settings_problems(primary, { haState = "master", haNodeHost = "" }, add)
+      settings_problems(primary, nil, add)
       conf_problems(primary, "master", add)
     end },
     { name = "backup", look = function(add)
-      ports_problems(backup, program_steps.WAITING, ports[backup.name], add)
-      settings_problems(backup, { haState = "backup",
-        haNodeHost = self:partner_address(primary, ports[primary.name]) }, add)
+      ports_problems(backup, probes.WAITING, ports[backup.name], add)
+      settings_problems(backup, self:partner_address(primary, ports[primary.name]), add)
       conf_problems(backup, "backup", add)
     end },
     { name = "keepalived", look = function(add) keepalived_problems(self, primary, add) end },

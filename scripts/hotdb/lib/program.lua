@@ -118,11 +118,7 @@ end
 
 --- The processes of the program: a list of {pid, user, folder, command}.
 function Program:processes()
-  local list = {}
-  for _, process in ipairs(self.machine:java_programs()) do
-    if is_of(self, process) then list[#list + 1] = process end
-  end
-  return list
+  return ops.list.filter(self.machine:java_programs(), function(process) return is_of(self, process) end)
 end
 
 --- The version that answers at the manager port of a compute node; nil and the reason if none does.

@@ -1,14 +1,14 @@
 -- What upgrades of the platform, of backup programs and of listeners have in common: the version that is installed, the
 -- checks before the first change, and the page that a person signs.
 local environment = require "hotdb.lib.program.environment"
-local folder_swap = require "hotdb.lib.folder_swap"
 local installed = require "hotdb.lib.installed"
+local new_folder = require "hotdb.lib.new_folder"
 local node_upgrade = require "hotdb.lib.node_upgrade"
 local packages = require "hotdb.lib.package"
 local page = require "hotdb.lib.page"
 local precondition = require "hotdb.lib.precondition"
+local probes = require "hotdb.lib.program.probes"
 local procedure = require "ops.procedure"
-local program_steps = require "hotdb.lib.program_steps"
 local param = procedure.param
 
 local M = {}
@@ -36,7 +36,7 @@ end
 -- program that has its port.
 local function runs(program, process, ports)
   if process then return true, "it runs" end
-  local stopped, seen = program_steps.is_stopped(program, ports)
+  local stopped, seen = probes.is_stopped(program, ports)
   return false, stopped and "it is stopped; start it first" or seen
 end
 
@@ -76,19 +76,19 @@ function M.open(ctx, programs, p)
         user = state.user, has_keys = state.has_keys,
       }
       require_newer(ctx, program, package, found.version)
-      folder_swap.check(ctx, program, package, found.version)
+      new_folder.check(ctx, program, package, found.version)
     end
   end
   return upgrade
 end
 
 --- Checks that all pending programs serve: a failed upgrade goes back to them. `goals`: by the host's name, as
---- `program_steps.serves` takes them.
+--- `probes.serves` takes them.
 function M.require_service(ctx, upgrade, goals)
   for _, program in ipairs(upgrade.pending) do
     -- Not checked again: the next change stops the program.
     ctx:require(("the %s on %s serves"):format(program.title, program.name), function()
-      return program_steps.serves(program, goals[program.name])
+      return probes.serves(program, goals[program.name])
     end, { recheck = false })
   end
 end
@@ -117,19 +117,18 @@ function M.confirm(ctx, upgrade, p, effects, sections)
   for i, program in ipairs(upgrade.pending) do
     local from = upgrade.before[program.name]
     local old = not p.old_package and from.package or old_package(from.version)
-    local settings = folder_swap.compare(ctx, program, upgrade.package, from.version, old)
+    local settings = new_folder.compare(ctx, program, upgrade.package, from.version, old)
     settings.has_keys = from.has_keys
     upgrade.settings[program.name] = settings
     versions[i] = ("%s: from %s to %s"):format(program.name, from.version, upgrade.to)
     table.insert(parts,
-      { ("Settings of %s that change:"):format(program.name), folder_swap.differences(program, settings) })
+      { ("Settings of %s that change:"):format(program.name), new_folder.differences(program, settings) })
     parts[#parts + 1] = settings.review_files(from.log_sizes)
   end
   parts[#parts + 1] = environment.review(ctx, upgrade.pending)
-  local all = { { "Versions:", table.concat(versions, "\n") }, { "What others will notice:", effects } }
-  for _, list in ipairs { sections or {}, parts } do
-    for _, section in ipairs(list) do all[#all + 1] = section end
-  end
+  local all = { { "Versions:", table.concat(versions, "\n") }, { "What others will notice:", effects },
+    unpack(sections or {}) }
+  for _, section in ipairs(parts) do all[#all + 1] = section end
   page.sign(ctx, ("Upgrade of the %s to %s (%s)"):format(upgrade.pending[1].title, upgrade.to, upgrade.package.name),
     all)
 end

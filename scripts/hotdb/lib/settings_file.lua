@@ -44,8 +44,7 @@ FORMATS.shell = {
 }
 
 local function extended(path, step)
-  local longer = {}
-  for i, one in ipairs(path) do longer[i] = one end
+  local longer = { unpack(path) }
   longer[#longer + 1] = step
   return longer
 end

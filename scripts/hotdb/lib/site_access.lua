@@ -6,36 +6,35 @@ local site = require "hotdb.site"
 
 local M = {}
 
+--- The programs, and the group of hosts that has each of them.
+M.KINDS = { "node", "platform", "backup_program", "listener" }
+M.GROUPS = { node = "nodes", platform = "platform", backup_program = "storage", listener = "storage" }
+
 --- Whether a host is in a group: "nodes", "platform" or "storage".
 function M.is_in(host, group) return ops.list.contains(host.groups, site.groups[group]) end
 
 --- The records of the hosts in a group. `hosts`: those of the inventory. In a procedure they are a fact:
 --- `ctx:fact("hosts", inventory.hosts)`.
-function M.select(hosts, group)
-  local list = {}
-  for _, host in ipairs(hosts) do
-    if M.is_in(host, group) then list[#list + 1] = host end
-  end
-  return list
-end
+function M.select(hosts, group) return ops.list.filter(hosts, function(host) return M.is_in(host, group) end) end
 
 --- The record of one host. Raises if it is not in the group.
 function M.host(hosts, group, name)
-  local names = {}
-  for _, host in ipairs(M.select(hosts, group)) do
-    if host.name == name then return host end
-    names[#names + 1] = host.name
-  end
-  error(("the group %s of the inventory has no host %s; it has: %s"):format(site.groups[group], name,
-    #names > 0 and table.concat(names, ", ") or "none"), 0)
+  local members = M.select(hosts, group)
+  return ops.list.filter(members, function(host) return host.name == name end)[1]
+    or error(("the group %s of the inventory has no host %s; it has: %s"):format(site.groups[group], name,
+      members[1] and table.concat(M.names(members), ", ") or "none"), 0)
 end
 
 --- Opens the program `kind`, a name in `site.programs`, on these hosts: a list of `hotdb.lib.program`.
 function M.programs(hosts, kind)
-  local list = {}
-  for i, host in ipairs(hosts) do list[i] = program.open(machine.open(host), kind) end
-  return list
+  return ops.list.map(hosts, function(host) return program.open(machine.open(host), kind) end)
 end
+
+--- The program `kind` on all hosts of its group.
+function M.all(hosts, kind) return M.programs(M.select(hosts, M.GROUPS[kind]), kind) end
+
+--- The names of hosts, programs, files or rows.
+function M.names(list) return ops.list.map(list, function(one) return one.name end) end
 
 --- Calls fn(program) for each, at the same time. Returns a list of the results in their order; the first error is
 --- raised.

@@ -1,10 +1,14 @@
 -- The vendor's SQL files for an upgrade of a config database: which versions they are for, and what they do.
 local machine = require "local"
+local ops = require "ops"
+local packages = require "hotdb.lib.package"
 local sql_rule = require "hotdb.lib.sql_rule"
 local sql_text = require "hotdb.lib.sql_text"
 local version = require "ops.version"
 
 local M = {}
+
+local numbers = packages.numbers
 
 --- The version in a file's name: "hotdb_config_2.5.4.sql" has "2.5.4". nil: it names none.
 function M.version_of(name) return name:match("[_-][vV]?(%d+%.%d[%d.]*)[^%d]*%.sql$") end
@@ -21,8 +25,6 @@ function M.read(paths)
   end
   return files
 end
-
-local function numbers(text) return table.concat(version.parse(text).numbers, ".") end
 
 -- Files of the same series beside the given ones, for versions in between, that were left out.
 local function left_out(files, from, to)
@@ -77,12 +79,10 @@ end
 
 --- Verdicts as text, a line for each statement.
 function M.text(verdicts)
-  local lines = {}
-  for i, one in ipairs(verdicts) do
-    lines[i] = ("%s:%d: %s: %s%s"):format(one.file, one.line, one.verdict, (one.statement:gsub("%s+", " ")),
+  return table.concat(ops.list.map(verdicts, function(one)
+    return ("%s:%d: %s: %s%s"):format(one.file, one.line, one.verdict, (one.statement:gsub("%s+", " ")),
       one.reason and " (" .. one.reason .. ")" or "")
-  end
-  return table.concat(lines, "\n")
+  end), "\n")
 end
 
 -- A page with more statements only counts those that the rule allows.
@@ -110,13 +110,9 @@ end
 
 --- The statements with a verdict: "refused" or "ask". `excepted`: a list of "FILE:LINE" that a person has allowed.
 function M.select(verdicts, verdict, excepted)
-  local allowed, selected = {}, {}
-  for _, name in ipairs(excepted or {}) do allowed[name] = true end
-  for _, one in ipairs(verdicts) do
-    local is_excepted = allowed[("%s:%d"):format(one.file, one.line)]
-    if one.verdict == verdict and not is_excepted then selected[#selected + 1] = one end
-  end
-  return selected
+  return ops.list.filter(verdicts, function(one)
+    return one.verdict == verdict and not ops.list.contains(excepted or {}, ("%s:%d"):format(one.file, one.line))
+  end)
 end
 
 return M

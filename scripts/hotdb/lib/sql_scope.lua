@@ -54,7 +54,7 @@ local function first_qualified_use(files, target)
 end
 
 ---@param files {name: string, sql: string}[]
----@param target {db: any, name: string, database: string} from `config_steps.find`
+---@param target {db: any, name: string, database: string} from `config_checks.find`
 ---@return boolean
 ---@return string seen
 function M.stays_inside(files, target)

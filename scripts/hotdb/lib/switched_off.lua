@@ -1,17 +1,16 @@
 -- Compute nodes that are switched off, as those of the recovery room may be. No manager port answers for them: their
 -- files tell the version, and whether they start is not known until somebody starts them.
 local installed = require "hotdb.lib.installed"
-local program_steps = require "hotdb.lib.program_steps"
+local ops = require "ops"
+local probes = require "hotdb.lib.program.probes"
 local site = require "hotdb.site"
+local site_access = require "hotdb.lib.site_access"
 
 local M = {}
 
 --- The names of the nodes that are switched off, as text: "hotdb3, hotdb4"; nil: none is. `states`: by their names.
 function M.names(nodes, states)
-  local names = {}
-  for _, node in ipairs(nodes) do
-    if not states[node.name].running then names[#names + 1] = node.name end
-  end
+  local names = ops.list.filter(site_access.names(nodes), function(name) return not states[name].running end)
   return names[1] and table.concat(names, ", ")
 end
 
@@ -26,7 +25,7 @@ end
 --- `hotdb.lib.snapshot`, what its files tell: `version`, and `has_files`, which is true if they are those of the
 --- package. `given`: the version that a person has named, for files that no package has.
 function M.read(node, state, package, given)
-  local stopped, seen = program_steps.is_stopped(node, state.ports)
+  local stopped, seen = probes.is_stopped(node, state.ports)
   if not stopped then return false, seen end
   local found, problem = installed.find_version(node, package, given)
   if not found then return false, problem end

@@ -3,12 +3,13 @@
 local config_db = require "hotdb.lib.config_db"
 local environment = require "hotdb.lib.program.environment"
 local health = require "hotdb.lib.checks.health"
-local pair_steps = require "hotdb.lib.pair_steps"
+local pair_checks = require "hotdb.lib.checks.pair"
+local pair_steps = require "hotdb.steps.pair"
 local procedure = require "ops.procedure"
 local param = procedure.param
 
 local function run(ctx, p)
-  local world = pair_steps.open(ctx, p.nodes)
+  local world = pair_checks.open(ctx, p.nodes)
   local primary, backup = world.primary, world.backup
   local problems = ctx:fact("problems", function()
     -- A rebuild would not remove this problem.

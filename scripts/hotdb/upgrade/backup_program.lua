@@ -3,11 +3,12 @@
 local backup_tasks = require "hotdb.lib.backup_tasks"
 local commands = require "hotdb.lib.program.commands"
 local connections = require "hotdb.lib.connections"
-local folder_swap = require "hotdb.lib.folder_swap"
+local folder_steps = require "hotdb.steps.folder"
 local health = require "hotdb.lib.checks.health"
-local preflight = require "hotdb.lib.preflight"
+local ops = require "ops"
+local preflight = require "hotdb.lib.checks.preflight"
 local procedure = require "ops.procedure"
-local program_steps = require "hotdb.lib.program_steps"
+local program_steps = require "hotdb.steps.program"
 local program_upgrade = require "hotdb.lib.program_upgrade"
 local site = require "hotdb.site"
 local site_access = require "hotdb.lib.site_access"
@@ -16,7 +17,7 @@ local param = procedure.param
 -- The host and port of the platform, for the start script: {host, port}, as its own configuration has them.
 local function platform_of(ctx, hosts)
   return ctx:fact("platform", function()
-    local found = site_access.programs(site_access.select(hosts, "platform"), "platform")
+    local found = site_access.all(hosts, "platform")
     if #found ~= 1 then
       ctx:refuse(("the group %s of the inventory has %d hosts; it must have exactly one: the host that the backup "
         .. "programs connect to"):format(site.groups.platform, #found))
@@ -63,22 +64,24 @@ local function goal_of(program, platform, user)
 end
 
 local function upgrade_one(ctx, upgrade, program, before, after)
-  backup_tasks.while_none_runs(ctx, { program.machine }, function() program_steps.stop(ctx, program, before) end)
-  folder_swap.replace(ctx, program, upgrade.settings[program.name])
-  function after.around_undo(stop) backup_tasks.while_none_runs(ctx, { program.machine }, stop) end
-  program_steps.start(ctx, program, after)
+  local settings = upgrade.settings[program.name]
+  local function while_idle(stop) backup_tasks.while_none_runs(ctx, { program.machine }, stop) end
+  after.around_undo = while_idle
+  ctx:section("3.1", function() while_idle(function() program_steps.stop(ctx, program, before) end) end)
+  ctx:section("3.2", { deviation = "Uploads the package first." },
+    function() folder_steps.set_aside(ctx, program, settings) end)
+  ctx:section("3.3", { deviation = "Also copies the site's settings of the start script." }, function()
+    folder_steps.unpack(ctx, program, settings)
+    folder_steps.configure(ctx, program, settings)
+  end)
+  ctx:section("3.4", function() program_steps.start(ctx, program, after) end)
 end
 
 local function run(ctx, p)
-  local hosts, chosen, machines = preflight.hosts(ctx, { backup_program = p.hosts }, preflight.HOSTS), {}, {}
-  for i, name in ipairs(p.hosts) do chosen[i] = site_access.host(hosts, "storage", name) end
-  local programs = site_access.programs(chosen, "backup_program")
-  for i, program in ipairs(programs) do machines[i] = program.machine end
+  local programs, hosts = preflight.programs(ctx, "backup_program", p.hosts, preflight.HOSTS)
+  local machines = ops.list.map(programs, function(program) return program.machine end)
   local upgrade = program_upgrade.open(ctx, programs, p)
-  if #upgrade.pending == 0 then
-    ctx:log("all backup programs have version " .. upgrade.to .. " already")
-    return
-  end
+  if #upgrade.pending == 0 then return ctx:log("all backup programs have version " .. upgrade.to .. " already") end
   local platform, before, after = platform_of(ctx, hosts), {}, {}
   for _, program in ipairs(upgrade.pending) do
     local old, new = choose_platform(ctx, program, platform)

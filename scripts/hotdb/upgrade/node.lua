@@ -2,48 +2,22 @@
 -- compute node, with downtime. If it fails, the old version serves again, with its config database as before. Other
 -- single nodes may work with the same config database: --together HOST,... upgrades them in the same run.
 local build = require "hotdb.lib.build"
+local config_steps = require "hotdb.steps.config_db"
 local config_users = require "hotdb.lib.config_users"
+local folder_steps = require "hotdb.steps.folder"
 local health = require "hotdb.lib.checks.health"
 local node_upgrade = require "hotdb.lib.node_upgrade"
 local ops = require "ops"
+local pair_checks = require "hotdb.lib.checks.pair"
 local precondition = require "hotdb.lib.precondition"
-local preflight = require "hotdb.lib.preflight"
+local preflight = require "hotdb.lib.checks.preflight"
+local probes = require "hotdb.lib.program.probes"
 local procedure = require "ops.procedure"
-local program_steps = require "hotdb.lib.program_steps"
+local program_steps = require "hotdb.steps.program"
 local resumes = require "hotdb.lib.resumes"
-local service = require "ops.service"
-local site = require "hotdb.site"
-local site_access = require "hotdb.lib.site_access"
 local snapshot = require "hotdb.lib.snapshot"
 local param = procedure.param
-
--- The form for pairs keeps the virtual address where the service is. Returns a boolean and what was seen.
-local function is_single(node, state)
-  if state.ha_mode == "cluster" then return false, "it is a member of a cluster; use hotdb.upgrade.cluster" end
-  if state.ha_state == "backup" or (state.vip or "") ~= "" then
-    return false, "server.xml makes it one of a pair (haState, VIP); use hotdb.upgrade.pair"
-  end
-  if state.room == "recovery" then return false, "it is in the recovery room; use hotdb.upgrade.rooms" end
-  local keepalived = ops.try(function()
-    return service.status(node.machine.ssh, site.keepalived, { as_user = node.machine.root })
-  end, { "service.not_found" })
-  if keepalived and (keepalived.state == "unknown" or keepalived.state == "changing") then
-    return false, ("keepalived may run there (%s); stop it, or use hotdb.upgrade.pair"):format(keepalived.seen)
-  end
-  if keepalived and keepalived.state == "running" then
-    return false, "keepalived runs there, so it is one of a pair; use hotdb.upgrade.pair"
-  end
-  return true, "no keepalived runs there"
-end
-
--- The node of --target, and those of --together.
-local function open_nodes(hosts, p)
-  local chosen = { site_access.host(hosts, "nodes", p.target) }
-  for _, name in ipairs(p.together) do
-    if name ~= p.target then chosen[#chosen + 1] = site_access.host(hosts, "nodes", name) end
-  end
-  return site_access.programs(chosen, "node")
-end
+local SERVING = probes.SERVING
 
 -- The SQL goes to the config database of the first node.
 local function check_config_db(ctx, upgrade)
@@ -56,16 +30,6 @@ local function check_config_db(ctx, upgrade)
   end
 end
 
-local function effects(upgrade)
-  local sessions, running = 0, 0
-  for _, node in ipairs(upgrade.nodes) do
-    local state = upgrade.before[node.name]
-    sessions, running = sessions + state.sessions.count, running + state.sessions.running
-  end
-  return ("%d sessions end, %d of them with an active statement or transaction; no client can connect until the new "
-    .. "version serves"):format(sessions, running)
-end
-
 -- A rollback may be refused, and the message is about that then.
 local function start(ctx, upgrade)
   local ok, failure = pcall(function()
@@ -73,7 +37,7 @@ local function start(ctx, upgrade)
       -- A start may fail long after the node has begun to serve, as in a site's hook.
       local may_roll_back = upgrade.has_just_started
       upgrade.has_just_started = false
-      program_steps.start(ctx, node, node_upgrade.goal_after(upgrade, node, program_steps.SERVING))
+      program_steps.start(ctx, node, node_upgrade.goal_after(upgrade, node, SERVING))
       upgrade.has_just_started = may_roll_back
       node_upgrade.require_licence(ctx, upgrade, node)
     end
@@ -84,12 +48,13 @@ local function start(ctx, upgrade)
 end
 
 local function run(ctx, p)
-  local hosts = preflight.hosts(ctx, { node = { p.target, unpack(p.together) } }, preflight.NODES)
-  local nodes, package = open_nodes(hosts, p), node_upgrade.open_package(ctx, p, "node")
+  local names = { p.target, unpack(ops.list.filter(p.together, function(name) return name ~= p.target end)) }
+  local nodes, hosts = preflight.programs(ctx, "node", names, preflight.NODES)
+  local package = node_upgrade.open_package(ctx, p, "node")
   local upgrade = node_upgrade.open(ctx, nodes, package, snapshot.take(ctx, nodes, function(states)
     if not node_upgrade.check(ctx, nodes, states, "single node", package, p) then return end
     for _, node in ipairs(nodes) do
-      precondition.check(ctx, node.name .. " is a single node", is_single(node, states[node.name]))
+      precondition.check(ctx, node.name .. " is a single node", pair_checks.is_single(node, states[node.name]))
     end
   end))
   if #upgrade.pending == 0 then
@@ -101,17 +66,20 @@ local function run(ctx, p)
   node_upgrade.prepare(ctx, upgrade, p)
   check_config_db(ctx, upgrade)
   node_upgrade.require_alone(ctx, upgrade, hosts, "upgrade it in the same run (--together HOST), or stop it first")
-  node_upgrade.confirm(ctx, upgrade, effects(upgrade))
+  node_upgrade.confirm(ctx, upgrade, node_upgrade.downtime(upgrade, nodes))
 
-  for _, node in ipairs(nodes) do
-    program_steps.stop(ctx, node, node_upgrade.goal_before(upgrade, node, program_steps.SERVING))
-  end
-  node_upgrade.replace_together(ctx, upgrade)
+  ctx:section("2.2.1", function()
+    for _, node in ipairs(nodes) do program_steps.stop(ctx, node, node_upgrade.goal_before(upgrade, node, SERVING)) end
+  end)
+  ctx:guard("no node runs", function() return node_upgrade.nothing_runs(upgrade) end, function()
+    ctx:section("2.2.2", function() config_steps.upgrade(ctx, upgrade) end)
+    ctx:each(upgrade.pending, {}, function(node) folder_steps.replace_node(ctx, upgrade, node) end)
+  end)
   node_upgrade.end_way_back(ctx, upgrade, " to leave it so")
   -- This procedure rolls a failure back at once; a resume comes later. Of several nodes the first ones serve while the
   -- last one fails.
   upgrade.has_just_started = resumes.is_first_pass(ctx, "start") and #nodes == 1
-  start(ctx, upgrade)
+  ctx:section("2.2.5", function() start(ctx, upgrade) end)
   for _, node in ipairs(upgrade.pending) do
     ctx:log(("%s serves with version %s; the old one is in %s"):format(node.name, upgrade.to,
       node:old_folder(upgrade.before[node.name].version)))

@@ -1,115 +1,129 @@
 -- opshost run hotdb.upgrade.pair --inventory FILE --nodes HOST,HOST --package FILE --sql FILE,... [--downtime]:
 -- upgrades both compute nodes of a pair. Without --downtime clients lose their connections once, and the roles are
 -- swapped after it.
-local config_steps = require "hotdb.lib.config_steps"
+local config_checks = require "hotdb.lib.checks.config_db"
+local config_steps = require "hotdb.steps.config_db"
+local folder_steps = require "hotdb.steps.folder"
 local health = require "hotdb.lib.checks.health"
 local node_upgrade = require "hotdb.lib.node_upgrade"
 local ops = require "ops"
-local pair_steps = require "hotdb.lib.pair_steps"
+local pair_checks = require "hotdb.lib.checks.pair"
+local pair_steps = require "hotdb.steps.pair"
+local probes = require "hotdb.lib.program.probes"
 local procedure = require "ops.procedure"
-local program_steps = require "hotdb.lib.program_steps"
-local switch_steps = require "hotdb.lib.switch_steps"
+local program_steps = require "hotdb.steps.program"
+local switch_steps = require "hotdb.steps.switch"
+local way_back = require "hotdb.lib.program.way_back"
 local param = procedure.param
 
-local SERVING, WAITING = program_steps.SERVING, program_steps.WAITING
+local SERVING, WAITING = probes.SERVING, probes.WAITING
+local NO_FAILOVER = " serves, but the pair has no failover"
 
 local function is_pending(upgrade, node) return ops.list.contains(upgrade.pending, node) end
 
--- With downtime -------------------------------------------------------------------------------------------------------
+-- With downtime (2.3) -------------------------------------------------------------------------------------------------
 
 -- A primary with VIP in its server.xml goes offline without that address, so it serves only after keepalived's start.
 local function before_keepalived(world)
-  return (world.before[world.primary.name].vip or "") ~= "" and program_steps.STARTED or SERVING
-end
-
-local function stop_both(ctx, world, upgrade)
-  local function stop(node, roles, options)
-    pair_steps.stop_keepalived(ctx, world.pair, node, options)
-    program_steps.stop(ctx, node, node_upgrade.goal_before(upgrade, node, roles))
-  end
-  local function serves()
-    return world.pair:serves(world.primary, world.address, world.ports[world.primary.name].service)
-  end
-  -- The primary may have failed since the checks, and then the backup serves.
-  ctx:guard("clients reach " .. world.primary.name, serves, function() stop(world.backup, WAITING) end)
-  stop(world.primary, before_keepalived(world), { serves = serves })
-end
-
-local function start_both(ctx, world, upgrade)
-  local primary, backup = world.primary, world.backup
-  local function is_free()
-    local stopped, seen = program_steps.is_stopped(backup, world.ports[backup.name])
-    return stopped, backup.name .. ": " .. seen
-  end
-  node_upgrade.end_way_back(ctx, upgrade, (", remove what keeps %s from starting, and use hotdb.pair.rebuild"):format(
-    backup.name))
-  ctx:guard(backup.name .. " is stopped", is_free, function()
-    program_steps.start(ctx, primary,
-      node_upgrade.goal_after(upgrade, primary, before_keepalived(world), "No node serves clients"))
-    node_upgrade.require_licence(ctx, upgrade, primary)
-    pair_steps.start_keepalived(ctx, world.pair, primary)
-  end)
-  pair_steps.await_service(ctx, world.pair, primary, world.address, world.ports[primary.name].service)
-  program_steps.start(ctx, backup,
-    node_upgrade.goal_after(upgrade, backup, WAITING, primary.name .. " serves, but the pair has no failover"))
-  node_upgrade.require_licence(ctx, upgrade, backup)
-  pair_steps.start_keepalived(ctx, world.pair, backup)
-  pair_steps.await_well(ctx, world.pair, primary, world.ports, world.problems)
+  return (world.before[world.primary.name].vip or "") ~= "" and probes.STARTED or SERVING
 end
 
 local function with_downtime(ctx, world, upgrade)
-  local sessions = world.before[world.primary.name].sessions
-  ctx:require("clients reach " .. world.primary.name, function()
-    return world.pair:serves(world.primary, world.address, world.ports[world.primary.name].service)
-  end, { recheck = false })
-  world.problems = ctx:fact("problems before", function() return world.pair:problems(world.primary, world.ports) end)
-  ctx:require("the nodes keep their roles", function() return world.pair:has_roles(world.primary, world.ports) end)
+  local pair, primary, backup = world.pair, world.primary, world.backup
+  local function serves() return pair:serves(primary, world.address, world.ports[primary.name].service) end
+  local function is_backup_stopped() return node_upgrade.are_stopped(upgrade, { backup }) end
+  ctx:require("clients reach " .. primary.name, serves, { recheck = false })
+  world.problems = ctx:fact("problems before", function() return pair:problems(primary, world.ports) end)
+  ctx:require("the nodes keep their roles", function() return pair:has_roles(primary, world.ports) end)
   node_upgrade.require_alone(ctx, upgrade, world.hosts, "stop it first")
-  node_upgrade.confirm(ctx, upgrade, ("%d sessions end, %d of them with an active statement or transaction; no client "
-    .. "can connect until the new version serves"):format(sessions.count, sessions.running))
-  ctx:group("stop", function() stop_both(ctx, world, upgrade) end)
-  node_upgrade.replace_together(ctx, upgrade)
-  ctx:group("start", function() start_both(ctx, world, upgrade) end)
+  node_upgrade.confirm(ctx, upgrade, node_upgrade.downtime(upgrade, { primary }))
+
+  ctx:section("2.3.2", function()
+    ctx:group("stop", function()
+      -- The primary may have failed since the checks, and then the backup serves.
+      ctx:guard("clients reach " .. primary.name, serves, function()
+        pair_steps.stop_keepalived(ctx, pair, backup)
+        program_steps.stop(ctx, backup, node_upgrade.goal_before(upgrade, backup, WAITING))
+      end)
+      pair_steps.stop_keepalived(ctx, pair, primary, { serves = serves })
+      program_steps.stop(ctx, primary, node_upgrade.goal_before(upgrade, primary, before_keepalived(world)))
+    end)
+  end)
+  ctx:guard("no node runs", function() return node_upgrade.nothing_runs(upgrade) end, function()
+    ctx:section("2.3.1", { deviation = "Runs after the stop, so that no node works with a half-changed database." },
+      function() config_steps.upgrade(ctx, upgrade) end)
+    ctx:section("2.3.3", function()
+      ctx:each(upgrade.pending, {}, function(node) folder_steps.replace_node(ctx, upgrade, node) end)
+    end)
+  end)
+  node_upgrade.end_way_back(ctx, upgrade, (", remove what keeps %s from starting, and use hotdb.pair.rebuild"):format(
+    backup.name))
+  ctx:section("2.3.5", function()
+    ctx:group("start", function()
+      ctx:guard(backup.name .. " is stopped", is_backup_stopped, function()
+        program_steps.start(ctx, primary,
+          node_upgrade.goal_after(upgrade, primary, before_keepalived(world), "No node serves clients"))
+        node_upgrade.require_licence(ctx, upgrade, primary)
+        pair_steps.start_keepalived(ctx, pair, primary)
+      end)
+      pair_steps.await_service(ctx, pair, primary, world.address, world.ports[primary.name].service)
+      program_steps.start(ctx, backup, node_upgrade.goal_after(upgrade, backup, WAITING, primary.name .. NO_FAILOVER))
+      node_upgrade.require_licence(ctx, upgrade, backup)
+      pair_steps.start_keepalived(ctx, pair, backup)
+      pair_steps.await_well(ctx, pair, primary, world.ports, world.problems)
+    end)
+  end)
 end
 
--- Without downtime ----------------------------------------------------------------------------------------------------
+-- Without downtime (2.4) ----------------------------------------------------------------------------------------------
 
 local function upgrade_backup(ctx, world, upgrade)
-  local primary, backup = world.primary, world.backup
+  local primary, backup, settings = world.primary, world.backup, upgrade.settings[world.backup.name]
   local before = node_upgrade.goal_before(upgrade, backup, WAITING)
-  local after = node_upgrade.goal_after(upgrade, backup, WAITING,
-    primary.name .. " serves, but the pair has no failover")
+  local after = node_upgrade.goal_after(upgrade, backup, WAITING, primary.name .. NO_FAILOVER)
   -- The primary may have failed since the checks, and then the backup serves.
   local function while_primary_serves(stop)
     ctx:guard("clients reach " .. primary.name, function()
       return world.pair:serves(primary, world.address, world.ports[primary.name].service)
     end, stop)
   end
-  program_steps.protect(backup, switch_steps.only_before_switch(ctx, world.pair, primary))
+  way_back.protect(backup, pair_checks.only_before_switch(ctx, world.pair, primary))
   -- The old version starts only with config databases that are in sync.
   function after.around_undo(stop)
-    while_primary_serves(function() config_steps.while_level(ctx, upgrade.config, stop) end)
+    while_primary_serves(function() config_checks.while_level(ctx, upgrade.config, stop) end)
   end
   before.impact = "no failover while this node is stopped"
-  while_primary_serves(function() program_steps.stop(ctx, backup, before) end)
-  node_upgrade.replace(ctx, upgrade, backup)
-  program_steps.start(ctx, backup, after)
-  node_upgrade.require_licence(ctx, upgrade, backup)
+
+  ctx:section("2.4.4.1", function() while_primary_serves(function() program_steps.stop(ctx, backup, before) end) end)
+  ctx:section("2.4.4.2", { deviation = "Uploads the package first." },
+    function() folder_steps.set_aside(ctx, backup, settings) end)
+  ctx:section("2.4.4.3", function() folder_steps.unpack(ctx, backup, settings) end)
+  ctx:section("2.4.4.5", { deviation = "Does 2.4.4.4 to 2.4.4.7 together, and sets the owner (2.4.4.3) last." },
+    function() folder_steps.configure(ctx, backup, settings) end)
+  ctx:section("2.4.4.8", function()
+    program_steps.start(ctx, backup, after)
+    node_upgrade.require_licence(ctx, upgrade, backup)
+  end)
 end
 
 local function upgrade_primary(ctx, world, upgrade)
-  local primary, backup = world.primary, world.backup
-  pair_steps.await_well(ctx, world.pair, primary, world.ports)
+  local primary, backup, settings = world.primary, world.backup, upgrade.settings[world.primary.name]
   local function confirm()
-    local sessions = switch_steps.sessions(world)
+    local sessions = pair_checks.sessions(world)
     if not sessions then return end
     ctx:confirm("switch", { text = ("Now %s takes over from %s. %s Is the traffic low?"):format(backup.name,
-      primary.name, switch_steps.effects(sessions)) })
+      primary.name, pair_checks.effects(sessions)) })
   end
+
+  pair_steps.await_well(ctx, world.pair, primary, world.ports)
   switch_steps.switch(ctx, world.pair, primary, node_upgrade.goal_before(upgrade, primary, SERVING), world.ports,
     "remove the cause and resume, or abandon this run and upgrade with --downtime and without --sql, which has run",
     confirm)
-  node_upgrade.replace(ctx, upgrade, primary, { keep = true })
+  ctx:section("2.4.5.3", { deviation = "Uploads the package first." },
+    function() folder_steps.set_aside(ctx, primary, settings, { keep = true }) end)
+  ctx:section("2.4.5.4", function() folder_steps.unpack(ctx, primary, settings, { keep = true }) end)
+  ctx:section("2.4.5.6", { deviation = "Does 2.4.5.5 to 2.4.5.8 together, and sets the owner (2.4.5.4) last." },
+    function() folder_steps.configure(ctx, primary, settings, { keep = true }) end)
   ctx:group("rebuild", function()
     pair_steps.rebuild(ctx, world.pair, backup, { ports = world.ports, version = upgrade.to,
       user = world.before[primary.name].user, settings = upgrade.settings })
@@ -119,36 +133,36 @@ local function upgrade_primary(ctx, world, upgrade)
 end
 
 local function without_downtime(ctx, world, upgrade, allowed)
-  config_steps.check_rule(ctx, upgrade.verdicts, allowed)
+  ctx:section("2.4.1", function() config_checks.check_rule(ctx, upgrade.verdicts, allowed) end)
   local switches = is_pending(upgrade, world.primary)
   upgrade.rollback_in_turn = ("A rollback restores the old version on %s."):format(world.backup.name)
     .. (switches and "\nPoint of no return: the switch. After it, a rollback is refused." or "")
   local check = switches and pair_steps.configuration_check() or nil
-  node_upgrade.confirm(ctx, upgrade, switches and switch_steps.effects(world.before[world.primary.name].sessions)
+  node_upgrade.confirm(ctx, upgrade, switches and pair_checks.effects(world.before[world.primary.name].sessions)
     .. " The roles are swapped after it." or "Nothing: only the backup is upgraded.",
     check and { "Check first:", check })
-  pair_steps.reload_config(ctx, world)
-  node_upgrade.change_config_db(ctx, upgrade, { keep = true })
+
+  ctx:section("2.4.2", function() pair_steps.reload_config(ctx, world) end)
+  ctx:section("2.4.3", function() config_steps.upgrade(ctx, upgrade, { keep = true }) end)
   if is_pending(upgrade, world.backup) then
-    ctx:group("backup", function() upgrade_backup(ctx, world, upgrade) end)
+    ctx:section("2.4.4", function() ctx:group("backup", function() upgrade_backup(ctx, world, upgrade) end) end)
   end
   if switches then
-    ctx:group("primary", function() upgrade_primary(ctx, world, upgrade) end)
+    ctx:section("2.4.5", function() ctx:group("primary", function() upgrade_primary(ctx, world, upgrade) end) end)
   end
 end
 
 local function run(ctx, p)
   local form = p.downtime and "pair with downtime" or "pair without downtime"
   local package = node_upgrade.open_package(ctx, p, "node")
-  local world = pair_steps.open(ctx, p.nodes, function(world)
+  local world = pair_checks.open(ctx, p.nodes, function(world)
     local differs = node_upgrade.check(ctx, world.pair.nodes, world.before, form, package, p)
-    if differs and not p.downtime then switch_steps.check(ctx, world) end
+    if differs and not p.downtime then pair_checks.require_switchable(ctx, world) end
   end)
   world.address = ctx:fact("virtual address", function() return world.pair:address() end)
   local upgrade = node_upgrade.open(ctx, { world.primary, world.backup }, package, world.before)
   if #upgrade.pending == 0 then
-    ctx:log(("%s and %s have version %s already"):format(world.primary.name, world.backup.name, upgrade.to))
-    return
+    return ctx:log(("%s and %s have version %s already"):format(world.primary.name, world.backup.name, upgrade.to))
   end
   node_upgrade.prepare(ctx, upgrade, p)
   if p.downtime then with_downtime(ctx, world, upgrade) else without_downtime(ctx, world, upgrade, p.allow) end
@@ -159,10 +173,7 @@ end
 local params = node_upgrade.params()
 params.nodes = param.hosts { doc = "both compute nodes of the pair" }
 params.downtime = param.boolean { default = false, doc = "stop both nodes meanwhile" }
-params.allow = param.strings {
-  default = {}, doc = "without downtime: statements to accept although the compatibility check refuses them, as "
-    .. "FILE:LINE",
-}
+params.allow = node_upgrade.allow_param("without downtime")
 
 return procedure.define {
   summary = "Upgrade a pair of compute nodes of HotDB",

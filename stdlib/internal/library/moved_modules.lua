@@ -23,6 +23,19 @@ local AMBIGUOUS = { ["mysql_ha.internal.drift"] = "decision.drift", ["mysql_ha.i
 
 --- Modules whose code has gone into several files, each with one of these that all of its procedures load.
 local DIVIDED = {
+  ["hotdb.lib.balancer"] = "hotdb.steps.balancer",
+  ["hotdb.lib.config_steps"] = "hotdb.steps.config_db",
+  ["hotdb.lib.folder_swap"] = "hotdb.steps.folder",
+  ["hotdb.lib.pair.priority"] = "hotdb.steps.switch",
+  ["hotdb.lib.pair_steps"] = "hotdb.steps.pair",
+  ["hotdb.lib.patience"] = "shared.patience",
+  ["hotdb.lib.platform_page"] = "hotdb.lib.program.probes",
+  ["hotdb.lib.preflight"] = "hotdb.lib.checks.preflight",
+  ["hotdb.lib.program_steps"] = "hotdb.steps.program",
+  ["hotdb.lib.recovery_room"] = "hotdb.steps.recovery_room",
+  ["hotdb.lib.rooms"] = "hotdb.lib.checks.rooms",
+  ["hotdb.lib.sql.verdicts"] = "hotdb.lib.checks.config_db",
+  ["hotdb.lib.switch_steps"] = "hotdb.steps.switch",
   ["tianqing.lib.access_point.images"] = "tianqing.lib.access_point",
   ["tianqing.lib.access_point.template"] = "tianqing.lib.access_point",
   ["tianqing.lib.bm_steps"] = "tianqing.lib.bm_ports",

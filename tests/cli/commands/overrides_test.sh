@@ -77,6 +77,11 @@ everyday/internal/compose_tag.lua everyday.lib.compose.tag
 shared/internal/sync.lua shared.lib.sync
 END
 rm -r own
+own hotdb/lib/config_steps.lua <<<'return {}'
+run run --scripts own hotdb.upgrade.pair
+exits 1 "the copy of a module that was split"
+holds "its successor is named" warned 'or in hotdb/steps/config_db.lua, and delete the copy'
+rm -r own
 own mysql_ha/internal/effort.lua <<<'return {}'
 run run --scripts own mysql_ha.failover
 exits 1 "a built-in procedure that needs it indirectly"

@@ -25,7 +25,7 @@ while read -r edit library module; do
   exits 0 "check $edit"
 done <<'END'
 edit1 ark ark.maintenance.stop
-edit2 hotdb hotdb.lib.program_steps
+edit2 hotdb hotdb.steps.program
 edit3 tianqing tianqing.steps.package
 END
 long test edits.lua

@@ -12,12 +12,11 @@ local function replace(site, kind, from, to, list)
   local folder = machine.temp()
   machine.write_file(folder .. "/old/keys/own", "bought", { parents = true })
   machine.write_file(folder .. "/new/keys/trial", "trial", { parents = true })
-  local host = { exists = function() return true end, make_work_folder = function() end }
-  host.ssh = { put = function() end }
+  local host = {}
   function host.run(_, argv)
     if argv[3]:find("cp -", 1, true) then machine.run(argv) end
   end
-  local manual = driver.run(site, { "hotdb.lib.folder_swap.replace", {
+  local manual = driver.run(site, { "hotdb.steps.folder.configure", {
     kind = kind, name = "db1", title = kind, folder = folder .. "/new",
     old_folder = function() return folder .. "/old" end, machine = host,
   }, {
@@ -25,7 +24,6 @@ local function replace(site, kind, from, to, list)
     texts = function() return { live = {}, new = {} } end,
   } }, {
     questions = list and { { "edit the settings of the node on db1", "done" } },
-    replace = { ["hotdb.lib.package_file"] = { require_same = function() end } },
   }).asked[1]
   return machine.exists(folder .. "/new/keys/own") ~= nil, manual and (manual:gsub(folder:gsub("%p", "%%%0"), ""))
 end

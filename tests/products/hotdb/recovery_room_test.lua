@@ -43,7 +43,7 @@ local function run(site, upgrade, world, options)
       open = function() return { names = { "db" }, fingerprint = function() return "same" end } end,
       open_copy = function() return { has_tables = function() return true, "level" end } end,
     },
-    ["hotdb.lib.folder_swap"] = { differences = function() return "" end },
+    ["hotdb.lib.new_folder"] = { differences = function() return "" end },
     ["hotdb.lib.installed"] = { is = function(node, package) return node.version == package.version end },
     ["hotdb.lib.pair"] = options.pair,
   }

@@ -1,5 +1,5 @@
 -- The conditions for the upgrade of a site with two rooms.
-local rooms = require "hotdb.lib.rooms"
+local rooms = require "hotdb.lib.checks.rooms"
 local t = require "testing"
 local test = t.test
 

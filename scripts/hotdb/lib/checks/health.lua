@@ -4,23 +4,23 @@ local cluster = require "hotdb.lib.cluster"
 local config_db = require "hotdb.lib.config_db"
 local environment = require "hotdb.lib.program.environment"
 local ops = require "ops"
-local patience = require "hotdb.lib.patience"
-local program_steps = require "hotdb.lib.program_steps"
+local patience = require "shared.patience"
+local probes = require "hotdb.lib.program.probes"
+local server_text = require "shared.lib.server.text"
 local site = require "hotdb.site"
 local site_access = require "hotdb.lib.site_access"
 local start_failure = require "hotdb.lib.program.start_failure"
-local server_text = require "shared.lib.server.text"
 
 local M = {}
 
 ---@class hotdb.HealthScope what a run has worked on
 ---@field hosts any[] the inventory's
 ---@field programs any[] of one kind
----@field goals table<string, table>? not for nodes: by the host's name, as `program_steps.serves` takes them
+---@field goals table<string, table>? not for nodes: by the host's name, as `probes.serves` takes them
 ---@field before table<string, any>? for nodes: their snapshots by name
 ---@field version string? that all nodes must have
 ---@field each_serves boolean? the nodes are single ones
----@field pair any? from `pair_steps.open`, if the nodes are a pair
+---@field pair any? from `pair_checks.open`, if the nodes are a pair
 ---@field primary any? the node of the pair that must serve
 ---@field switched_off table<string, boolean>? nodes that need not run, by name
 
@@ -30,9 +30,6 @@ local M = {}
 ---@field warnings string[]
 ---@field unchecked string[]
 ---@field has_ended boolean? a process is gone, so waiting is useless
-
-local GROUPS = { { "node", "nodes" }, { "platform", "platform" }, { "backup_program", "storage" },
-  { "listener", "storage" } }
 
 ---@param list string[]
 ---@param text string
@@ -70,7 +67,7 @@ local function check_program(report, program, goal)
     for _, text in ipairs(environment.missing(program, process.pid)) do
       add(report.warnings, ("the %s has lost %s"):format(subject, text))
     end
-    return program_steps.serves(program, goal)
+    return probes.serves(program, goal)
   end)
 end
 
@@ -138,12 +135,12 @@ end
 local function check_nodes(report, scope)
   local center, has_recovery_room = {}, false
   for _, node in ipairs(scope.programs) do
-    local state, roles = scope.before[node.name], program_steps.STARTED
+    local state, roles = scope.before[node.name], probes.STARTED
     if state.room == "recovery" then
-      roles, has_recovery_room = program_steps.WAITING, true
+      roles, has_recovery_room = probes.WAITING, true
       if (state.vip or "") ~= "" then add(report.unchecked, "keepalived on " .. node.name) end
     elseif scope.each_serves or state.cluster and state.status == "ON" then
-      roles = program_steps.SERVING
+      roles = probes.SERVING
     end
     if scope.switched_off and scope.switched_off[node.name] then
       add(report.unchecked, ("%s on %s, which is stopped"):format(node.title, node.name))
@@ -172,16 +169,11 @@ end
 ---@param report hotdb.HealthReport
 ---@param scope hotdb.HealthScope
 local function add_others(report, scope)
-  for _, group in ipairs(GROUPS) do
-    local names = {}
-    for _, host in ipairs(site_access.select(scope.hosts, group[2])) do
-      local is_own = false
-      for _, program in ipairs(scope.programs) do
-        is_own = is_own or program.kind == group[1] and program.name == host.name
-      end
-      if not is_own then names[#names + 1] = host.name end
-    end
-    if names[1] then add(report.unchecked, site.programs[group[1]].title .. " on " .. table.concat(names, ", ")) end
+  for _, kind in ipairs(site_access.KINDS) do
+    local own = scope.programs[1].kind == kind and site_access.names(scope.programs) or {}
+    local all = site_access.names(site_access.select(scope.hosts, site_access.GROUPS[kind]))
+    local names = ops.list.filter(all, function(name) return not ops.list.contains(own, name) end)
+    if names[1] then add(report.unchecked, site.programs[kind].title .. " on " .. table.concat(names, ", ")) end
   end
 end
 
@@ -200,22 +192,17 @@ local function look(scope)
   return report
 end
 
---- Repeats the check until it finds no problem, a program has ended, or the time is over.
----@param scope hotdb.HealthScope
----@return hotdb.HealthReport
-local function await_report(scope)
-  return (select(2, patience.look(site.times.switch, function()
-    local seen = look(scope)
-    return #seen.problems == 0 or seen.has_ended, seen
-  end)))
-end
-
 --- Checks what a run has worked on, and reports the result. Call it last.
 ---@param ctx any
 ---@param scope hotdb.HealthScope
 function M.close(ctx, scope)
   if ctx.planning then return end
-  local report = ctx:fact("closing health check", function() return await_report(scope) end)
+  local report = ctx:fact("closing health check", function()
+    return (select(2, patience.look(site.times.switch, function()
+      local seen = look(scope)
+      return #seen.problems == 0 or seen.has_ended, seen
+    end)))
+  end)
   for _, text in ipairs(report.warnings) do ctx:log("warning: " .. text) end
   if report.checked[1] then ctx:log("healthy: " .. table.concat(report.checked, "; ")) end
   ctx:log("not checked: " .. table.concat(report.unchecked, "; "))

@@ -1,9 +1,10 @@
 -- The variables and limits that a program has from the login that started it. sudo gives a start none of them.
 local commands = require "hotdb.lib.program.commands"
-local keys = require("ops.table").keys
+local ops = require "ops"
 local output = require "hotdb.lib.output"
 local secret = require "ops.secret"
 local secrets = require "hotdb.lib.secrets"
+local keys = require("ops.table").keys
 
 local M = {}
 
@@ -185,10 +186,7 @@ function M.missing(program, pid)
   local wanted = program.environment
   local now = wanted and read_process(program, pid)
   if not now then return {} end
-  local missing = {}
-  for _, name in ipairs(keys(wanted.variables)) do
-    if not now.variables[name] then missing[#missing + 1] = name end
-  end
+  local missing = ops.list.filter(keys(wanted.variables), function(name) return not now.variables[name] end)
   for _, name in ipairs(keys(wanted.limits)) do
     if amount(now.soft[name]) < amount(wanted.limits[name]) then
       missing[#missing + 1] = ("the limit of %s for %s (now %s)"):format(wanted.limits[name], name, now.soft[name])

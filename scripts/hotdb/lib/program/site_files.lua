@@ -1,5 +1,6 @@
 -- Files that a site has added to a program's folder or has changed there: the new folder lacks them, unless the setting
 -- `keep` names them. Files with settings are the job of `hotdb.lib.carry_over`.
+local ops = require "ops"
 local output = require "hotdb.lib.output"
 local site = require "hotdb.site"
 local this_machine = require "local"
@@ -142,7 +143,7 @@ end
 --- The site's files in the folder of the version before the upgrade, also after that folder was moved. Without the old
 --- package, these are all files that the new one lacks or has with other content.
 ---@param program any
----@param settings any from `folder_swap.compare`
+---@param settings any from `new_folder.compare`
 ---@return hotdb.SiteFile[]
 function M.find(program, settings)
   local folder, files = program:path_before(".", settings.from), {}
@@ -189,21 +190,14 @@ end
 ---@param path string
 ---@return boolean
 local function any_matches(patterns, path)
-  for _, pattern in ipairs(patterns) do
-    if M.matches(pattern, path) then return true end
-  end
-  return false
+  return ops.list.filter(patterns, function(pattern) return M.matches(pattern, path) end)[1] ~= nil
 end
 
 --- Those of the files that `keep` names, and that can be kept.
 ---@param files hotdb.SiteFile[]
 ---@return hotdb.SiteFile[]
 function M.kept(files)
-  local kept = {}
-  for _, file in ipairs(files) do
-    if not file.obstacle and any_matches(site.keep, file.path) then kept[#kept + 1] = file end
-  end
-  return kept
+  return ops.list.filter(files, function(file) return not file.obstacle and any_matches(site.keep, file.path) end)
 end
 
 ---@param file hotdb.SiteFile

@@ -1,5 +1,5 @@
 -- Why a program has ended instead of serving.
-local patience = require "hotdb.lib.patience"
+local patience = require "shared.patience"
 local secrets = require "hotdb.lib.secrets"
 
 local M = {}

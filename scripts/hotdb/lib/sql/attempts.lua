@@ -80,7 +80,7 @@ local LAST_LINE = "\n-- Dump completed: this line was added to the vendor's file
 ---@class hotdb.SqlAttempts
 ---@field ctx any
 ---@field step string its name
----@field target any from `config_steps.find`
+---@field target any from `config_checks.find`
 ---@field file hotdb.SqlFile
 ---@field dump {path: string}
 ---@field review fun(rest: hotdb.SqlFile) checks what is left of an edited file

@@ -1,7 +1,7 @@
 -- SQL that an earlier run has applied only in part, before that run was abandoned, or rolled back without a restore.
 -- The history shows only the latest run, so each run passes on what it has found.
-local procedure = require "ops.procedure"
 local ops = require "ops"
+local procedure = require "ops.procedure"
 local sql_attempts = require "hotdb.lib.sql.attempts"
 local sql_effects = require "hotdb.lib.sql_effects"
 local sql_progress = require "hotdb.lib.sql.progress"
@@ -148,7 +148,7 @@ end
 --- Takes the statements that an earlier run has applied out of `files`. `target.hosts`: the names of the hosts whose
 --- runs count; default is the program's host.
 ---@param ctx any
----@param target any from `config_steps.find`
+---@param target any from `config_checks.find`
 ---@param files hotdb.SqlFile[]
 function M.take_over(ctx, target, files)
   local left, by_name = ctx:fact(FOUND, function() return find(target) end, { if_unrecorded = false }), {}

@@ -1,41 +1,20 @@
--- Steps that upgrade the recovery room of a site with two rooms, when the center has the new version: its nodes are all
--- stopped at once, because they serve nobody, and its config database has the changes by replication. Nodes that were
--- switched off stay so.
-local config_db = require "hotdb.lib.config_db"
+-- Handbook 2.7.2: upgrade the recovery room, when the center has the new version. Its config database has the changes
+-- by replication. Nodes that were switched off stay so.
+local folder_steps = require "hotdb.steps.folder"
 local node_upgrade = require "hotdb.lib.node_upgrade"
 local ops = require "ops"
+local pair_steps = require "hotdb.steps.pair"
 local pairs_of_nodes = require "hotdb.lib.pair"
-local pair_steps = require "hotdb.lib.pair_steps"
-local program_steps = require "hotdb.lib.program_steps"
+local probes = require "hotdb.lib.program.probes"
+local program_steps = require "hotdb.steps.program"
+local room_checks = require "hotdb.lib.checks.rooms"
 local site = require "hotdb.site"
 local switched_off = require "hotdb.lib.switched_off"
+local way_back = require "hotdb.lib.program.way_back"
 
 local M = {}
 
-local WAITING = program_steps.WAITING
-
---- Whether the config database of the recovery room is level and has the tables of the center. Returns a boolean and
---- what was seen. `world`: see `upgrade`.
-function M.has_tables(world)
-  local node = world.center[1]
-  -- In a rollback that was cut off there is no folder but the one of before.
-  local from = world.before[node.name].version
-  local original, unusable = config_db.open(node, from, true)
-  if not original then return false, unusable end
-  return config_db.open_copy(node, from):has_tables(original:fingerprint(original.names[1]))
-end
-
---- Whether the nodes of the recovery room serve nobody. After a switch of the rooms they do. Returns a boolean and what
---- was seen.
-function M.serves_nobody(world)
-  for _, node in ipairs(world.recovery) do
-    local port = world.before[node.name].ports.service
-    if #node:processes() > 0 and node.machine:port_answers(port) then
-      return false, ("the service port %d of %s answers; switch the rooms back first"):format(port, node.name)
-    end
-  end
-  return true, "all service ports are closed"
-end
+local WAITING = probes.WAITING
 
 -- keepalived of a pair: {pair, runs, holder}. `runs`: whether it runs, by the nodes' names. `holder`: the name of the
 -- node with the virtual address; nil: none has it alone.
@@ -71,13 +50,6 @@ local function await_address(ctx, pair)
   end, { timeout = site.times.switch })
 end
 
-local function any_runs(upgrade, nodes)
-  for _, node in ipairs(nodes) do
-    if upgrade.before[node.name].running then return true end
-  end
-  return false
-end
-
 -- Returns a boolean and what was seen.
 local function center_serves(upgrade, world)
   local serving = node_upgrade.serving(world.center, world.before, upgrade.to)
@@ -89,7 +61,8 @@ end
 local function stop_all(ctx, upgrade, world, order, keepalived)
   local function holds() return center_serves(upgrade, world) end
   -- Where all are switched off, the guard has no change to check. They could be started until their folders are moved.
-  if not any_runs(upgrade, order) then ctx:require("the center serves", holds, { recheck = false }) end
+  local running = ops.list.filter(order, function(node) return upgrade.before[node.name].running end)
+  if not running[1] then ctx:require("the center serves", holds, { recheck = false }) end
   ctx:guard("the center serves", holds, function()
     for _, node in ipairs(order) do
       if keepalived.runs[node.name] then pair_steps.stop_keepalived(ctx, keepalived.pair, node) end
@@ -112,7 +85,7 @@ local function replace_all(ctx, upgrade, world)
   stop_all(ctx, upgrade, world, order, keepalived)
   -- Somebody may have started a node that was switched off.
   ctx:guard("the nodes are stopped", function() return node_upgrade.are_stopped(upgrade, order) end, function()
-    for _, node in ipairs(order) do node_upgrade.replace(ctx, upgrade, node) end
+    for _, node in ipairs(order) do folder_steps.replace_node(ctx, upgrade, node) end
   end)
   for i = #order, 1, -1 do
     start(ctx, upgrade, order[i])
@@ -125,7 +98,7 @@ end
 --- its settings. `world`: {center, recovery, before, keeps_center}: the nodes of each room, their states by name, and
 --- whether the center had the new version before this run.
 function M.upgrade(ctx, upgrade, world)
-  ctx:wait("the recovery room has the tables of the center", function() return M.has_tables(world) end,
+  ctx:wait("the recovery room has the tables of the center", function() return room_checks.has_tables(world) end,
     { timeout = site.times.config_db_level })
   local off = switched_off.names(upgrade.pending, upgrade.before)
   node_upgrade.confirm(ctx, upgrade,
@@ -133,9 +106,9 @@ function M.upgrade(ctx, upgrade, world)
     .. "able to take over from the center. First check whether clients work with the new version there",
     off and { "Nodes that are switched off, and stay so:", off .. "\nWhether the new version starts there, and whether "
       .. "its licence is enough, is known only when somebody starts it" })
-  local function check() return M.serves_nobody(world) end
+  local function check() return room_checks.serves_nobody(world) end
   for _, node in ipairs(upgrade.pending) do
-    program_steps.protect(node, function()
+    way_back.protect(node, function()
       local idle, seen = check()
       if not idle then ctx:refuse("the recovery room serves clients, so nothing is rolled back there", seen) end
       -- As in the run, the last room that could serve stays up.

@@ -1,46 +1,19 @@
--- Steps for a pair of compute nodes, and its rebuild after a switch. keepalived is never restarted where the address
--- is, only reloaded: the address stays there throughout.
+-- Steps for a pair of compute nodes: the reload (handbook 2.4.2), keepalived (2.3.2, 2.3.5), and the rebuild after a
+-- switch (2.4.5.9, 2.4.5.10). keepalived is never restarted where the address is, only reloaded: the address stays.
 local data = require "data"
-local folder_swap = require "hotdb.lib.folder_swap"
 local keepalived_form = require "hotdb.lib.keepalived_form"
+local library = require "hotdb.library"
+local new_folder = require "hotdb.lib.new_folder"
 local ops = require "ops"
-local pairs_of_nodes = require "hotdb.lib.pair"
-local preflight = require "hotdb.lib.preflight"
-local program_steps = require "hotdb.lib.program_steps"
+local pair_checks = require "hotdb.lib.checks.pair"
+local probes = require "hotdb.lib.program.probes"
+local program_steps = require "hotdb.steps.program"
 local site = require "hotdb.site"
-local site_access = require "hotdb.lib.site_access"
 local site_hooks = require "shared.site_hooks"
-local snapshot = require "hotdb.lib.snapshot"
 local start_failure = require "hotdb.lib.program.start_failure"
+local way_back = require "hotdb.lib.program.way_back"
 
 local M = {}
-
-local function joined(list) return table.concat(list, "; ") end
-
---- Opens the pair of the inventory's hosts with these names, and reads its state. Returns a world: {pair, primary,
---- backup, before, ports, hosts}: the `hotdb.lib.pair`, its nodes by the virtual address, their snapshots and their
---- ports by name, and the inventory's hosts. `check(world)` refuses a pair that the procedure cannot work with
---- (`hotdb.lib.precondition`): then nothing is recorded, and a resume looks again.
-function M.open(ctx, names, check)
-  local hosts, records = preflight.hosts(ctx, { node = names }, check and preflight.NODES or preflight.HOSTS), {}
-  for i, name in ipairs(names) do records[i] = site_access.host(hosts, "nodes", name) end
-  local world = { hosts = hosts, pair = pairs_of_nodes.open(site_access.programs(records, "node")), ports = {} }
-  local function take(seen)
-    world.primary, world.before = world.pair:node(seen.primary), seen.before
-    world.backup = world.pair:partner(world.primary)
-    for name, state in pairs(seen.before) do
-      world.ports[name], world.pair:node(name).environment = state.ports, state.environment
-    end
-    return world
-  end
-  return take(ctx:fact("before", function()
-    local holder = world.pair:holder()
-      or ctx:refuse("no host has the virtual address; start the pair first", table.concat(names, ", "))
-    local seen = { primary = holder.name, before = snapshot.of_nodes(world.pair.nodes) }
-    if check then check(take(seen)) end
-    return seen
-  end))
-end
 
 -- The handbook requires the platform's configuration check before a switch. No command for it is documented.
 local CHECK_HOOK = "hotdb.config.check"
@@ -49,17 +22,17 @@ local CHECK = "In the management platform, Configuration > Configuration check (
 --- What the operator confirms with "begin" before a switch; nil: a hook checks it.
 function M.configuration_check() return not site_hooks.find(CHECK_HOOK) and CHECK or nil end
 
-local function check_in_platform(ctx, world)
-  if M.configuration_check() then return end
-  ctx:manual("configuration check", { text = CHECK, hook = CHECK_HOOK, args = { host = world.primary.name } })
-end
-
 --- Checks that the primary's configuration is right, and has it loaded again. Refused by the node if it is wrong.
 function M.reload_config(ctx, world)
-  check_in_platform(ctx, world)
+  if not M.configuration_check() then
+    ctx:manual("configuration check", { text = CHECK, hook = CHECK_HOOK, args = { host = world.primary.name } })
+  end
   ctx:step("check and reload the configuration of " .. world.primary.name, {
     title = "check and reload the configuration",
-    run = function() world.primary:manager(world.ports[world.primary.name].manager):reload_config() end,
+    run = function()
+      local db = world.primary:manager(world.ports[world.primary.name].manager).db
+      db:execute(library:command "commands.reload", nil, { timeout = site.times.reload, repeatable = true })
+    end,
     timeout = site.times.reload,
   })
 end
@@ -86,13 +59,12 @@ function M.stop_keepalived(ctx, pair, node, options)
     end,
     run = function() pair:keepalived(node):stop() end,
     undo_title = "start keepalived",
-    undo = not (options and options.keep) and function()
-      program_steps.require_way_back(node)
+    undo = way_back.undo(node, options, function()
       pair:keepalived(node):start(ACCEPT)
       if options and options.serves and #node:processes() > 0 then
         ops.wait_until(options.serves, { timeout = time_to_serve(), what = "the service of " .. node.name })
       end
-    end or nil,
+    end),
   })
 end
 
@@ -108,10 +80,7 @@ function M.start_keepalived(ctx, pair, node, options)
     end,
     run = function() pair:keepalived(node):start(ACCEPT) end,
     undo_title = "stop keepalived",
-    undo = not (options and options.keep) and function()
-      program_steps.require_way_back(node)
-      pair:keepalived(node):stop()
-    end or nil,
+    undo = way_back.undo(node, options, function() pair:keepalived(node):stop() end),
   })
 end
 
@@ -130,19 +99,16 @@ end
 
 --- Waits until the pair has no problem and could switch. `known`: problems that it had before, which do not count.
 function M.await_well(ctx, pair, primary, ports, known)
-  local had = {}
-  for _, problem in ipairs(known or {}) do had[problem] = true end
   ctx:wait("the pair is well", function()
     -- In a plan the roles are not swapped yet, and each setting of both nodes would be listed as a problem.
     if pair:has_address(pair:partner(primary)) then
       return false, pair:partner(primary).name .. " has the virtual address"
     end
-    local problems = {}
-    for _, problem in ipairs(pair:problems(primary, ports)) do
-      if not had[problem] then problems[#problems + 1] = problem end
-    end
+    local problems = ops.list.filter(pair:problems(primary, ports), function(problem)
+      return not ops.list.contains(known or {}, problem)
+    end)
     return #problems == 0, #problems == 0 and primary.name .. " serves, and " .. pair:partner(primary).name
-      .. " can take over" or joined(problems)
+      .. " can take over" or table.concat(problems, "; ")
   end, { title = "the pair is healthy", timeout = site.times.switch })
 end
 
@@ -162,7 +128,7 @@ local function set_server_xml(ctx, node, role, partner_address, settings)
         ("haState %s, haNodeHost %q"):format(tostring(state), partner)
     end,
     run = function()
-      local pending = settings and folder_swap.pending_text(node, settings, "conf/server.xml")
+      local pending = settings and new_folder.pending_text(node, settings, "conf/server.xml")
       node.machine.ssh:edit(path, function(content)
         local text = data.edit_xml(pending or content, { file = path })
         text:set(HA_STATE, role)
@@ -181,7 +147,7 @@ local function set_keepalived_conf(ctx, pair, node, role)
     trust_done = true,
     done = function()
       local problems = keepalived_form.problems(keepalived:conf(), role)
-      return #problems == 0, #problems == 0 and "it has the form of " .. role or joined(problems)
+      return #problems == 0, #problems == 0 and "it has the form of " .. role or table.concat(problems, "; ")
     end,
     run = function()
       local conf = keepalived:conf()
@@ -189,17 +155,6 @@ local function set_keepalived_conf(ctx, pair, node, role)
     end,
     repeatable = true,
   })
-end
-
--- Whether only settings of the role differ. Everything else has to be right before the backup is stopped.
-local function can_have_roles(pair, primary)
-  local problems = {}
-  for _, one in ipairs { { primary, "master" }, { pair:partner(primary), "backup" } } do
-    for _, text in ipairs(keepalived_form.remaining(one[1].machine:text(site.keepalived_conf), one[2])) do
-      problems[#problems + 1] = ("%s: %s: %s"):format(one[1].name, site.keepalived_conf, text)
-    end
-  end
-  return #problems == 0, #problems == 0 and "only their roles may differ" or joined(problems)
 end
 
 --- Makes `primary`, which has the virtual address, the primary for good, and its partner the backup. The partner is
@@ -214,27 +169,35 @@ function M.rebuild(ctx, pair, primary, options)
   local backup, ports, keep = pair:partner(primary), options.ports, { keep = true, impact = "none" }
   local address = ctx:fact("virtual address", function() return pair:address() end)
   local goal = { ports = ports[backup.name], version = options.version, log_sizes = options.log_sizes, keep = true,
-    user = options.user, open = program_steps.WAITING.open, closed = program_steps.WAITING.closed,
+    user = options.user, open = probes.WAITING.open, closed = probes.WAITING.closed,
     title = "stop the compute node, if it runs", impact = "no failover while this node is stopped",
     advice = ("%s serves, but the pair has no failover. Remove the cause and resume"):format(primary.name) }
   local function serves() return pair:serves(primary, address, ports[primary.name].service) end
-  ctx:require("keepalived.conf of both hosts can have its role", function() return can_have_roles(pair, primary) end)
+  ctx:require("keepalived.conf of both hosts can have its role", function()
+    return pair_checks.can_have_roles(pair, primary)
+  end)
   ctx:guard(("clients reach %s"):format(primary.name), serves, function()
-    M.stop_keepalived(ctx, pair, backup, keep)
-    -- A node reads its role when it starts.
-    program_steps.stop(ctx, backup, goal)
-    local settings = options.settings or {}
-    set_server_xml(ctx, primary, "master", "", settings[primary.name])
-    set_server_xml(ctx, backup, "backup", pair:partner_address(primary, ports[primary.name]), settings[backup.name])
-    set_keepalived_conf(ctx, pair, primary, "master")
-    set_keepalived_conf(ctx, pair, backup, "backup")
-    ctx:step("reload keepalived on " .. primary.name, {
-      host = primary.name, subject = "keepalived",
-      title = "reload keepalived",
-      run = function() pair:keepalived(primary):reload(ACCEPT) end,
-    })
-    program_steps.start(ctx, backup, goal)
-    M.start_keepalived(ctx, pair, backup, keep)
+    ctx:section("2.4.5.9", {
+      deviation = "Also stops the backup node. Edits only the role's settings in each host's own files.",
+    }, function()
+      M.stop_keepalived(ctx, pair, backup, keep)
+      -- A node reads its role when it starts.
+      program_steps.stop(ctx, backup, goal)
+      local settings, partner = options.settings or {}, pair:partner_address(primary, ports[primary.name])
+      set_server_xml(ctx, primary, "master", "", settings[primary.name])
+      set_server_xml(ctx, backup, "backup", partner, settings[backup.name])
+      set_keepalived_conf(ctx, pair, primary, "master")
+      set_keepalived_conf(ctx, pair, backup, "backup")
+      ctx:step("reload keepalived on " .. primary.name, {
+        host = primary.name, subject = "keepalived",
+        title = "reload keepalived",
+        run = function() pair:keepalived(primary):reload(ACCEPT) end,
+      })
+    end)
+    ctx:section("2.4.5.10", function()
+      program_steps.start(ctx, backup, goal)
+      M.start_keepalived(ctx, pair, backup, keep)
+    end)
   end)
   M.await_well(ctx, pair, primary, ports)
 end

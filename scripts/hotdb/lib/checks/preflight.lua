@@ -2,6 +2,7 @@
 -- not hold in the middle of an upgrade: a resume repeats them only after a refusal.
 local assumptions = require "hotdb.lib.assumptions"
 local inventory = require "ops.inventory"
+local ops = require "ops"
 local precondition = require "hotdb.lib.precondition"
 local site_access = require "hotdb.lib.site_access"
 
@@ -15,8 +16,6 @@ M.NODES = { "timeouts", "root", "tools", "owner", "folders", "processes", "manag
 M.PLATFORM = { "timeouts", "root", "tools", "owner", "folders", "logs", "config account" }
 M.CONFIG_DB = { "timeouts", "root", "tools", "folders", "processes", "manager port", "config account" }
 
-local GROUPS = { node = "nodes", platform = "platform", backup_program = "storage", listener = "storage" }
-
 --- Refuses at the first assumption that is not confirmed; later ones would repeat its cause. Call it in a fact.
 ---@param ctx any
 ---@param programs any[] `hotdb.lib.program`
@@ -26,21 +25,25 @@ function M.check(ctx, programs, ids)
   for _, id in ipairs(ids) do assumptions:require(unrecorded, programs, { id }) end
 end
 
---- Checks assumptions about some programs, and records the hosts of the inventory.
+local function open(hosts, kind, names)
+  local records = ops.list.map(names, function(name) return site_access.host(hosts, site_access.GROUPS[kind], name) end)
+  return site_access.programs(records, kind)
+end
+
+--- Checks assumptions about programs of one kind, records the hosts of the inventory, and opens the programs.
 ---@param ctx any
----@param names table<string, string[]> the hosts to check, by the name of their program in `site.programs`
+---@param kind string a name in `site.programs`
+---@param names string[] of their hosts
 ---@param ids string[]
----@return any[] hosts
-function M.hosts(ctx, names, ids)
-  return ctx:fact("hosts", function()
+---@return any[] programs
+---@return any[] hosts all of the inventory
+function M.programs(ctx, kind, names, ids)
+  local hosts = ctx:fact("hosts", function()
     local hosts = inventory.hosts()
-    for kind, list in pairs(names) do
-      local records = {}
-      for i, name in ipairs(list) do records[i] = site_access.host(hosts, GROUPS[kind], name) end
-      M.check(ctx, site_access.programs(records, kind), ids)
-    end
+    M.check(ctx, open(hosts, kind, names), ids)
     return hosts
   end)
+  return open(hosts, kind, names), hosts
 end
 
 return M

@@ -1,39 +1,17 @@
--- Steps that switch the virtual address of a pair over to the other compute node, and back if that node does not serve.
+-- Handbook 2.4.5.1 and 2.4.5.2: switch the virtual address of a pair over to the other compute node, and back if that
+-- node does not serve.
+local library = require "hotdb.library"
 local machine = require "local"
-local manager = require "hotdb.lib.manager"
 local ops = require "ops"
-local pair_steps = require "hotdb.lib.pair_steps"
-local precondition = require "hotdb.lib.precondition"
-local priority = require "hotdb.lib.pair.priority"
-local program_steps = require "hotdb.lib.program_steps"
+local pair_checks = require "hotdb.lib.checks.pair"
+local pair_steps = require "hotdb.steps.pair"
+local probes = require "hotdb.lib.program.probes"
+local program_steps = require "hotdb.steps.program"
 local resumes = require "hotdb.lib.resumes"
 local site = require "hotdb.site"
 local start_failure = require "hotdb.lib.program.start_failure"
 
 local M = {}
-
---- The sessions of the primary now, as `manager:sessions` returns them; those before the run if it does not answer.
---- nil: it has ended, so the switch has begun.
-function M.sessions(world)
-  local primary = world.primary
-  return ops.try(function() return primary:manager(world.ports[primary.name].manager):sessions() end, manager.SILENT)
-    or not program_steps.is_gone(primary) and world.before[primary.name].sessions or nil
-end
-
---- What clients notice of a switch, as text.
-function M.effects(sessions)
-  return ("Every connection is lost once: there are %d now, %d of them with an active statement or transaction. "
-    .. "No client can connect until the virtual address has moved (timeout %s) and the other node has opened its "
-    .. "storage (timeout %s)."):format(sessions.count, sessions.running, site.times.switch, site.times.storage)
-end
-
---- Whether the backup could take over now: its checks pass, and all config databases are level. Otherwise the address
---- would come late or never. Returns a boolean and what was seen.
-function M.can_take_over(pair, primary, ports)
-  local problems = pair:problems(primary, ports)
-  return #problems == 0, #problems == 0 and pair:partner(primary).name .. " can take over"
-    or table.concat(problems, "; ")
-end
 
 -- Waits until `to` has the address and serves. Gives up early if it only has the address: then the command that
 -- keepalived runs at its arrival has failed, or the node still waits for its storage.
@@ -62,7 +40,10 @@ local function first_aid(ctx, pair, to, world)
       ctx:step("open the service port of " .. to.name, {
         trust_done = true,
         done = function() return pair:serves(to, world.address, world.ports[to.name].service) end,
-        run = function() to:manager(world.ports[to.name].manager):online() end,
+        run = function()
+          local db = to:manager(world.ports[to.name].manager).db
+          db:execute(library:command "commands.online", nil, { timeout = site.times.storage, repeatable = true })
+        end,
         timeout = site.times.storage,
       })
     end)
@@ -87,7 +68,7 @@ local function go_back(ctx, pair, from, goal, world)
     ctx:step(to.name .. " serves no clients", {
       trust_done = true,
       done = is_closed,
-      run = function() program_steps.control(to, "stop", {}, { repeatable = true }) end,
+      run = function() program_steps.control(to, "stop", { repeatable = true }) end,
       timeout = site.times.node_stop,
     })
   end, DOWN)
@@ -95,7 +76,7 @@ local function go_back(ctx, pair, from, goal, world)
     ctx:step(("start the compute node on %s again"):format(from.name), {
       host = from.name, subject = from.title,
       trust_done = true,
-      done = start_failure.watch(ctx, from, goal, program_steps.serves),
+      done = start_failure.watch(ctx, from, goal, probes.serves),
       run = function(s) program_steps.send_start(from, goal, s) end,
       may_continue = function() return true end,
       timeout = site.times.node_start,
@@ -104,18 +85,18 @@ local function go_back(ctx, pair, from, goal, world)
   pair_steps.await_service(ctx, pair, from, world.address, world.ports[from.name].service)
   local _, failure = ctx:try("backup", function()
     program_steps.start(ctx, to, { ports = world.ports[to.name], keep = true, user = goal.user,
-      open = program_steps.WAITING.open, closed = program_steps.WAITING.closed })
-    priority.await_full(ctx, from.name, pair:keepalived(from))
+      open = probes.WAITING.open, closed = probes.WAITING.closed })
+    -- After its start, `from` keeps the lower priority until keepalived has run the checks again. If keepalived of `to`
+    -- started meanwhile, it would take the virtual address and keep it: the primary has `nopreempt`.
+    ctx:wait("the checks of keepalived pass on " .. from.name, function()
+      pair:keepalived(from):wait_scripts_passing { timeout = site.times.switch }
+      return true
+    end, { timeout = site.times.switch, recheck = false })
     pair_steps.start_keepalived(ctx, pair, to, keep)
   end, DOWN)
   if failure then
     ctx:log(("The pair has no failover until you run hotdb.pair.rebuild: %s"):format(failure.message))
   end
-end
-
---- Refuses a pair that could not switch now. For `pair_steps.open`.
-function M.check(ctx, world)
-  precondition.check(ctx, "the pair can switch", M.can_take_over(world.pair, world.primary, world.ports))
 end
 
 --- Switches the virtual address from `from` to the other node, by stopping the node there. keepalived runs on. If the
@@ -125,38 +106,34 @@ end
 --- before each attempt.
 function M.switch(ctx, pair, from, goal, ports, way_on, confirm)
   local to = pair:partner(from)
-  goal.may_undo = M.only_before_switch(ctx, pair, from)
+  goal.may_undo = pair_checks.only_before_switch(ctx, pair, from)
   goal.title = "switch over to " .. to.name .. ": stop the compute node"
   goal.impact = "all connections are lost, and no client can connect until " .. to.name .. " serves"
   goal.irreversible = "the switchover to " .. to.name .. "; after it, a rollback is refused"
   resumes.until_success(ctx, function()
-    if confirm then confirm() end
+    confirm()
     local world = { ports = ports, address = ctx:fact("address", function() return pair:address() end) }
-    ctx:guard(("%s can take over"):format(to.name), function() return M.can_take_over(pair, from, ports) end, function()
-      program_steps.stop(ctx, from, goal)
+    ctx:section("2.4.5.1", function()
+      ctx:guard(to.name .. " can take over", function() return pair_checks.can_take_over(pair, from, ports) end,
+        function() program_steps.stop(ctx, from, goal) end)
     end)
-    local switched = ctx:try("switch", function()
-      await_switch(ctx, pair, to, world)
+    return ctx:section("2.4.5.2", {
+      deviation = "Sends `online` if the service port stays closed. If that fails too, starts the old primary again.",
+    }, function()
+      local switched = ctx:try("switch", function()
+        await_switch(ctx, pair, to, world)
+        return true
+      end, { "procedure.goal", "procedure.failed" })
+      if switched or first_aid(ctx, pair, to, world) then return false end
+      ctx:group("back", function() go_back(ctx, pair, from, goal, world) end)
       return true
-    end, { "procedure.goal", "procedure.failed" })
-    if switched or first_aid(ctx, pair, to, world) then return end
-    ctx:group("back", function() go_back(ctx, pair, from, goal, world) end)
-    return true
+    end)
   end, function()
     ctx:fail(("%s did not take over, and %s serves again; %s"):format(to.name, from.name, way_on))
   end)
   ctx:point_of_no_return("switched", ("%s serves clients, and %s would come back as a second primary. Resume the run "
     .. "to finish it, or abandon it and use hotdb.pair.rebuild"):format(to.name, from.name))
   ctx:raise_hook_errors()
-end
-
---- Returns a function for `may_undo` of a goal: it refuses unless the host of `primary` still has the virtual address.
-function M.only_before_switch(ctx, pair, primary)
-  return function()
-    if pair:has_address(primary) then return end
-    ctx:refuse(("%s does not have the virtual address any more, so there is no way back: it would be a second primary. "
-      .. "Resume without --rollback to finish the run, or abandon it and use hotdb.pair.rebuild"):format(primary.name))
-  end
 end
 
 return M

@@ -1,12 +1,11 @@
--- Steps that upgrade a config database: back it up, run the vendor's SQL, wait for the other server.
-local commands = require "hotdb.lib.program.commands"
+-- The checks of a config database and of the SQL files for it. Changes nothing.
 local config_db = require "hotdb.lib.config_db"
-local library = require "hotdb.library"
 local machine = require "local"
 local mysql = require "mysql"
 local ops = require "ops"
-local patience = require "hotdb.lib.patience"
+local patience = require "shared.patience"
 local site = require "hotdb.site"
+local site_access = require "hotdb.lib.site_access"
 local sql_attempts = require "hotdb.lib.sql.attempts"
 local sql_effects = require "hotdb.lib.sql_effects"
 local sql_encoding = require "hotdb.lib.sql.encoding"
@@ -55,9 +54,7 @@ end
 --- the run began has a `revision`. A rollback needs none of the files.
 function M.read_files(ctx, paths)
   local known = ctx:fact("checksums of the SQL files", function()
-    local sums = {}
-    for i, path in ipairs(paths) do sums[i] = machine.checksum(path) end
-    return { sums = sums }
+    return { sums = ops.list.map(paths, machine.checksum) }
   end)
   local files, sums = {}, known.sums
   for i, path in ipairs(paths) do
@@ -126,11 +123,7 @@ function M.check_dump(ctx, target, program)
 end
 
 --- The names of files as text; "none" for an empty list.
-function M.names(files)
-  local names = {}
-  for i, file in ipairs(files) do names[i] = file.name end
-  return #names > 0 and table.concat(names, ", ") or "none"
-end
+function M.names(files) return files[1] and table.concat(site_access.names(files), ", ") or "none" end
 
 --- Refuses files that running nodes would not survive, by `hotdb.lib.sql_rule`. `verdicts`: from `sql_files.judge`.
 --- `allowed`: statements that a person has excepted, each as "FILE:LINE". Asks nobody, so a fact can call it.
@@ -168,78 +161,8 @@ function M.while_level(ctx, target, body)
   end, body)
 end
 
--- A resume does not validate the settings, which may have been edited.
-local function dump_options()
-  local problem, arguments = commands.dump_problem(), library:command "commands.dump_options"
-  if problem then error(problem, 0) end
-  return sql_attempts.client_options(arguments[1] and { arguments = arguments })
-end
-
---- Dumps the database to a file on the program's host. Returns {path, step, tables, fingerprint}: the file, the step
---- whose value is {result = DumpResult}, and what the database has in it now.
-function M.back_up(ctx, target, program, from)
-  local path = ctx:fact("dump", function()
-    local base = ("%s/%s-%s"):format(site.work_folder, target.database, from)
-    local number = 1
-    while program.machine:exists(("%s-%d.sql"):format(base, number)) do number = number + 1 end
-    return ("%s-%d.sql"):format(base, number)
-  end)
-  local before = ctx:fact("schema before", function()
-    return { tables = target.db:tables(target.name), fingerprint = target.db:fingerprint(target.name) }
-  end)
-  -- A rollback needs its value.
-  local step = ctx:step("back up " .. target.database, {
-    title = ("back up the config database %s"):format(target.database),
-    run = function()
-      program.machine:make_work_folder()
-      -- A plan would end at the bare result, whose type it does not know.
-      return { result = mysql.dump(target.db.servers[target.name], path, dump_options()) }
-    end,
-    timeout = "1h",
-    undo = function() end,
-  })
-  return { path = path, step = step, tables = before.tables, fingerprint = before.fingerprint }
-end
-
--- A dump does not drop the tables that a failed upgrade has added.
-local function drop_added(target, dump)
-  local had, added = {}, {}
-  for _, name in ipairs(dump.tables) do had[name] = true end
-  for _, name in ipairs(target.db:tables(target.name)) do
-    if not had[name] then added[#added + 1] = "`" .. name:gsub("`", "``") .. "`" end
-  end
-  if #added == 0 then return end
-  target.db.servers[target.name]:execute("DROP TABLE IF EXISTS " .. table.concat(added, ", "), nil,
-    { repeatable = true })
-end
-
---- Where `restore` keeps what was there before.
-function M.copy_of(dump) return dump.path .. ".rolled-back" end
-
---- Puts the database back to its dump, from `back_up`, and waits until the others have it. What was there is dumped
---- beside it. Call it in a step or an `undo`, when no node runs. `is_whole`: all SQL has run, so clients may have
---- defined something since.
-function M.restore(target, dump, is_whole)
-  local server, result = target.db.servers[target.name], dump.step.value.result
-  -- An undo that is resumed comes by here again, when the database is restored already.
-  if not target.db.program.machine:exists(M.copy_of(dump)) then
-    -- A half-done upgrade may have left what cannot be dumped, and the old state matters more.
-    local _, failure = ops.try(function() mysql.dump(server, M.copy_of(dump), dump_options()) end, { "mysql.dump" })
-    if failure and is_whole then error(failure, 0) end
-  end
-  mysql.restore(server, dump.path,
-    sql_attempts.client_options { size = result.size, sha256 = result.sha256, repeatable = true })
-  drop_added(target, dump)
-  if target.db:fingerprint(target.name) ~= dump.fingerprint then
-    error(("%s was restored from %s, but its tables are not as before; compare them with the dump"):format(
-      target.db:shown(target.name), dump.path), 0)
-  end
-  -- A node starts only then.
-  ops.wait_until(function() return target.db:is_level() end,
-    { timeout = site.times.config_db_level, what = "the other config databases" })
-end
-
-local function read_again(ctx, old)
+--- Reads a file again, which may have been edited after its failure.
+function M.read_again(ctx, old)
   local file, checksum, problem = read_file(old.path)
   if problem then ctx:refuse(problem) end
   if file.sql == (old.whole or old.sql) then return old end
@@ -247,8 +170,8 @@ local function read_again(ctx, old)
   return file
 end
 
--- Returns a function that checks the rest of an edited file like a new file, and has a person sign it.
-local function reviewer(ctx, target, nodes_run)
+--- Returns a function that checks the rest of an edited file like a new file, and has a person sign it.
+function M.reviewer(ctx, target, nodes_run)
   local signed = {}
   return function(rest)
     local fits, seen = are_for(target, { rest })
@@ -263,48 +186,25 @@ local function reviewer(ctx, target, nodes_run)
   end
 end
 
---- Runs the files, each in a step of its own. The server commits each change of a table at once, so a file that failed
---- continues at its failed statement. `dump`: from `back_up`. `options`:
----   keep          a rollback leaves the changes, because nodes run: the old version works with them
----   may_restore   called before a rollback restores the database; raises if something works with it
-function M.apply(ctx, target, files, dump, options)
-  options = options or {}
-  local is_whole = false
-  unfinished_sql.note_begin(ctx, target, files, options.keep)
-  for i, file in ipairs(files) do
-    local attempts = sql_attempts.new { ctx = ctx, step = "run " .. file.name, target = target, file = file,
-      dump = dump, review = reviewer(ctx, target, options.keep),
-      read_again = function(old) return read_again(ctx, old) end }
-    ctx:step("run " .. file.name, {
-      title = ("run the upgrade SQL %s"):format(file.name),
-      irreversible = options.keep and ("the changes of %s stay in the config database"):format(file.name) or nil,
-      needs_no_undo = options.keep or nil,
-      run = function(s) attempts:run(s.attempt, s.skipped) end,
-      -- It finds the statement at which to continue by itself. A replay would repeat the old decision.
-      whole = true,
-      handles_skip = true,
-      may_continue = function(failure, s) return attempts:note_stop(failure, s.attempt) end,
-      verify = function(s) return attempts:verify(s.attempt) end,
-      undo_title = ("restore %s from its backup, and drop the added tables"):format(target.database),
-      -- The undo of the first file comes last and restores everything.
-      undo = not options.keep and function()
-        if i > 1 then return end
-        if options.may_restore then options.may_restore() end
-        M.restore(target, dump, is_whole)
-      end or nil,
-      timeout = "1h",
-    })
-    attempts:require_unchanged()
-  end
-  is_whole = true
-end
+--- Where a restore of `dump` saves the database that it replaces.
+function M.copy_of(dump) return dump.path .. ".rolled-back" end
 
---- Waits until the other config databases have what was changed.
-function M.await_others(ctx, target)
-  if #target.db.names == 1 then return end
-  ctx:wait("the config databases are level", function()
-    return target.db:has_tables(target.db:fingerprint(target.name))
-  end, { title = "the config databases are in sync", timeout = site.times.config_db_level })
+--- The verdicts of `hotdb.lib.sql_rule`, as a fact that is recorded again for each edit of the files.
+--- After an edit, the result has a `revision`, for the names of checks that depend on it.
+---@param ctx any
+---@param target any from `config_checks.find`
+---@param files hotdb.SqlFile[]
+---@return table verdicts
+function M.judge(ctx, target, files)
+  local revisions = {}
+  for _, file in ipairs(files) do revisions[#revisions + 1] = file.revision end
+  local revision = revisions[1] and (" (%s)"):format(table.concat(revisions, ", "))
+  ---@type table
+  local verdicts = ops.list.map(ctx:fact("what the SQL does" .. (revision or ""), function()
+    return sql_files.judge(files, target.db, target.name)
+  end, { if_unrecorded = revision and {} }), function(one) return one end)
+  verdicts.revision = revision
+  return verdicts
 end
 
 return M

@@ -1,0 +1,51 @@
+-- The conditions under which a rollback may touch a program.
+local ops = require "ops"
+
+local M = {}
+
+-- Programs that a rollback must not touch as they are, by kind and host: lists of functions that raise then.
+local protected = {}
+-- Programs whose stop the plan of a rollback has listed, by the same key.
+local stopped_in_plan = {}
+
+local function key_of(one) return one.kind .. " on " .. one.name end
+
+--- Whether a process of the program runs at this point of a rollback, or of its plan.
+function M.runs(one) return #one:processes() > 0 and not stopped_in_plan[key_of(one)] end
+
+--- Call it in the undo that stops a program: a plan does not really stop it.
+function M.note_stop(ctx, one) stopped_in_plan[key_of(one)] = ctx.planning end
+
+--- From now on a rollback calls `check()` before each undo of a program, and ends there if that raises. The latest
+--- check comes first. A rollback replays the procedure as far as it had come, so it comes by here, too.
+function M.protect(one, check)
+  protected[key_of(one)] = { check, unpack(protected[key_of(one)] or {}) }
+end
+
+local function require_open(one)
+  for _, check in ipairs(protected[key_of(one)] or {}) do check() end
+end
+
+--- The `undo` of a step that changes a program. Any undo may be the first one of a rollback, which must be refused
+--- before it changes anything. `options`: `keep`, `may_undo` and `around_undo`, as in a goal of `hotdb.steps.program`.
+function M.undo(one, options, action)
+  options, action = options or {}, action or function() end
+  return not options.keep and function()
+    require_open(one)
+    if options.may_undo then options.may_undo() end
+    if options.around_undo then options.around_undo(action) else action() end
+  end or nil
+end
+
+--- The end of the message of a failed start. It names the rollback only if its checks would pass now.
+function M.advice_of(one, goal)
+  if not goal.advice then return "" end
+  local is_possible = not goal.keep and ops.try(function()
+    require_open(one)
+    return true
+  end, { "procedure.refused", "ssh.*", "mysql.*", "keepalived.*" })
+  return ". " .. goal.advice .. (is_possible and ", or return to the old version with `opshost resume RUN --rollback`"
+    or "; a rollback is not possible in this state")
+end
+
+return M
