@@ -179,21 +179,21 @@ end
 -- After the owner is set, because these files keep theirs. They are listed again: the page may be hours old.
 local function keep_files(ctx, program, settings, old, options)
   if #site.keep == 0 then return end
-  ctx:step(("copy the site's files of the %s on %s"):format(program.title, program.name), {
+  local step = ctx:step(("copy the site's files of the %s on %s"):format(program.title, program.name), {
     title = "copy the site's files into the new version: " .. table.concat(site.keep, ", "),
     run = function()
-      -- The setting was added to a run that is past the start.
-      if not ctx.planning and #program:processes() > 0 then
-        return ctx:log(("warning: the %s on %s runs already, so the files of `keep` were not copied from %s"):format(
-          program.title, program.name, old))
-      end
       local files = site_files.kept(site_files.find(program, settings))
+      -- The setting was added to a run that is past the start.
+      if #files > 0 and not ctx.planning and #program:processes() > 0 then return "not copied" end
       if #files > 0 then site_files.copy(program, old, files) end
     end,
     undo = way_back.undo(program, options),
     repeatable = true,
     timeout = "1h",
   })
+  if rawget(step, "value") ~= "not copied" then return end
+  ctx:found(("the %s on %s was running already, so the files of `keep` were not copied. Copy them from %s, and restart "
+    .. "it"):format(program.title, program.name, old))
 end
 
 --- Copies the site's settings, licences and files into the new folder, and sets its owner.

@@ -55,6 +55,7 @@ end
 local DOWN = { "ssh.*", "keepalived.*", "wait.timeout", "procedure.goal", "procedure.failed" }
 
 -- Lets `from` serve again. keepalived of `to` is stopped first, so that it cannot take the address meanwhile.
+-- Returns advice if `to` does not come back as the backup.
 local function go_back(ctx, pair, from, goal, world)
   local to, keep = pair:partner(from), { keep = true }
   local port = world.ports[to.name].service
@@ -94,9 +95,8 @@ local function go_back(ctx, pair, from, goal, world)
     end, { timeout = site.times.switch, recheck = false })
     pair_steps.start_keepalived(ctx, pair, to, keep)
   end, DOWN)
-  if failure then
-    ctx:log(("The pair has no failover until you run hotdb.pair.rebuild: %s"):format(failure.message))
-  end
+  return failure and ("the pair has no failover (%s); abandon this run, and use hotdb.pair.rebuild")
+    :format(failure.message)
 end
 
 --- Switches the virtual address from `from` to the other node, by stopping the node there. keepalived runs on. If the
@@ -125,11 +125,10 @@ function M.switch(ctx, pair, from, goal, ports, way_on, confirm)
         return true
       end, { "procedure.goal", "procedure.failed" })
       if switched or first_aid(ctx, pair, to, world) then return false end
-      ctx:group("back", function() go_back(ctx, pair, from, goal, world) end)
-      return true
+      return ctx:group("back", function() return go_back(ctx, pair, from, goal, world) or way_on end)
     end)
-  end, function()
-    ctx:fail(("%s did not take over, and %s serves again; %s"):format(to.name, from.name, way_on))
+  end, function(advice)
+    ctx:fail(("%s did not take over, and %s serves again; %s"):format(to.name, from.name, advice))
   end)
   ctx:point_of_no_return("switched", ("%s serves clients, and %s would come back as a second primary. Resume the run "
     .. "to finish it, or abandon it and use hotdb.pair.rebuild"):format(to.name, from.name))

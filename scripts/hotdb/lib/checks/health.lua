@@ -64,9 +64,8 @@ local function check_program(report, program, goal)
       report.has_ended = true
       return false, "it has ended: " .. start_failure.reason(program)
     end
-    for _, text in ipairs(environment.missing(program, process.pid)) do
-      add(report.warnings, ("the %s has lost %s"):format(subject, text))
-    end
+    local missing = environment.missing(program, process.pid)
+    if missing[1] then return false, "its restart has lost " .. table.concat(missing, ", ") end
     return probes.serves(program, goal)
   end)
 end
@@ -92,15 +91,20 @@ local function has_sources(report, scope, node)
   return #lost == 0, ("%s cannot use %s"):format(node.name, table.concat(lost, ", "))
 end
 
+-- A problem that the pair had before the run is only a warning, but the pair is not called healthy then.
+---@param report hotdb.HealthReport
 ---@param scope hotdb.HealthScope
----@return boolean
----@return string
-local function can_fail_over(scope)
-  local problems = {}
-  for _, problem in ipairs(scope.pair.pair:problems(scope.primary, scope.pair.ports)) do
-    if not ops.list.contains(scope.pair.problems or {}, problem) then problems[#problems + 1] = problem end
-  end
-  return #problems == 0, table.concat(problems, "; ")
+local function check_failover(report, scope)
+  local problems, has_old = {}, false
+  local is_passed = judge(report, "virtual address and failover", function()
+    for _, problem in ipairs(scope.pair.pair:problems(scope.primary, scope.pair.ports)) do
+      local is_old = ops.list.contains(scope.pair.problems or {}, problem)
+      add(is_old and report.warnings or problems, is_old and "no failover, as before the run: " .. problem or problem)
+      has_old = has_old or is_old
+    end
+    return #problems == 0, table.concat(problems, "; ")
+  end)
+  if is_passed and has_old then table.remove(report.checked) end
 end
 
 -- What the nodes of the room that serves have to achieve together.
@@ -125,9 +129,7 @@ local function check_center(report, scope, center)
   if members and members.size == #center then
     judge(report, "cluster", function() return cluster.agree(cluster.look(center, scope.before)) end)
   end
-  if not scope.pair then return end
-  judge(report, "virtual address and failover", function() return can_fail_over(scope) end)
-  for _, problem in ipairs(scope.pair.problems or {}) do add(report.warnings, "before the run: " .. problem) end
+  if scope.pair then check_failover(report, scope) end
 end
 
 ---@param report hotdb.HealthReport
