@@ -133,7 +133,10 @@ function M.next_node(ctx, upgrade, pending, place)
     return (ops.list.filter(pending, function(node) return node.name ~= primary end)[1] or pending[1]).name
   end)
   for i, node in ipairs(pending) do
-    if node.name == name then return table.remove(pending, i) end
+    if node.name == name then
+      table.remove(pending, i)
+      return node
+    end
   end
 end
 

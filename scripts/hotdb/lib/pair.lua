@@ -27,14 +27,10 @@ function M.open(nodes)
 end
 
 --- The node with this name.
-function Pair:node(name)
-  return self.nodes[1].name == name and self.nodes[1] or self.nodes[2]
-end
+function Pair:node(name) return self.nodes[1].name == name and self.nodes[1] or self.nodes[2] end
 
 --- The other node.
-function Pair:partner(node)
-  return self.nodes[1] == node and self.nodes[2] or self.nodes[1]
-end
+function Pair:partner(node) return self.nodes[1] == node and self.nodes[2] or self.nodes[1] end
 
 --- Keepalived on the host of a node, as `keepalived.node` returns it.
 function Pair:keepalived(node) return self.cluster[node.name] end
@@ -52,9 +48,7 @@ function Pair:holder()
 end
 
 --- Whether the host of `node` has the virtual address alone; false if that cannot be told.
-function Pair:has_address(node)
-  return ops.try(function() return self:holder() end, { "keepalived.*" }) == node
-end
+function Pair:has_address(node) return ops.try(function() return self:holder() end, { "keepalived.*" }) == node end
 
 --- Whether the virtual address is on the host of `node` alone and the service port answers there. Returns a boolean and
 --- what was seen.
@@ -72,8 +66,6 @@ end
 function Pair:partner_address(primary, ports)
   return ("%s:%d"):format(primary.machine.internal_address, ports.manager)
 end
-
--- The check before a switch -------------------------------------------------------------------------------------------
 
 local function ports_problems(node, goal, ports, add)
   for _, name in ipairs(goal.open) do

@@ -34,9 +34,7 @@ end
 function Program:path(file) return self.folder .. "/" .. file end
 
 --- Where an upgrade from this version moves the folder to: "/usr/local/hotdb/hotdb-server_2.5.3".
-function Program:old_folder(from)
-  return self.folder .. "_" .. table.concat(version.parse(from).numbers, ".")
-end
+function Program:old_folder(from) return self.folder .. "_" .. table.concat(version.parse(from).numbers, ".") end
 
 --- The content of a file; nil: there is none.
 function Program:text(file) return self.machine:text(self:path(file)) end

@@ -51,9 +51,7 @@ end
 
 --- Puts the guard around the undo of a start.
 ---@param start table  the goal for `program_steps.start`
-function M.guard_start(member, start)
-  member.start, start.around_undo = start, member.guard
-end
+function M.guard_start(member, start) member.start, start.around_undo = start, member.guard end
 
 --- Puts the node back after its start. A rollback takes it out again before it stops the node.
 function M.restore(ctx, member)

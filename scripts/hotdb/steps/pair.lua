@@ -112,8 +112,6 @@ function M.await_well(ctx, pair, primary, ports, known)
   end, { title = "the pair is healthy", timeout = site.times.switch })
 end
 
--- Rebuild -------------------------------------------------------------------------------------------------------------
-
 local HA_STATE, HA_NODE_HOST = { "system", "property[name=haState]" }, { "system", "property[name=haNodeHost]" }
 
 local function set_server_xml(ctx, node, role, partner_address, settings)

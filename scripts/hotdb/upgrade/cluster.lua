@@ -22,8 +22,6 @@ local SERVING = probes.SERVING
 local STARTED = probes.STARTED
 local ELECTION = { timeout = site.times.election, recheck = false }
 
--- With downtime (2.5) -------------------------------------------------------------------------------------------------
-
 local function upgrade_together(ctx, upgrade, primary)
   local last = ops.list.filter(upgrade.nodes, function(node) return node.name == primary end)[1]
   ctx:section("2.5.1", function()
@@ -52,8 +50,6 @@ local function upgrade_together(ctx, upgrade, primary)
     end)
   end)
 end
-
--- Without downtime (2.6) ----------------------------------------------------------------------------------------------
 
 local function confirm_sessions(ctx, upgrade, node)
   local sessions = ctx:fact("sessions", function()
@@ -123,8 +119,6 @@ local function upgrade_in_turn(ctx, upgrade)
     end
   end)
 end
-
--- Both ----------------------------------------------------------------------------------------------------------------
 
 local function effects(upgrade, primary, downtime)
   local count = ("%d sessions, %d of them with an active statement or transaction"):format(

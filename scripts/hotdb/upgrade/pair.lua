@@ -21,8 +21,6 @@ local NO_FAILOVER = " serves, but the pair has no failover"
 
 local function is_pending(upgrade, node) return ops.list.contains(upgrade.pending, node) end
 
--- With downtime (2.3) -------------------------------------------------------------------------------------------------
-
 -- A primary with VIP in its server.xml goes offline without that address, so it serves only after keepalived's start.
 local function before_keepalived(world)
   return (world.before[world.primary.name].vip or "") ~= "" and probes.STARTED or SERVING
@@ -74,8 +72,6 @@ local function with_downtime(ctx, world, upgrade)
     end)
   end)
 end
-
--- Without downtime (2.4) ----------------------------------------------------------------------------------------------
 
 local function upgrade_backup(ctx, world, upgrade)
   local primary, backup, settings = world.primary, world.backup, upgrade.settings[world.backup.name]

@@ -54,9 +54,7 @@ local function is_idle(nodes)
 end
 
 --- The same after a wait, because short statements end in a moment.
-function M.becomes_idle(nodes)
-  return patience.look(site.times.drained, function() return is_idle(nodes) end)
-end
+function M.becomes_idle(nodes) return patience.look(site.times.drained, function() return is_idle(nodes) end) end
 
 -- The data sources whose listener the nodes are connected with: for each node a table "HOST:PORT" -> true.
 local function links(nodes)

@@ -18,9 +18,7 @@ function M.note_stop(ctx, one) stopped_in_plan[key_of(one)] = ctx.planning end
 
 --- From now on a rollback calls `check()` before each undo of a program, and ends there if that raises. The latest
 --- check comes first. A rollback replays the procedure as far as it had come, so it comes by here, too.
-function M.protect(one, check)
-  protected[key_of(one)] = { check, unpack(protected[key_of(one)] or {}) }
-end
+function M.protect(one, check) protected[key_of(one)] = { check, unpack(protected[key_of(one)] or {}) } end
 
 local function require_open(one)
   for _, check in ipairs(protected[key_of(one)] or {}) do check() end

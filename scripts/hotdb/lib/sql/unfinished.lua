@@ -92,9 +92,7 @@ local function find(target)
   if not left or left.database ~= target.database or not ops.list.contains(target.db.names, left.server) then
     return false
   end
-  for _, one in ipairs(left.files) do
-    one.count = one.sent and sql_attempts.count(target, one.sent, one.stop)
-  end
+  for _, one in ipairs(left.files) do one.count = one.sent and sql_attempts.count(target, one.sent, one.stop) end
   return left
 end
 
