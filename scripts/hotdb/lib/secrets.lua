@@ -6,7 +6,7 @@ local M = {}
 
 local HIDDEN = "***"
 
-local function is_secret(name)
+function M.is_secret(name)
   local plain = name:lower()
   for _, pattern in ipairs(site.secret_names) do
     if plain:find(pattern) then return true end
@@ -14,7 +14,6 @@ local function is_secret(name)
   -- Names from SQL are in upper case, and PWD alone is the shell's working directory.
   return secret.classify(name) == "secret" or secret.classify(plain) == "secret"
 end
-M.is_secret = is_secret
 
 -- The first place from `at` on with one of these characters and no backslash before it.
 local function find_plain(line, characters, at)
@@ -51,7 +50,7 @@ local function hide_named(line)
     local _, separator = line:find("^[\"']?%s*[=:]%s*", last + 1)
     if not separator and name:find("^%-") then _, separator = line:find("^%s+%f[^%s%-]", last + 1) end
     at = last + 1
-    if separator and separator < #line and is_secret(name) then
+    if separator and separator < #line and M.is_secret(name) then
       line = line:sub(1, separator) .. HIDDEN .. line:sub(word_end(line, separator + 1))
       at = separator + #HIDDEN + 1
     end
@@ -61,7 +60,7 @@ end
 -- <property name="password">VALUE
 local function hide_element(line)
   local name, behind = line:match("name=[\"']([^\"']*)[\"']()")
-  if not name or not is_secret(name) or not line:find("%w", behind) then return line end
+  if not name or not M.is_secret(name) or not line:find("%w", behind) then return line end
   return line:sub(1, behind - 1) .. " " .. HIDDEN
 end
 
@@ -92,7 +91,7 @@ end
 --- The value of a setting as people may see it.
 function M.shown(name, value)
   if value == nil or value == "" then return value end
-  if is_secret(name) then return HIDDEN end
+  if M.is_secret(name) then return HIDDEN end
   if type(value) == "table" then return { expression = M.hide(value.expression) } end
   return M.hide(value)
 end

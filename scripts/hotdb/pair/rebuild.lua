@@ -18,14 +18,13 @@ local function run(ctx, p)
     return world.pair:problems(primary, world.ports, function() return db end)
   end)
   if #problems == 0 then
-    ctx:log(("the pair is healthy: %s serves, and %s can take over"):format(primary.name, backup.name))
-    return
+    return ctx:log(("the pair is healthy: %s serves, and %s can take over"):format(primary.name, backup.name))
   end
   environment.review(ctx, { backup })
   ctx:confirm("begin", {
     text = ("%s has the virtual address and becomes the permanent primary; its connections stay. %s is restarted as "
-      .. "its "
-      .. "backup. What is wrong now:\n  %s\nBegin?"):format(primary.name, backup.name, table.concat(problems, "\n  ")),
+      .. "its backup. What is wrong now:\n  %s\nBegin?"):format(primary.name, backup.name,
+      table.concat(problems, "\n  ")),
   })
   pair_steps.rebuild(ctx, world.pair, primary,
     { ports = world.ports, log_sizes = world.before[backup.name].log_sizes, user = world.before[primary.name].user })

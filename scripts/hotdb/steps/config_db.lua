@@ -12,9 +12,18 @@ local unfinished_sql = require "hotdb.lib.sql.unfinished"
 
 local M = {}
 
--- Writes the dump to `path` on the program's host, for the backup and before a restore. To use your own command, run it
--- here with `target.db.program.machine:run`, and return nothing. `target.name` is the server, as "HOST:PORT".
+-- Return your own command here, such as { "mysqldump", "--single-transaction", "--databases", database }. It runs as
+-- root on the program's host, and must print the dump. `server`: the one in use, as "HOST:PORT".
+local function own_mysqldump(database, server) return nil end -- luacheck: no unused args
+
+-- Writes the dump to `path` on the program's host, for the backup and before a restore.
 local function mysqldump(target, path)
+  local own = own_mysqldump(target.database, target.name)
+  if own then
+    target.db.program.machine:run({ "sh", "-euc", 'umask 022; "$@" >"$0.new"; mv "$0.new" "$0"', path, unpack(own) },
+      { repeatable = true, timeout = "1h" })
+    return nil
+  end
   -- A resume does not validate the settings, which may have been edited.
   local problem, arguments = commands.dump_problem(), library:command "commands.dump_options"
   if problem then error(problem, 0) end

@@ -81,8 +81,7 @@ local params = node_upgrade.params()
 params.nodes = param.hosts { default = { "@" .. site.groups.nodes }, doc = "all compute nodes of both rooms" }
 params.downtime = param.boolean { default = false, doc = "stop all nodes of the center at once" }
 params.from = param.string {
-  optional = true,
-  doc = "the old version with its build date; needed only if its package is not beside the new one",
+  optional = true, doc = "the old version with its build date; needed only if its package is not beside the new one",
 }
 params.allow = node_upgrade.allow_param("without downtime")
 

@@ -53,10 +53,8 @@ end
 --- Reads SQL files of this machine, as `sql_files.read` does, and checks their encoding. A file that was edited since
 --- the run began has a `revision`. A rollback needs none of the files.
 function M.read_files(ctx, paths)
-  local known = ctx:fact("checksums of the SQL files", function()
-    return { sums = ops.list.map(paths, machine.checksum) }
-  end)
-  local files, sums = {}, known.sums
+  local function read_sums() return { sums = ops.list.map(paths, machine.checksum) } end
+  local files, sums = {}, ctx:fact("checksums of the SQL files", read_sums).sums
   for i, path in ipairs(paths) do
     local file, checksum, problem = read_file(path)
     -- A rollback skips a precondition that the journal lacks.

@@ -11,8 +11,7 @@ export OPSHOST_SCRIPTS=$PWD/own
 upgrade_with() {
   rm -rf own && mkdir own
   run scripts export own hotdb.steps.config_db
-  sed -i "/^local function mysqldump/,/^end/c\\
-local function mysqldump(target, path) target.db.program.machine:run { 'sh', '-c', '$1 >\"\$0\"', path } end" own/hotdb/steps/config_db.lua
+  sed -i "/^local function own_mysqldump/s/nil/{ 'sh', '-c', '$1' }/" own/hotdb/steps/config_db.lua
   procedure run upgrade.node --target hotdb1 --package "$(package 2.5.4)" --sql "$(sql_file 2.5.4)"
 }
 switch_on quick-start
