@@ -19,7 +19,7 @@ if [ -n "$2" ]; then
   cd 2>/dev/null || cd /
 fi
 case $SHELL in "" | */nologin | */false) export SHELL="$(command -v bash || echo /bin/sh)" ;; esac
-unset OPSHOST_COMMAND
+unset OPSHOST_COMMAND SUDO_COMMAND
 case $SHELL in */bash) ;; *) exec "$SHELL" -l ;; esac
 exec 3<<END
 $1
@@ -82,16 +82,15 @@ function Login:run_here()
   -- The gate and the journal see no program at this terminal, so this stands for it.
   require("local").run { "sh", "-c", ": an interactive shell" }
   local exit_code
-  require("ops").group(function(group)
+  local ok, failure = native.pcall(require("ops").group, function(group)
     group:spawn(function()
-      repeat
-        local has_ended = waiting.bounded(INTERVAL, native.wait_latch, ended, "the shell")
-        take_reports()
-      until has_ended
+      while not waiting.bounded(INTERVAL, native.wait_latch, ended, "the shell") do take_reports() end
     end)
     exit_code = native.run_at_terminal(argv)
     native.open_latch(ended)
   end)
+  take_reports() -- also if the terminal was closed
+  if not ok then error(failure, 0) end
   return exit_code
 end
 
