@@ -91,7 +91,10 @@ end
 ---@param host prompt.Host
 ---@param line string
 function LiveOutput:add(host, line)
-  if self.is_streaming then return self:write(host, native.safe_lines(line .. "\n", 0).text) end
+  if self.is_streaming then
+    self:write(host, native.safe_lines(line .. "\n", 0).text)
+    return
+  end
   local held = self.held[host] or { count = 0, size = 0 }
   self.held[host], held.count, held.size = held, held.count + 1, held.size + #line + 1
   held[held.count] = line
@@ -116,7 +119,7 @@ end
 ---@param fn fun(): prompt.Result[]
 ---@return prompt.Result[]
 function LiveOutput:show(fn)
-  local ended, results = native.latch(), nil
+  local ended, results = native.latch(), {}
   local ok, failure = native.pcall(native.globals.require("ops").group, function(group)
     group:spawn(function()
       native.wait_latch(self.first_news, "the first output of the command")

@@ -20,7 +20,7 @@ local ANYTHING = { takes_anything = true }
 
 ---@param names string
 ---@param reader prompt.Reader
----@param others table<string, prompt.Reader>?
+---@param others table<string, prompt.Reader?>?
 ---@return table<string, prompt.Reader?>
 local function named(names, reader, others)
   local by_name = others or {}
