@@ -2,6 +2,7 @@
 #include <libfyaml.h>
 
 #include "bindings/data/assignments/editor.hpp"
+#include "bindings/data/csv.hpp"
 #include "bindings/data/document_to_lua.hpp"
 #include "bindings/data/in_place.hpp"
 #include "bindings/data/interruptible.hpp"
@@ -70,13 +71,13 @@ void check_text(const RawString& text, const std::string& file) {
 }
 
 std::string decoded(std::string text, const std::string& file) {
-  check_lines(text, file);
   const auto problem = decode_text(text, OtherBytes::refuse);
   if (problem) throw document_error("data.syntax", file, problem->place, problem->text);
   return text;
 }
 
 Document from_toml(std::string text, const ReadOptions& options) {
+  check_lines(text, options.file);
   return {read_toml(decoded(std::move(text), options.file), options.file)};
 }
 
@@ -88,6 +89,9 @@ void poll_interrupt(RawValue any) {
 void declare_for_lua(Module& module) {
   module.observe("check_text", check_text, {{"text"}, {"file"}}, "Refuse a text that cannot be edited", Hidden{});
   module.observe("decoded", decoded, {{"text"}, {"file"}}, "A text as UTF-8, without a byte order mark", Hidden{});
+  module.observe("csv_rows", csv_rows, {{"text"}, {"scan"}}, "The rows of CSV", Hidden{});
+  module.observe("csv_line", csv_line, {{"fields"}, {"count"}, {"separator"}, {"is_formula"}}, "A row as CSV",
+                 Hidden{});
   module.observe("poll_interrupt", poll_interrupt, {{"any"}}, "Raise the stop if the script must end", Hidden{});
   module.observe("regex_matches", interruptible<regex::find_matches>, {{"pattern"}, {"text"}, {"options"}},
                  "Search with a regular expression", Hidden{});
@@ -308,8 +312,8 @@ void declare(Module& module) {
       "- CSV: rows with only blanks are skipped. Names lose the blanks around them; if the header has a blank after a "
       "separator, values lose their leading blanks.\n\n"
       "Limits (`data.limit`): 64MiB for a text; 1,000,000 lines, values of YAML, words of a shell text, and elements "
-      "or attributes of XML; 2,000,000 separators of CSV; 60 levels of nesting. XML may have any number of lines and "
-      "levels. `from_json` has 500 levels, and otherwise only the limit of the script's memory. Ctrl-C and deadlines "
+      "or attributes of XML; 60 levels of nesting. XML may have any number of lines and levels. `from_csv` has only "
+      "the limit of the script's memory; so has `from_json`, with 500 levels. Ctrl-C and deadlines "
       "interrupt every parser; YAML finishes its current line or string first. "
       "TOML is limited to 1MiB, and is parsed without interruption.\n\n"
       "This module has no side effects, so a procedure needs no `data` in its `uses`.");

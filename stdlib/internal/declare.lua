@@ -16,6 +16,9 @@
 -- host/runtime/gate/words.hpp describes their form. They stand for the one change that `run` makes; of several, each
 -- has its own words. Not for functions that call one of the script.
 --
+-- `for_text` does the same as `run` for a call with one string and no other argument, which then needs no check. It is
+-- for functions that scripts call for each line of a file.
+--
 -- `run` gets checked arguments in their normal form: durations in seconds, sizes in bytes, option records with all
 -- defaults, also if the options were left out.
 local native = ...
@@ -26,6 +29,17 @@ local function checked(check, watch, run)
   if watch then return function(...) return watch(run(check(...))) end end
   return function(...)
     return run(check(...))
+  end
+end
+
+local function with_shortcut(for_text, watch, fn)
+  if not for_text then return fn end
+  local select, type = select, native.raw_type
+  return function(...)
+    local text = ...
+    if type(text) ~= "string" or select("#", ...) ~= 1 then return fn(...) end
+    if watch then return watch(for_text(text)) end
+    return for_text(text)
   end
 end
 
@@ -76,7 +90,7 @@ function declare.module(name, summary, about)
   function module.fn(spec)
     local check, watch, words = native.declare_function(name, spec)
     check = marking_default_timeout(spec, check, 0)
-    local fn = with_words(words, checked(check, watch, spec.run))
+    local fn = with_words(words, with_shortcut(spec.for_text, watch, checked(check, watch, spec.run)))
     module.exports[spec[1]] = as_helper(name .. "." .. spec[1], spec, fn)
     return module.exports[spec[1]]
   end

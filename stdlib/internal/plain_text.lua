@@ -1,5 +1,9 @@
 -- Trims and splits texts with plain searches. Patterns that end in `$` are tried at every position, which is quadratic
 -- for long lines.
+local native = ...
+
+local type, trim = native.raw_type, native.trim
+
 local plain_text = {}
 
 --- For editors, which keep a file's bytes. Readers use native.decode_text.
@@ -13,14 +17,14 @@ end
 
 --- The text without blanks and line breaks at its end.
 function plain_text.trim_right(text)
-  local back = text:reverse():find("%S")
-  return back and text:sub(1, #text - back + 1) or ""
+  if type(text) ~= "string" then native.stop_if_unknown(text) end
+  return trim(text, true)
 end
 
 --- The text without blanks and line breaks at both ends.
 function plain_text.trim(text)
-  local first = text:find("%S")
-  return first and plain_text.trim_right(text:sub(first)) or ""
+  if type(text) ~= "string" then native.stop_if_unknown(text) end
+  return trim(text)
 end
 
 --- Calls each(line, is_ended) for every line, without its line break. A line break at the end starts no further line.

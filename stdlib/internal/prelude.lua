@@ -101,6 +101,7 @@ function native.waits(start, change)
   return function(...)
     if is_write and separator == "." then native.check_exposure(verb, nil, ...) end
     if is_write and separator == ":" and raw_type((...)) == "userdata" then native.check_exposure(verb, ...) end
+    if change then native.write_collected() end
     if change and native.before_change then native.before_change(change, ...) end
     return noted(finish(start(...)))
   end
@@ -262,10 +263,11 @@ native.script_globals = setmetatable({
 -- Passes a comparator for long lists that checks for a stop: without one a sort runs no Lua code. It is native, because
 -- no stop is raised in opshost's own Lua.
 local raw_sort = table.sort
-local LONG = 100000
+local SHORT, LONG = 8, 100000
 function base.table.sort(list, before)
-  if before == nil and raw_type(list) == "table" and #list > LONG then
-    before = native.ascending
+  if before == nil and raw_type(list) == "table" and #list > SHORT then
+    if native.sort_plain(list, #list > LONG) then return end
+    if #list > LONG then before = native.ascending end
   end
   return raw_sort(list, before)
 end
@@ -501,6 +503,7 @@ end
 native.write_text = write
 base.io = base.io or {}
 function base.io.write(...)
+  if select("#", ...) == 1 and raw_type((...)) == "string" then return write(...) end
   local parts = { ... }
   for i = 1, select("#", ...) do
     local kind = raw_type(parts[i])
@@ -515,8 +518,9 @@ function base.io.write(...)
 end
 function base.print(...)
   local count = select("#", ...)
-  local parts = {}
-  for i = 1, count do parts[i] = tostring((select(i, ...))) end
+  if count == 1 and not native.is_json_output() then return native.write(tostring((...)), "\n") end
+  local parts = { ... }
+  for i = 1, count do parts[i] = tostring(parts[i]) end
   write(table.concat(parts, "\t", 1, count) .. "\n")
 end
 

@@ -7,6 +7,8 @@ local list = require "ops.list"
 print(table.concat(list.map({ "web1", "web2" }, string.upper), " "))]],
 })
 
+local raw_type = native.raw_type
+
 local LIST = { "list", "any[]", "the elements" }
 
 module.fn { "map",
@@ -16,8 +18,9 @@ module.fn { "map",
   run = function(list, fn)
     local results = {}
     for i, element in ipairs(list) do
-      results[i] = fn(element)
-      if type(results[i]) == "nil" then
+      local result = fn(element)
+      results[i] = result
+      if raw_type(result) == "nil" then
         error(native.new_error("usage.argument", ("ops.list.map: the function returned nil for element %d, which would"
           .. " end the list; use ops.list.filter first"):format(i)), 0)
       end
@@ -34,7 +37,7 @@ module.fn { "filter",
     local kept = {}
     for _, element in ipairs(list) do
       local keeps = fn(element)
-      native.stop_if_unknown(keeps)
+      if raw_type(keeps) == "cdata" then native.stop_if_unknown(keeps) end
       if keeps then kept[#kept + 1] = element end
     end
     return kept

@@ -38,53 +38,22 @@ module.record("DiffOptions", "How to show a difference", {
   { "context", "integer", "lines shown around each change", default = 3 },
 })
 
-local function lines(text)
-  local list = {}
-  plain_text.each_line(text, function(line)
-    list[#list + 1] = line:byte(-1) == 13 and line:sub(1, -2) or line
-  end)
-  return list
-end
-
-local function split_at_blanks(line, most)
-  local list, from = {}, line:find("%S")
-  while from do
-    if most and #list + 1 >= most then
-      list[#list + 1] = plain_text.trim_right(line:sub(from))
-      break
-    end
-    local first, last = line:find("%s+", from)
-    list[#list + 1] = line:sub(from, (first or 0) - 1)
-    from = last and line:find("%S", last + 1)
-  end
-  return list
-end
-
-local function split_at(line, separator, most)
-  local list, from = {}, 1
-  while true do
-    local first, last = line:find(separator, from, true)
-    if not first or (most and #list + 1 >= most) then break end
-    list[#list + 1] = line:sub(from, first - 1)
-    from = last + 1
-  end
-  list[#list + 1] = line:sub(from)
-  return list
-end
+local split_lines, split_fields = native.split_lines, native.split_fields
 
 module.fn { "lines",
   params = { { "text", "string", "the output of a command" } },
   returns = "string[]",
   returns_doc = "the lines without their line breaks, and without a byte order mark",
   doc = "Split a text into its lines",
-  run = function(text) return lines(text:sub(1, 3) == "\239\187\191" and text:sub(4) or text) end,
+  run = function(text) return split_lines(text:sub(1, 3) == "\239\187\191" and text:sub(4) or text) end,
 }
 
 module.fn { "trim",
   params = { { "text", "string", "any text" } },
   returns = "string",
   doc = "Remove blanks and line breaks at both ends",
-  run = plain_text.trim,
+  for_text = native.trim,
+  run = native.trim,
 }
 
 local function positive(value, what)
@@ -101,13 +70,13 @@ module.fn { "fields",
   example = [[
 local text = require "ops.text"
 print(text.fields("tcp   0  127.0.0.1:22")[3], text.fields("root:x:0:0", { separator = ":" })[4])]],
+  for_text = split_fields,
   run = function(line, options)
     positive(options.most, "most")
     if options.separator == "" then
       error(native.new_error("usage.argument", 'argument 2 "options.separator": must not be empty'), 0)
     end
-    if options.separator then return split_at(line, options.separator, options.most) end
-    return split_at_blanks(line, options.most)
+    return split_fields(line, options.separator, options.most)
   end,
 }
 
@@ -163,7 +132,11 @@ local function titles_by_place(header, names)
   local columns = native.columns_of(header, offsets)
   local is_indented = columns[1] > 1 and not header:sub(1, offsets[1] - 1):find("%S")
   if is_indented then columns[1] = 1 end
-  return { list = titles, columns = columns, is_indented = is_indented }
+  for i, title in ipairs(titles) do
+    -- A title with several words may be several titles. Before an indented title there may be a column without one.
+    title.may_be_several = i == 1 and is_indented or title.name:find("%s")
+  end
+  return { list = titles, columns = columns }
 end
 
 local function misplaced(line, title, problem)
@@ -172,23 +145,21 @@ local function misplaced(line, title, problem)
 end
 
 -- Uses terminal columns, not bytes, because cells may have wide or accented characters.
-local function cells_by_place(line, titles)
+local function cells_by_place(line, titles, names)
   local record = {}
   local cells, reaches_into = native.cells_at(line, titles.columns)
   if reaches_into then misplaced(line, titles.list[reaches_into].name, "text reaches into the column") end
   for i, title in ipairs(titles.list) do
-    local cell = plain_text.trim(cells[i])
-    -- A title with several words may be several titles. Before an indented title there may be a column without one.
-    local may_be_several = i == 1 and titles.is_indented or title.name:find("%s")
-    if may_be_several and cell:find("%s%s") then misplaced(line, title.name, "there are two cells below") end
-    record[field_name(title.name)] = cell
+    local cell = native.trim(cells[i])
+    if title.may_be_several and cell:find("%s%s") then misplaced(line, title.name, "there are two cells below") end
+    record[names[i]] = cell
   end
   return record
 end
 
 -- The last title of df has a blank.
 local function titles_by_field(header)
-  local titles = split_at_blanks(header)
+  local titles = split_fields(header)
   if titles[#titles] == "on" and titles[#titles - 1] == "Mounted" then
     titles[#titles - 1], titles[#titles] = "Mounted on", nil
     return titles, true
@@ -202,9 +173,9 @@ local ROW_OF_DF = { __index = function(_, name)
   error(native.new_error("usage.unknown_name", 'a row of df has no field "mounted"; did you mean "mounted_on"?'), 0)
 end }
 
-local function cells_by_field(line, titles)
-  local cells, record = split_at_blanks(line, #titles), {}
-  for i, title in ipairs(titles) do record[field_name(title)] = cells[i] or "" end
+local function cells_by_field(line, names)
+  local cells, record = split_fields(line, nil, #names), {}
+  for i = 1, #names do record[names[i]] = cells[i] or "" end
   return record
 end
 
@@ -219,16 +190,20 @@ local text = require "ops.text"
 local rows = text.columns("  PID CMD\n    1 /sbin/init splash\n", { by = "fields" })
 print(rows[1].pid, rows[1].cmd)]],
   run = function(text, options)
-    local list = lines(text)
+    local list = split_lines(text)
     local header = table.remove(list, 1)
     if not header or not header:find("%S") then header_error(header or "", "is empty") end
     local records = {}
     local by_place = options.by == "place"
     local titles, is_df = by_place and titles_by_place(header, options.names) or options.names, false
     if not titles then titles, is_df = titles_by_field(header) end
+    local names = {}
+    for i, title in ipairs(by_place and titles.list or titles) do
+      names[i] = field_name(by_place and title.name or title)
+    end
     for _, line in ipairs(list) do
       if line:find("%S") then
-        records[#records + 1] = by_place and cells_by_place(line, titles) or cells_by_field(line, titles)
+        records[#records + 1] = by_place and cells_by_place(line, titles, names) or cells_by_field(line, names)
         if is_df then setmetatable(records[#records], ROW_OF_DF) end
       end
     end
@@ -331,9 +306,13 @@ print(require("ops.text").hmac("key", '{"text":"disk full"}', { encoding = "base
   end,
 }
 
-local function percent_encoded(text)
-  return (text:gsub("[^A-Za-z0-9._~-]", function(byte) return ("%%%02X"):format(byte:byte()) end))
-end
+-- byte -> "%XX", filled on first use
+local PERCENT = setmetatable({}, { __index = function(known, byte)
+  known[byte] = ("%%%02X"):format(byte:byte())
+  return known[byte]
+end })
+
+local function percent_encoded(text) return (text:gsub("[^%w._~-]", PERCENT)) end
 
 module.fn { "url_encode",
   params = { { "text", "string|secret", "one segment of a path, or one value" } },
@@ -343,6 +322,7 @@ module.fn { "url_encode",
     .. " themselves",
   example = [[
 print("https://git.example/projects/" .. require("ops.text").url_encode("shop/web app"))]],
+  for_text = percent_encoded,
   run = function(text)
     local secret = native.reveal(text)
     return secret and native.hidden_text(percent_encoded(secret), "a URL-encoded secret") or percent_encoded(text)
@@ -355,6 +335,7 @@ module.fn { "html_escape",
   doc = "Escape a text for HTML or XML, as content or as an attribute in quotes",
   example = [[
 print("<td>" .. require("ops.text").html_escape("load > 5 & rising") .. "</td>")]],
+  for_text = plain_text.html_escape,
   run = plain_text.html_escape,
 }
 

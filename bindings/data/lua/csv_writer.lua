@@ -2,6 +2,9 @@
 local native = ...
 
 local object = native.internal("object")
+local csv_line = native.globals.require("data") and native.hidden("data").csv_line
+
+local rawget, type = rawget, native.raw_type
 
 local writer = {}
 
@@ -32,14 +35,7 @@ end
 ---@param escapes_formulas boolean?
 ---@return string
 function writer.field(text, separator, escapes_formulas)
-  if not text then return "" end
-  local needs_quotes = text == "" or text:find('["\r\n]') or text:find(separator, 1, true)
-  if escapes_formulas then
-    -- A spreadsheet may split at any of these, whatever the separator is.
-    needs_quotes = needs_quotes or text:find("[,;\t]")
-    if writer.is_formula(text) then text = "'" .. text end
-  end
-  return needs_quotes and '"' .. text:gsub('"', '""') .. '"' or text
+  return csv_line({ text }, 1, separator, escapes_formulas and writer.is_formula or false)
 end
 
 ---@param format string
@@ -48,14 +44,14 @@ local function refuse(format, ...)
   error(native.new_error("usage.argument", "data.to_csv: " .. format:format(...)), 0)
 end
 
----@param value any
+---@param value any  no string
 ---@param row integer
 ---@param column any
 ---@return string?
 local function text_of(value, row, column)
-  if value == nil or value == native.null then return nil end
   local kind = type(value)
-  if kind == "string" then return value end
+  if kind == "cdata" then native.stop_if_unknown(value) end
+  if value == nil or value == native.null then return nil end
   if kind == "boolean" then return tostring(value) end
   if kind == "number" and value % 1 == 0 and math.abs(value) <= 2 ^ 53 then return ("%.0f"):format(value) end
   if kind == "cdata" or kind == "number" and value - value == 0 then
@@ -82,6 +78,15 @@ local function columns_of(rows)
   return table.move(others, 1, #others, #columns + 1, columns)
 end
 
+---@param row table
+---@return boolean
+local function is_named(row)
+  for name in pairs(row) do
+    if type(name) ~= "number" then return true end
+  end
+  return false
+end
+
 ---@param rows any
 ---@param options { columns: string[]?, separator: string, header: boolean, escape_formulas: boolean }
 ---@return string
@@ -90,32 +95,39 @@ function writer.text(rows, options)
     refuse("the separator %s is not one ASCII character, or is a letter, digit, quote or line break",
       native.describe(options.separator))
   end
+  native.stop_if_unknown(rows)
   if type(rows) ~= "table" or table.maxn(rows) ~= #rows or #rows == 0 and object.is_record(rows) then
     refuse("expected a list of rows, got %s", native.describe(rows))
   end
   local has_names = false
   for number = 1, #rows do
-    if type(rows[number]) ~= "table" then refuse("row %d is %s, not a table", number, native.describe(rows[number])) end
-    for name in pairs(rows[number]) do has_names = has_names or type(name) ~= "number" end
+    if type(rows[number]) ~= "table" then
+      native.stop_if_unknown(rows[number])
+      refuse("row %d is %s, not a table", number, native.describe(rows[number]))
+    end
+    has_names = has_names or is_named(rows[number])
   end
-  local lines = {}
-  local function add_line(count, text_at)
-    local fields = {}
-    for i = 1, count do fields[i] = writer.field(text_at(i), options.separator, options.escape_formulas) end
+  local lines, separator, is_formula = {}, options.separator, options.escape_formulas and writer.is_formula
+  local function add_line(fields, count)
+    local line = csv_line(fields, count, separator, is_formula)
     -- Readers skip an empty line.
-    lines[#lines + 1] = (count == 1 and fields[1] == "" and '""' or table.concat(fields, options.separator)) .. "\n"
+    lines[#lines + 1] = count == 1 and line == "" and '""' or line
   end
   local columns = options.columns or columns_of(has_names and rows or object.columns(rows) and rows or {})
-  if options.header and columns[1] then add_line(#columns, function(i) return columns[i] end) end
+  if options.header and columns[1] then add_line(columns, #columns) end
+  local fields = {}
   for number, row in ipairs(rows) do
-    add_line(has_names and #columns or math.max(table.maxn(row), #columns), function(i)
+    local count = has_names and #columns or math.max(table.maxn(row), #columns)
+    for i = 1, count do
       local key = has_names and columns[i] or i
       -- Reading the cut stdout of a command raises.
-      local is_cut = key == "stdout" and rawget(row, "stdout_tail") ~= nil
-      return text_of(is_cut and row.stdout or rawget(row, key), number, key)
-    end)
+      local value = key == "stdout" and rawget(row, "stdout_tail") ~= nil and row.stdout or rawget(row, key)
+      fields[i] = type(value) == "string" and value or text_of(value, number, key) or false
+    end
+    add_line(fields, count)
   end
-  return table.concat(lines)
+  lines[#lines + 1] = ""
+  return table.concat(lines, "\n")
 end
 
 return writer

@@ -36,7 +36,7 @@ module.fn { "from_csv",
   params = { { "text", "string", "the rows" }, { "options", "CsvOptions?", "source, separator and header" } },
   returns = "any",
   returns_doc = "a list of rows: each maps column names to strings, or is a list of strings with header = false",
-  raises = { "data.syntax", "data.duplicate_key", "data.mismatch", "data.limit", "usage.argument" },
+  raises = { "data.syntax", "data.duplicate_key", "data.mismatch", "usage.argument" },
   doc = "Read CSV (RFC 4180), also as spreadsheets save it",
   example = [[
 local data = require "data"

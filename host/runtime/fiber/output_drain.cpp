@@ -9,11 +9,10 @@
 namespace opshost::fiber {
 
 bool OutputDrain::offer(std::string_view text) {
-  output_.offer(text);
-  if (!releasing_ && output_.holds_back()) release_later();
-  const auto kept = output_.kept();
-  if (kept > 0 && !awaiting_) await_reader();
-  return kept <= kMostKept;
+  const auto refused = output_.collect(text);
+  if (!releasing_) release_later();
+  if (refused > 0 && !awaiting_ && output_.descriptor() >= 0) await_reader();
+  return refused <= kMostKept;
 }
 
 std::shared_ptr<LatchWait> OutputDrain::wait() {

@@ -17,8 +17,9 @@ class OutputDrain {
   OutputDrain(const OutputDrain&) = delete;
   OutputDrain& operator=(const OutputDrain&) = delete;
 
-  /// Writes what the reader takes now; the rest follows in the background. An unfinished line is held back until the
-  /// printing fiber waits for something. False: the buffer is full, the caller should wait.
+  /// Writes what the reader takes now; the rest follows in the background. Collected texts (Output::collect) and an
+  /// unfinished line are written when the printing fiber waits for something. False: the buffer is full, the caller
+  /// should wait.
   bool offer(std::string_view text);
   /// Waits until the reader has taken everything.
   std::shared_ptr<LatchWait> wait();

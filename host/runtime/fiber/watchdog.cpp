@@ -7,6 +7,7 @@
 #include "host/runtime/base/os/unblocked_descriptor.hpp"
 #include "host/runtime/log/error_output.hpp"
 #include "host/runtime/lua/interrupt.hpp"
+#include "host/runtime/terminal/output.hpp"
 
 namespace opshost::fiber {
 
@@ -96,6 +97,8 @@ int Watchdog::wait_for_signal() {
 void Watchdog::watch() {
   while (!ending_.load()) {
     const int number = wait_for_signal();
+    // At a signal, and at each tick of a script that computes without waiting.
+    standard_output().write_collected();
     {
       const std::lock_guard lock(asking_);
       if (number == SIGINT || number == SIGTERM || number == SIGHUP) on_signal(number);

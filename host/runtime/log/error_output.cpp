@@ -13,6 +13,7 @@
 namespace opshost {
 
 void ErrorOutput::write(std::string_view text) {
+  if (auto* prepare = prepare_.load()) prepare();
   if (auto* drawn = drawing()) {
     drawn->add(text);
   } else {

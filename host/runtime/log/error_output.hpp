@@ -23,6 +23,8 @@ class ErrorOutput {
   /// Writes what the reader takes now; a temporary thread writes the rest. If more than kMostKept bytes are waiting,
   /// the text is dropped, and the number of lost messages is reported later. Thread-safe.
   void write(std::string_view text);
+  /// From now on, write() calls `prepare` first, on its own thread.
+  void before_each_write(void (*prepare)()) { prepare_.store(prepare); }
   /// From now on, `drawing` gets what write() is given, and uses write_at_once(). nullptr: nothing is drawn any more.
   /// Never destroy a drawing: another thread may just use it.
   void draw_below(TextAbove* drawing) { drawing_.store(drawing); }
@@ -47,6 +49,7 @@ class ErrorOutput {
 
   const int descriptor_;
   std::atomic<TextAbove*> drawing_{nullptr};
+  std::atomic<void (*)()> prepare_{nullptr};
   std::mutex mutex_;
   std::condition_variable brought_;
   std::string kept_;

@@ -37,12 +37,14 @@ int push_end_without_reader(lua_State* state) {
   return 2;
 }
 
-// write(text): writes to stdout. Waits only if the buffer for a slow reader is full.
+// write(text, ending): writes to stdout. Waits only if the buffer for a slow reader is full. The optional ending spares
+// `print` a new Lua string for each line.
 int write(lua_State* state) {
-  const auto text = view_at(state, 1);
+  const auto start = view_at(state, 1);
+  const auto ending = lua_type(state, 2) == LUA_TSTRING ? view_at(state, 2) : std::string_view();
   auto& drain = *static_cast<OutputDrain*>(lua_touserdata(state, lua_upvalueindex(1)));
   auto& scheduler = *context_of(state).scheduler;
-  const bool is_taken = context_of(state).is_muted || drain.offer(text);
+  const bool is_taken = context_of(state).is_muted || drain.offer(std::string(start).append(ending));
   if (standard_output().ends_script()) return push_end_without_reader(state);
   if (is_taken || !may_wait(state, scheduler)) {
     lua_pushboolean(state, 1);
@@ -54,6 +56,12 @@ int write(lua_State* state) {
     scheduler.park(waiter);
     return kPark;
   });
+}
+
+// write_collected(): see Output::write_collected
+int write_collected(lua_State*) {
+  standard_output().write_collected();
+  return 0;
 }
 
 // for_stdout(format, ...) -> the text that `format(...)` returns, which must not wait. See Output::while_formatting
@@ -123,6 +131,7 @@ void add_output_natives(lua_State* state) {
   push_object<OutputDrain>(state, "opshost.output", *context_of(state).scheduler, standard_output());
   lua_pushcclosure(state, write, 1);
   lua_setfield(state, -2, "write");
+  set_native(state, "write_collected", write_collected);
   set_native(state, "for_stdout", for_stdout);
   set_native(state, "for_stderr", for_stderr);
   set_native(state, "guard_cut_stdout", native_guard_cut_stdout);

@@ -5,11 +5,13 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <thread>
 #include <utility>
 
 #include "host/runtime/base/error.hpp"
 #include "host/runtime/base/os/write_all.hpp"
 #include "host/runtime/base/secrets/mask_watch.hpp"
+#include "host/runtime/base/secrets/redacted_ranges.hpp"
 #include "host/runtime/base/secrets/secret.hpp"
 #include "host/runtime/base/secrets/secret_registry.hpp"
 #include "host/runtime/base/text/utf8.hpp"
@@ -41,9 +43,9 @@ void Output::write(std::string_view text) {
   const std::lock_guard lock(mutex_);
   if (dropped_) return;
   unfinished_ += text;
-  const std::string safe = take_unfinished(unfinished_.size());
+  keep_unfinished(unfinished_.size());
+  if (is_collecting_) write_kept();
   write_whole(std::exchange(kept_, {}));
-  write_whole(safe);
 }
 
 void Output::write_verbatim(std::string_view text) {
@@ -54,6 +56,7 @@ void Output::write_verbatim(std::string_view text) {
 
 void Output::write_whole(std::string_view text) {
   if (dropped_) return;
+  if (write_error_ != 0) return handle(write_error_);
   if (drawing_ == nullptr) return handle(write_all(descriptor_, text));
   while (!text.empty()) {
     const auto taken = drawing_->take(text);
@@ -67,16 +70,58 @@ void Output::draw_below(TextAbove* drawing) {
   drawing_ = drawing;
 }
 
-void Output::offer(std::string_view text) {
+void Output::keep(std::string_view text) {
   constexpr std::size_t kLongestHeld = std::size_t{1} << 16U;
-  const std::lock_guard lock(mutex_);
-  if (dropped_) return;
   unfinished_ += text;
   // Without registered secrets nothing needs to be held back.
   std::size_t whole = has_secrets() ? unfinished_.rfind('\n') + 1 : unfinished_.size();
   if (unfinished_.size() - whole > kLongestHeld) whole = unfinished_.size();
-  kept_ += take_unfinished(whole);
+  keep_unfinished(whole);
+}
+
+void Output::offer(std::string_view text) {
+  const std::lock_guard lock(mutex_);
+  if (dropped_) return;
+  keep(text);
   write_kept();
+}
+
+std::size_t Output::collect(std::string_view text) {
+  constexpr std::size_t kBlock = std::size_t{1} << 15U;  // half of what a pipe holds
+  const std::lock_guard lock(mutex_);
+  if (dropped_) return 0;
+  const std::size_t before = kept_.size();
+  // Each text is masked by itself, so that the masks do not depend on the borders of the blocks.
+  keep(text);
+  collected_ += kept_.size() - before;
+  if (!kept_.empty() && (!is_collecting_ || collected_ >= kBlock)) {
+    write_kept();
+    is_collecting_ = !dropped_ && may_collect();
+  }
+  return kept_.size() - collected_;
+}
+
+void Output::write_collected() {
+  std::unique_lock lock(mutex_, std::defer_lock);
+  // Not lock(): the owner of the mutex may stop collecting meanwhile, and then wait for the reader.
+  while (is_collecting_ && !lock.try_lock()) std::this_thread::yield();
+  if (!lock.owns_lock() || !is_collecting_) return;
+  std::string_view rest = kept_;
+  // The next write handles the error, because that may log.
+  if (!rest.empty()) write_error_ = unblocked().write(rest);
+  kept_.erase(0, kept_.size() - rest.size());
+  collected_ = 0;
+  is_collecting_ = false;
+}
+
+bool Output::may_collect() {
+  if (!may_collect_) {
+    struct stat file = {};
+    // Without /proc a pipe can only be written with blocking, which write_collected() must not do.
+    const bool may_block = fstat(descriptor_, &file) == 0 && S_ISFIFO(file.st_mode) && unblocked().to_wait_for() < 0;
+    may_collect_ = isatty(descriptor_) != 1 && !may_block;
+  }
+  return *may_collect_;
 }
 
 bool Output::holds_back() {
@@ -87,21 +132,25 @@ bool Output::holds_back() {
 void Output::release() {
   const std::lock_guard lock(mutex_);
   if (dropped_) return;
-  kept_ += take_unfinished(unfinished_.size() - begun_secret_at_end(unfinished_));
+  keep_unfinished(unfinished_.size() - begun_secret_at_end(unfinished_));
   write_kept();
 }
 
-std::string Output::take_unfinished(std::size_t size) {
-  std::string text = unfinished_.substr(0, size);
+void Output::keep_unfinished(std::size_t size) {
+  const auto text = std::string_view(unfinished_).substr(0, size);
+  if (redacted_ranges(text).empty()) {
+    transcribe(text);
+    kept_ += text;
+  } else {
+    const std::string safe = redact(text);
+    transcribe(safe);
+    // Bytes of an archive may look like "pw=x" by chance, and a mask would corrupt it.
+    const bool is_binary = text.find('\0') != std::string::npos && find_ill_formed(text) < text.size();
+    const bool masks = !is_unmasked_ && safe != text && (!is_binary || has_secrets());
+    was_masked_ = was_masked_ || masks;
+    kept_ += masks ? std::string_view(safe) : text;
+  }
   unfinished_.erase(0, size);
-  std::string safe = redact(text);
-  transcribe(safe);
-  if (is_unmasked_ || safe == text) return text;
-  // Bytes of an archive may look like "pw=x" by chance, and a mask would corrupt it.
-  const bool is_binary = text.find('\0') != std::string::npos && find_ill_formed(text) < text.size();
-  if (is_binary && !has_secrets()) return text;
-  was_masked_ = true;
-  return safe;
 }
 
 void Output::treat_as(OutputKind kind) {
@@ -164,11 +213,12 @@ void Output::keep_on_within(Duration patience) {
 void Output::forget() {
   const std::lock_guard lock(mutex_);
   kept_.clear();
+  collected_ = 0;
 }
 
 void Output::flush_within(Duration patience) {
   const std::lock_guard lock(mutex_);
-  kept_ += take_unfinished(unfinished_.size());
+  keep_unfinished(unfinished_.size());
   write_kept_within(patience);
   if (kept_.empty()) return;
   log(Level::warn, "the reader of " + name_ + " takes nothing; " + std::to_string(kept_.size()) + " bytes are dropped");
@@ -187,17 +237,21 @@ int Output::descriptor() {
 }
 
 void Output::write_kept_within(Duration patience) {
+  write_kept();
   while (!kept_.empty() && is_taken_within(unblocked().to_wait_for(), patience)) write_kept();
 }
 
 void Output::write_kept() {
+  collected_ = 0;
+  if (write_error_ != 0 && !dropped_) return handle(write_error_);
   if (drawing_ != nullptr) {
     kept_.erase(0, drawing_->take(kept_));
     return;
   }
   std::string_view rest = kept_;
-  const int error = unblocked().write(rest);
+  const int error = rest.empty() ? 0 : unblocked().write(rest);
   kept_.erase(0, kept_.size() - rest.size());
+  is_collecting_ = false;
   handle(error);
 }
 
@@ -227,7 +281,11 @@ bool Output::is_dropped() {
 
 /// Never destroyed, because threads may print while the process exits.
 Output& standard_output() {
-  static Output& instance = *new Output(STDOUT_FILENO, "stdout");
+  static Output& instance = []() -> Output& {
+    // Both may go to one file, whose lines must stay in order.
+    standard_error().before_each_write([] { standard_output().write_collected(); });
+    return *new Output(STDOUT_FILENO, "stdout");
+  }();
   return instance;
 }
 

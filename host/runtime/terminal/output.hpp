@@ -1,6 +1,7 @@
 #pragma once
 // Writes to stdout. A failed write interrupts no change, and the loop continues if the reader is slow or paused
 // (Ctrl-S).
+#include <atomic>
 #include <functional>
 #include <mutex>
 #include <optional>
@@ -33,6 +34,13 @@ class Output {
   /// The same as write(), but without waiting: the rest is buffered for keep_on() or the next write(). An unfinished
   /// line is held back until release() or the next text, because its end may be the first half of a secret.
   void offer(std::string_view text);
+  /// The same as offer(), but with few system calls, unless this is a terminal. The first text is written at once, so
+  /// that a reader that has left is noticed. Further ones are collected, until they fill a block or another method
+  /// writes. Returns the number of buffered bytes that the reader has not accepted.
+  std::size_t collect(std::string_view text);
+  /// Writes the collected texts, as far as the reader takes them now. For any thread, also inside the log: it neither
+  /// waits nor logs, and leaves an error to the next write.
+  void write_collected();
   /// True if a line is held back.
   [[nodiscard]] bool holds_back();
   /// Writes the held-back line, except for last bytes that may be the start of a secret.
@@ -74,8 +82,11 @@ class Output {
   [[nodiscard]] bool is_dropped();
 
  private:
-  /// Removes and returns the first bytes of the unfinished text, with secrets blanked.
-  [[nodiscard]] std::string take_unfinished(std::size_t size);
+  /// Moves the first bytes of the unfinished text to the buffer, with secrets blanked.
+  void keep_unfinished(std::size_t size);
+  /// Adds the text to the buffer, except for what must be held back.
+  void keep(std::string_view text);
+  [[nodiscard]] bool may_collect();
   void handle(int error);
   void write_kept();
   void write_kept_within(Duration patience);
@@ -95,6 +106,10 @@ class Output {
   std::function<bool()> may_end_script_;
   std::string unfinished_;  ///< secrets are not blanked yet
   std::string kept_;
+  std::size_t collected_ = 0;  ///< the last bytes of `kept_`, which no write has tried yet
+  /// Changes under the mutex. While it is true, the mutex's owner neither waits for the reader nor logs.
+  std::atomic<bool> is_collecting_ = false;
+  std::optional<bool> may_collect_;
   std::optional<UnblockedDescriptor> unblocked_;
   TextAbove* drawing_ = nullptr;
 };

@@ -10,6 +10,7 @@
 #include "host/runtime/base/os/terminal.hpp"
 #include "host/runtime/base/os/write_all.hpp"
 #include "host/runtime/base/text/text.hpp"
+#include "host/runtime/terminal/output.hpp"
 
 namespace opshost {
 
@@ -75,6 +76,7 @@ std::optional<Prompter> Prompter::open() {
 Prompter::Prompter(int input, int output) : input_(duplicate(input)), output_(duplicate(output)) {}
 
 void Prompter::show(std::string_view text) {
+  standard_output().write_collected();
   write_all(output_.get(), text);  // the next read reports a closed terminal
 }
 

@@ -10,7 +10,7 @@ local function limited(read, text, problem)
 end
 
 local BY_LINE = { data.from_yaml, data.from_yaml_all, data.edit_yaml, data.edit_properties, data.edit_assignments,
-  data.edit_ini, data.from_csv, inventory.parse }
+  data.edit_ini, inventory.parse }
 
 test("a text has at most 64 MiB", function()
   local text = ("a\n"):rep(40 * 2 ^ 20)
@@ -26,7 +26,11 @@ test("a text has at most a million lines, words or attributes", function()
     limited(data.edit_assignments, word:rep(1000002), "there are more than 1000000 words")
   end
   limited(data.edit_xml, "<a>" .. ("<b c='' d='' e=''/>"):rep(400000), "there are more than 1000000 attributes")
-  limited(data.from_csv, (","):rep(2000001), "there are more than 2000000 separators")
+end)
+
+test("CSV has no such limits", function()
+  t.equal(#data.from_csv(("a,b,c\n"):rep(1000001), { header = false }), 1000001)
+  t.equal(#data.from_csv('a\n"' .. ("x"):rep(65 * 2 ^ 20) .. '"')[1].a, 65 * 2 ^ 20)
 end)
 
 test("a long line of YAML or of an inventory is refused before it is parsed", function()

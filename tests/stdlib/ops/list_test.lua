@@ -22,6 +22,27 @@ test("keys are sorted, and merge leaves its arguments", function()
   t.equal(ops.table.keys({}), {})
 end)
 
+test("table.sort gives the same order with and without a function", function()
+  local seed = 1
+  local function random(count)
+    seed = seed * 16807 % 2147483647
+    return seed % count + 1
+  end
+  for _, values in ipairs { { 0, 1, -1, 0.5, -2.5, 1e300, -1e-300, math.huge, -math.huge },
+    { "", "a", "a\0", "\255", "B", "12345678", "123456789", "12345678\0", "12345678\200" },
+    { 1, 2, ops.int64 "9007199254740993" } } do
+    local list, expected = {}, {}
+    for i = 1, 200 do
+      list[i] = values[random(#values)]
+      expected[i] = list[i]
+    end
+    table.sort(list)
+    table.sort(expected, function(one, other) return one < other end)
+    t.equal(list, expected)
+  end
+  t.equal(pcall(table.sort, { 1, 2, 3, 4, 5, 6, 7, 8, "9" }), false)
+end)
+
 test("now counts fractions of a second", function()
   local began = ops.now()
   ops.sleep("20ms")

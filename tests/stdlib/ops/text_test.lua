@@ -18,6 +18,14 @@ test("fields", function()
   t.equal(text.fields("root:x::0", { separator = ":" }), { "root", "x", "", "0" })
   t.equal(text.fields("a=b=c", { separator = "=", most = 2 }), { "a", "b=c" })
   t.equal(text.fields("a.b", { separator = "." }), { "a", "b" })
+  t.equal(text.fields("::a::::", { separator = "::" }), { "", "a", "", "" })
+  t.equal(text.fields("", { separator = ":" }), { "" })
+  for count = 30, 35 do
+    t.equal(table.concat(text.fields(("a b\v"):rep(count / 2) .. ("c"):rep(count % 2))):len(), count)
+  end
+  t.equal(require("data").to_json(text.fields(" ")), "[]")
+  t.raises("usage.argument", nil, function() text.fields(5) end)
+  t.raises("usage.argument", nil, function() text.fields("a", nil, 1) end)
   t.raises("usage.argument", 'argument 2 "options.separator": must not be empty',
     function() text.fields("a", { separator = "" }) end)
   t.raises("usage.argument", 'argument 2 "options.most": expected at least 1, got 0',

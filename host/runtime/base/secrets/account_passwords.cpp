@@ -6,6 +6,7 @@
 #include <string>
 
 #include "host/runtime/base/secrets/secret_patterns.hpp"
+#include "host/runtime/base/secrets/word_starts.hpp"
 #include "host/runtime/base/text/text.hpp"
 
 namespace opshost {
@@ -20,6 +21,7 @@ constexpr std::size_t kMostArguments = 24;
 constexpr auto kAccountMarks =
     std::to_array<std::string_view>({"passwd", "useradd", "usermod", "groupadd", "groupmod", "newusers", "htdigest",
                                      "pdbedit", "kinit", "cryptsetup", "smbclient", "sudo -", "--password-stdin"});
+constexpr WordStarts kAccountStarts(kAccountMarks);
 
 bool is_among(char letter, std::string_view letters) { return letters.find(letter) != kNotFound; }
 
@@ -322,6 +324,7 @@ void find_account_passwords(std::string_view text, std::vector<TextRange>& found
   for (std::size_t begin = 0; begin < text.size(); begin += kPart) {
     const auto offset = begin - std::min(begin, kAroundProgram);
     const auto part = text.substr(offset, begin - offset + kPart + 2 * kAroundProgram);
+    if (kAccountStarts.next(part, 0) == part.size()) continue;
     if (std::ranges::none_of(kAccountMarks, [part](auto mark) { return part.find(mark) != kNotFound; })) continue;
     const TextView raw{.text = std::string(part), .origin = {}};
     const auto view = part.find('\\') == kNotFound ? raw : undo_backslashes(raw);

@@ -8,6 +8,7 @@
 #include "host/runtime/base/secrets/private_keys.hpp"
 #include "host/runtime/base/secrets/secret_names.hpp"
 #include "host/runtime/base/secrets/secret_patterns.hpp"
+#include "host/runtime/base/secrets/word_starts.hpp"
 #include "host/runtime/base/text/text.hpp"
 
 namespace opshost {
@@ -49,13 +50,22 @@ constexpr auto kPasswordWords = std::to_array<PasswordWord>({{"sshpass", "-p"},
                                                              {"rabbitmqctl", "add_user", 1},
                                                              {"rabbitmqctl", "change_password", 1}});
 
+/// CommandFinder::run can find something only where one of these begins.
+constexpr WordStarts kCommandMarks = [] {
+  WordStarts marks(std::to_array<std::string_view>({"-", ":", "=", "'", "\""}));
+  for (const auto& known : kPasswordWords) {
+    if (!known.word.starts_with('-')) marks.add(known.word);
+  }
+  return marks;
+}();
+
 class CommandFinder {
  public:
   CommandFinder(std::string_view text, TextKind kind, std::vector<TextRange>& found)
       : text_(text), kind_(kind), found_(found) {}
 
   void run() {
-    for (std::size_t i = 0; i < text_.size(); ++i) {
+    for (auto i = kCommandMarks.next(text_, 0); i < text_.size(); i = kCommandMarks.next(text_, i + 1)) {
       const char letter = text_[i];
       const bool begins_word = i == 0 || text_[i - 1] == ' ' || is_quote(text_[i - 1]);
       if (letter == '-' && begins_word) option(i);
@@ -243,7 +253,9 @@ class CommandFinder {
     }
     constexpr std::size_t kLongestName = 64;
     const auto near = text_.substr(at - std::min(at, kLongestName), std::min(at, kLongestName));
-    const auto name = near.substr(near.find_last_of(" \t\n\"'=") + 1);
+    // Not find_last_of, which is several times slower: each time of day has two colons.
+    const auto is_before_name = [](char c) { return c == ' ' || c == '\t' || c == '\n' || c == '=' || is_quote(c); };
+    const std::string_view name(std::find_if(near.rbegin(), near.rend(), is_before_name).base(), near.end());
     // Other names before a colon may be those of steps: "renew-token: done".
     const bool is_header = (name.size() > 2 && lower_case(name[0]) == 'x' && name[1] == '-') ||
                            ends_with(at, "private-token") || ends_with(at, "job-token");

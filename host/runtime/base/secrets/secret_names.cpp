@@ -72,14 +72,40 @@ bool has_listed_ending(std::string_view word) {
   return std::ranges::any_of(kListed<Text>, [word](std::string_view ending) { return word.ends_with(ending); });
 }
 
+bool is_small_letter(char c) { return (c >= 'a' && c <= 'z') || static_cast<unsigned char>(c) >= 0x80; }
+
+/// True if the last two letters of the name are those of a listed ending. It allocates nothing, and rejects most names.
+template <const std::string_view& Text>
+bool may_have_listed_ending(std::string_view name) {
+  // For each byte, a bit for each ending that has it as its last byte, and as the one before.
+  static constexpr auto kEndings = [] {
+    static_assert(kListed<Text>.size() <= 64);
+    std::array<std::array<std::uint64_t, 256>, 2> endings{};
+    for (std::size_t i = 0; i < kListed<Text>.size(); ++i) {
+      const auto ending = kListed<Text>[i];
+      for (std::size_t back = 0; back < 2; ++back)
+        endings[back][static_cast<unsigned char>(ending[ending.size() - 1 - back])] |= std::uint64_t{1} << i;
+    }
+    return endings;
+  }();
+  std::uint64_t possible = ~std::uint64_t{0};
+  for (const auto& by_byte : kEndings) {
+    while (!name.empty() && !is_small_letter(lower_case(name.back()))) name.remove_suffix(1);
+    if (name.empty()) return false;
+    possible &= by_byte[static_cast<unsigned char>(lower_case(name.back()))];
+    name.remove_suffix(1);
+  }
+  return possible != 0;
+}
+
 /// "bak1DbPassword_2" has the words bak, db and password.
 std::vector<std::string> words_of_name(std::string_view name) {
-  const auto is_small = [](char c) { return (c >= 'a' && c <= 'z') || static_cast<unsigned char>(c) >= 0x80; };
   std::vector<std::string> words;
   char previous = ' ';
   for (const char c : name) {
-    if (is_small(lower_case(c))) {
-      if (!is_small(lower_case(previous)) || (is_small(previous) && !is_small(c))) words.emplace_back();
+    if (is_small_letter(lower_case(c))) {
+      if (!is_small_letter(lower_case(previous)) || (is_small_letter(previous) && !is_small_letter(c)))
+        words.emplace_back();
       words.back() += lower_case(c);
     }
     previous = c;
@@ -90,6 +116,7 @@ std::vector<std::string> words_of_name(std::string_view name) {
 }  // namespace
 
 bool is_secret_name(std::string_view name) {
+  if (!may_have_listed_ending<kStoredEndings>(name)) return false;
   while (!name.empty() && (name.back() == '-' || name.back() == '.')) name.remove_suffix(1);
   std::string folded;
   folded.reserve(name.size());
@@ -118,6 +145,7 @@ Secrecy secrecy_of_name(std::string_view name) {
 
 bool is_masked_name(std::string_view name) {
   if (is_secret_name(name)) return true;
+  if (!may_have_listed_ending<kCertainEndings>(name)) return false;
   return secrecy_of_name(name) == Secrecy::certain && !is_listed<kOrdinaryWords>(lower_case(name));
 }
 

@@ -7,6 +7,7 @@
 
 #include "host/runtime/base/secrets/enclosing_quotes.hpp"
 #include "host/runtime/base/secrets/secret_names.hpp"
+#include "host/runtime/base/secrets/word_starts.hpp"
 #include "host/runtime/base/text/text.hpp"
 
 namespace opshost {
@@ -98,12 +99,8 @@ bool whole_word_at(std::string_view text, std::size_t at, std::string_view word)
   return word_at(text, at, word) && (at + word.size() >= text.size() || !is_name(text[at + word.size()]));
 }
 
-/// The characters at which Finder::look_at can find something; it is not called for others.
-constexpr std::array<bool, 256> kMarks = [] {
-  std::array<bool, 256> marks{};
-  for (const char mark : {'=', ':', 'i', 'I', 's', 'S', '('}) marks.at(static_cast<unsigned char>(mark)) = true;
-  return marks;
-}();
+/// Finder::look_at can find something only where one of these begins.
+constexpr WordStarts kMarks(std::to_array<std::string_view>({"=", ":", "(", "identified", "set"}));
 
 class Finder {
  public:
@@ -111,8 +108,11 @@ class Finder {
 
   std::vector<TextRange> run() {
     for (std::size_t i = 0; i < text_.size(); ++i) {
-      if (kind_ == TextKind::lua) follow_string(i);
-      if (!kMarks[static_cast<unsigned char>(text_[i])]) continue;
+      if (kind_ == TextKind::lua) {
+        follow_string(i);
+      } else if (i = kMarks.next(text_, i); i == text_.size()) {
+        break;
+      }
       const std::size_t known = found_.size();
       look_at(i);
       // Skip the blanked range. Its opening quote still counts, or the closing one would seem to begin a string.
@@ -140,7 +140,7 @@ class Finder {
     }
   }
 
-  /// Each character that is tested here must be in kMarks.
+  /// Each character or word that is tested here must be in kMarks.
   void look_at(std::size_t i) {
     const char c = text_[i];
     if (c == '=') {

@@ -121,6 +121,23 @@ bool matches_item(unsigned char c, const char* item, const char* item_end) {
   }
 }
 
+/// The first character from `at` on that the item does not match, or `end`. The commonest items have their own loops.
+const char* end_of_run(const char* at, const char* end, const char* item, const char* item_end) {
+  if (*item == '.') return end;
+  if (*item == '[' && item_end - item == 4 && item[1] == '^') {  // [^x]
+    const void* found = std::memchr(at, item[2], static_cast<std::size_t>(end - at));
+    return found == nullptr ? end : static_cast<const char*>(found);
+  }
+  const unsigned letter = *item == kEscape ? byte_at(item + 1) | 0x20U : 0;
+  if (const unsigned bits = letter >= 'a' && letter <= 'z' ? kClassOfLetter[letter - 'a'] : 0U; bits != 0) {
+    const bool inverted = letter != byte_at(item + 1);
+    while (at < end && ((kClassBits[byte_at(at)] & bits) != 0) != inverted) ++at;
+    return at;
+  }
+  while (at < end && matches_item(byte_at(at), item, item_end)) ++at;
+  return at;
+}
+
 /// memchr is fastest if the first character is rare. memmem starts slowly, but is linear for every text.
 const char* find_in_chunk(std::string_view text, std::string_view needle) {
   if (needle.empty()) return text.data();
@@ -160,6 +177,30 @@ void PatternMatcher::fail(const char* message) const {
 void PatternMatcher::poll() {
   steps_left_ = kStepsBetweenPolls;
   if (interrupt_pending()) raise_interrupt(state_);
+}
+
+const char* PatternMatcher::next_start(const char* at) {
+  const char* item = pattern_;
+  while (*item == '(') ++item;
+  const bool is_no_character = *item == '\0' || *item == ')' || *item == '$' ||
+                               (*item == kEscape && (item[1] == 'b' || item[1] == 'f' || is_ascii_digit(item[1])));
+  if (is_no_character) return at;
+  const char* const end = item_end(item);
+  if (*end == '*' || *end == '-' || *end == '?') return at;
+  const bool is_plain = end == item + 1 && *item != '.';
+  while (at < subject_end_) {
+    const std::ptrdiff_t steps = std::min(kStepsBetweenPolls, subject_end_ - at);
+    const char* const pause = at + steps;
+    if (is_plain) {
+      const void* found = std::memchr(at, *item, static_cast<std::size_t>(steps));
+      at = found == nullptr ? pause : static_cast<const char*>(found);
+    } else {
+      while (at < pause && !matches_item(byte_at(at), item, end)) ++at;
+    }
+    if (at < pause) break;
+    count_steps(steps);
+  }
+  return at;
 }
 
 const char* PatternMatcher::match_at(const char* at) {
@@ -259,7 +300,7 @@ const char* PatternMatcher::match_longest_first(const char* at, const char* item
   while (last < subject_end_) {
     const char* const pause = last + std::min(kStepsBetweenPolls, subject_end_ - last);
     const char* const start = last;
-    while (last < pause && matches_item(byte_at(last), item, item_end)) ++last;
+    last = end_of_run(last, pause, item, item_end);
     count_steps(last - start);
     if (last < pause) break;
   }

@@ -20,6 +20,9 @@ class PatternMatcher {
   PatternMatcher(lua_State* state, std::string_view subject, const char* pattern)
       : state_(state), subject_(subject.data()), subject_end_(subject.data() + subject.size()), pattern_(pattern) {}
 
+  /// The first place from `at` on that has the pattern's first character, or the end of the subject. `at` itself if
+  /// that character is optional.
+  const char* next_start(const char* at);
   /// The end of the match that begins at `at`; nullptr: no match.
   [[gnu::nonnull]] const char* match_at(const char* at);
 

@@ -74,6 +74,7 @@ int search(lua_State* state, Wanted wanted) {
   PatternMatcher matcher(state, subject, lua_tostring(state, 2) + (anchored ? 1 : 0));
   const char* const last = subject.data() + (anchored ? start : subject.size());
   for (const char* begin = subject.data() + start; begin <= last; ++begin) {
+    if (!anchored) begin = matcher.next_start(begin);
     const char* end = matcher.match_at(begin);
     if (end == nullptr) continue;
     if (wanted == Wanted::captures) return matcher.push_captures(begin, end);
@@ -96,6 +97,7 @@ int gmatch_next(lua_State* state) {
   const char* text = lua_tolstring(state, kSubject, &length);
   PatternMatcher matcher(state, {text, length}, lua_tolstring(state, kPattern, nullptr));
   for (const char* begin = text + lua_tointeger(state, kStart); begin <= text + length; ++begin) {
+    begin = matcher.next_start(begin);
     const char* end = matcher.match_at(begin);
     if (end == nullptr) continue;
     const bool empty = end == begin;  // after an empty match continue one character later, to avoid finding it again
@@ -129,6 +131,7 @@ class Substitution {
     }
   }
 
+  const char* next_start(const char* at) { return matcher_.next_start(at); }
   const char* match_at(const char* at) { return matcher_.match_at(at); }
 
   void add_replacement(luaL_Buffer& result, const char* begin, const char* end) {
@@ -207,6 +210,7 @@ int string_gsub(lua_State* state) {
   luaL_Buffer result;
   luaL_buffinit(state, &result);
   while (count < limit) {
+    if (!anchored) begin = substitution.next_start(begin);
     const char* end = substitution.match_at(begin);
     if (end != nullptr) {
       ++count;

@@ -32,7 +32,7 @@ end
 ---@return string
 local function result_of(action)
   local write, parts, refused_before = native.write, {}, native.refuse_all_changes(true)
-  native.write, session.is_watching = function(part) parts[#parts + 1] = part end, true
+  native.write, session.is_watching = function(part, ending) parts[#parts + 1] = part .. (ending or "") end, true
   local ok, failure = native.pcall(action)
   native.write, session.is_watching = write, false
   native.shield()
