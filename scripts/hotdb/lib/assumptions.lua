@@ -82,7 +82,8 @@ local function check_times()
   return true, "all are valid"
 end
 
----@type hotdb.Check
+---@param program any
+---@return boolean?, string?
 local function check_tools(program)
   local machine = program.machine
   local missing = tools.missing(machine, TOOLS)
@@ -94,7 +95,8 @@ local function check_tools(program)
   return true, "all are there"
 end
 
----@type hotdb.Check
+---@param program any
+---@return boolean?, string?
 local function check_owner(program)
   local user, group = site.owner.user, site.owner.group
   if program.machine:read({ "getent", "group", group }, { accept = { 0, 2 } }).exit_code ~= 0 then
@@ -104,7 +106,8 @@ local function check_owner(program)
   return name == user .. "\n", "user " .. name:gsub("\n$", "")
 end
 
----@type hotdb.Check
+---@param program any
+---@return boolean?, string?
 local function check_files(program)
   local files = { program.about.control }
   for _, setting in pairs(program.about.ports) do files[2] = setting[1] end
@@ -117,21 +120,24 @@ local function check_files(program)
   return true, program.folder
 end
 
----@type hotdb.Check
+---@param program any
+---@return boolean?, string?
 local function check_processes(program)
   local process = program:processes()[1]
   if process then return true, ("process %d"):format(process.pid) end
   return probes.is_stopped(program, program:ports())
 end
 
----@type hotdb.Check
+---@param program any
+---@return boolean?, string?
 local function check_logs(program)
   if next(program:log_sizes()) then return true, program:path("logs") end
   if #program:processes() == 0 then return true, "it is stopped, and has no log" end
   return false, program:path("logs") .. " has no file *.log"
 end
 
----@type hotdb.Check
+---@param node any
+---@return boolean?, string?
 local function check_manager(node)
   local state = snapshot.of_node(node)
   if not state.version then return nil, state.problem or "the node has stopped" end
@@ -139,7 +145,8 @@ local function check_manager(node)
   return true, "version " .. state.version
 end
 
----@type hotdb.Check
+---@param program any
+---@return boolean?, string?
 local function check_account(program)
   local db = assert(config_db.open(program))
   for _, name in ipairs(db.names) do
@@ -149,7 +156,8 @@ local function check_account(program)
   return true, db:shown(table.concat(db.names, ", "))
 end
 
----@type hotdb.Check
+---@param node any
+---@return boolean?, string?
 local function check_keepalived(node)
   local settings = node:settings(node:text("conf/server.xml"), "conf/server.xml")
   local role, text = settings:get("haState") or "master", node.machine:text(site.keepalived_conf)

@@ -29,6 +29,8 @@ function M.member(node, port, guard)
 end
 
 --- Takes the node out. A rollback puts it back when its old version serves.
+---@param ctx any
+---@param member hotdb.BalancerMember
 ---@param stop table  the goal for the `program_steps.stop` that follows
 function M.drain(ctx, member, stop)
   local args = member.out.args
@@ -50,10 +52,13 @@ function M.drain(ctx, member, stop)
 end
 
 --- Puts the guard around the undo of a start.
+---@param member hotdb.BalancerMember
 ---@param start table  the goal for `program_steps.start`
 function M.guard_start(member, start) member.start, start.around_undo = start, member.guard end
 
 --- Puts the node back after its start. A rollback takes it out again before it stops the node.
+---@param ctx any
+---@param member any
 function M.restore(ctx, member)
   local function take_out() site_hooks.manual_in_undo(ctx, "out of the balancer", member.out) end
   local by_hook = site_hooks.step(ctx, "back in the balancer", member.back, {

@@ -14,9 +14,14 @@ local M = {}
 
 -- Return your own command here, such as { "mysqldump", "--single-transaction", "--databases", database }. It runs as
 -- root on the program's host, and must print the dump. `server`: the one in use, as "HOST:PORT".
+---@param database any
+---@param server any
 local function own_mysqldump(database, server) return nil end -- luacheck: no unused args
 
 -- Writes the dump to `path` on the program's host, for the backup and before a restore.
+---@param target table
+---@param path string
+---@return any
 local function mysqldump(target, path)
   local own = own_mysqldump(target.database, target.name)
   if own then
@@ -33,6 +38,11 @@ end
 
 --- Dumps the database to a file on the program's host. Returns {path, step, tables, fingerprint}: the file, the step
 --- whose value is {result = DumpResult}, and what the database has in it now.
+---@param ctx any
+---@param target table
+---@param program any
+---@param from any
+---@return any
 function M.back_up(ctx, target, program, from)
   local path = ctx:fact("dump", function()
     local base = ("%s/%s-%s"):format(site.work_folder, target.database, from)
@@ -68,6 +78,8 @@ function M.back_up(ctx, target, program, from)
 end
 
 -- A dump does not drop the tables that a failed upgrade has added.
+---@param target table
+---@param dump table
 local function drop_added(target, dump)
   local added = {}
   for _, name in ipairs(target.db:tables(target.name)) do
@@ -81,6 +93,9 @@ end
 --- Puts the database back to its dump, from `back_up`, and waits until the others have it. What was there is dumped
 --- beside it. Call it in a step or an `undo`, when no node runs. `is_whole`: all SQL has run, so clients may have
 --- defined something since.
+---@param target table
+---@param dump table
+---@param is_whole any
 function M.restore(target, dump, is_whole)
   local server, result, copy = target.db.servers[target.name], dump.step.value.result, config_checks.copy_of(dump)
   -- An undo that is resumed comes by here again, when the database is restored already.
@@ -105,6 +120,11 @@ end
 --- continues at its failed statement. `dump`: from `back_up`. `options`:
 ---   keep          a rollback leaves the changes, because nodes run: the old version works with them
 ---   none_runs     returns whether no node uses the database, and what was seen; a rollback restores it only then
+---@param ctx any
+---@param target table
+---@param files hotdb.SqlFile[]
+---@param dump table
+---@param options table?
 function M.apply(ctx, target, files, dump, options)
   options = options or {}
   local is_whole = false
@@ -142,6 +162,8 @@ function M.apply(ctx, target, files, dump, options)
 end
 
 --- Waits until the other config databases have what was changed.
+---@param ctx any
+---@param target table
 function M.await_others(ctx, target)
   if #target.db.names == 1 then return end
   ctx:wait("the config databases are level", function()
@@ -150,6 +172,9 @@ function M.await_others(ctx, target)
 end
 
 --- All of that for an upgrade of nodes. `options.keep`: nodes run meanwhile, so a rollback does not restore it.
+---@param ctx any
+---@param upgrade table
+---@param options table?
 function M.upgrade(ctx, upgrade, options)
   local function none_runs() return node_upgrade.nothing_runs(upgrade) end
   ctx:group("config database", function()

@@ -18,9 +18,15 @@ local M = {}
 -- Each of the commands does nothing if it is done already. `mv -T` never moves a folder into another one.
 local ON_FOLDER = { repeatable = true, timeout = "10m" }
 
+---@param package any
+---@return any
 local function uploaded(package) return site.work_folder .. "/" .. package.name end
 
 --- Uploads the package, and renames the old folder.
+---@param ctx any
+---@param program any
+---@param settings table
+---@param options table?
 function M.set_aside(ctx, program, settings, options)
   local machine, package, folder = program.machine, settings.package, program.folder
   local old = program:old_folder(settings.from)
@@ -64,6 +70,10 @@ rm -rf "$1.new" "$2"]]
 local PUT_AWAY = 'rm -rf "$1.new"; [ ! -e "$1" ] || { rm -rf "$1_failed"; mv -T "$1" "$1_failed"; }'
 
 --- Unpacks the uploaded package.
+---@param ctx any
+---@param program any
+---@param settings table
+---@param options table?
 function M.unpack(ctx, program, settings, options)
   local machine, package, folder = program.machine, settings.package, program.folder
   ctx:step(("unpack the new version of the %s on %s"):format(program.title, program.name), {
@@ -99,6 +109,11 @@ for pattern; do
   done
 done]]
 
+---@param ctx any
+---@param program any
+---@param settings table
+---@param old any
+---@param options table?
 local function carry(ctx, program, settings, old, options)
   local kept = new_folder.kept_entries(program, settings)
   local copied = { "settings", unpack(kept) }
@@ -137,6 +152,10 @@ local function carry(ctx, program, settings, old, options)
 end
 
 -- Settings that cannot be written in place. Without this step the program would start with the vendor's values.
+---@param ctx any
+---@param program any
+---@param settings table
+---@param old any
 local function carry_by_hand(ctx, program, settings, old)
   local lines, items = {}, {}
   for _, item in ipairs(settings.list) do
@@ -163,6 +182,9 @@ find "$1" -name '.*.opshost-*' -type f -delete
 chown -R "$2" "$1"
 if command -v selinuxenabled >/dev/null && selinuxenabled; then restorecon -R "$1"; fi]]
 
+---@param ctx any
+---@param program any
+---@param options table?
 local function set_owner(ctx, program, options)
   ctx:step(("set the owner of the new folder of the %s on %s"):format(program.title, program.name), {
     title = ("set the owner of %s to %s"):format(program.folder, site.owner.user),
@@ -177,6 +199,11 @@ local function set_owner(ctx, program, options)
 end
 
 -- After the owner is set, because these files keep theirs. They are listed again: the page may be hours old.
+---@param ctx any
+---@param program any
+---@param settings table
+---@param old any
+---@param options table?
 local function keep_files(ctx, program, settings, old, options)
   if #site.keep == 0 then return end
   local step = ctx:step(("copy the site's files of the %s on %s"):format(program.title, program.name), {
@@ -197,6 +224,10 @@ local function keep_files(ctx, program, settings, old, options)
 end
 
 --- Copies the site's settings, licences and files into the new folder, and sets its owner.
+---@param ctx any
+---@param program any
+---@param settings table
+---@param options table?
 function M.configure(ctx, program, settings, options)
   local old = program:old_folder(settings.from)
   carry(ctx, program, settings, old, options)
@@ -206,6 +237,9 @@ function M.configure(ctx, program, settings, options)
 end
 
 --- All of that for a compute node, where the handbook refers to the chapter about a single node.
+---@param ctx any
+---@param upgrade table
+---@param node any
 function M.replace_node(ctx, upgrade, node)
   local settings = upgrade.settings[node.name]
   ctx:section("2.2.3.1", { deviation = "Uploads the package first." }, function() M.set_aside(ctx, node, settings) end)

@@ -12,6 +12,9 @@ local site_access = require "hotdb.lib.site_access"
 local M = {}
 
 --- The compute nodes that run: a list of {node, port}. `port`: the manager port.
+---@param ctx any
+---@param hosts any[]
+---@return any
 function M.running_nodes(ctx, hosts)
   local nodes = site_access.all(hosts, "node")
   local ports = ctx:fact("manager ports", function()
@@ -28,6 +31,9 @@ function M.running_nodes(ctx, hosts)
 end
 
 -- Calls fn(manager port) for each node. Returns the results, or nil and the first problem.
+---@param nodes any[]
+---@param fn function
+---@return any, any
 local function ask(nodes, fn)
   local results = {}
   for i, result in ipairs(ops.each(nodes, {}, function(one)
@@ -41,6 +47,8 @@ local function ask(nodes, fn)
 end
 
 -- Whether no node has a statement or transaction under way. Returns a boolean and what was seen.
+---@param nodes any[]
+---@return any, any
 local function is_idle(nodes)
   local sessions, problem = ask(nodes, function(one) return one:sessions() end)
   if not sessions then return false, problem end
@@ -54,9 +62,13 @@ local function is_idle(nodes)
 end
 
 --- The same after a wait, because short statements end in a moment.
+---@param nodes any[]
+---@return any
 function M.becomes_idle(nodes) return patience.look(site.times.drained, function() return is_idle(nodes) end) end
 
 -- The data sources whose listener the nodes are connected with: for each node a table "HOST:PORT" -> true.
+---@param nodes any[]
+---@return any
 local function links(nodes)
   return ask(nodes, function(one)
     local connected = {}
@@ -69,6 +81,11 @@ end
 
 --- What a listener has to have again after its restart: {links, clients}. A node may notice late that it has lost the
 --- old connection, so the listener's own side counts, too.
+---@param ctx any
+---@param program any
+---@param nodes any[]
+---@param port integer
+---@return any
 function M.connected_now(ctx, program, nodes, port)
   return ctx:fact("connections on " .. program.name, function()
     local now, problem = links(nodes)
@@ -78,6 +95,11 @@ function M.connected_now(ctx, program, nodes, port)
 end
 
 --- Whether a listener has the connections of `connected_now` again. Returns a boolean and what was seen.
+---@param program any
+---@param nodes any[]
+---@param port integer
+---@param before any
+---@return any, any
 function M.is_connected(program, nodes, port, before)
   local clients = connections.clients(program.machine, port)
   for _, address in ipairs(before.clients) do

@@ -16,6 +16,10 @@ local M = {}
 --- backup, before, ports, hosts}: the `hotdb.lib.pair`, its nodes by the virtual address, their snapshots and their
 --- ports by name, and the inventory's hosts. `check(world)` refuses a pair that the procedure cannot work with
 --- (`hotdb.lib.precondition`): then nothing is recorded, and a resume looks again.
+---@param ctx any
+---@param names string[]
+---@param check function?
+---@return any
 function M.open(ctx, names, check)
   local nodes, hosts = preflight.programs(ctx, "node", names, check and preflight.NODES or preflight.HOSTS)
   local world = { hosts = hosts, pair = pairs_of_nodes.open(nodes), ports = {} }
@@ -38,6 +42,8 @@ end
 
 --- The sessions of the primary now, as `manager:sessions` returns them; those before the run if it does not answer.
 --- nil: it has ended, so the switch has begun.
+---@param world table
+---@return any
 function M.sessions(world)
   local primary = world.primary
   return ops.try(function() return primary:manager(world.ports[primary.name].manager):sessions() end, manager.SILENT)
@@ -45,6 +51,8 @@ function M.sessions(world)
 end
 
 --- What clients notice of a switch, as text.
+---@param sessions table
+---@return any
 function M.effects(sessions)
   return ("Every connection is lost once: there are %d now, %d of them with an active statement or transaction. "
     .. "No client can connect until the virtual address has moved (timeout %s) and the other node has opened its "
@@ -53,6 +61,10 @@ end
 
 --- Whether the backup could take over now: its checks pass, and all config databases are level. Otherwise the address
 --- would come late or never. Returns a boolean and what was seen.
+---@param pair any
+---@param primary any
+---@param ports table
+---@return any, any
 function M.can_take_over(pair, primary, ports)
   local problems = pair:problems(primary, ports)
   return #problems == 0, #problems == 0 and pair:partner(primary).name .. " can take over"
@@ -60,11 +72,17 @@ function M.can_take_over(pair, primary, ports)
 end
 
 --- Refuses a pair that could not switch now. For `open`.
+---@param ctx any
+---@param world table
 function M.require_switchable(ctx, world)
   precondition.check(ctx, "the pair can switch", M.can_take_over(world.pair, world.primary, world.ports))
 end
 
 --- Returns a function for `may_undo` of a goal: it refuses unless the host of `primary` still has the virtual address.
+---@param ctx any
+---@param pair any
+---@param primary any
+---@return any
 function M.only_before_switch(ctx, pair, primary)
   return function()
     if pair:has_address(primary) then return end
@@ -74,6 +92,9 @@ function M.only_before_switch(ctx, pair, primary)
 end
 
 --- Whether only settings of the role differ. Everything else has to be right before the backup is stopped.
+---@param pair any
+---@param primary any
+---@return any, any
 function M.can_have_roles(pair, primary)
   local problems = {}
   for _, one in ipairs { { primary, "master" }, { pair:partner(primary), "backup" } } do
@@ -85,6 +106,9 @@ function M.can_have_roles(pair, primary)
 end
 
 --- Whether a node is neither of a pair nor of a cluster, whose upgrades keep the service. Also returns what was seen.
+---@param node any
+---@param state table
+---@return any, any
 function M.is_single(node, state)
   if state.ha_mode == "cluster" then return false, "it is a member of a cluster; use hotdb.upgrade.cluster" end
   if state.ha_state == "backup" or (state.vip or "") ~= "" then

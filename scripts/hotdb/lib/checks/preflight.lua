@@ -25,6 +25,10 @@ function M.check(ctx, programs, ids)
   for _, id in ipairs(ids) do assumptions:require(unrecorded, programs, { id }) end
 end
 
+---@param hosts any[]
+---@param kind string
+---@param names string[]
+---@return any
 local function open(hosts, kind, names)
   local records = ops.list.map(names, function(name) return site_access.host(hosts, site_access.GROUPS[kind], name) end)
   return site_access.programs(records, kind)

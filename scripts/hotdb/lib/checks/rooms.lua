@@ -14,6 +14,8 @@ local way_back = require "hotdb.lib.program.way_back"
 local M = {}
 
 --- Whether the nodes with these states are in two rooms, and in both of them.
+---@param states table
+---@return any, any
 function M.are_both(states)
   local count = { center = 0, recovery = 0 }
   for _, state in ipairs(states) do
@@ -29,6 +31,8 @@ end
 
 --- Whether all nodes of the center run, and clients are served there alone. After a switch of the rooms that is the
 --- recovery room, whose nodes may be switched off until then.
+---@param states table
+---@return any, any
 function M.has_service_in_center(states)
   local serving
   for _, state in ipairs(states) do
@@ -46,6 +50,8 @@ end
 
 --- Whether the config database of the recovery room is level and has the tables of the center. Returns a boolean and
 --- what was seen. `world`: from `open_site`.
+---@param world table
+---@return any, any
 function M.has_tables(world)
   local node = world.center[1]
   -- In a rollback that was cut off there is no folder but the one of before.
@@ -57,6 +63,8 @@ end
 
 --- Whether the nodes of the recovery room serve nobody. After a switch of the rooms they do. Returns a boolean and what
 --- was seen.
+---@param world table
+---@return any, any
 function M.serves_nobody(world)
   for _, node in ipairs(world.recovery) do
     local port = world.before[node.name].ports.service
@@ -67,6 +75,8 @@ function M.serves_nobody(world)
   return true, "all service ports are closed"
 end
 
+---@param world table
+---@return any, any
 local function sources_are_available(world)
   for _, node in ipairs(world.center) do
     for _, source in ipairs(node:manager(world.before[node.name].ports.manager):datasources()) do
@@ -79,12 +89,18 @@ local function sources_are_available(world)
 end
 
 -- The form of the recovery room's upgrade, a name in `hotdb.lib.package.forms`.
+---@param world table
+---@return any
 local function form_of(world)
   if #world.recovery == 1 then return "single node" end
   return world.before[world.recovery[1].name].ha_mode .. " with downtime"
 end
 
 -- Adds to the states of nodes that are switched off what the upgrade has to know of them, or refuses them.
+---@param ctx any
+---@param world table
+---@param package any
+---@param p table
 local function read_switched_off(ctx, world, package, p)
   for _, node in ipairs(world.recovery) do
     local state = world.before[node.name]
@@ -96,6 +112,10 @@ local function read_switched_off(ctx, world, package, p)
 end
 
 -- Refuses a site that cannot be upgraded. What keeps the recovery room from it is found before the center is touched.
+---@param ctx any
+---@param world table
+---@param package any
+---@param p table
 local function check_site(ctx, world, package, p)
   local states = ops.list.map(world.nodes, function(node) return world.before[node.name] end)
   precondition.check(ctx, "nodes of both rooms are given", M.are_both(states))
@@ -110,6 +130,10 @@ end
 
 --- {hosts, nodes, center, recovery, before}: the inventory's hosts, all nodes, those of each room, and their states
 --- by name.
+---@param ctx any
+---@param package any
+---@param p table
+---@return any
 function M.open_site(ctx, package, p)
   local nodes, hosts = preflight.programs(ctx, "node", p.nodes, preflight.NODES)
   local function sort(before)
@@ -125,6 +149,12 @@ end
 
 --- Ends the way back of these nodes, as long as clients are served with the new version: the config database of before
 --- lacks what they define from now on. `way_on`: what to do instead.
+---@param ctx any
+---@param nodes any[]
+---@param world table
+---@param package any
+---@param has_sql boolean
+---@param way_on string
 function M.end_way_back(ctx, nodes, world, package, has_sql, way_on)
   for _, node in ipairs(nodes) do
     way_back.protect(node, function()

@@ -13,6 +13,10 @@ M.WAITING = { open = { "manager" }, closed = { "service" } }
 --- The ports of a compute node whose service port opens only after further steps.
 M.STARTED = { open = { "manager" } }
 
+---@param one any
+---@param goal table
+---@param name string
+---@return any
 local function is_open(one, goal, name) return (one.machine:port_answers(goal.ports[name])) end
 
 --- Whether a program serves as `goal` says. Returns a boolean and what was seen. Fields of `goal`:
@@ -21,6 +25,9 @@ local function is_open(one, goal, name) return (one.machine:port_answers(goal.po
 ---   closed     names of the ports that must not answer; default is none
 ---   version    of a compute node: the version that has to answer at the manager port; default is any
 ---   check      of other programs: called last; returns a boolean and what was seen
+---@param one any
+---@param goal table
+---@return any, any
 function M.serves(one, goal)
   local processes = one:processes()
   if #processes == 0 then return false, "no process of it runs" end
@@ -38,6 +45,9 @@ function M.serves(one, goal)
 end
 
 --- Whether a program is stopped: no process is left, and none of `ports` answers. Returns a boolean and what was seen.
+---@param one any
+---@param ports table
+---@return any, any
 function M.is_stopped(one, ports)
   local processes = one:processes()
   if #processes > 0 then return false, ("process %d runs"):format(processes[1].pid) end
@@ -51,6 +61,8 @@ end
 
 --- Whether a program is known to have no process. A resume repeats the question before an interrupted stop, which is
 --- pointless once the program has ended.
+---@param one any
+---@return any
 function M.is_gone(one) return ops.try(function() return start_failure.has_ended(one) end, { "ssh.*" }) == true end
 
 --- Whether the platform's web page answers on its own host. A redirect or a request to log in counts.

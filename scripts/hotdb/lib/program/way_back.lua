@@ -8,24 +8,37 @@ local protected = {}
 -- Programs whose stop the plan of a rollback has listed, by the same key.
 local stopped_in_plan = {}
 
+---@param one any
+---@return any
 local function key_of(one) return one.kind .. " on " .. one.name end
 
 --- Whether a process of the program runs at this point of a rollback, or of its plan.
+---@param one any
+---@return any
 function M.runs(one) return #one:processes() > 0 and not stopped_in_plan[key_of(one)] end
 
 --- Call it in the undo that stops a program: a plan does not really stop it.
+---@param ctx any
+---@param one any
 function M.note_stop(ctx, one) stopped_in_plan[key_of(one)] = ctx.planning end
 
 --- From now on a rollback calls `check()` before each undo of a program, and ends there if that raises. The latest
 --- check comes first. A rollback replays the procedure as far as it had come, so it comes by here, too.
+---@param one any
+---@param check function
 function M.protect(one, check) protected[key_of(one)] = { check, unpack(protected[key_of(one)] or {}) } end
 
+---@param one any
 local function require_open(one)
   for _, check in ipairs(protected[key_of(one)] or {}) do check() end
 end
 
 --- The `undo` of a step that changes a program. Any undo may be the first one of a rollback, which must be refused
 --- before it changes anything. `options`: `keep`, `may_undo` and `around_undo`, as in a goal of `hotdb.steps.program`.
+---@param one any
+---@param options table?
+---@param action function?
+---@return any
 function M.undo(one, options, action)
   options, action = options or {}, action or function() end
   return not options.keep and function()
@@ -36,6 +49,9 @@ function M.undo(one, options, action)
 end
 
 --- The end of the message of a failed start. It names the rollback only if its checks would pass now.
+---@param one any
+---@param goal table
+---@return any
 function M.advice_of(one, goal)
   if not goal.advice then return "" end
   local is_possible = not goal.keep and ops.try(function()
