@@ -70,6 +70,7 @@ end
 
 local function remove_container(ctx, world, one)
   ctx:step("delete " .. one.name, {
+    host = world.machine.name, subject = one.name,
     trust_done = true,
     done = function() return world.machine.engine:find_container(one.id) == nil, one.name end,
     run = function() world.machine.engine:container(one.id):delete({ force = true }) end,
@@ -80,6 +81,7 @@ end
 -- A container may have got the name since, and would lose its network.
 local function remove_endpoint(ctx, world, one)
   ctx:step("disconnect " .. one.name, {
+    host = world.machine.name, subject = one.name,
     trust_done = true,
     done = function()
       local left = world.machine.engine:network(one.network):inspect().Containers or {}

@@ -76,6 +76,7 @@ end
 ---@param with_socket boolean?
 function M.start(ctx, machine, with_socket)
   ctx:step("start " .. site.docker.service, {
+    host = machine.name,
     trust_done = true,
     done = function()
       local state = machine:unit(site.docker.service)

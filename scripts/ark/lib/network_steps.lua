@@ -14,6 +14,7 @@ local LAST_CODE_OF_PING = 2
 function M.load_module(ctx, machine, needed)
   if not needed then return false end
   return ctx:step("load " .. site.network_module, {
+    host = machine.name,
     trust_done = true,
     done = function() return machine:has_module(site.network_module), "/sys/module/" .. site.network_module end,
     run = function()

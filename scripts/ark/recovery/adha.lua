@@ -8,6 +8,7 @@ local settings = require "ark.recovery.settings"
 local function recover(ctx, world, container)
   revival.revive(ctx, world, container)
   ctx:step("its monitor runs", {
+    host = world.machine.name, subject = container.name,
     trust_done = true,
     done = function()
       local result, state = world.machine:ask(container.name, settings.commands.adha_monitor, { accept = { 0, 1 } })

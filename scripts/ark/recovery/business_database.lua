@@ -83,6 +83,7 @@ local function catch_up(ctx, world, replica, primary)
   return not select(2, ctx:try("before the switch", function()
     worlds.also(ctx, world, replica.host)
     ctx:step(server.name .. " has all changes", {
+      host = replica.host,
       trust_done = true,
       done = function()
         local side = server.look()
@@ -180,6 +181,7 @@ end
 
 local function start_server(ctx, world, own, server)
   ctx:step("start the server " .. server.name, {
+    host = world.machine.name,
     trust_done = true,
     done = function()
       local side = server.look()
@@ -280,6 +282,7 @@ local function member_of(ctx, world, listed, name, pair)
       return now.own == "RW" and now.other == "RW", now.seen, now[name] == "RW"
     end
     ctx:step("only one side of " .. member.name .. " is writable", {
+      host = instance.host,
       title = "make " .. member.name .. " read-only, because its partner is the primary",
       trust_done = true,
       done = function()

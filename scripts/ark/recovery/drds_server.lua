@@ -76,6 +76,7 @@ local function retire_scripts(ctx, world, container)
   local machine = worlds.also(ctx, world, control.name).machine
   for index, path in ipairs(paths) do
     ctx:step(("put away run script %d"):format(index), {
+      host = machine.name, subject = path,
       trust_done = true,
       done = function() return machine.ssh:exists(path, { as_user = site.docker.as_user }) == nil, path end,
       run = function()

@@ -88,6 +88,7 @@ local function stop_hung_docker(ctx, machine)
   })
   if answer == "leave it" then ctx:fail(("Docker on %s does not answer"):format(machine.name)) end
   ctx:step("stop the Docker that hangs", {
+    host = machine.name,
     trust_done = true,
     done = function()
       local state = machine:unit(site.docker.service)

@@ -38,6 +38,7 @@ local function recover_service(ctx, world)
   end)
   if not is_service then return start_by_hand(ctx, world, servers) end
   ctx:step("start Swarm's ZooKeeper on " .. world.machine.name, {
+    host = world.machine.name,
     trust_done = true,
     done = function() return is_well(world, servers) end,
     run = function()

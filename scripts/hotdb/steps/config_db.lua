@@ -58,6 +58,7 @@ function M.back_up(ctx, target, program, from)
   }, function()
     -- A rollback needs its value.
     return ctx:step("back up " .. target.database, {
+      host = program.name, subject = path,
       title = ("back up the config database %s"):format(target.database),
       run = function()
         program.machine:make_work_folder()
@@ -135,6 +136,7 @@ function M.apply(ctx, target, files, dump, options)
         dump = dump, review = config_checks.reviewer(ctx, target, options.keep),
         read_again = function(old) return config_checks.read_again(ctx, old) end }
       ctx:step("run " .. file.name, {
+        host = target.db.program.name, subject = file.name,
         title = ("run the upgrade SQL %s"):format(file.name),
         irreversible = options.keep and ("the changes of %s stay in the config database"):format(file.name) or nil,
         needs_no_undo = options.keep or nil,

@@ -120,6 +120,7 @@ function M.fetch(ctx, from, to, peer, is_stopped)
     end
   end, { title = "delete the archive of the message store" })
   ctx:step("copy the store of " .. peer, {
+    host = from.name,
     title = "archive the message store of " .. peer,
     trust_done = true,
     done = function()
@@ -133,6 +134,7 @@ function M.fetch(ctx, from, to, peer, is_stopped)
   })
   if from.name == to.name then return file end
   ctx:step(("bring the copy from %s to %s"):format(from.name, to.name), {
+    host = to.name,
     title = ("copy the archive from %s to %s"):format(from.name, to.name),
     trust_done = true,
     done = function()
@@ -158,6 +160,7 @@ end
 function M.restore(ctx, to, container, name, source)
   local into = settings.broker_store:match("^(.*)/")
   ctx:step("restore the store in " .. container, {
+    host = to.name, subject = container,
     title = "restore the message store in " .. container,
     impact = "messages that only the lost broker had are missing",
     run = function()
@@ -187,6 +190,7 @@ end
 --- nil: it is in the container, which has to run.
 function M.give_to(ctx, on, container, owner, on_host)
   ctx:step("set the owner of the store in " .. container, {
+    host = on.name, subject = container,
     title = "set the owner of the message store in " .. container,
     run = function()
       local command = { "chown", "-R", owner, on_host or settings.broker_store }

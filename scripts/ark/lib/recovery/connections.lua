@@ -86,6 +86,7 @@ function M.reconnect(ctx, world, container)
     return not addresses.is_disconnected(world.machine:container(container.name):inspect())
   end
   ctx:step("connect " .. container.name, {
+    host = world.machine.name, subject = container.name,
     title = ("connect %s to %s as %s"):format(container.name, place.network, place.address),
     -- Not as `done`: a plan does not know that a change of the network alters the container.
     run = function()

@@ -39,6 +39,7 @@ end
 
 local function remove_mark(ctx, machine, name)
   ctx:step(name .. " has its data", {
+    host = machine.name, subject = name,
     trust_done = true,
     done = function() return not M.is_open(machine, name), mark_of(name) end,
     run = function()
@@ -75,6 +76,7 @@ end
 --- of the container, or another one that no other server on that machine has.
 function M.begin(ctx, machine, name)
   ctx:step(name .. " lacks its data", {
+    host = machine.name, subject = name,
     trust_done = true,
     done = function() return M.is_open(machine, name), mark_of(name) end,
     run = function()

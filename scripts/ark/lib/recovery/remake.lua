@@ -61,6 +61,7 @@ function M.volumes(ctx, world, container) return spec_of(ctx, world, container).
 
 local function fetch_image(ctx, world, image)
   ctx:step("the image " .. image, {
+    host = world.machine.name,
     title = "pull the image " .. image .. ", if it is missing",
     trust_done = true,
     done = function() return world.machine.engine:find_image(image) ~= nil, image end,
@@ -97,6 +98,7 @@ local function clear_unfinished(ctx, world, name, id, has_data)
   if has_data then
     local kept = aside(name, id)
     ctx:step("keep the unfinished " .. kept, {
+      host = world.machine.name, subject = name,
       trust_done = true,
       done = function() return world.machine.engine:find_container(kept) ~= nil, kept end,
       run = function() world.machine.engine:container(id):rename(kept) end,
@@ -108,6 +110,7 @@ local function clear_unfinished(ctx, world, name, id, has_data)
     return
   end
   ctx:step("delete the unfinished " .. name, {
+    host = world.machine.name, subject = name,
     trust_done = true,
     done = function() return world.machine.engine:find_container(id) == nil, name end,
     run = function() world.machine.engine:container(id):delete({ force = true }) end,
@@ -119,6 +122,7 @@ end
 local function set_aside(ctx, world, container, id, grace)
   local name = aside(container.name, id)
   ctx:step("keep it as " .. name, {
+    host = world.machine.name, subject = container.name,
     title = "rename the old container to " .. name,
     trust_done = true,
     done = function() return world.machine.engine:find_container(name) ~= nil, name end,
@@ -261,6 +265,7 @@ function M.discard(ctx, world, container, kept)
   })
   if answer == "keep" then return end
   ctx:step("delete " .. kept, {
+    host = world.machine.name, subject = kept,
     trust_done = true,
     done = function() return world.machine.engine:find_container(kept) == nil, kept end,
     run = function() world.machine.engine:container(kept):delete() end,
