@@ -16,6 +16,7 @@ local M = {}
 -- root on the program's host, and must print the dump. `server`: the one in use, as "HOST:PORT".
 ---@param database any
 ---@param server any
+---@return string[]?
 local function own_mysqldump(database, server) return nil end -- luacheck: no unused args
 
 -- Writes the dump to `path` on the program's host, for the backup and before a restore.
