@@ -300,14 +300,22 @@ function file.identity()
   return { file = native.absolute_path(found.file), sha256 = native.sha256(found.text) }
 end
 
+--- False for a procedure or a plain script. The `return` of a module need not begin its line.
+---@param source string
+---@return boolean
+local function is_module(source)
+  local kind = names.kind_of(source)
+  if kind ~= "script" then return kind == "library" end
+  local ends_with_return = source:find("%f[%w_]return%f[^%w_][^\n]*%s*$") and not source:find("%f[%w_]end%W*$")
+  return (ends_with_return or source:find("return") and source:find("settings%s*=")) and true or false
+end
+
 --- Like `read`, but does not run a plain script that happens to be called site.lua.
 ---@return table
 function file.read_if_module()
   if file.is_loading then return {} end
   local found = native.find_script("site")
-  local is_module = found and not found.is_main
-    and (names.kind_of(found.text) == "library" or found.text:find("return") and found.text:find("settings%s*="))
-  return is_module and file.read() or {}
+  return found and not found.is_main and is_module(found.text) and file.read() or {}
 end
 
 return file

@@ -47,4 +47,12 @@ cd ark
 run run ../scripts/p.lua
 exits 0 "the settings file of a library"
 says_nothing
+cd ..
+
+echo 'return { settings = { ark = { times = { found_starting = "7s" } } } }' >common.lua
+for source in 'local all = dofile "common.lua" all.hooks = {} return all' '  return dofile "common.lua"'; do
+  echo "$source" >scripts/site.lua
+  run eval --scripts scripts 'return require("ark.site").times.found_starting'
+  prints 7s
+done
 finish
