@@ -22,13 +22,19 @@ local function own_mysqldump(database, server) return nil end -- luacheck: no un
 -- Writes the dump to `path` on the program's host, for the backup and before a restore.
 ---@param target table
 ---@param path string
+---@param is_backup boolean?
 ---@return any
-local function mysqldump(target, path)
+local function mysqldump(target, path, is_backup)
   local own = own_mysqldump(target.database, target.name)
   if own then
     target.db.program.machine:run({ "sh", "-euc", 'umask 022; "$@" >"$0.new"; mv "$0.new" "$0"', path, unpack(own) },
       { repeatable = true, timeout = "1h" })
-    return nil
+    -- Nothing has checked this dump yet, and the rollback depends on it.
+    if is_backup then
+      mysql.restore(target.db.servers[target.name], path,
+        sql_attempts.client_options { check_only = true, position = "ignore" })
+    end
+    return {}
   end
   -- A resume does not validate the settings, which may have been edited.
   local problem, arguments = commands.dump_problem(), library:command "commands.dump_options"
@@ -63,14 +69,8 @@ function M.back_up(ctx, target, program, from)
       title = ("back up the config database %s"):format(target.database),
       run = function()
         program.machine:make_work_folder()
-        local result = mysqldump(target, path)
-        -- Nothing has checked the dump of a site's own command yet, and the rollback depends on it.
-        if result == nil then
-          mysql.restore(target.db.servers[target.name], path,
-            sql_attempts.client_options { check_only = true, position = "ignore" })
-        end
         -- A plan would end at the bare result, whose type it does not know.
-        return { result = result == nil and {} or result }
+        return { result = mysqldump(target, path, true) }
       end,
       timeout = "1h",
       undo = function() end,
