@@ -74,10 +74,9 @@ TEST_CASE_FIXTURE(FileErrors, "a folder of the kernel's own, where nobody makes 
 
 TEST_CASE_FIXTURE(FileErrors, "more than there may be") {
   put("big", "123456");
-  CHECK_ERROR(
-      failing([&] { read(folder / "big", {.max_size = {5}}); }), "local.too_large",
-      in_quotes("big") +
-          " has 6 bytes, more than max_size = \"5B\": raise it, or read it line by line with local.lines");
+  CHECK_ERROR(failing([&] { read(folder / "big", {.max_size = {5}}); }), "local.too_large",
+              in_quotes("big") +
+                  " has 6 bytes, more than max_size = \"5B\": raise it, or read it line by line with local.lines");
   CHECK_ERROR(failing([&] { read("/proc/self/status", {.max_size = {10}}); }), "local.too_large",
               "\"/proc/self/status\" has more than 10 bytes, more than max_size = \"10B\": raise it, or read it "
               "line by line with local.lines");
