@@ -29,6 +29,12 @@ function names.matches(pattern, text)
   return #text - #last >= position and text:sub(#text - #last + 1) == last
 end
 
+--- True if one of two patterns matches the other.
+---@param one string
+---@param other string
+---@return boolean
+function names.overlap(one, other) return names.matches(one, other) or names.matches(other, one) end
+
 --- What a Lua file is, by its last `return` at the start of a line.
 ---@param text string
 ---@return "procedure"|"library"|"script"

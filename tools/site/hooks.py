@@ -23,7 +23,7 @@ from pygments.util import ClassNotFound
 ROOT = Path(__file__).resolve().parents[2]
 DOCS = ROOT / "docs"
 FIRST_FOLDERS = ["start", "guides", "libraries", "reference", "internals"]
-FOLDER_TITLES = {"help": "Help topics", "manuals": "Vendors' manuals"}
+FOLDER_TITLES = {"help": "Help topics"}
 PICTURES = {".png", ".svg"}
 CHINESE_CHARACTER = re.compile("[\u4e00-\u9fff]")
 

@@ -114,12 +114,13 @@ return {
   },
   {
     name = "scripts", after = "types",
-    summary = "list procedures, their settings and steps; show a site's changes, or export copies",
-    arguments = "[list | settings LIBRARY | steps NAME | diff [NAME...] | merged NAME... | export FOLDER [NAME...]]",
+    summary = "list procedures, their settings and runbooks; show a site's changes, or export copies",
+    arguments = "[list | settings LIBRARY | runbook NAME | diff [NAME...] | merged NAME... | export FOLDER [NAME...]]",
     options = {
       { name = "--scripts", shared = true, repeated = true }, { name = "--project", shared = true },
       { name = "--all", doc = "list the built-in modules too" },
       { name = "--json", shared = true, doc = "as JSON; the list has all modules" },
+      { name = "--markdown", doc = "the runbook as Markdown, for a change ticket" },
     },
   },
   {

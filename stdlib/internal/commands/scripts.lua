@@ -12,6 +12,7 @@ local registry = native.internal("library/registry")
 ---@field scripts string[]
 ---@field json boolean?
 ---@field all boolean?
+---@field markdown boolean?
 
 ---@param value any
 ---@return string
@@ -240,22 +241,28 @@ end
 
 ---@param arguments string[]
 ---@param options scripts.Options
-function actions.steps(arguments, options)
-  local known = {}
-  for _, script in ipairs(native.script_listings((folders_of(options)))) do known[script.name] = true end
-  local procedure = chosen(arguments, known, "procedure")[1]
-  local patterns, unreadable, traits = native.internal("site/step_names")(procedure, true)
-  if unreadable[1] then
-    native.warn("only a plan shows the names of other steps: " .. table.concat(unreadable, ", "))
+function actions.runbook(arguments, options)
+  local procedure = arguments[1]
+  local path = (procedure:find("%.lua$") or procedure:find("/")) and native.absolute_path(procedure)
+  local script = path and { text = machine.read_file(path) } or native.find_script(procedure)
+  if not script then
+    local known = {}
+    for _, listed in ipairs(native.script_listings((folders_of(options)))) do known[listed.name] = true end
+    chosen(arguments, known, "procedure")
   end
-  for _, line in ipairs(options.json and { json(native.globals.require("data").list(patterns)) } or patterns) do
-    local kind = not options.json and traits[line].kind
-    native.write(native.printable(line) .. (kind == "check" and "  (check)\n" or "\n"))
+  if not assert(script).text:find("define", 1, true) then
+    error(native.new_error("usage.procedure", ("%s is no procedure, so it has no runbook; `opshost scripts` lists the"
+      .. " procedures"):format(native.printable(procedure))), 0)
   end
+  if path then native.set_script_folder(path:match("^(.*)/")) end
+  local runbook = native.internal("runbook/contents")(path or procedure, procedure)
+  native.write(options.json and json(runbook) .. "\n" or native.internal("runbook/page")(runbook, options.markdown))
 end
+actions.steps = actions.runbook
 
 --- The least and the most arguments of each action.
-local COUNTS = { list = { 0, 0 }, diff = { 0 }, merged = { 1 }, export = { 1 }, settings = { 1, 1 }, steps = { 1, 1 } }
+local COUNTS = { list = { 0, 0 }, diff = { 0 }, merged = { 1 }, export = { 1 }, settings = { 1, 1 },
+  runbook = { 1, 1 }, steps = { 1, 1 } }
 
 ---@param arguments string[]
 ---@param options scripts.Options
@@ -263,7 +270,7 @@ return function(arguments, options)
   local action = table.remove(arguments, 1) or "list"
   local counts = COUNTS[action]
   if not counts or #arguments < counts[1] or #arguments > (counts[2] or #arguments) then
-    error(native.new_error("usage.arguments", "opshost scripts takes list, settings LIBRARY, steps NAME,"
+    error(native.new_error("usage.arguments", "opshost scripts takes list, settings LIBRARY, runbook NAME,"
       .. " export FOLDER [NAME...], diff [NAME...] or merged NAME..."), 0)
   end
   actions[action](arguments, options)

@@ -71,17 +71,26 @@ local function fence_for(value, fewest)
   return ("`"):rep(fewest)
 end
 
+--- One line of text in Markdown.
+---@param value string
+---@return string
+function formats.markdown_text(value)
+  return (native.printable(value):gsub("[\\`*_%[%]<>&|~#!$@]", "\\%0"):gsub("://", "\\://"):gsub("^%s*([-+=])",
+    "\\%1"))
+end
+
+--- One line of code in Markdown.
+---@param value string
+---@return string
+function formats.markdown_code(value)
+  local fence = fence_for(value, 1)
+  return ("%s %s %s"):format(fence, native.printable(value), fence)
+end
+
 ---@param title string
 ---@return incident.Format
 function formats.markdown(title)
-  local function escaped(value)
-    return (native.printable(value):gsub("[\\`*_%[%]<>&|~#!$@]", "\\%0"):gsub("://", "\\://"):gsub("^%s*([-+=])",
-      "\\%1"))
-  end
-  local function code(value)
-    local fence = fence_for(value, 1)
-    return ("%s %s %s"):format(fence, native.printable(value), fence)
-  end
+  local escaped, code = formats.markdown_text, formats.markdown_code
   local parts = { "# " .. escaped(title) }
   local function add(part) parts[#parts + 1] = part end
   return {

@@ -120,7 +120,7 @@ function validation.step_keys(site)
       local hooks = site.steps[procedure][key]
       local steps, sections = matching(key, patterns), sections_for(key, hooks, search)
       if not steps[1] and not sections[1] and not unreadable[1] and registry.original(procedure) then
-        file.fail("%q matches no step of %s (`opshost scripts steps %s` lists them)%s", key, procedure, procedure,
+        file.fail("%q matches no step of %s (`opshost scripts runbook %s` lists them)%s", key, procedure, procedure,
           suggestion(key, search))
       end
       for _, step in ipairs((hooks.run or hooks.undo) and steps or {}) do
