@@ -5,6 +5,8 @@ local site = require "tianqing.site"
 local M = {}
 
 -- All containers of the machine: a list of {name, image, folders}.
+---@param one any
+---@return table[]
 local function containers(one)
   local words, list = { "docker", "inspect" }, {}
   for id in one:read({ "docker", "ps", "-aq", "--no-trunc" }).stdout:gmatch("%x+") do words[#words + 1] = id end
@@ -17,8 +19,12 @@ local function containers(one)
 end
 
 -- The product's folder that a path is in: "/data01/s/services".
+---@param path string
+---@return string?
 local function install_folder(path) return path:match(site.access_point.folder) end
 
+---@param container table
+---@return boolean
 local function is_of_product(container)
   for _, path in ipairs(container.folders) do
     if install_folder(path) then return true end
@@ -31,6 +37,9 @@ end
 
 -- Refuses if a container is not the access point's. The kubelet of a node may be down or start again and again, but its
 -- containers keep the names that it gave them.
+---@param ctx any
+---@param one any
+---@param found table[]
 local function check_containers(ctx, one, found)
   local others = {}
   for _, container in ipairs(found) do
@@ -46,6 +55,9 @@ local function check_containers(ctx, one, found)
 end
 
 -- Its folder is not the same on all machines, so that of the containers counts.
+---@param ctx any
+---@param found table[]
+---@return string
 local function find_folder(ctx, found)
   local folders, known = {}, {}
   for _, container in ipairs(found) do
@@ -61,6 +73,9 @@ end
 
 --- The containers of the access point, as a list of names, and its folder: {names, folder}. What is refused in here is
 --- not recorded, so that a resume looks again.
+---@param ctx any
+---@param one any
+---@return table
 function M.find(ctx, one)
   return ctx:fact("access point", function()
     local found, names = containers(one), {}

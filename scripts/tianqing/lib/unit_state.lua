@@ -1,6 +1,9 @@
 -- Whether the systemd units of a machine are stopped, or serve. Changes nothing.
 local M = {}
 
+---@param machine any
+---@param unit string
+---@return boolean, string
 function M.is_stopped(machine, unit)
   local state = machine:unit(unit) or "not there"
   if state ~= "not there" and state ~= "stopped" and state ~= "failed" then return false, state end
@@ -9,6 +12,9 @@ function M.is_stopped(machine, unit)
 end
 
 --- Whether none of these units runs. Returns a boolean and what was seen.
+---@param machine any
+---@param units string[]
+---@return boolean, string
 function M.are_stopped(machine, units)
   for _, unit in ipairs(units) do
     local stopped, seen = M.is_stopped(machine, unit)
@@ -17,6 +23,9 @@ function M.are_stopped(machine, units)
   return true, ("%d units are stopped"):format(#units)
 end
 
+---@param listeners table[]
+---@param port integer?
+---@return boolean
 local function has_port(listeners, port)
   for _, listener in ipairs(listeners) do
     if listener.port == port then return true end
@@ -26,6 +35,10 @@ end
 
 --- Whether a unit runs, and listens on the port in its name. `before`: what listened before the stop; a port that was
 --- closed then is not waited for.
+---@param machine any
+---@param unit string
+---@param before table
+---@return boolean, string
 function M.serves(machine, unit, before)
   local state, port = machine:unit(unit) or "not there", tonumber(unit:match("%d%d%d+$"))
   if state ~= "running" or not has_port(before, port) then return state == "running", state end
@@ -34,6 +47,10 @@ function M.serves(machine, unit, before)
 end
 
 --- Whether these units serve. `before`: the machine's listeners before the stop. Returns a boolean and what was seen.
+---@param machine any
+---@param units string[]
+---@param before table
+---@return boolean, string
 function M.all_serve(machine, units, before)
   for _, unit in ipairs(units) do
     local well, seen = M.serves(machine, unit, before)
@@ -44,6 +61,8 @@ end
 
 --- The file with the settings that a unit has from here; nil: it is no service, and needs none. Its name has to sort
 --- behind those of others, whose settings would replace these. systemd takes "postgresql-9.6" for a service, too.
+---@param unit string
+---@return string?
 function M.settings_of(unit)
   if not unit:find("%.%l+$") then unit = unit .. ".service" end
   return unit:find("%.service$") and ("/run/systemd/system/%s.d/zz-opshost.conf"):format(unit) or nil

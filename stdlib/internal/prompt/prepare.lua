@@ -5,6 +5,7 @@ local session = native.internal("prompt/session")
 
 local raw_pcall, raw_error = native.pcall, error
 
+---@param message string
 local function fail(message)
   local failure = native.new_error("script.undeclared", message)
   native.locate(failure)
@@ -12,6 +13,7 @@ local function fail(message)
 end
 
 --- At a terminal a variable that was set to nil is nil; only a name that no line has set is an error.
+---@param variables table
 local function track_variables(variables)
   local metatable = getmetatable(variables)
   local globals, is_known = metatable.__index, session.variables

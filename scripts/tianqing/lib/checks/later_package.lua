@@ -48,6 +48,10 @@ end
 
 --- Without --package, the operator may mean a package that waits on the server. If the target is not there yet, that
 --- package may be for a second upgrade.
+---@param ctx any
+---@param p table
+---@param world any
+---@param is_there boolean
 function M.check_server(ctx, p, world, is_there)
   local path = not p.package and ctx:fact("later package", function()
     local found = M.on_server(world)

@@ -71,6 +71,10 @@ end
 
 --- Returns the login for the installer. Only its first check is recorded: the password may be changed after the
 --- installer, and a resume does not need it then.
+---@param ctx any
+---@param p table
+---@param world any
+---@return table
 function M.check(ctx, p, world)
   local secret
   local account = { user = p.user, port = p.port, password = function()

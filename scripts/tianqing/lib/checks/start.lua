@@ -11,6 +11,9 @@ local M = {}
 
 -- The last stop: {run, before, back_by, has_no_console}; `run` is false if there is none. `back_by`: the run that has
 -- brought the site back since, or nil.
+---@param ctx any
+---@param target string
+---@return table
 function M.last_stop(ctx, target)
   local stop = ctx:last("tianqing.stop", { target = target })
   if not stop or not stop.facts.before then return { run = false } end
@@ -22,6 +25,8 @@ end
 
 -- What has to run in the end, for the health check. Once the site was back, it may have been changed, so the stop only
 -- says which ports to wait for, and which workloads were broken.
+---@param stop table
+---@return table
 function M.expected_after(stop)
   local before, is_current = stop.before or {}, stop.run and not stop.back_by
   local machines = {}
@@ -33,6 +38,11 @@ function M.expected_after(stop)
 end
 
 -- Without a known port of the BM platform, only a person can tell whether its services run.
+---@param ctx any
+---@param world any
+---@param stop table
+---@param expected table
+---@return boolean
 function M.runs_already(ctx, world, stop, expected)
   if #world.bigdata > 0 and #health.bm_ports(world, expected.machines) == 0 then return false end
   local found = ctx:fact("first health check", function() return health.look(world, expected) end)
@@ -44,6 +54,10 @@ end
 
 -- The installed units of a level: {units, disabled}. `disabled`: those that somebody may have switched off on
 -- purpose. A plan may be made while the machine is off.
+---@param world any
+---@param machine any
+---@param level table
+---@return table
 local function installed_units(world, machine, level)
   local known, found = units.known(world, machine, level), { units = {}, disabled = {} }
   if not machine:answers() then return { units = known, disabled = {} } end
@@ -59,6 +73,10 @@ local function installed_units(world, machine, level)
   return found
 end
 
+---@param ctx any
+---@param machine any
+---@param unit string
+---@return boolean
 local function is_wanted(ctx, machine, unit)
   return ctx:choose(("%s on %s"):format(unit, machine.name), {
     text = ("%s on %s is disabled and does not run. Does the site need it?"):format(unit, machine.name),
@@ -67,6 +85,10 @@ local function is_wanted(ctx, machine, unit)
 end
 
 -- The units to start in a level, by machine, if no stop says what ran.
+---@param ctx any
+---@param world any
+---@param level table
+---@return table<string, string[]>
 function M.choose_units(ctx, world, level)
   return acceptance.look(ctx, "units of the " .. level.name, function()
     local machines, chosen = world[level.of], {}
@@ -88,6 +110,9 @@ function M.choose_units(ctx, world, level)
 end
 
 -- Replaces the units of a level in `expected`. An earlier stop knows better than their names which ports are open.
+---@param expected table
+---@param level table
+---@param chosen table<string, string[]>
 function M.expect_units(expected, level, chosen)
   for name, names in pairs(chosen) do
     local old = expected.machines[name] or { app = {}, data = {}, listeners = {} }

@@ -11,6 +11,9 @@ local versions = require "tianqing.lib.versions"
 local M = {}
 
 -- The last stop, if no start from here came to its end since: {run, done, before}; or false.
+---@param ctx any
+---@param target string
+---@return table|false
 function M.earlier_stop(ctx, target)
   local stop = ctx:last("tianqing.stop", { target = target })
   local start = ctx:last("tianqing.start", { target = target })
@@ -18,6 +21,9 @@ function M.earlier_stop(ctx, target)
   return { run = stop.run, done = stop.state == "done", before = stop.facts.before }
 end
 
+---@param world any
+---@param before table
+---@return boolean, string
 function M.nothing_runs(world, before)
   for _, result in ipairs(site_access.ask_all(world.all, function(machine)
     local state = before.machines[machine.name]
@@ -34,6 +40,9 @@ function M.nothing_runs(world, before)
 end
 
 -- Reads what runs. Refuses if that is not all that can be told of the site.
+---@param ctx any
+---@param world any
+---@return table
 local function look_at_site(ctx, world)
   site_access.check_nodes(ctx, world)
   return acceptance.look(ctx, "what runs", function()
@@ -58,6 +67,10 @@ end
 
 -- A part of what ran before an earlier stop does not run now, and perhaps not even the cluster. The answer is recorded
 -- with what follows from it: a resume must not ask again and go on with the state of the first answer.
+---@param ctx any
+---@param world any
+---@param earlier table|false
+---@return table
 function M.state_before(ctx, world, earlier)
   if not earlier then return look_at_site(ctx, world) end
   return acceptance.look(ctx, "earlier stop", function()
@@ -73,6 +86,8 @@ function M.state_before(ctx, world, earlier)
 end
 
 -- Why the product's scripts cannot stop this site, or nil.
+---@param world any
+---@return string?
 local function script_problem(world)
   local script, is_file = commands.stop_script()
   local path = site.stop_scripts
@@ -84,6 +99,10 @@ local function script_problem(world)
 end
 
 -- The scripts are for sites that were installed with them. Older ones may have them from an upgrade.
+---@param ctx any
+---@param world any
+---@param given string
+---@return string
 function M.choose_way(ctx, world, given)
   if given == "units" then return given end
   return ctx:fact("way", function()
@@ -98,6 +117,8 @@ function M.choose_way(ctx, world, given)
 end
 
 -- Containers would run on without Docker, and with them the product. A client of a stopped Docker would start it.
+---@param ctx any
+---@param world any
 function M.check_docker(ctx, world)
   ctx:require("Docker ends its containers when it stops", function()
     return site_access.all_hold(world.app, function(machine)
