@@ -155,9 +155,9 @@ end
 local function value_of(path, options)
   local alphabet = alphabet_of(options)
   local fact = run.mode ~= "plan" and notes.generated_secret(path):read()
-  local value = fact and recall(path, fact)
-  if value then return value end
-  value = draw(path, options.length, alphabet)
+  local recalled = fact and recall(path, fact)
+  if recalled then return recalled end
+  local value = draw(path, options.length, alphabet)
   if native.is_plan() then return value end
   if not fact and not replay.skips(path) or run.mode == "run" and not frames.replaying_for_cleanup() then
     return keep(path, value)

@@ -65,7 +65,7 @@ function blanked_values.read(host, name, stored, load, is_written)
   if value ~= nil then return value end
   local inventory = load()
   local source = inventory and native.internal("inventory/variables").source_of(inventory)
-  local current = source and (is_written and source.written(host) or inventory:find_host(host))
+  local current = inventory and source and (is_written and source.written(host) or inventory:find_host(host))
   value = current and restored(stored, rawget(current.vars, name))
   if value ~= nil then return value end
   error(native.new_error("inventory.plain_secret", ("%s of %q seems to contain a password, which the run has not"

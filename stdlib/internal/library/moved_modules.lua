@@ -105,7 +105,7 @@ function moved_modules.copies(folders)
       local module = script.folder ~= "" and (moved_modules.present_name(name) or divided)
       local advice = module and (module == divided and "Make your changes again in the procedure's file or in %s.lua, "
         .. "and delete the copy" or "Move the file to %s.lua in its script folder, or delete it")
-      copies[#copies + 1] = advice and { module = module,
+      copies[#copies + 1] = module and advice and { module = module,
         message = ("%s replaces the built-in module %s, which has moved, so the library would run without your"
           .. " changes. " .. advice .. ". If it is no copy, rename it")
           :format(native.printable((script.path:gsub("^%./", ""))), name, (module:gsub("%.", "/"))) } or nil

@@ -36,7 +36,7 @@ local function other_runs(query)
       local summary = folder.id ~= own and index.summary(folder)
       local procedure = summary and summary.start.procedure
       local is_same = summary and (run.checkout and run.checkout.here(procedure) or procedure) == run.definition.name
-      local targets = is_same and summary.start.targets or {}
+      local targets = summary and is_same and summary.start.targets or {}
       if summary and is_same and (not hosts[1] or text.any(targets, function(name) return run.targets[name] end)) then
         return { folder = folder, unfinished = summary.unfinished, is_abandoned = summary.state == "abandoned",
           has_due = summary.state == "done" and due_handlers.is_marked(folder) }

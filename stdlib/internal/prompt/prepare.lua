@@ -16,7 +16,7 @@ end
 ---@param variables table
 local function track_variables(variables)
   local metatable = getmetatable(variables)
-  local globals, is_known = metatable.__index, session.variables
+  local globals, is_known = metatable.__index --[[@as table]], session.variables
   local function read(name) return globals[name] end
 
   metatable.__index = function(_, name)

@@ -60,7 +60,10 @@ function M.give(ctx, world)
   if #agenda.left > 0 then error(agenda:failure(text), 0) end
   -- These need another command than a resume, and an unfinished run would keep that command off its hosts.
   local needs_new_run = (seen.left_alone or {})[1] or world.forced_failure or world.force
-  if needs_new_run and #broken == 0 then return ctx:found(text) end
+  if needs_new_run and #broken == 0 then
+    ctx:found(text)
+    return
+  end
   if text ~= "" then ctx:fail(text) end
   local verdict = not is_there(world) and "no longer exists, and is not needed"
     or left_out and "is healthy as far as it was checked" or "is healthy"
