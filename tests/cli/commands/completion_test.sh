@@ -70,7 +70,7 @@ offers "runs --st" --state
 offers "tri" triage
 offers "triage --on" --only
 offers "triage -i site.yml w" web1 web2
-offers "scripts " list settings steps diff merged export
+offers "scripts " list settings runbook diff merged export
 offers "scripts export " :folders
 offers "completion z" zsh
 offers "plan --inv" --inventory
