@@ -159,6 +159,8 @@ void RunJournal::keep_copy(std::shared_ptr<CopySender> copy) {
   writer_->keep_copy(std::move(copy));
 }
 
+bool RunJournal::is_of_shard() const { return copy_ && copy_->is_of_shard(); }
+
 Record RunJournal::new_record(std::string kind, ValueMap fields) {
   Record record{
       .number = history_.last_number() + 1, .time = utc_now(), .kind = std::move(kind), .fields = std::move(fields)};
@@ -325,7 +327,7 @@ Awaitable<void> RunJournal::outcome(ChangeId change, Outcome outcome) {
   if (outcome.error && sensitive_.contains(change)) sensitive_output_.add(*outcome.error);
   // The next intent or the step's end syncs this record too. If a power cut comes first, a resume repeats the change,
   // as it would after a power cut during the change.
-  const bool may_sync_later = repeatable_.erase(change) > 0 && !outcome.error && !(copy_ && copy_->is_of_shard());
+  const bool may_sync_later = repeatable_.erase(change) > 0 && !outcome.error && !is_of_shard();
   append("outcome", outcome_fields(change, outcome, sensitive_.contains(change)), Room::reserved, recorded.done(),
          may_sync_later ? Until::written : Until::durable);
   co_await recorded.wait();

@@ -65,6 +65,8 @@ class RunJournal final : public Journal {
   [[nodiscard]] CopySender* copy() const { return copy_failure() ? nullptr : copy_.get(); }
   /// The machine to which this process sends the journal; empty: none.
   [[nodiscard]] const std::string& copy_target() const { return copy_target_; }
+  /// True in a shard of a fleet. The coordinator acts on its copy, so no record may reach that late.
+  [[nodiscard]] bool is_of_shard() const;
   /// Why the copy lacks records; nullopt: it has all that are durable, or there is no copy.
   [[nodiscard]] std::optional<Error> copy_failure() const {
     return copy_target_.empty() ? std::nullopt : writer_->copy_failure();

@@ -117,6 +117,7 @@ void Writer::sync_when_due(std::unique_lock<std::mutex>& lock) {
   busy_ = true;
   lock.unlock();
   sync();
+  if (!broken_ && copy_) (void)send_to_copy();
   lock.lock();
   busy_ = false;
   changed_.notify_all();
@@ -139,38 +140,33 @@ void Writer::work() {
 }
 
 void Writer::write_batch(std::vector<Line>& lines) {
-  std::vector<Told> told;
-  std::vector<std::size_t> need_copy;  // in `told`
-  bool wants_sync = false;
+  std::vector<Waiter> for_write;
+  std::vector<Waiter> for_sync;
   for (auto& line : lines) {
     auto failure = write_line(line);
     if (!line.done) continue;
-    if ((copy_ || copy_failure_) && line.room != Room::reserved) need_copy.push_back(told.size());
-    told.emplace_back(std::move(line.done), std::move(failure));
-    wants_sync = wants_sync || line.until == Until::durable;
+    auto& waiters = line.until == Until::durable ? for_sync : for_write;
+    waiters.push_back({std::move(line.done), std::move(failure), line.room != Room::reserved});
     if (line.until == Until::soon && !sync_due_) sync_due_ = std::chrono::steady_clock::now() + kSoon;
   }
   (void)write_gathered();
-  if (!broken_ && wants_sync) {
+  report(std::move(for_write));
+  if (!broken_ && !for_sync.empty()) {
     sync();
-    fault_point("journal.synced");  // not in sync(): the points of a run must not depend on its timing
+    // The fault points are here, because those of a run must not depend on its timing.
+    fault_point("journal.synced");
+    if (!broken_ && copy_ && send_to_copy()) fault_point("journal.copied");
   }
-  if (!broken_ && wants_sync && copy_) send_to_copy();
-  if (copy_failure_) {
-    for (const auto at : need_copy) told[at].second = copy_failure_;
-  }
-  if (broken_) {
-    for (auto& [done, result] : told) result = broken_;
-  }
-  report(std::move(told));
+  report(std::move(for_sync));
 }
 
-void Writer::send_to_copy() {
+bool Writer::send_to_copy() {
   auto failure = copy_->catch_up(end_);
-  if (!failure) return fault_point("journal.copied");
+  if (!failure) return true;
   const std::lock_guard lock(mutex_);
   copy_failure_ = std::move(failure);
   copy_.reset();
+  return false;
 }
 
 void Writer::sync() {
@@ -187,10 +183,14 @@ void Writer::sync() {
   }
 }
 
-void Writer::report(std::vector<Told> told) {
-  if (told.empty()) return;
-  asio::post(io_, [told = std::move(told)] {
-    for (const auto& [done, result] : told) done(result);
+void Writer::report(std::vector<Waiter> waiters) {
+  if (waiters.empty()) return;
+  for (auto& waiter : waiters) {
+    if (copy_failure_ && waiter.needs_copy) waiter.failure = copy_failure_;
+    if (broken_) waiter.failure = broken_;
+  }
+  asio::post(io_, [waiters = std::move(waiters)] {
+    for (const auto& waiter : waiters) waiter.done(waiter.failure);
   });
 }
 

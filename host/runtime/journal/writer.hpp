@@ -25,7 +25,7 @@ class CopySender;
 /// When a line counts as done.
 enum class Until : std::uint8_t {
   written,  ///< in the file: survives the death of this process, but not a power cut
-  soon,     ///< as `written`, and the writer syncs it after a tenth of a second if no other line has caused a sync
+  soon,     ///< as `written`, and durable after a tenth of a second if no other line has caused a sync
   durable,  ///< on the disk: survives a power cut
 };
 
@@ -81,7 +81,12 @@ class Writer {
   [[nodiscard]] std::uint64_t syncs() const { return syncs_.load(); }
 
  private:
-  using Told = std::pair<Done, std::optional<Error>>;  ///< the callback of a line, and its result
+  /// The callback of a line, and its result.
+  struct Waiter {
+    Done done;
+    std::optional<Error> failure;
+    bool needs_copy = false;  ///< the line fails if the copy is lost
+  };
 
   void hand_over();
   void work();
@@ -91,11 +96,12 @@ class Writer {
   std::optional<Error> write_value(const ValueFile& value);
   void sync();
   void sync_when_due(std::unique_lock<std::mutex>& lock);
-  void send_to_copy();
+  /// False: the copy is lost.
+  bool send_to_copy();
   void wait_for_lines(std::unique_lock<std::mutex>& lock);
   bool has_room(const Line& line, std::size_t size);
   bool reserve(std::uint64_t until);
-  void report(std::vector<Told> told);
+  void report(std::vector<Waiter> waiters);
   Error broken(const std::string& what, int number);
 
   asio::io_context& io_;

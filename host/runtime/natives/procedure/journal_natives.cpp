@@ -93,7 +93,7 @@ void refuse_secrets(const Value& value) {
                   "secret again where it is used");
 }
 
-/// `may_sync_later`: a resume without this record only repeats what may be repeated. A copy gets only synced records.
+/// `may_sync_later`: a resume without this record only repeats what may be repeated.
 int park_on_record(lua_State* state, std::string kind, ValueMap fields, journal::Room room, Value returns,
                    bool may_sync_later = false) {
   if (run_of(state).is_dry()) {
@@ -106,7 +106,7 @@ int park_on_record(lua_State* state, std::string kind, ValueMap fields, journal:
   auto& scheduler = *context_of(state).scheduler;
   const auto wait = std::make_shared<RecordWait>(scheduler, std::move(returns));
   scheduler.park(wait);
-  const bool syncs_later = may_sync_later && run_of(state).copy_target().empty();
+  const bool syncs_later = may_sync_later && !run_of(state).is_of_shard();
   run_of(state).append(
       std::move(kind), std::move(fields), room, [wait](const std::optional<Error>& failure) { wait->told(failure); },
       syncs_later ? journal::Until::soon : journal::Until::durable);

@@ -2,11 +2,15 @@
 #include <doctest/doctest.h>
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
+#include <array>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
 
+#include "host/runtime/base/os/write_all.hpp"
+#include "host/runtime/journal/copy/sender.hpp"
 #include "host/runtime/journal/run_journal.hpp"
 
 using namespace opshost;
@@ -158,4 +162,34 @@ TEST_CASE("a line that is due soon is synced although no other line follows") {
   fixture.turn_until([&] { return told; });
   CHECK(written() == "1 soon\n");
   while (writer.syncs() == 0) fixture.io.run_one_for(std::chrono::milliseconds(10));
+}
+
+TEST_CASE("a line that is due soon does not wait for the copy, and reaches it although no other line follows") {
+  Fixture fixture;
+  Writer writer(fixture.io, std::move(fixture.file), 0, 0, "run");
+  writer.append({.text = line("first")});
+  REQUIRE_FALSE(writer.flush());
+  std::array<int, 2> requests{};
+  std::array<int, 2> answers{};
+  REQUIRE(::pipe(requests.data()) == 0);
+  REQUIRE(::pipe(answers.data()) == 0);
+  const Descriptor received(requests[0]);
+  const Descriptor answer(answers[1]);
+  auto link = std::make_unique<CopyLink>("copy", Descriptor(requests[1]), Descriptor(answers[0]));
+  writer.keep_copy(std::make_shared<CopySender>(std::move(link), RunFolder{.id = "run", .path = "run"}));
+
+  bool told = false;
+  writer.append({.text = line("soon"),
+                 .done = [&](const std::optional<Error>& failure) { told = !failure; },
+                 .until = Until::soon});
+  fixture.turn_until([&] { return told; });
+  std::string request(4096, '\0');
+  REQUIRE(::read(received.get(), request.data(), request.size()) > 0);
+  CHECK(request.find(R"("text":"soon")") != std::string::npos);
+  // One answer for that request, and one for the flush.
+  const auto synced = std::string(kCopyAnswer) + "synced\n";
+  REQUIRE(write_all(answer.get(), synced + synced) == 0);
+  CHECK_FALSE(writer.flush());
+  CHECK_FALSE(writer.copy_failure());
+  writer.keep_copy(nullptr);
 }
