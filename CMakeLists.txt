@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(opshost VERSION 0.7.0 LANGUAGES CXX ASM DESCRIPTION "Runs Lua runbooks against clusters")
+project(opshost VERSION 0.8.0 LANGUAGES CXX ASM DESCRIPTION "Runs Lua runbooks against clusters")
 
 if(CMAKE_SOURCE_DIR STREQUAL CMAKE_BINARY_DIR)
   message(FATAL_ERROR "Configure into a folder of its own: cmake -B build")

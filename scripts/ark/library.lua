@@ -1,5 +1,5 @@
 return require("ops.library").define {
-  summary = "Install, maintain and recover an Ark site", version = "0.7.0",
+  summary = "Install, maintain and recover an Ark site", version = "0.8.0",
   oldest_run = "0.7.0",
   settings_files = { ark = "ark.site", ["ark.recovery"] = "ark.recovery.settings",
     ["ark.deployment"] = "ark.deployment.site" },

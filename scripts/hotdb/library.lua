@@ -1,5 +1,5 @@
 return require("ops.library").define {
-  summary = "Upgrade a HotDB site", version = "0.7.0",
+  summary = "Upgrade a HotDB site", version = "0.8.0",
   oldest_run = "0.7.0",
   settings_files = { hotdb = "hotdb.site" },
   settings_errors = "hotdb.lib.program.commands",

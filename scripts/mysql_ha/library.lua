@@ -1,7 +1,7 @@
 local library, param = require "ops.library", require("ops.procedure").param
 
 return library.define {
-  summary = "Operate a MySQL or MariaDB primary and its replicas", version = "0.7.0",
+  summary = "Operate a MySQL or MariaDB primary and its replicas", version = "0.8.0",
   oldest_run = "0.7.0",
   settings = {
     replication = {

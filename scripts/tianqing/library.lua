@@ -1,5 +1,5 @@
 return require("ops.library").define {
-  summary = "Upgrade, stop and start a Tianqing V10 site", version = "0.7.0",
+  summary = "Upgrade, stop and start a Tianqing V10 site", version = "0.8.0",
   oldest_run = "0.7.0",
   settings_files = { tianqing = "tianqing.site" },
   settings_errors = "tianqing.lib.commands",

@@ -1,7 +1,7 @@
 local library, param = require "ops.library", require("ops.procedure").param
 
 return library.define {
-  summary = "Check a whole site, and show each problem with its evidence and the next command", version = "0.7.0",
+  summary = "Check a whole site, and show each problem with its evidence and the next command", version = "0.8.0",
   oldest_run = "0.7.0",
   settings = {
     timeout = param.duration { default = "10s", doc = "how long one check may take; then its result is unknown" },

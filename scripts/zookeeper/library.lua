@@ -1,7 +1,7 @@
 local library, param = require "ops.library", require("ops.procedure").param
 
 return library.define {
-  summary = "Check, restart, upgrade, repair and restore a ZooKeeper ensemble", version = "0.7.0",
+  summary = "Check, restart, upgrade, repair and restore a ZooKeeper ensemble", version = "0.8.0",
   oldest_run = "0.7.0",
   settings = {
     service = param.string { default = "zookeeper",
