@@ -10,6 +10,6 @@ same "a job without a program of its own" "opshost ark_bench" "$(targets console
 sources=("$OPSHOST_SOURCE"/tests/bench/*_bench.cpp)
 same "all jobs" "$((${#sources[@]} + 1))" "$(targets | wc -w)"
 refusal=$(targets shh) && refusal="it was accepted"
-same "a misspelt job" "tests/bench/run: there is no job 'shh'; take one of: process completion console download growth history inventory large_journal offline ansible subtree switchover failover haproxy backup journal_copy scripting status shell triage transports ark" "${refusal%% data *}"
+same "a misspelt job" "tests/bench/run: there is no job 'shh'; take one of: process completion console download growth history inventory large_journal offline ansible subtree switchover failover haproxy backup fleet journal_copy scripting status shell triage transports ark" "${refusal%% data *}"
 
 finish

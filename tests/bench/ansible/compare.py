@@ -21,7 +21,7 @@ ADDRESSES = [os.environ["LAB_SSH_ADDRESS_PREFIX"] + str(number) for number in ra
 PORT = int(os.environ["LAB_SSH_PORT"])
 TOLERANCE = 1.3
 COPY_TARGET = 1.3
-# How many times faster than Ansible opshost has to stay: the figures of docs/reference/performance.md.
+# How many times faster than Ansible opshost has to stay.
 RECORDED = {"no delay": {"first run": 9.8, "second run": 14.4}, "100 ms": {"first run": 6.4, "second run": 9.1}}
 
 

@@ -1,4 +1,4 @@
-"""Checks the links and command lines of the manual. Links to other sites are not fetched."""
+"""Checks the links, command lines and repeated figures of the manual. Links to other sites are not fetched."""
 import functools
 import os
 import pathlib
@@ -86,12 +86,23 @@ def command_problems(page):
             yield f"unknown flag {flag}: opshost {line}"
 
 
+def figure_problems():
+    """The README may only repeat rows of the page with the figures."""
+    section = (ROOT / "README.md").read_text("utf-8").split("\n## Speed\n")[1].split("\n## ")[0]
+    rows = re.findall(r"^\|.*\d.*", section, re.M)
+    measured = (DOCS / "reference/performance.md").read_text("utf-8").splitlines()
+    if not rows:
+        yield "its section Speed has no table of figures"
+    yield from (f"docs/reference/performance.md lacks this row: {row}" for row in rows if row not in measured)
+
+
 def main():
     indexed = reachable(DOCS / "README.md", set())
     written = [page for page in PAGES if not page.read_text("utf-8").startswith("<!-- DO NOT EDIT")]
     problems = [(page, "no link leads here from docs/README.md") for page in PAGES if page not in indexed]
     problems += [(page, problem) for page in PAGES for problem in link_problems(page)]
     problems += [(page, problem) for page in written for problem in command_problems(page)]
+    problems += [(ROOT / "README.md", problem) for problem in figure_problems()]
     for page, problem in problems:
         print(f"not ok  {page.relative_to(ROOT)}: {problem}")
     commands = sum(len(command_lines(page)) for page in written)
