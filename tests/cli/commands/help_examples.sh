@@ -38,7 +38,7 @@ start_page() {
 }
 
 needs_lab() {
-  [[ $1 == @(bundles|inventory|journal-copy) ]] ||
+  [[ $1 == @(bundles|inventory|teams) ]] ||
     grep -qE '\b(ssh|scp|hosts read|docker|mysql|zk|keepalived|k8s|service|port_answers|ss)\b' <<<"$2"
 }
 

@@ -198,7 +198,7 @@ failed_run() {
   exits 2 "a failed run"
   touch repaired
 }
-for place in 'failures:fixed the cause' 'failures:corrected a script' 'stopped-runs:an address or login'; do
+for place in 'failures:fixed the cause' 'failures:corrected a script' 'resuming:an address or login'; do
   failed_run
   run_line "${place%:*}" "${place#*:}"
   holds "  finishes it" test -e second
@@ -208,31 +208,30 @@ EXIT=10 run_line plan 'plan --resume'
 run_line plan 'last --as-planned'
 holds "  finishes it" test -e second
 failed_run
-run_line_on_terminal stopped-runs --on-failure
+run_line_on_terminal resuming --on-failure
 failed_run
-EXIT=10 run_line stopped-runs 'opshost plan'
+EXIT=10 run_line rollback 'opshost plan'
 run_line failures $'RUN --rollback\n'
 holds "  undoes it" test ! -e first
 failed_run
-EXIT=3 run_line stopped-runs 'finish the other hosts'  # web4 is half changed
-EXIT=7 run_line stopped-runs 'restore the other hosts'
-EXIT=7 run_line stopped-runs --skip-step
-run_line stopped-runs 'what was skipped'
+run_line rollback $'RUN --rollback\n'
+holds "  undoes it" test ! -e first
+failed_run
+EXIT=3 run_line resuming 'finish the other hosts'  # web4 is half changed
+EXIT=7 run_line rollback 'restore the other hosts'
+EXIT=7 run_line rollback --skip-step
+run_line rollback 'what was skipped'
 holds "  finishes the rollback" test ! -e first
 failed_run
-run_line stopped-runs 'opshost cleanup'
-run_line stopped-runs 'opshost abandon'
-not_run stopped-runs 'hosts locked' "it is a table"
+run_line resuming 'opshost cleanup'
+run_line resuming 'opshost abandon'
 not_run one-liners 'opshost triage' "its result depends on this machine; tests/project/try_test.sh runs it"
 not_run prompt "shop> :sh db1" "it needs a host; tests/cli/repl/lab/ssh/shell.py types such lines"
 not_run prompt "shop> :sh @web" "it needs hosts; tests/cli/repl/shell_mode.py types such lines"
-not_run resuming 'a difference' "it is a table"
-not_run resuming skip-rest "it is a table"
 for script in free_disk deploy backup; do
   not_run runs "$script.lua --if-locked" "it needs a stopped run; tests/cli/procedure/locked_test.sh has one"
 done
 not_run blocks "out of the pool" "it needs hosts; tests/project/manual/guides_test.sh runs such a block"
-not_run blocks "enter the block again" "it is a table"
 not_run blocks silenced "it needs a host; tests/project/manual/guides_test.sh runs it"
 
 # in_procedure TOPIC FRAGMENT: the example is the body of asks.lua.

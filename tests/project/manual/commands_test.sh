@@ -69,9 +69,7 @@ guide <<'END'
 0 opshost run --as-planned plan.json --note "CHG-1234, approved in review"
 0 opshost resume last --rollback
 END
-run plan --save plan.json deploy.lua --notice first
-guide 'PROCEDURE ...' 'deploy.lua --notice first' 05:00 "$(date -d '+6 hours' +%H:%M)" <<'END'
-0 opshost run --as-planned plan.json PROCEDURE ...
+guide 05:00 "$(date -d '+6 hours' +%H:%M)" <<'END'
 10 opshost plan --save plan.json deploy.lua
 0 opshost show plan.json
 0 opshost plan --save plan.json deploy.lua || [ $? = 10 ]
@@ -113,17 +111,6 @@ END
 failed_run
 guide RUN last FILE first.json <<'END'
 10 opshost plan --resume RUN --save FILE
-10 opshost plan --resume RUN --save left.json
-0 opshost show left.json
-0 opshost resume RUN --as-planned left.json
-END
-holds "the run is complete" test -e three
-failed_run
-guide RUN last <<'END'
-0 opshost resume RUN --without-plan
-END
-failed_run
-guide RUN last <<'END'
 0 opshost resume RUN --rollback
 END
 failed_run

@@ -176,13 +176,13 @@ return procedure.define {
 }
 LUA
 on web2 'echo deployed on web2 >/etc/may-deploy'
-EXIT=2 run_line journal-copy 'opshost run --'
-run_line journal-copy 'opshost runs'
-not_run journal-copy 'opshost resume RUN' "needs a colleague's checkout; tests/stdlib/teams/lab/takeover_test.sh tests it"
+EXIT=2 run_line teams 'opshost run --'
+run_line teams 'opshost runs'
+not_run teams 'opshost resume RUN' "needs a colleague's checkout; tests/stdlib/teams/lab/takeover_test.sh tests it"
 confirms_take_over() { wait_until grep -qF '[y/N]' "$TMPDIR/stdout" >&2 && echo y; }
-take journal-copy 'opshost resume last'
+take teams 'opshost resume last'
 OPSHOST=bash with_person confirms_take_over -c "$example"
-exits 0 "help journal-copy: $example"
+exits 0 "help teams: $example"
 shows 'deployed on web2'
 
 printf 'all:\n  hosts:\n    north1:\n' >hosts.yml
