@@ -74,7 +74,7 @@ end
 local function related_pages(library)
   local guide = library == "mysql_ha" and "mysql" or library
   local links = { ("[guide](../../libraries/%s.md)"):format(guide),
-    ("[special cases](../libraries/%s.md)"):format(guide), ("[assumptions](../assumptions/%s.md)"):format(library) }
+    ("[reference](../libraries/%s.md)"):format(library), ("[assumptions](../assumptions/%s.md)"):format(library) }
   for _, file in ipairs(machine.list(directory .. "/settings")) do
     if file.name:match("^[%w_]+") == library then
       links[#links + 1] = ("[settings of %s](../settings/%s)"):format(file.name:sub(1, -4), file.name)

@@ -1,4 +1,4 @@
--- Runs the guides of docs/reference/bindings that need servers. Each stub must be called, and the calls are
+-- Runs the examples of tools/declarations/usage that need servers. Each stub must be called, and the calls are
 -- checked against the declarations.
 -- guides_test.sh has joined the Lua blocks of each page to NAME_guide.lua.
 local t = require "ops.test"

@@ -20,7 +20,7 @@ def commands(text):
 
 
 pages = [ROOT / "README.md", *(page for page in (ROOT / "docs").rglob("*.md")
-                               if page.parent.name not in ("help", "bindings") and "<!-- DO NOT EDIT" not in page.read_text("utf-8"))]
+                               if page.parent.name != "help" and "<!-- DO NOT EDIT" not in page.read_text("utf-8"))]
 pages = [page for page in pages if page.stem not in INTERNALS and not page.stem.startswith(LIBRARIES)]
 found = {" ".join(line.split(" # ")[0].split()) for page in pages for line in commands(page.read_text("utf-8"))}
 print("\n".join(sorted(found)))

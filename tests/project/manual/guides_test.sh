@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The Lua examples of the guides. Those of docs/reference/bindings run: local and data for real, the others with stubs.
+# The Lua examples of the guides. Those of tools/declarations/usage run: local and data for real, the others with stubs.
 # The blocks of the other pages pass `opshost check`, and run here or in the test that the last check names.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
@@ -8,7 +8,7 @@ docs=$OPSHOST_SOURCE/docs
 
 lua_blocks() { awk '/^```/ { inside = $0 == "```lua"; next } inside' "$@"; }
 
-for page in "$docs"/reference/bindings/*.md; do lua_blocks "$page" >"$(basename "$page" .md)_guide.lua"; done
+for page in "$OPSHOST_SOURCE"/tools/declarations/usage/*.md; do lua_blocks "$page" >"$(basename "$page" .md)_guide.lua"; done
 cat >ready_steps.lua <<LUA
 return require("ops.procedure").define { summary = "Examples", uses = { ssh = "change", http = "observe" }, run = function(ctx)
   local on = require("ops.ensure").on(ctx, require("ssh").connect { host = "web1", as_user = "root" })
@@ -22,9 +22,6 @@ cp "$OPSHOST_SOURCE/tests/project/manual/bindings.lua" bindings_test.lua
 same "the guides without stubs" "data local" "$(for file in *_guide.lua; do
   grep -q "^guide(\"${file%_guide.lua}\"" bindings_test.lua || echo "${file%_guide.lua}"
 done | xargs)"
-same "references without a link to their examples" "" "$(cd "$docs/reference" && for page in bindings/*.md; do
-  grep -qF "]($page)" "${page#bindings/}" || echo "$page"
-done)"
 holds "the guides with stubs" "$OPSHOST" test bindings_test.lua
 
 run run local_guide.lua

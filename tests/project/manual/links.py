@@ -99,6 +99,7 @@ def figure_problems():
 def main():
     indexed = reachable(DOCS / "README.md", set())
     written = [page for page in PAGES if not page.read_text("utf-8").startswith("<!-- DO NOT EDIT")]
+    written += sorted(ROOT.glob("tools/declarations/usage/*.md"))
     problems = [(page, "no link leads here from docs/README.md") for page in PAGES if page not in indexed]
     problems += [(page, problem) for page in PAGES for problem in link_problems(page)]
     problems += [(page, problem) for page in written for problem in command_problems(page)]

@@ -123,7 +123,7 @@ picture() {
 }
 
 # The manual has the grants and the options that prepare makes, in the block after this comment.
-documented() { sed -n "/^<!-- $1 -->$/,/^\`\`\`$/p" "$OPSHOST_SOURCE"/docs/{,reference/}libraries/mysql.md | sed '1,2d;$d'; }
+documented() { sed -n "/^<!-- $1 -->$/,/^\`\`\`$/p" "$OPSHOST_SOURCE/docs/reference/libraries/mysql_ha.md" | sed '1,2d;$d'; }
 # The privileges of an account on each object, sorted.
 privileges_of() { sed -nE 's/^GRANT (.*[^ ]) +ON ([^ ]*) TO .*/\2,\1/p' | tr -d '`' | awk -F ' *, *' '{ for (i = 2; i <= NF; i++) print $1, $i }' | sort; }
 # works_with_least_privileges: the account of --account does a switchover and back.

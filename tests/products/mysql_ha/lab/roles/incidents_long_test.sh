@@ -187,7 +187,7 @@ mentions "Start the servers (to remove the fence of db1, use \`opshost run mysql
 ha failover --old db1
 exits 5 "no replica is left"
 mentions "Or start db1 (to remove the fence of db1, "
-by_hand=$(sed -n 's/^ *| init script | .\(.*\). |$/\1/p' "$OPSHOST_SOURCE/docs/reference/libraries/mysql.md")
+by_hand=$(sed -n 's/^| init script | [^|]* | .\(.*\). |$/\1/p' "$OPSHOST_SOURCE/docs/reference/libraries/mysql_ha.md")
 "$LAB_HA_ON" db1 sh -c "$by_hand && service mysql start"
 wait_until has_rows db1 1,2
 follows "db1"
