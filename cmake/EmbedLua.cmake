@@ -2,7 +2,7 @@
 #   bindings/zk/lua/init.lua     -> stdlib/zk.lua
 #   bindings/zk/lua/locking.lua  -> internal/zk/locking.lua
 #   stdlib/internal/diff.lua     -> internal/diff.lua
-#   docs/reference/ansible.md    -> internal/docs/reference/ansible.md
+#   docs/guides/from-ansible.md  -> internal/docs/guides/from-ansible.md
 function(opshost_embedded_name out file)
   string(REGEX REPLACE "^bindings/([^/]+)/lua/init\\.lua$" "stdlib/\\1.lua" file "${file}")
   string(REGEX REPLACE "^bindings/([^/]+)/lua/(.*)" "internal/\\1/\\2" file "${file}")
@@ -18,7 +18,7 @@ function(opshost_embed_lua target)
   set(inputs "")
   set(names "")
   foreach(pattern IN ITEMS stdlib/*.lua stdlib/*.css stdlib/*.txt stdlib/*.sh scripts/*.lua bindings/*.lua
-                           docs/reference/help/*.md docs/reference/ansible.md tools/declarations/*.lua
+                           docs/reference/help/*.md docs/guides/from-ansible.md tools/declarations/*.lua
                            scripts/*/templates/* scripts/*/files/* examples/runbooks/*.lua)
     file(GLOB_RECURSE found RELATIVE "${CMAKE_SOURCE_DIR}" CONFIGURE_DEPENDS "${CMAKE_SOURCE_DIR}/${pattern}")
     foreach(file IN LISTS found)

@@ -1,4 +1,4 @@
--- Help for the names of Ansible's modules and keywords. The tables of docs/reference/ansible.md are the only list.
+-- Help for the names of Ansible's modules and keywords. The tables of docs/guides/from-ansible.md are the only list.
 local native = ...
 
 local pages = native.internal("help/pages")
@@ -17,7 +17,7 @@ local VARIABLES = "`host` is `ssh.connect(NAME)`, and `on` is `ensure.on(ctx, ho
 
 ---@return help.AnsibleRow[]
 local function all_rows()
-  local page = native.embedded_below("internal/docs/reference/ansible.md")[1].text
+  local page = native.embedded_below("internal/docs/guides/from-ansible.md")[1].text
   local source = page:gsub("%[([^%]]*)%]%([^)]*%)", "%1")
   return text.map(text.lines(source), function(line)
     local cells = text.words(line:find("^| `") and line:sub(2) or "", " (.-) ?%f[|]|")
