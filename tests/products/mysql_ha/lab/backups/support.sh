@@ -80,6 +80,13 @@ start() {
   "$OPSHOST" "$@" >started.log 2>&1 &
   started=$!
 }
+# meanwhile COMMAND...: waits for something that the started run brings about, as long as that runs.
+meanwhile() {
+  until "$@"; do
+    kill -0 "$started" || { cat started.log && return 1; }
+    sleep 0.02
+  done
+}
 kill_started() { kill -KILL "$started" && { wait "$started" 2>/dev/null || true; }; }
 # shellcheck disable=SC2016 # for the host's shell
 crash() { on "$1" sh -c 'kill -KILL "$(cat /run/mysqld/mysqld.pid)"'; }

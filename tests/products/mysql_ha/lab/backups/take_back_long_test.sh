@@ -51,8 +51,8 @@ interrupted() {
   killed_in "copy the accident" run mysql_ha.recover --target db3 --into /var/lib --take-back "$wrong"
   for step in "find the changed rows" "load the tables" "write the script"; do
     start resume last
-    wait_until grep -rqs --include=journal.jsonl "\"k\":\"intent\".*\"step\":\"$step\"" state
-    [[ $step != find* ]] || wait_until test -e "$LAB_HA_DIR/db3/var/lib/mysql.private-1/step"
+    meanwhile grep -rqs --include=journal.jsonl "\"k\":\"intent\".*\"step\":\"$step\"" state
+    [[ $step != find* ]] || meanwhile test -e "$LAB_HA_DIR/db3/var/lib/mysql.private-1/step"
     kill_started
   done
   long resume last
