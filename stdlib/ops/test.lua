@@ -11,7 +11,7 @@ local module = native.internal("declare").module("ops.test", "Tests of procedure
 `opshost test` runs the files `*_test.lua`. Each test gets a `Site`, which runs a procedure with its real journal and a
 virtual clock, and answers its calls from stubs, a model of a host, or a recording.
 
-In a stub, `t.any` matches every argument, and the answer `t.hang` never comes. `opshost help testing` is the guide.]],
+In a stub, `t.any` matches every argument, and the answer `t.hang` never comes. `opshost help testing` has the rules.]],
 })
 
 local new_site = native.internal("test/site/declaration")(module)

@@ -101,7 +101,7 @@ holds "a table has columns" grep -qE '^  answer  +what happens  +exit code$' "$T
 run help failures
 holds "the way out of a failure fits on a screen" test "$(wc -l <"$TMPDIR/stdout")" -le 24
 run help procedures
-holds "a numbered item begins a line" grep -q '^2\. Hold' "$TMPDIR/stdout"
+holds "a numbered item begins a line" grep -q '^2\. It calls' "$TMPDIR/stdout"
 
 run help sandbox
 holds "a topic gets its list from the program" grep -q '^- .io.popen.: use' "$TMPDIR/stdout"

@@ -19,15 +19,17 @@ echo db1 >hosts.ini
 
 # --- a first procedure, and its tests
 
-guide NAME rotate RUN last <<'END'
+guide NAME rotate <<'END'
 0 opshost version
 0 source <(opshost completion bash)
 0 opshost man
 0 opshost new NAME
 0 opshost new deploy
-0 opshost check deploy.lua
-10 opshost plan deploy.lua
-0 opshost run deploy.lua
+10 opshost plan --record deploy.rec deploy.lua
+END
+run run deploy.lua
+exits 0 "the starter runs"
+guide RUN last <<'END'
 0 opshost runs
 0 opshost show last
 0 opshost show RUN
@@ -41,6 +43,11 @@ guide NAME rotate RUN last <<'END'
 0 opshost test --junit junit.xml --coverage lcov.info
 END
 holds "the rollback removed the file, and the test wrote its reports" test ! -e deploy.txt -a -s junit.xml -a -s lcov.info
+
+sed -n '/^-- rollout.lua$/,/^```/p' "$OPSHOST_SOURCE/docs/guides/writing-procedures.md" | sed '$d' >rollout.lua
+guide <<'END'
+0 opshost check rollout.lua
+END
 
 # --- a plain script
 
@@ -109,19 +116,14 @@ guide <<'END'
 0 opshost resume last --edited
 END
 failed_run
-guide RUN last FILE first.json <<'END'
-10 opshost plan --resume RUN --save FILE
+guide RUN last <<'END'
 0 opshost resume RUN --rollback
 END
-failed_run
 guide <<'END'
-0 opshost cleanup last
-0 opshost abandon last --reason TEXT
 0 opshost runs --prune 90d
 0 opshost runs --prune 90d --containers
 END
 
-rm one two
 touch hold
 "$OPSHOST" run steps.lua >/dev/null 2>&1 &
 wait_until test -e one
