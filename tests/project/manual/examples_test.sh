@@ -13,7 +13,9 @@ exits 0 "each example passes the check"
 prints "no problems in any of them"
 
 # The check of a directory also loads its site.lua, and compares the settings and hooks with the libraries.
-for example in $(grep -lE '^(return \{| +)? *(settings|steps|checks|hooks) = \{' "${examples[@]}" | xargs grep -L '\.define {'); do
+site_key='^(return \{)? *(settings|steps|checks|hooks) = \{'
+for example in "${examples[@]}"; do
+  if ! grep -qE "$site_key" "$example" || grep -qF '.define {' "$example"; then continue; fi
   install -D -m 644 "$example" "sites/$example/site.lua"
   run check --scripts "$OPSHOST_SOURCE/examples" "sites/$example"
   exits 0 "$example as site.lua"
@@ -49,8 +51,8 @@ done < <(grep '^[^#]' "$here/examples_run_elsewhere.txt")
 
 # The tests of examples/etcd run these.
 for file in "$OPSHOST_SOURCE"/examples/etcd/{library,lib/key}.lua; do
-  for example in $(grep ^writing-a-library/ examples); do
-    if cmp -s "$example" "$file"; then echo "$example"; fi
+  for example in "${examples[@]}"; do
+    if [[ $example == writing-a-library/* ]] && cmp -s "$example" "$file"; then echo "$example"; fi
   done
 done >>have_run
 same "examples that no test runs completely" "" "$(grep -vxFf have_run examples)"

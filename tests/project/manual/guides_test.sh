@@ -54,10 +54,12 @@ return require("ops.procedure").define { summary = "Example", uses = { ssh = "ch
   $(sed -n '/^    ctx:during("silenced"/,/^    end)/p' "$docs/reference/help/blocks.md")
 end }
 LUA
+# shellcheck disable=SC2016  # backquotes of Markdown
+packages=$(grep -oP '\| `\Kon:package[^`]+' "$docs/reference/ready-steps.md")
 cat >packages.lua <<LUA
 return require("ops.procedure").define { summary = "Examples", uses = { ssh = "change" }, run = function(ctx)
   local on = require("ops.ensure").on(ctx, require("ssh").connect { host = "web1" })
-  $(grep -oP '\| `\Kon:package[^`]+' "$docs/reference/ready-steps.md")
+  $packages
 end }
 LUA
 cp "$OPSHOST_SOURCE/tests/project/manual/fragments.lua" fragments_test.lua
