@@ -62,7 +62,7 @@ end
 local function install(ctx, machine, archive, home)
   local copy = site.work_folder .. "/" .. archive.path:match("[^/]*$")
   ctx:step("install Java 8", {
-    trust_done = true,
+    host = machine.name, trust_done = true,
     done = function() return java.has_8(machine) end,
     run = function()
       package_file.require_same(archive)

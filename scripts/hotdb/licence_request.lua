@@ -43,7 +43,7 @@ local function collect(ctx, machine, package, folder)
         { timeout = "10m" })
       this_machine.write_file(folder .. "/fingerprint-" .. machine.name, result.stdout, { parents = true })
     end,
-    repeatable = true,
+    host = machine.name, repeatable = true,
   })
 end
 

@@ -58,6 +58,7 @@ site.programs = {
 -- runs in that script's folder, as the program's user, and a start gets the variables and limits of the old process.
 -- A command that begins with systemctl, service or sudo runs as root and gets none of them, so it must set the user:
 -- node_start = { "systemctl", "start", "hotdb-server" }, node_stop = { "systemctl", "stop", "hotdb-server" }.
+-- @type commands.dump.# string
 -- @type commands.dump_options.# string
 site.commands = {
   -- Handbook 2.2.1.
@@ -79,6 +80,9 @@ site.commands = {
   -- Handbook 1.1 and 2.2.2: further options of mysqldump, such as "--skip-extended-insert". Options that would spoil
   -- the restore are refused.
   dump_options = {},
+  -- Handbook 1.1.2: your own command in place of the built-in mysqldump, such as { "mysqldump", "--databases",
+  -- "DATABASE" }. It runs as root, and must print the dump. HOST and PORT are those of the server in use.
+  dump = {},
   -- Handbook 2.1.2, in the folder utils of the new package. JAVA is `java_8.JAVA_BIN`.
   fingerprint = { "JAVA", "-jar", "hotdb_license.jar", "-f" },
   -- Handbook 2.4.2, on the manager port.

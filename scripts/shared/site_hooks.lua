@@ -50,7 +50,7 @@ end
 function M.step(ctx, name, options, undo)
   if not M.find(options.hook) then return nil end
   return ctx:step(name, { run = function() return call_hook(ctx, name, options) end, undo = undo.run,
-    undo_title = undo.title })
+    undo_title = undo.title, host = options.host })
 end
 
 --- `ctx:manual` inside an `undo`. There the hook cannot have a step of its own.

@@ -26,7 +26,7 @@ local function await_machines(ctx, name, machines)
       end
       return true, "all answer"
     end,
-    timeout = site.times.start, every = "5s",
+    host = false, timeout = site.times.start, every = "5s",
   })
 end
 
@@ -117,12 +117,12 @@ local function run(ctx, p)
     ctx:manual("BM platform", {
       text = "In the BM platform start all services (cluster monitor, service monitor, start all), and wait until all "
         .. "are healthy.",
-      answer = "well", hook = "tianqing.bm.start_all", args = { target = world.name },
+      host = false, answer = "well", hook = "tianqing.bm.start_all", args = { target = world.name },
       done = bm_ports.goal(world, expected, "open"), timeout = site.times.start,
     })
     if expected.needs_bm then
       ctx:wait("the BM platform listens", function() return health.look_at_bm(world, expected) end,
-        { timeout = site.times.start, every = "2s" })
+        { host = false, timeout = site.times.start, every = "2s" })
     end
     start_level(ctx, world, levels.app, expected, is_known)
     await_cluster(ctx, world, expected)

@@ -97,14 +97,14 @@ local function stop_services(ctx, world, before, way)
     text = "In the BM platform stop all services (cluster monitor, service monitor, stop all), and wait until the "
       .. "console there shows that all have stopped. Cluster Client and ZooKeeper Client start again by themselves: "
       .. "ignore them.",
-    answer = "stopped", hook = "tianqing.bm.stop_all", args = { target = world.name },
+    host = false, answer = "stopped", hook = "tianqing.bm.stop_all", args = { target = world.name },
     done = bm_ports.goal(world, before, "closed"), timeout = site.times.stop,
   })
   stop_level(ctx, world, levels.data, before, way)
   ctx:wait("nothing was started again", function()
     local holds, seen = stop_checks.nothing_runs(world, before)
     return holds, holds and seen or seen .. "; stop it by hand, then resume"
-  end)
+  end, { host = false })
 end
 
 local function names_of(machines)

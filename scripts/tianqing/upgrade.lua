@@ -82,7 +82,7 @@ local function ask_vendor(ctx, world, name, recheck)
   ctx:manual(name, {
     text = ("The installer of %s has begun here before; its log is %s on %s. A second run may break the site. Ask the "
       .. "vendor whether it may run again."):format(versions.target, paths.of(versions.target).log, world.first.name),
-    answer = "the vendor agrees", recheck = recheck,
+    host = world.first.name, answer = "the vendor agrees", recheck = recheck,
   })
 end
 

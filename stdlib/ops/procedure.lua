@@ -381,7 +381,7 @@ module.record("StepOptions", "A step", {
     .. " calls it with `s.skipped` set, so that it can ask how much was done by hand" },
   { "assume", "any", "its value in a plan" },
   { "title", "string", "its line on the plan page, in place of its name and its calls" },
-  { "host", "string", "the name of the host that it changes, for step hooks" },
+  { "host", "string|boolean", "the name of the host that it changes, for step hooks; false: it has none" },
   { "subject", "string", "the container, service or file that it changes, for step hooks" },
   { "undo_title", "string", "the line of its `undo` on the page of a rollback, in place of the calls" },
   { "impact", "string", 'what clients notice, for the plan page; "none" for a stop that they do not notice' },
@@ -401,6 +401,7 @@ module.record("ContextWaitOptions", "A step that only waits", {
   { "every", "duration", "pause between two checks", default = "1s" },
   { "key", "string", "its name in the journal, if the name itself may differ in a resume" },
   { "title", "string", "its line on the plan page, in place of its name" },
+  { "host", "string|boolean", "the name of the host that it checks, for step hooks; false: it has none" },
   { "recheck", "boolean", "false: a resume does not check it again, because the next change makes it false, or a guard"
     .. " checks the same", default = true },
   { "in_rollback", "boolean", "false: a rollback does not check it before a restart, because it judges the new release",
@@ -635,6 +636,12 @@ method { "point_of_no_return",
   raises = { "procedure.path_used", "procedure.step_in_step", "procedure.refused", "answer.needed" },
   doc = "Refuse a rollback of the run once a later step may have sent a change. The run can still be resumed",
   run = function(name, reason) native.internal("engine/no_return").mark(name, reason) end }
+method { "offer_rollback_if",
+  params = { { "fn", "function", "only reads; returns true if the undos would not refuse now" } },
+  waits = true,
+  doc = "From here on, offer a rollback after a failure only if the function returns true then. After a kill, none is"
+    .. " offered. For undos that refuse in some states; `resume --rollback` still calls them",
+  run = function(fn) native.internal("engine/rollback_offer").add(fn) end }
 method { "allow_beside",
   params = { { "procedures", "string[]", "their names" } },
   doc = "From here on, let these procedures use the run's hosts without --if-locked, also while the run waits at a"

@@ -280,9 +280,10 @@ end
 --- `upgrade.has_just_started` is true, a rollback may go on: nobody had the time.
 function M.end_way_back(ctx, upgrade, way_on)
   if #upgrade.files == 0 then return end
+  local function serving_now() return M.serving(upgrade.nodes, upgrade.before, upgrade.to, upgrade.package) end
+  ctx:offer_rollback_if(function() return not serving_now() end)
   local function check()
-    if upgrade.has_just_started then return end
-    local serving = M.serving(upgrade.nodes, upgrade.before, upgrade.to, upgrade.package)
+    local serving = not upgrade.has_just_started and serving_now()
     if serving then
       ctx:refuse(("clients are served with version %s, and the backup of the config database lacks their later "
         .. "changes; so nothing is rolled back. Resume this run to finish it, or abandon it%s. To return to the old "

@@ -160,16 +160,21 @@ while [ $# -gt 0 ]; do
 done
 echo end]]
 
---- What the logs call an error since they had the sizes `since`, as one text; nil: nothing.
-function Program:log_errors(since)
-  local command = { "sh", "-c", ERRORS, "sh", self.folder }
+--- The output of a shell script that gets the folder, then the name of each log and its size in `since`.
+function Program:read_logs(script, since)
+  local command = { "sh", "-c", script, "sh", self.folder }
   for name, size in pairs(self:log_sizes()) do
     command[#command + 1] = name
     -- A log that is shorter now was begun anew.
     command[#command + 1] = ("%d"):format(since[name] and since[name] <= size and since[name] or 0)
   end
+  return self.machine:read(command).stdout
+end
+
+--- What the logs call an error since they had the sizes `since`, as one text; nil: nothing.
+function Program:log_errors(since)
   local what = "the search for errors in " .. self:path("logs")
-  local lines = output.lines(self.name, what, self.machine:read(command).stdout)
+  local lines = output.lines(self.name, what, self:read_logs(ERRORS, since))
   if lines[#lines] ~= "end" then output.unknown(self.name, what, lines[#lines]) end
   return #lines > 1 and table.concat(lines, "\n", 1, #lines - 1) or nil
 end

@@ -20,10 +20,10 @@ function M.member(node, port, guard)
   local name = ("%s (%s:%d)"):format(args.host, args.address, args.port)
   return {
     node = node, guard = guard,
-    out = { answer = "out", hook = "hotdb.balancer.drain", args = args,
+    out = { host = node.name, answer = "out", hook = "hotdb.balancer.drain", args = args,
       text = ("Have the load balancer send no new connections to %s, and wait until the clients' sessions there have "
         .. "ended or no longer decrease."):format(name) },
-    back = { answer = "back", hook = "hotdb.balancer.restore", args = args,
+    back = { host = node.name, answer = "back", hook = "hotdb.balancer.restore", args = args,
       text = ("Have the load balancer send connections to %s again."):format(name) },
   }
 end

@@ -12,21 +12,18 @@ local unfinished_sql = require "hotdb.lib.sql.unfinished"
 
 local M = {}
 
--- Return your own command here, such as { "mysqldump", "--single-transaction", "--databases", database }. It runs as
--- root on the program's host, and must print the dump. `server`: the one in use, as "HOST:PORT".
----@param database any
----@param server any
----@return string[]?
-local function own_mysqldump(database, server) return nil end -- luacheck: no unused args
-
 -- Writes the dump to `path` on the program's host, for the backup and before a restore.
 ---@param target table
 ---@param path string
 ---@param is_backup boolean?
 ---@return any
 local function mysqldump(target, path, is_backup)
-  local own = own_mysqldump(target.database, target.name)
-  if own then
+  -- A resume does not validate the settings, which may have been edited.
+  local problem = commands.dump_problem()
+  if problem then error(problem, 0) end
+  local host, port = target.name:match("^(.*):(%d+)$")
+  local own = library:command("commands.dump", { DATABASE = target.database, HOST = host, PORT = port })
+  if own[1] then
     target.db.program.machine:run({ "sh", "-euc", 'umask 022; "$@" >"$0.new"; mv "$0.new" "$0"', path, unpack(own) },
       { repeatable = true, timeout = "1h" })
     -- Nothing has checked this dump yet, and the rollback depends on it.
@@ -36,9 +33,7 @@ local function mysqldump(target, path, is_backup)
     end
     return {}
   end
-  -- A resume does not validate the settings, which may have been edited.
-  local problem, arguments = commands.dump_problem(), library:command "commands.dump_options"
-  if problem then error(problem, 0) end
+  local arguments = library:command "commands.dump_options"
   return mysql.dump(target.db.servers[target.name], path,
     sql_attempts.client_options(arguments[1] and { arguments = arguments }))
 end
@@ -61,7 +56,7 @@ function M.back_up(ctx, target, program, from)
     return { tables = target.db:tables(target.name), fingerprint = target.db:fingerprint(target.name) }
   end)
   local step = ctx:section("1.1.2", {
-    deviation = "mysqldump logs in over TCP, and uses utf8mb4. It has no --master-data, so that a restore replicates.",
+    deviation = "mysqldump logs in over TCP. It has no --master-data, so that a restore replicates.",
   }, function()
     -- A rollback needs its value.
     return ctx:step("back up " .. target.database, {
@@ -171,7 +166,7 @@ function M.await_others(ctx, target)
   if #target.db.names == 1 then return end
   ctx:wait("the config databases are level", function()
     return target.db:has_tables(target.db:fingerprint(target.name))
-  end, { title = "the config databases are in sync", timeout = site.times.config_db_level })
+  end, { host = false, title = "the config databases are in sync", timeout = site.times.config_db_level })
 end
 
 --- All of that for an upgrade of nodes. `options.keep`: nodes run meanwhile, so a rollback does not restore it.

@@ -31,6 +31,7 @@ function M.set_aside(ctx, program, settings, options)
   local machine, package, folder = program.machine, settings.package, program.folder
   local old = program:old_folder(settings.from)
   ctx:step(("copy the package to %s"):format(program.name), {
+    host = program.name, subject = uploaded(package),
     title = "upload " .. package.name,
     run = function()
       package_file.require_same(package)
@@ -44,6 +45,7 @@ function M.set_aside(ctx, program, settings, options)
     timeout = "1h",
   })
   ctx:step(("move the old folder of the %s on %s aside"):format(program.title, program.name), {
+    host = program.name, subject = folder,
     title = ("rename %s to %s"):format(folder, old:match("[^/]*$")),
     trust_done = true,
     done = function()
@@ -77,6 +79,7 @@ local PUT_AWAY = 'rm -rf "$1.new"; [ ! -e "$1" ] || { rm -rf "$1_failed"; mv -T 
 function M.unpack(ctx, program, settings, options)
   local machine, package, folder = program.machine, settings.package, program.folder
   ctx:step(("unpack the new version of the %s on %s"):format(program.title, program.name), {
+    host = program.name, subject = folder,
     title = "unpack the new version into " .. folder,
     trust_done = true,
     done = function()
@@ -119,6 +122,7 @@ local function carry(ctx, program, settings, old, options)
   local copied = { "settings", unpack(kept) }
   for _, file in ipairs(settings.licence or {}) do copied[#copied + 1] = "the licence " .. file:match("[^/]*$") end
   ctx:step(("carry the settings of the %s on %s over"):format(program.title, program.name), {
+    host = program.name, subject = program.folder,
     title = "copy into the new version: " .. table.concat(copied, ", "),
     run = function()
       local texts = new_folder.results(program, settings, settings.texts())
@@ -170,7 +174,7 @@ local function carry_by_hand(ctx, program, settings, old)
   ctx:manual(("edit the settings of the %s on %s"):format(program.title, program.name), {
     text = ("On %s, copy these settings from the files in %s to those in %s. Do not start the %s.\n%s"):format(
       program.name, old, program.folder, program.title, table.concat(lines, "\n")),
-    hook = "hotdb.settings.edit",
+    host = program.name, hook = "hotdb.settings.edit",
     args = { host = program.name, program = program.kind, old_folder = old, folder = program.folder, settings = items },
   })
 end
@@ -187,6 +191,7 @@ if command -v selinuxenabled >/dev/null && selinuxenabled; then restorecon -R "$
 ---@param options table?
 local function set_owner(ctx, program, options)
   ctx:step(("set the owner of the new folder of the %s on %s"):format(program.title, program.name), {
+    host = program.name, subject = program.folder,
     title = ("set the owner of %s to %s"):format(program.folder, site.owner.user),
     run = function()
       program.machine:run({ "sh", "-euc", SET_OWNER, "sh", program.folder, site.owner.user .. ":" .. site.owner.group },
@@ -207,6 +212,7 @@ end
 local function keep_files(ctx, program, settings, old, options)
   if #site.keep == 0 then return end
   local step = ctx:step(("copy the site's files of the %s on %s"):format(program.title, program.name), {
+    host = program.name, subject = program.folder,
     title = "copy the site's files into the new version: " .. table.concat(site.keep, ", "),
     run = function()
       local files = site_files.kept(site_files.find(program, settings))

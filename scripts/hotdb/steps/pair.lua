@@ -24,13 +24,14 @@ function M.configuration_check() return not site_hooks.find(CHECK_HOOK) and CHEC
 
 --- Checks that the primary's configuration is right, and has it loaded again. Refused by the node if it is wrong.
 function M.reload_config(ctx, world)
+  local host = world.primary.name
   if not M.configuration_check() then
-    ctx:manual("configuration check", { text = CHECK, hook = CHECK_HOOK, args = { host = world.primary.name } })
+    ctx:manual("configuration check", { host = host, text = CHECK, hook = CHECK_HOOK, args = { host = host } })
   end
-  ctx:step("check and reload the configuration of " .. world.primary.name, {
-    title = "check and reload the configuration",
+  ctx:step("check and reload the configuration of " .. host, {
+    host = host, title = "check and reload the configuration",
     run = function()
-      local db = world.primary:manager(world.ports[world.primary.name].manager).db
+      local db = world.primary:manager(world.ports[host].manager).db
       db:execute(library:command "commands.reload", nil, { timeout = site.times.reload, repeatable = true })
     end,
     timeout = site.times.reload,
@@ -89,12 +90,12 @@ end
 function M.await_service(ctx, pair, node, address, port)
   ctx:wait(("clients reach %s at %s"):format(node.name, address), function()
     local serves, seen = pair:serves(node, address, port)
-    if not serves and not ctx.planning and start_failure.has_ended(node) then
+    if not serves and not ctx.planning and #node:processes() == 0 then
       ctx:fail(("the %s on %s has ended instead of serving; its logs are in %s. Remove the cause, start the node, and "
         .. "resume"):format(node.title, node.name, node:path("logs")), start_failure.reason(node))
     end
     return serves, seen
-  end, { timeout = time_to_serve(), recheck = false })
+  end, { host = node.name, timeout = time_to_serve(), recheck = false })
 end
 
 --- Waits until the pair has no problem and could switch. `known`: problems that it had before, which do not count.
@@ -109,7 +110,7 @@ function M.await_well(ctx, pair, primary, ports, known)
     end)
     return #problems == 0, #problems == 0 and primary.name .. " serves, and " .. pair:partner(primary).name
       .. " can take over" or table.concat(problems, "; ")
-  end, { title = "the pair is healthy", timeout = site.times.switch })
+  end, { host = primary.name, title = "the pair is healthy", timeout = site.times.switch })
 end
 
 local HA_STATE, HA_NODE_HOST = { "system", "property[name=haState]" }, { "system", "property[name=haNodeHost]" }
@@ -117,6 +118,7 @@ local HA_STATE, HA_NODE_HOST = { "system", "property[name=haState]" }, { "system
 local function set_server_xml(ctx, node, role, partner_address, settings)
   local path = node:path("conf/server.xml")
   ctx:step(("server.xml of %s has the role %s"):format(node.name, role), {
+    host = node.name, subject = path,
     title = ("set the role %s in server.xml"):format(role),
     trust_done = true,
     done = function()
@@ -141,6 +143,7 @@ end
 local function set_keepalived_conf(ctx, pair, node, role)
   local keepalived = pair:keepalived(node)
   ctx:step(("keepalived.conf of %s has the role %s"):format(node.name, role), {
+    host = node.name, subject = site.keepalived_conf,
     title = ("set the role %s in keepalived.conf"):format(role),
     trust_done = true,
     done = function()

@@ -52,6 +52,7 @@ end
 local function try_environment(ctx, one, goal)
   if environment.summary(one.environment) == "" then return false end
   return ctx:step(("try the environment of the %s on %s"):format(one.title, one.name), {
+    host = one.name,
     title = "try the environment of the start: " .. environment.summary(one.environment),
     run = function()
       local command, variables = environment.apply(one.environment, { "true" })
@@ -83,14 +84,8 @@ local function start_now(ctx, one, goal)
   if not way_back.runs(one) then
     M.control(one, "start", { arguments = goal.arguments, user = goal.user, repeatable = true })
   end
-  ops.wait_until(start_failure.watch(ctx, one, with_new_logs, probes.serves),
+  ops.wait_until(start_failure.watch(ctx, one, with_new_logs),
     { timeout = site.times[one.about.start], what = ("the %s on %s"):format(one.title, one.name) })
-end
-
---- The `run` of a step that starts a program, and whose `may_continue` returns true. `s`: the step's state.
-function M.send_start(one, goal, s, plain)
-  if s.in_doubt and start_failure.has_left_process(one) then return end
-  M.control(one, "start", { arguments = goal.arguments, user = goal.user, plain = plain })
 end
 
 --- Starts a program and waits until it serves as `goal` says (see `probes.serves`). Further fields of `goal`:
@@ -111,9 +106,11 @@ function M.start(ctx, one, goal)
     host = one.name, subject = one.title,
     title = "start the " .. one.title,
     trust_done = true,
-    done = start_failure.watch(ctx, one, goal, probes.serves, function() return is_undone end,
-      function() return way_back.advice_of(one, goal) end),
-    run = function(s) M.send_start(one, goal, s, plain) end,
+    done = start_failure.watch(ctx, one, goal, function() return is_undone end),
+    run = function(s)
+      if s.in_doubt and start_failure.has_left_process(one) then return end
+      M.control(one, "start", { arguments = goal.arguments, user = goal.user, plain = plain })
+    end,
     may_continue = function() return true end,
     undo_title = goal.undo_title or "stop the " .. one.title,
     undo = way_back.undo(one, goal, function()

@@ -47,7 +47,7 @@ local function await_address(ctx, pair)
   ctx:wait("one host has the virtual address again", function()
     local holder, failure = ops.try(function() return pair:holder() end, { "keepalived.*" })
     return holder ~= nil, holder and holder.name or failure and failure.message or "no host has it"
-  end, { timeout = site.times.switch })
+  end, { host = false, timeout = site.times.switch })
 end
 
 -- Returns a boolean and what was seen.
@@ -99,7 +99,7 @@ end
 --- whether the center had the new version before this run.
 function M.upgrade(ctx, upgrade, world)
   ctx:wait("the recovery room has the tables of the center", function() return room_checks.has_tables(world) end,
-    { timeout = site.times.config_db_level })
+    { host = false, timeout = site.times.config_db_level })
   local off = switched_off.names(upgrade.pending, upgrade.before)
   node_upgrade.confirm(ctx, upgrade,
     "nothing: this room serves no clients. Until it has the new version, it may not be "

@@ -9,7 +9,6 @@ local probes = require "hotdb.lib.program.probes"
 local program_steps = require "hotdb.steps.program"
 local resumes = require "hotdb.lib.resumes"
 local site = require "hotdb.site"
-local start_failure = require "hotdb.lib.program.start_failure"
 
 local M = {}
 
@@ -25,7 +24,7 @@ local function await_switch(ctx, pair, to, world)
       ctx:fail(to.name .. " has the virtual address, but does not serve clients", seen)
     end
     return serves, seen
-  end, { timeout = site.times.switch, recheck = false })
+  end, { host = to.name, timeout = site.times.switch, recheck = false })
 end
 
 -- Opens the service port where the address is and the command of keepalived has failed. Nobody is asked, because nobody
@@ -38,7 +37,7 @@ local function first_aid(ctx, pair, to, world)
       return has, has and world.address or "it has moved again"
     end, function()
       ctx:step("open the service port of " .. to.name, {
-        trust_done = true,
+        host = to.name, trust_done = true,
         done = function() return pair:serves(to, world.address, world.ports[to.name].service) end,
         run = function()
           local db = to:manager(world.ports[to.name].manager).db
@@ -67,21 +66,15 @@ local function go_back(ctx, pair, from, goal, world)
   ctx:try("take the address away", function() pair_steps.stop_keepalived(ctx, pair, to, keep) end, DOWN)
   ctx:try("close the port", function()
     ctx:step(to.name .. " serves no clients", {
-      trust_done = true,
+      host = to.name, trust_done = true,
       done = is_closed,
       run = function() program_steps.control(to, "stop", { repeatable = true }) end,
       timeout = site.times.node_stop,
     })
   end, DOWN)
   ctx:guard(to.name .. " serves no clients", is_closed, function()
-    ctx:step(("start the compute node on %s again"):format(from.name), {
-      host = from.name, subject = from.title,
-      trust_done = true,
-      done = start_failure.watch(ctx, from, goal, probes.serves),
-      run = function(s) program_steps.send_start(from, goal, s) end,
-      may_continue = function() return true end,
-      timeout = site.times.node_start,
-    })
+    local name = ("start the compute node on %s again"):format(from.name)
+    program_steps.start(ctx, from, ops.table.merge(goal, { step = name, keep = true }))
   end)
   pair_steps.await_service(ctx, pair, from, world.address, world.ports[from.name].service)
   local _, failure = ctx:try("backup", function()
@@ -92,7 +85,7 @@ local function go_back(ctx, pair, from, goal, world)
     ctx:wait("the checks of keepalived pass on " .. from.name, function()
       pair:keepalived(from):wait_scripts_passing { timeout = site.times.switch }
       return true
-    end, { timeout = site.times.switch, recheck = false })
+    end, { host = from.name, timeout = site.times.switch, recheck = false })
     pair_steps.start_keepalived(ctx, pair, to, keep)
   end, DOWN)
   return failure and ("the pair has no failover (%s); abandon this run, and use hotdb.pair.rebuild")
@@ -113,6 +106,7 @@ function M.switch(ctx, pair, from, goal, ports, way_on, confirm)
   resumes.until_success(ctx, function()
     confirm()
     local world = { ports = ports, address = ctx:fact("address", function() return pair:address() end) }
+    ctx:offer_rollback_if(function() return (pair:serves(from, world.address, ports[from.name].service)) end)
     ctx:section("2.4.5.1", function()
       ctx:guard(to.name .. " can take over", function() return pair_checks.can_take_over(pair, from, ports) end,
         function() program_steps.stop(ctx, from, goal) end)

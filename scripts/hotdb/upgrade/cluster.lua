@@ -20,7 +20,12 @@ local param = procedure.param
 local SERVING = probes.SERVING
 -- A node opens its service port when it knows a majority and a primary, so the first ones of a start have none.
 local STARTED = probes.STARTED
-local ELECTION = { timeout = site.times.election, recheck = false }
+
+-- `host`: the node that has to join; false: all of them.
+local function await_members(ctx, name, upgrade, host)
+  ctx:wait(name, function() return cluster.are_complete(upgrade) end,
+    { host = host, timeout = site.times.election, recheck = false })
+end
 
 local function upgrade_together(ctx, upgrade, primary)
   local last = ops.list.filter(upgrade.nodes, function(node) return node.name == primary end)[1]
@@ -45,7 +50,7 @@ local function upgrade_together(ctx, upgrade, primary)
           program_steps.start(ctx, node, goal)
         end)
       end)
-      ctx:wait("all nodes are members again", function() return cluster.are_complete(upgrade) end, ELECTION)
+      await_members(ctx, "all nodes are members again", upgrade, false)
       for _, node in ipairs(upgrade.nodes) do node_upgrade.require_licence(ctx, upgrade, node) end
     end)
   end)
@@ -70,7 +75,7 @@ local function await_election(ctx, upgrade, node, member)
     ctx:wait("the others have a primary", function()
       local agree, seen, primary = cluster.agree(cluster.look(others, upgrade.before), leaving)
       return agree and primary ~= node.name, seen
-    end, { timeout = site.times.election })
+    end, { host = node.name, timeout = site.times.election })
   end, { "procedure.goal" })
   if not failure then return end
   local goal = node_upgrade.goal_before(upgrade, node, SERVING)
@@ -96,7 +101,7 @@ local function upgrade_member(ctx, upgrade, node)
   if failure then return failure end
   folder_steps.replace_node(ctx, upgrade, node)
   config_checks.while_level(ctx, upgrade.config, function() program_steps.start(ctx, node, after) end)
-  ctx:wait("it is a member again", function() return cluster.are_complete(upgrade) end, ELECTION)
+  await_members(ctx, "it is a member again", upgrade, node.name)
   node_upgrade.require_licence(ctx, upgrade, node)
   balancer.restore(ctx, member)
 end

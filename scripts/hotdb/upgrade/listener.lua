@@ -31,7 +31,7 @@ local function upgrade_one(ctx, upgrade, program, nodes, goal)
     program_steps.start(ctx, program, after)
     ctx:wait("the compute nodes are connected again", function()
       return listeners.is_connected(program, nodes, port, connected)
-    end, { timeout = site.times.listener_connected })
+    end, { host = program.name, timeout = site.times.listener_connected })
   end)
 end
 

@@ -63,8 +63,10 @@ end
 
 -- People use the new version from now on.
 local function end_way_back(ctx, platform, upgrade)
+  local function is_open() return #platform:processes() == 0 or installed.is(platform, upgrade.package) == false end
+  ctx:offer_rollback_if(is_open)
   way_back.protect(platform, function()
-    if #platform:processes() == 0 or installed.is(platform, upgrade.package) == false then return end
+    if is_open() then return end
     ctx:refuse(("the management platform on %s is running version %s, and the backup of its database lacks the later "
       .. "changes, so nothing is rolled back. To keep the new version, abandon this run. To return to the old version "
       .. "anyway, stop the platform, then roll back again"):format(platform.name, upgrade.to))

@@ -54,9 +54,10 @@ local function run(ctx, p)
   end
   ctx:section("2.7.1", function() upgrade_center(ctx, world, p) end)
   -- The recovery room is undone first. A refusal only at the center would leave a run that cannot go forward any more.
-  room_checks.end_way_back(ctx, world.keeps_center and world.center or world.nodes, world, package, #p.sql > 0,
-    "The recovery room may not be able to take over. Fix the cause of that room's failure, then resume without "
-    .. "--rollback")
+  if not world.keeps_center then
+    room_checks.end_way_back(ctx, world.nodes, world, package, #p.sql > 0, "The recovery room may not be able to take "
+      .. "over. Fix the cause of that room's failure, then resume without --rollback")
+  end
   local off = switched_off.names(world.recovery, world.before)
   local note = off and "; these are switched off: " .. off or ""
   if #upgrade.pending == 0 then

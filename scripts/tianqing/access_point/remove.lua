@@ -18,7 +18,7 @@ end
 
 local function delete_container(ctx, one, name)
   ctx:step("delete the container " .. name, {
-    subject = name,
+    host = one.name, subject = name,
     impact = "the clients of this access point have no service",
     irreversible = "the containers of the access point are deleted",
     trust_done = true,
@@ -34,7 +34,7 @@ end
 
 local function delete_folder(ctx, one, folder)
   ctx:step("delete the folder " .. folder, {
-    subject = folder,
+    host = one.name, subject = folder,
     trust_done = true,
     done = function()
       local there = one:exists(folder)
@@ -51,6 +51,7 @@ local function restart_docker(ctx, one)
   end
   local before = ctx:fact("start of Docker", started)
   ctx:step("restart Docker", {
+    host = one.name, subject = "docker",
     impact = "Docker restarts, which may stop other containers",
     trust_done = true,
     done = function()
@@ -84,7 +85,7 @@ local function run(ctx, p)
   ctx:manual("remove it", {
     text = ("The access point on %s is removed permanently: the containers %s, and %s with all that is in it. Type the "
       .. "name of the host if that is right."):format(one.name, table.concat(found.names, ", "), found.folder),
-    answer = one.name,
+    host = one.name, answer = one.name,
   })
   ctx:section("7.1", { deviation = "Containers are deleted by name, and their mounts name the folder." }, function()
     ctx:point_of_no_return("removal", "the containers and their data are deleted. Resume the run, or abandon it")

@@ -186,7 +186,7 @@ local function confirmed_md5(ctx, world, script)
   ctx:manual("MD5 " .. seen, {
     text = ("%s has the MD5 %s, and --fixsvc-md5 is not given. Compare it with the vendor's page. If they differ, "
       .. "replace the file and resume without an answer."):format(script, seen),
-    answer = "the same", recheck = false,
+    host = world.first.name, answer = "the same", recheck = false,
   })
   return seen
 end

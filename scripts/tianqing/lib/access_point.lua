@@ -63,7 +63,7 @@ function M.ask_for_cdn(ctx, world, path)
   ctx:manual("darwincdn", {
     text = ("No darwincdn was found in the section web of %s on %s. Find it there, and set it to %s."):format(path,
       world.first.name, CDN),
-    answer = "checked", recheck = false,
+    host = world.first.name, answer = "checked", recheck = false,
   })
 end
 

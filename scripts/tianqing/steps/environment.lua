@@ -90,7 +90,7 @@ end
 
 local function delete(ctx, world, kind)
   ctx:step(("delete the %s of the old sabre"):format(kind), {
-    subject = name_of(kind),
+    host = world.first.name, subject = name_of(kind),
     title = ("save and delete the %s of the old sabre"):format(kind),
     undo_title = ("recreate the %s of the old sabre"):format(kind),
     trust_done = true,

@@ -2,6 +2,7 @@
 local native = ...
 
 local file = native.internal("site/file")
+local text = native.internal("front/text")
 
 --- Whether a `replace` certainly has steps without an undo, and never calls the original.
 ---@param replace function
@@ -19,9 +20,9 @@ end
 
 ---@param match site.StepMatch
 return function(match)
-  local hooks = match.hooks
-  for _, step in ipairs(match.steps) do
-    local traits = match.traits[step]
-    if traits.has_undo and hooks.replace and lacks_undo(hooks.replace) then file.warn_of_lost_undo(step) end
+  if not match.hooks.replace or not lacks_undo(match.hooks.replace) then return end
+  for _, pattern in ipairs(match.patterns) do
+    local has_undo = text.any(match.steps[pattern] or {}, function(step) return step.has_undo end)
+    if has_undo then file.warn_of_lost_undo(pattern) end
   end
 end

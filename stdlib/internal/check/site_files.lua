@@ -21,10 +21,9 @@ local function check(copies)
   validation.settings()
   validation.warn_of_missing_files(site)
   for _, match in ipairs(validation.step_keys(site)) do
-    local matched = native.internal("front/text").append({ unpack(match.sections) }, match.steps)
     native.write(native.printable(("%s: %q %s"):format(match.procedure, match.key,
-      matched[1] and "matches" or "is checked only by a plan")) .. "\n")
-    for _, step in ipairs(matched) do native.write("  " .. native.printable(step) .. "\n") end
+      match.patterns[1] and "matches" or "is checked only by a plan")) .. "\n")
+    for _, step in ipairs(match.patterns) do native.write("  " .. native.printable(step) .. "\n") end
     native.internal("check/hook_traps")(match)
   end
   for _, loaded in pairs(settings.loaded) do

@@ -23,6 +23,7 @@ return function(module, method)
     { "done", "function", "checks the result; returns a boolean and the observed state" },
     { "hook", "string", "name of a function that replaces the person: `hooks[...]` of site.lua" },
     { "args", "any", "the arguments of the hook" },
+    { "host", "string|boolean", "the name of the host that it concerns, for step hooks; false: it has none" },
     { "timeout", "duration", "how long to wait for `done` after the answer", default = "60s" },
     { "every", "duration", "pause between two checks", default = "1s" },
   })

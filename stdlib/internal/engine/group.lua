@@ -281,7 +281,7 @@ function group.call(name, given)
   if run.definition.makes_changes and not run.resuming then native.internal("engine/host_names")(definition, p) end
   reach_hosts(definitions.targets(definition, p, true))
   local scope = { uses = definition.uses, procedure = name, forbid_skips = definition.forbid_skips,
-    default_timeout = definition.command_timeout }
+    default_timeout = definition.command_timeout, targets = definitions.targets(definition, p) }
   local function after_call(...)
     if hook_errors.has_caught() then hook_errors.raise(frames.path(name)) end
     return ...

@@ -15,6 +15,7 @@ local text = native.internal("front/text")
 ---@field run function?
 ---@field undo function?
 ---@field always boolean?
+---@field key string?  added by hook_keys.of_step
 
 local hook_actions = {}
 

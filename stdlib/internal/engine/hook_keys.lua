@@ -58,10 +58,12 @@ end
 ---@param name string
 ---@param key string  of the step in the journal
 ---@param is_tentative boolean?  as for `find`
----@return procedure.HookEntry[]
+---@return procedure.HookEntry[]  each with its `key`
 function hook_keys.of_step(name, key, is_tentative)
   local function matches(pattern) return names.matches(pattern, name) or names.matches(pattern, key) end
-  return text.map(find(matches, is_tentative), function(one) return one.hooks end)
+  return text.map(find(matches, is_tentative), function(one)
+    return setmetatable({ key = one.key }, { __index = one.hooks })
+  end)
 end
 
 --- A key such as "*" means only steps.
@@ -96,7 +98,8 @@ local function report_unmatched(of_shards)
     for _, key in ipairs(names.sorted(file.in_use.steps[entry])) do
       local message = ("%s: %q matched no step of %s in this %s"):format(file.path, key, entry, run.mode)
       local is_unmatched = not matched[entry][key]
-      if is_unmatched and run.mode == "run" and native.internal("site/validation").is_unconfirmed(entry, key) then
+      if is_unmatched and run.mode == "run"
+        and native.internal("site/hook_validation").is_unconfirmed(entry, key, run.definition.name) then
         run.add_finding("procedure.found", message .. ", so its hooks have not run. Give the key the name of a step"
           .. file.hint_for(key))
       elseif is_unmatched then

@@ -9,6 +9,7 @@ local frames = native.internal("process/frame")
 local hook_actions = native.internal("engine/hook_actions")
 local hook_errors = native.internal("engine/hook_errors")
 local hook_keys = native.internal("engine/hook_keys")
+local late_hooks = native.internal("engine/late_hooks")
 local names = native.internal("names")
 local no_return = native.internal("engine/no_return")
 local notes = native.internal("journal/notes")
@@ -29,6 +30,8 @@ local text = native.internal("front/text")
 ---@field is_idle boolean?  this process has found its goal reached
 
 local step_hooks = {}
+
+local KINDS = { "before", "replace", "after" }
 
 ---@param step procedure.HookedStep
 ---@return boolean reached, any seen, any value
@@ -61,19 +64,31 @@ local function keep_reached(step, seen, value)
   step.options = options
 end
 
+--- The operator has to accept that hooks which the site has added since do not run for this step.
+---@param step procedure.HookedStep
+---@param kind string
+local function confirm_skip(step, kind)
+  for _, entry in ipairs(run.mode == "run" and run.resuming and step.hooks[kind] or {}) do
+    if late_hooks.is_added(entry.key, kind) then
+      late_hooks.ask(entry.key, kind, ('the step "%s"'):format(step.path), false)
+    end
+  end
+end
+
 ---@param step procedure.HookedStep
 ---@return boolean
 local function has_work(step)
   local decision = notes.hooks_apply(step.path)
   if decision:read() then return true end
-  local record = native.step_state(step.path)
-  if run.mode ~= "run" or record and record.settled or native.answer(step.path) then return false end
-  if record and record.changed then
-    native.warn(("the step %q made changes before %s had a hook for it, so it continues without the hook")
-      :format(step.path, file.path))
+  if run.mode ~= "run" then return false end
+  local record, is_replay = native.step_state(step.path), frames.replaying_for_cleanup()
+  local is_changed, is_answered = record and record.changed, native.answer(step.path)
+  if is_answered or record and record.settled or is_changed and is_replay then
+    for _, kind in ipairs((is_changed or is_answered or step.is_check) and KINDS or {}) do confirm_skip(step, kind) end
     return false
   end
-  local is_replay = frames.replaying_for_cleanup()
+  -- It is too late for all hooks but `after`.
+  if is_changed then return decision:record_value(true) end
   if is_replay and not (record and record.reopened and not record.given_up) then return false end
   if run.resume_plan and not is_replay then return has_planned_work(step) end
   if step.is_check and not is_replay then return decision:record_value(true) end
@@ -103,15 +118,16 @@ end
 ---@param step procedure.HookedStep
 local function drop_late_hooks(step)
   local record = native.step_state(step.path) or {}
-  local is_late = run.mode ~= "run" or record.settled or record.changed or native.answer(step.path)
+  local has_ended = run.mode ~= "run" or record.settled or native.answer(step.path)
     or native.group_ended(frames.path(group_name(step, "replace", 1)))
-  for _, kind in ipairs { "before", "replace", "after" } do
+  for _, kind in ipairs(KINDS) do
     local fact = notes.has_hook(step.path, kind)
     if step.hooks[kind][1] and not fact:read() then
-      if is_late then step.hooks[kind] = {} else fact:record_value(true) end
-      if is_late and run.mode == "run" then
-        native.warn(("the step %q ran before %s had `%s` for it, so that hook is skipped")
-          :format(step.path, file.path, kind))
+      if has_ended or record.changed and kind ~= "after" then
+        confirm_skip(step, kind)
+        step.hooks[kind] = {}
+      else
+        fact:record_value(true)
       end
     end
   end
@@ -142,18 +158,20 @@ local function is_past(step, kind, path)
   return native.answer(step.path) ~= nil or native.group_ended(instead) or native.has_steps_within(instead)
 end
 
---- The host in the step's options; else that of the item around it, or the only target of the run's own procedure, or
---- the only target in the step's name.
+--- The host in the step's options. Else that of the innermost loop item or procedure that has one, or the only target
+--- in the step's name. Without one it is false, because nil would select a default, such as the server on 127.0.0.1.
 ---@param name string
 ---@param options table
----@return string?
+---@return string|false
 local function host_of(name, options)
-  local frame, targets = frames.current(), names.sorted(run.targets)
-  if options.host or options.is_ready_step then return options.host end
-  if frame.item_host then return frame.item_host end
-  if frame.procedure == run.definition.name and #targets == 1 then return targets[1] end
+  if options.host ~= nil or options.is_ready_step then return options.host or false end
+  local frame = frames.current()
+  local owner = frame
+  while not owner.is_procedure do owner = owner.parent end
+  local targets = owner.targets or names.sorted(run.targets)
+  if #targets == 1 and frame.item_host == owner.item_host then return targets[1] end
   local named = text.unique(text.map(text.words(name), function(word) return run.targets[word] and word end))
-  return not named[2] and named[1] or nil
+  return frame.item_host or not named[2] and named[1] or false
 end
 
 --- The second argument of a hook.
@@ -282,7 +300,7 @@ function step_hooks.around(name, options, original)
   local key = options.key or name
   local entries = not native.step_path() and not native.is_read_only() and hook_keys.of_step(name, key) or {}
   local hooks = {}
-  for _, kind in ipairs { "before", "replace", "after" } do
+  for _, kind in ipairs(KINDS) do
     hooks[kind] = text.map(entries, function(entry) return entry[kind] and entry end)
   end
   local try = native.internal("engine/try")

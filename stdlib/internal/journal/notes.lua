@@ -75,7 +75,7 @@ notes.finished_late = mark "finished late: <step>"
 notes.began_after_skip = fact "began after a skip: <step>"
 --- The hooks of the site apply to the step.
 notes.hooks_apply = fact "<step>/site hooks apply"
---- The step has had a hook of this kind when it began. section_hooks.lua also keeps it for its keys and its groups.
+--- The step has had a hook of this kind when it began. The keys of site.lua and the groups of sections have it too.
 notes.has_hook = fact "<step>/site hook <kind>"
 --- A list of { path, message }: the errors of hooks that a ctx:try has caught.
 notes.hook_errors = fact "errors of hooks in <try>"
@@ -196,6 +196,8 @@ notes.undo_order = fact "undo order of <step>"
 notes.needs_no_undo = mark "needs no undo: <step>"
 --- A list of { what, reason, step }: what the undo has left as it is.
 notes.not_restored = fact "not restored: <step>"
+--- `is_offered`: false if the conditions of ctx:offer_rollback_if do not hold, or are not checked.
+notes.rollback_offer = mark "offer of a rollback"
 --- The operator has skipped undos.
 notes.undos_skipped = fact "undos were skipped"
 --- The rollback has begun with that decision, so its later processes keep to it.

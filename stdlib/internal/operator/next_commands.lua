@@ -88,6 +88,22 @@ local function with_last_answer(run)
   end)
 end
 
+--- True if the procedure has said that its undos may refuse now (engine/rollback_offer.lua).
+---@param run history.Run
+---@return boolean
+function next_commands.withholds_rollback(run)
+  return not run.is_bound_to_rollback and (notes.rollback_offer():last_in(run) or {}).is_offered == false
+end
+
+---@param commands history.Command[]
+---@return history.Command[]
+local function without_rollback(commands)
+  return text.map(commands, function(one)
+    if command.has(one, "--rollback") then return nil end
+    return one.action == "resume" and meant(one, "to", "continue") or one
+  end)
+end
+
 --- The commands for programs, too. After a rollback that has listed its obstacles, the answers come first.
 ---@param run history.Run
 ---@param failure table?  default: that of the last process
@@ -95,7 +111,9 @@ end
 function next_commands.of(run, failure)
   local detail = detail_of(failure or last_failure(run))
   if run.rolled_back or run.abandoned then return run.commands end
-  if not detail.obstacles then return with_last_answer(run) end
+  if not detail.obstacles then
+    return next_commands.withholds_rollback(run) and without_rollback(run.commands) or with_last_answer(run)
+  end
   local rollback, commands = command.rollback(run.id), {}
   rollback = detail.later_runs and command.with(rollback, IGNORE, true) or with_options_again(run, rollback)
   for _, answer in ipairs(OBSTACLE_ANSWERS) do

@@ -326,7 +326,7 @@ function frames.within(segment, body, scope, ...)
     uses = scope.uses or parent.uses, in_batch = scope.in_batch or parent.in_batch, hook = scope.hook,
     is_past = scope.hook and scope.hook.is_past or parent.is_past, forbid_skips = scope.forbid_skips
     or parent.forbid_skips, item = parent.item or scope.item, item_host = scope.item_host or parent.item_host,
-    is_left_out = parent.is_left_out, block = scope.block or parent.block }
+    is_left_out = parent.is_left_out, block = scope.block or parent.block, targets = scope.targets }
   -- A called procedure and a hook have their own default.
   frame.default_timeout = ((scope.procedure or scope.hook) and scope or parent).default_timeout
   native.begin_group(path)

@@ -6,14 +6,6 @@ local names = native.internal("names")
 local registry = native.internal("library/registry")
 local text = native.internal("front/text")
 
----@class site.StepMatch
----@field procedure string
----@field key string
----@field hooks procedure.HookEntry
----@field steps string[]  the patterns that the key matches
----@field sections string[]  the same for sections
----@field traits table<string, site.StepTraits>  by pattern
-
 local validation = {}
 
 --- Raises for a name that is neither a procedure nor a file.
@@ -73,122 +65,16 @@ function validation.warn_of_missing_files(site, procedure)
   end
 end
 
----@param key string
----@param patterns string[]
----@return string[]
-local function matching(key, patterns)
-  return text.map(patterns, function(one) return (names.matches(key, one) or names.matches(one, key)) and one end)
-end
-
---- The keys of a procedure in `steps`, without its functions `begin` and `end`, which always match.
----@param keys table
----@return string[]
-local function keys_to_match(keys)
-  return text.map(names.sorted(keys), function(key) return type(keys[key]) == "table" and key end)
-end
-
---- The sections that a key matches. Raises if its hooks do not suit them.
----@param key string
----@param hooks procedure.HookEntry
----@param search site.StepSearch
----@return string[]
-local function sections_for(key, hooks, search)
-  local sections = file.is_section_key(key) and matching(key, text.unique(search.sections)) or {}
-  if sections[1] then file.check_section_hooks(key, hooks) end
-  return sections
-end
-
---- The end of the message about a key that matches nothing.
----@param key string
----@param search site.StepSearch
----@return string
-local function suggestion(key, search)
-  if file.hint_for(key) ~= "" then return file.hint_for(key) end
-  if not file.is_section_key(key) or not search.sections[1] then return native.nearest(key, search.patterns) end
-  return '; it has "' .. table.concat(text.unique(search.sections), '", "') .. '"'
-end
-
---- Raises for a key that matches no step of its shipped procedure.
+--- Checks the hooks of all procedures, for `opshost check`.
 ---@param site table
 ---@return site.StepMatch[]
 function validation.step_keys(site)
   local found = {}
-  for _, procedure in ipairs(names.sorted(site.steps)) do
-    check_procedure(procedure)
-    local patterns, unreadable, traits, search = native.internal("site/step_names")(procedure)
-    for _, key in ipairs(keys_to_match(site.steps[procedure])) do
-      local hooks = site.steps[procedure][key]
-      local steps, sections = matching(key, patterns), sections_for(key, hooks, search)
-      if not steps[1] and not sections[1] and not unreadable[1] and registry.original(procedure) then
-        file.fail("%q matches no step of %s (`opshost scripts runbook %s` lists them)%s", key, procedure, procedure,
-          suggestion(key, search))
-      end
-      for _, step in ipairs((hooks.run or hooks.undo) and steps or {}) do
-        if traits[step].kind and names.matches(key, step) then file.refuse_action(step, traits[step].kind) end
-      end
-      found[#found + 1] = { procedure = procedure, key = key, steps = steps, sections = sections, hooks = hooks,
-        traits = traits }
-    end
+  for _, entry in ipairs(names.sorted(site.steps)) do
+    check_procedure(entry)
+    text.append(found, native.internal("site/hook_validation").check(site, entry, entry, true))
   end
   return found
-end
-
---- True if a step may have a name that the search could not attribute to it.
----@param key string
----@param search site.StepSearch
----@return boolean
-local function may_match(key, search)
-  if matching(key, search.possible)[1] then return true end
-  -- The search does not find each call of a helper.
-  for _, literal in ipairs(search.has_helper and search.texts or {}) do
-    local pattern = literal:gsub("%%[%d.]*%a", "*")
-    local is_part = literal:find("%w") and literal:find("^%W") or literal:find("%w.*%W$")
-    if names.matches(key, pattern) or names.matches(is_part and "*" .. pattern .. "*" or pattern, key) then
-      return true
-    end
-  end
-  return false
-end
-
---- entry in `steps` -> the keys that match no name in the source, but may match a computed one
----@type table<string, table<string, true?>?>
-local unconfirmed = {}
-
----@param entry string
----@param key string
----@return boolean
-function validation.is_unconfirmed(entry, key) return (unconfirmed[entry] or {})[key] == true end
-
---- Checks the hooks for the procedure that runs, and for those that it calls. Those of others must not stop it.
----@param site table
----@param procedure string
----@param refuses boolean  false: the run has begun, and must be able to finish
-local function check_own_hooks(site, procedure, refuses)
-  local search_in, own = native.internal("site/step_names"), native.internal("site/hook_entries")(site.steps, procedure)
-  local whole = select(4, search_in(procedure))
-  for _, entry in ipairs(names.sorted(site.steps)) do
-    local search = text.find(own, entry) and whole
-      or whole.modules[entry] and select(4, search_in(entry))
-    unconfirmed[entry] = {}
-    for _, key in ipairs(search and keys_to_match(site.steps[entry]) or {}) do
-      local steps, hooks = matching(key, search.patterns), site.steps[entry][key]
-      local has_match = steps[1] or sections_for(key, hooks, search)[1]
-      if refuses and not has_match and not may_match(key, search) then
-        file.fail("%q matches no step of %s, so its hooks would not run%s", key, entry, suggestion(key, search))
-      end
-      local named = text.map(search.possible, function(pattern) return pattern ~= "*" and pattern end)
-      unconfirmed[entry][key] = not has_match and not matching(key, named)[1] and not matching(key, search.texts)[1]
-        or nil
-      for _, step in ipairs(refuses and hooks.run and steps or {}) do
-        local traits = search.traits[step]
-        if traits.rollback_needs_value or traits.undo_takes_value and not hooks.undo then
-          file.fail("%q has `run` for the step %q, but a rollback needs the value of that step. %s", key, step,
-            traits.rollback_needs_value and "Put your commands into `before` or `after`"
-            or "Give the key an `undo` too, or use `before` or `after`")
-        end
-      end
-    end
-  end
 end
 
 --- True if a name in `steps` or `settings` is for this procedure.
@@ -270,8 +156,8 @@ function validation.before_run(site, mode, procedure)
     validation.warn_of_missing_files(site, procedure)
   end
   if site.steps and (mode == "run" or mode == "plan" or mode == "resume") then
-    validation.step_keys(site)
-    check_own_hooks(site, procedure, mode ~= "resume")
+    for _, entry in ipairs(names.sorted(site.steps)) do check_procedure(entry) end
+    native.internal("site/hook_validation").before_run(site, procedure, mode == "resume")
   end
 end
 

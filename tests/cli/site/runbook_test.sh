@@ -84,6 +84,13 @@ printed "run: ourstop"
 printed "setting ark.commands.database_stop"
 printed "replaces ark.maintenance.stop"
 lacks hunter2
+run scripts runbook hotdb.upgrade.config_db
+holds "a command that the library builds, with its settings" grep -qE \
+  'run: mysqldump --single-transaction .*hotdb.commands.dump, .*hotdb.commands.dump_options' "$TMPDIR/stdout"
+site 'settings = { hotdb = { commands = { dump = { "ourdump", "-h", "HOST", "DATABASE" } } } }'
+run scripts --scripts . runbook hotdb.upgrade.config_db
+printed "ourdump -h"
+lacks "run: mysqldump"
 run scripts runbook marks.lua
 said "marks.lua is no procedure"
 finish

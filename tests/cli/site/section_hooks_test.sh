@@ -57,12 +57,31 @@ run run p.lua
 hooks "$all"
 rm fail.c
 touch fail.d
-run resume last --edited
-said 'had the hook "site: before section 3.5", so that hook is skipped'
+run resume last --edited --on-failure rollback
+exits 3 "a resume asks about a hook whose place the run has passed"
+said 'The run has passed the beginning of its procedure without the hook "begin"'
+answers start
+exits 3 "and about the next one"
+said 'the beginning of section 3.5 without the hook "before section 3.5"'
+traced "+a +b +B"
+answers skip
 rm fail.d
 run resume last
-exits 0 "hooks that are added in mid-run"
-traced "+a +b +c +d +E"
+exits 0 "the answers hold, and a hook whose place is still ahead needs none"
+run resume last --rollback
+traced "+a +b +B +c +y +d +E -E -d -y -c -B -b -a"
+
+fresh
+rm site.lua
+steps 'ctx:try("t", function() ctx:section("1", function() mark(ctx, "a") end) end, { "local.*" }) mark(ctx, "b")'
+touch fail.b
+run run p.lua
+rm fail.b
+hooks "['section 1'] = { after = $(does y) }"
+run resume last --edited
+exits 3 "a hook in a ctx:try that has ended"
+answers skip
+traced "+a +b"
 
 refused() {
   fresh
@@ -76,6 +95,12 @@ refused "['section 3.6'] = { before = print }" 'so its hooks would not run; it h
 refused "['section 3.5'] = { replace = print }" "is a section, which takes only"
 refused "begin = { before = print }" 'give a function in place of the table: ["begin"] = function(ctx)'
 refused "a = print" "must be a table"
+echo 'return require("ops.procedure").define { summary = "x", uses = {}, run = function(ctx) ctx:wait("b", next) end }' >inner.lua
+steps 'ctx:step("a", function() mark.add "a" end) ctx:call("inner")'
+site "steps = { inner = { c = { before = print } } }"
+run run p.lua
+said '"c" matches no step of inner'
+traced ""
 
 fresh
 steps 'if ctx:fact("no", function() return false end) then ctx:section("1", print) end

@@ -34,32 +34,50 @@ traced "+b +a +c"
 
 (
   mkdir about && cd about
-  printf 'web1\nweb2\n' >hosts.ini
+  printf 'web1\nweb2\nweb3\n' >hosts.ini
   cat >p.lua <<'END'
 local procedure = require "ops.procedure"
 local function nothing() end
 return procedure.define { summary = "x", uses = { ["local"] = "change" },
   params = { target = procedure.param.host {} }, run = function(ctx)
     ctx:step("plain", { run = nothing })
+    ctx:wait("check", function() return true end, { host = "lb" })
+    ctx:manual("task", { text = "Do it", host = false })
     ctx:each(require("ops.inventory").hosts("web2"), {}, function()
       ctx:step("item", { run = nothing })
+      ctx:call("called", { target = "web3" })
       ctx:step("named", { host = "lb", subject = "haproxy", run = nothing })
       require("ops.ensure").on(ctx, require "local"):file("made", "", { name = "ready" })
     end)
   end }
 END
+  sed '/ctx:step("plain"/,/^    end)/c ctx:step("inner", nothing)' p.lua >called.lua
   cat >site.lua <<'END'
 return { steps = { ["p.lua"] = { ["*"] = { before = function(ctx, step)
-  ctx:log(("%s: %s %s"):format(step.name, step.host or "-", step.subject or "-"))
+  ctx:log(("%s: %s %s"):format(step.name, tostring(step.host), step.subject or "-"))
 end } } } }
 END
 )
-run run --inventory about/hosts.ini about/p.lua --target web1
+run run --inventory about/hosts.ini about/p.lua --target web1 --answer task=done
 exits 0 "hooks get the host and the subject"
 prints "plain: web1 -
+check: lb -
+task: false -
 item: web2 -
+inner: web3 -
 named: lb haproxy
-ready: - made"
+ready: false made"
+
+steps 'mark(ctx, "a")' && sed -i 's/uses = {/& ssh = "change", mysql = "change",/' p.lua
+for call in 'ssh").connect { host = step.host }' 'mysql").connect { host = step.host }' 'ops.inventory").hosts(step.host)'; do
+  fresh
+  hooks "a = { before = function(_, step) require(\"$call end }"
+  run run --inventory about/hosts.ini p.lua
+  exits 1 "a step without a host selects no default: $call"
+  said "[usage.argument]"
+  traced ""
+done
+steps 'mark(ctx, "a") local b = mark(ctx, "b") mark(ctx, "c") if b.changed then ctx:log(b.value) end'
 
 fresh
 rm site.lua
@@ -68,6 +86,9 @@ run run p.lua
 hooks 'a = { after = function(ctx) mark(ctx, "late") end }, b = { replace = function(ctx) return mark(ctx, "y") end },
   nothing = { after = print }'
 run resume last --edited
+exits 3 "a resume asks about the hook of a finished step"
+said 'The run has passed the step "a" without the hook "after a"'
+answers skip
 exits 2 "a failed step is replaced in the resume; a finished one gets no hook"
 prints y
 traced "+a +y +c"
@@ -91,10 +112,24 @@ run run p.lua
 rm fail.c
 hooks "b = { $after, before = function(ctx) mark(ctx, 'x') end, replace = function(ctx) return mark(ctx, 'y') end }"
 run resume last --edited
+answers skip
+answers skip
 exits 0 "nor a replacement after its step"
-said "so that hook is skipped"
 run resume last --rollback
 traced "+a +b +z +c -c -z -b -a"
+
+fresh
+rm site.lua
+steps 'ctx:step("b", function() for _, name in ipairs { "x", "y" } do
+  machine.run({ "sh", "-c", [[[ ! -e "fail.$0" ] && echo "$0" >>trace]], name }, { repeatable = true }) end end)'
+touch fail.y
+run run p.lua
+rm fail.y
+hooks "b = { $after }"
+run resume last --edited
+exits 0 "a step that has not ended gets its new hook for the end"
+holds "after its own commands" grep -qx +z <(tail -1 trace)
+steps 'mark(ctx, "a") mark(ctx, "b")'
 
 fresh
 hooks 'b = { replace = function(_, _, original) original() original() end }'
@@ -141,7 +176,6 @@ done <<'END'
 steps = { p = { a = { befor = print } } }|steps["p"]["a"] has the unknown key "befor"; it takes before, after, replace, run, undo, always; did you mean "before"?
 steps = { p = { a = print } }|steps["p"]["a"] must be a table
 steps = { ["hotdb.upgrade.piar"] = {} }|neither a procedure nor a file name with .lua; did you mean "hotdb.upgrade.pair"?
-steps = { ["hotdb.upgrade.pair"] = { ["start the compute nod on *"] = { after = print } } }|lists them); did you mean "start the compute node on *"?
 on_finish = "chat"|on_finish must be a function, got "chat"
 hooks = require("no_" .. "such")|there is no module "no_such"
 hooks = error("broken")|site.lua:2: broken

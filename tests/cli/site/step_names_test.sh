@@ -20,4 +20,9 @@ checked '["the pair is well"] = { after = print, always = true }, ["stop keepali
 same "warnings of correct hooks" "" "$(cat "$TMPDIR/stderr")"
 checked '["the pair is well"] = { run = print }'
 exits 1 "a check has no action"
+checked '["start the compute nod on *"] = { after = print }'
+exits 1 "a misspelt key"
+said 'so its hooks would not run; did you mean "start the compute node on *"?'
+checked '["back up *"] = { run = print }'
+exits 1 "a step whose value a rollback needs"
 finish

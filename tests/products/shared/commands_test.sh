@@ -41,6 +41,7 @@ refused() {
 }
 refused hotdb 'node_start = { "systemctl", "start", "hotdb" }' "do not name the same systemd unit"
 refused hotdb 'node_stop = {}' '"commands.node_stop" is empty'
+refused hotdb 'dump = { "mysqldump" }, dump_options = { "--quick" }' 'does not apply to "commands.dump"'
 refused hotdb 'dump_options = { "-d" }' "write each option as --NAME"
 for option in --no-data --loose_no_da --where=1 --skip-triggers --add-drop-table=0 --master-data=1; do
   refused hotdb "dump_options = { '$option' }" "has $option, with which a rollback could not restore"

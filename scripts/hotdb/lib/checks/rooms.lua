@@ -156,18 +156,18 @@ end
 ---@param has_sql boolean
 ---@param way_on string
 function M.end_way_back(ctx, nodes, world, package, has_sql, way_on)
-  for _, node in ipairs(nodes) do
-    way_back.protect(node, function()
-      -- If the rooms were switched since, the recovery room works with that database, whatever its version.
-      local idle, seen = M.serves_nobody(world)
-      if not idle then ctx:refuse("the recovery room serves clients, so the center is not rolled back", seen) end
-      local serving = node_upgrade.serving(world.center, world.before, package.version, package)
-      if not serving then return end
-      ctx:refuse(("clients are served with version %s, and %s; so nothing is rolled back. %s"):format(
-        package.version, has_sql and "the backup of the config database lacks their later changes"
-        or "it would end their sessions", way_on), serving)
-    end)
+  local function check()
+    -- If the rooms were switched since, the recovery room works with that database, whatever its version.
+    local idle, seen = M.serves_nobody(world)
+    if not idle then ctx:refuse("the recovery room serves clients, so the center is not rolled back", seen) end
+    local serving = node_upgrade.serving(world.center, world.before, package.version, package)
+    if not serving then return true end
+    ctx:refuse(("clients are served with version %s, and %s; so nothing is rolled back. %s"):format(
+      package.version, has_sql and "the backup of the config database lacks their later changes"
+      or "it would end their sessions", way_on), serving)
   end
+  ctx:offer_rollback_if(check)
+  for _, node in ipairs(nodes) do way_back.protect(node, check) end
 end
 
 return M

@@ -65,6 +65,9 @@ end
 
 ---@return string?
 function M.dump_problem()
+  if site.commands.dump[1] and site.commands.dump_options[1] then
+    return 'the setting "commands.dump_options" does not apply to "commands.dump"; put the options into that command'
+  end
   for _, option in ipairs(site.commands.dump_options) do
     local problem = not option:find("^%-%-%a") and "; write each option as --NAME or --NAME=VALUE"
       or spoils_restore(option) and ", with which a rollback could not restore the database exactly; remove it"
@@ -83,7 +86,7 @@ function M.errors()
   for _, name in ipairs(ops.table.keys(site.commands)) do
     local command, kind = site.commands[name], name:match("^(.*)_start$")
     local stop = kind and site.commands[kind .. "_stop"]
-    if command == "" or name ~= "dump_options" and type(command) == "table" and not next(command) then
+    if command == "" or not name:find("^dump") and type(command) == "table" and not next(command) then
       errors[#errors + 1] = ('the setting "commands.%s" is empty; give a command, or remove it'):format(name)
     elseif stop and table.concat(M.units(command --[[@as table]]), " ") ~= table.concat(M.units(stop), " ") then
       -- A wrong start would show only when the program is down, and the rollback needs that start too.

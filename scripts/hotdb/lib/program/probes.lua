@@ -3,7 +3,6 @@ local http = require "http"
 local ops = require "ops"
 local program = require "hotdb.lib.program"
 local site = require "hotdb.site"
-local start_failure = require "hotdb.lib.program.start_failure"
 
 local M = {}
 
@@ -12,12 +11,6 @@ M.SERVING = { open = { "service", "manager" }, closed = {} }
 M.WAITING = { open = { "manager" }, closed = { "service" } }
 --- The ports of a compute node whose service port opens only after further steps.
 M.STARTED = { open = { "manager" } }
-
----@param one any
----@param goal table
----@param name string
----@return any
-local function is_open(one, goal, name) return (one.machine:port_answers(goal.ports[name])) end
 
 --- Whether a program serves as `goal` says. Returns a boolean and what was seen. Fields of `goal`:
 ---   ports      from `program:ports()`, or the snapshot: the file may be moved away meanwhile
@@ -29,13 +22,14 @@ local function is_open(one, goal, name) return (one.machine:port_answers(goal.po
 ---@param goal table
 ---@return any, any
 function M.serves(one, goal)
+  local function is_open(name) return (one.machine:port_answers(goal.ports[name])) end
   local processes = one:processes()
   if #processes == 0 then return false, "no process of it runs" end
   for _, name in ipairs(goal.open or {}) do
-    if not is_open(one, goal, name) then return false, ("port %d does not answer"):format(goal.ports[name]) end
+    if not is_open(name) then return false, ("port %d does not answer"):format(goal.ports[name]) end
   end
   for _, name in ipairs(goal.closed or {}) do
-    if is_open(one, goal, name) then return false, ("port %d answers"):format(goal.ports[name]) end
+    if is_open(name) then return false, ("port %d answers"):format(goal.ports[name]) end
   end
   if goal.check then return goal.check() end
   if not goal.version then return true, ("process %d"):format(processes[1].pid) end
@@ -63,7 +57,7 @@ end
 --- pointless once the program has ended.
 ---@param one any
 ---@return any
-function M.is_gone(one) return ops.try(function() return start_failure.has_ended(one) end, { "ssh.*" }) == true end
+function M.is_gone(one) return ops.try(function() return #one:processes() == 0 end, { "ssh.*" }) == true end
 
 --- Whether the platform's web page answers on its own host. A redirect or a request to log in counts.
 ---@param platform any a `hotdb.lib.program`

@@ -1,5 +1,6 @@
 -- Why a program has ended instead of serving.
 local patience = require "shared.patience"
+local probes = require "hotdb.lib.program.probes"
 local secrets = require "hotdb.lib.secrets"
 
 local M = {}
@@ -13,22 +14,12 @@ while [ $# -gt 0 ]; do
   shift 2
 done]]
 
---- True if the program has no process.
----@param program any
----@return boolean
-function M.has_ended(program) return #program:processes() == 0 end
-
 -- For logs without an error: neither Java nor the shell calls a bad option one.
 ---@param program any
 ---@param since table<string, integer>
 ---@return string
 local function last_lines(program, since)
-  local command = { "sh", "-c", LAST_LINES, "sh", program.folder }
-  for name, size in pairs(program:log_sizes()) do
-    command[#command + 1] = name
-    command[#command + 1] = ("%d"):format(since[name] and since[name] <= size and since[name] or 0)
-  end
-  local lines = program.machine:read(command).stdout:gsub("%s+$", "")
+  local lines = program:read_logs(LAST_LINES, since):gsub("%s+$", "")
   if lines ~= "" then return "the logs name no error, and end with: " .. lines end
   local result = program.last_control
   local printed = (result and result.stdout .. result.stderr or ""):gsub("%s+$", "")
@@ -37,10 +28,9 @@ end
 
 --- The errors in the logs; without any, their last lines, or what the start script has printed.
 ---@param program any
----@param since table<string, integer>? the sizes of the logs before the start; default: all of the new version's lines
 ---@return string
-function M.reason(program, since)
-  since = since or program.kept_log_sizes or {}
+function M.reason(program)
+  local since = program.kept_log_sizes or {}
   return secrets.hide(program:log_errors(since) or last_lines(program, since))
 end
 
@@ -51,43 +41,31 @@ local MOST_POLLS = 5
 ---@param program any
 ---@return boolean
 function M.has_left_process(program)
-  return patience.look(MOST_POLLS, function() return not M.has_ended(program) end)
-end
-
---- If the program has ended instead of starting: a message and the reason.
----@param program any
----@param since table<string, integer>? as for `reason`
----@param polls integer since the start
----@return string? message
----@return string? reason
-function M.why_ended(program, since, polls)
-  if #program:processes() > 0 then return nil end
-  since = since or program.kept_log_sizes or {}
-  local errors = program:log_errors(since)
-  if not errors and polls < MOST_POLLS then return nil end
-  return ("the %s on %s ended instead of starting; its logs are in %s"):format(program.title, program.name,
-    program:path("logs")), secrets.hide(errors or last_lines(program, since))
+  return patience.look(MOST_POLLS, function() return #program:processes() > 0 end)
 end
 
 --- The `done` of a step that starts a program. It fails the step as soon as the program has ended.
 ---@param ctx any
 ---@param program any
 ---@param goal table as for `program_steps.start`
----@param serves fun(program: any, goal: table): boolean, any
 ---@param is_undone (fun(): boolean)? true in a rollback, which waits until the program does not serve
----@param advice (fun(): string)? the end of the message
----@return fun(): boolean, any
-function M.watch(ctx, program, goal, serves, is_undone, advice)
+---@return fun(s: table?): boolean, any
+function M.watch(ctx, program, goal, is_undone)
   local polls = 0
-  return function()
-    local is_up, seen = serves(program, goal)
+  return function(s)
+    local is_up, seen = probes.serves(program, goal)
+    -- A site's hook adds a poll before the first attempt.
+    if s and s.attempt == 0 then polls = 0 end
     -- The first poll is before the start, also in a resume.
-    if not is_up and polls > 0 and not (is_undone and is_undone()) then
-      local message, reason = M.why_ended(program, goal.log_sizes, polls)
-      if message then
+    if not is_up and polls > 0 and not (is_undone and is_undone()) and #program:processes() == 0 then
+      local since = goal.log_sizes or program.kept_log_sizes or {}
+      local errors = program:log_errors(since)
+      if errors or polls >= MOST_POLLS then
         -- A retry at the terminal begins with a poll, too.
         polls = 0
-        ctx:fail(message .. (advice and advice() or ""), reason)
+        ctx:fail(("the %s on %s ended instead of starting; its logs are in %s%s"):format(program.title, program.name,
+          program:path("logs"), goal.advice and ". " .. goal.advice or ""),
+          secrets.hide(errors or last_lines(program, since)))
       end
     end
     polls = polls + 1

@@ -1,6 +1,4 @@
 -- The conditions under which a rollback may touch a program.
-local ops = require "ops"
-
 local M = {}
 
 -- Programs that a rollback must not touch as they are, by kind and host: lists of functions that raise then.
@@ -28,11 +26,6 @@ function M.note_stop(ctx, one) stopped_in_plan[key_of(one)] = ctx.planning end
 ---@param check function
 function M.protect(one, check) protected[key_of(one)] = { check, unpack(protected[key_of(one)] or {}) } end
 
----@param one any
-local function require_open(one)
-  for _, check in ipairs(protected[key_of(one)] or {}) do check() end
-end
-
 --- The `undo` of a step that changes a program. Any undo may be the first one of a rollback, which must be refused
 --- before it changes anything. `options`: `keep`, `may_undo` and `around_undo`, as in a goal of `hotdb.steps.program`.
 ---@param one any
@@ -42,24 +35,10 @@ end
 function M.undo(one, options, action)
   options, action = options or {}, action or function() end
   return not options.keep and function()
-    require_open(one)
+    for _, check in ipairs(protected[key_of(one)] or {}) do check() end
     if options.may_undo then options.may_undo() end
     if options.around_undo then options.around_undo(action) else action() end
   end or nil
-end
-
---- The end of the message of a failed start. It names the rollback only if its checks would pass now.
----@param one any
----@param goal table
----@return any
-function M.advice_of(one, goal)
-  if not goal.advice then return "" end
-  local is_possible = not goal.keep and ops.try(function()
-    require_open(one)
-    return true
-  end, { "procedure.refused", "ssh.*", "mysql.*", "keepalived.*" })
-  return ". " .. goal.advice .. (is_possible and ", or return to the old version with `opshost resume RUN --rollback`"
-    or "; a rollback is not possible in this state")
 end
 
 return M

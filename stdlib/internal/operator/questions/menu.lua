@@ -2,6 +2,7 @@
 -- Those need the run from its start again, so this process ends, and `opshost resume` takes its place.
 local native = ...
 
+local next_commands = native.internal("operator/next_commands")
 local notes = native.internal("journal/notes")
 local open_questions = native.internal("operator/open_questions")
 local questions = native.internal("operator/questions/question")
@@ -29,6 +30,7 @@ end
 
 ---@return history.Run
 local function read_history()
+  native.internal("engine/rollback_offer").update()
   -- The history is read from the file, which this record brings up to date.
   notes.menu():record(nil, true)
   return native.internal("journal/run").read(native.run_folder())
@@ -45,7 +47,8 @@ local function other_ways(frame)
       options = { "--skip-host", host, is_forward and "--answer=half changed=yes" or "--rollback" } }
   end
   local history = is_forward and read_history()
-  if history and text.find(history.commands, "rollback", "action") then
+  if history and text.find(history.commands, "rollback", "action")
+    and not next_commands.withholds_rollback(history) then
     ways[#ways + 1] = { word = "rollback", options = { "--rollback", "--answer=no undo=yes" },
       meaning = text.join("; ", "undo the run", open_questions.rollback_caution(history)) }
   end
@@ -90,9 +93,13 @@ end
 ---@return boolean
 function menu.after_failure(failure)
   local history = read_history()
-  local answer = questions.choose_at_terminal(("The run failed: %s\n%s"):format(tostring(failure), text.join(" ",
-    "Stop here (it can be resumed), roll back, or retry?", open_questions.rollback_caution(history))),
-    { "stop", "rollback", "retry" })
+  local question = text.join(" ", "Stop here (it can be resumed), roll back, or retry?",
+    open_questions.rollback_caution(history))
+  local choices = { "stop", "rollback", "retry" }
+  if next_commands.withholds_rollback(history) then
+    question, choices = "Stop here (it can be resumed), or retry?", { "stop", "retry" }
+  end
+  local answer = questions.choose_at_terminal(("The run failed: %s\n%s"):format(tostring(failure), question), choices)
   if answer ~= "retry" then return answer == "rollback" end
   error(continue_with(text.append({ "--on-failure=ask" }, text.map(open_questions.of(history).resume, function(question)
     return question.has_failed and ("--answer=%s=retry"):format(question.key)

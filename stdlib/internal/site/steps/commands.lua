@@ -163,6 +163,10 @@ function commands.of_call(callee, arguments, call, context)
   local first = method and 2 or 1
   local argument = Evaluation.argument(call, first)
   local origin = argument and Evaluation.origin(argument, call.scope) or node
+  if name == "mysql.dump" then
+    local line = ("mysqldump %s <database>, by "):format(native.internal("mysql/dump/dump_script").options)
+    return { commands.new(line .. commands.call_text(name, arguments, call, first), node, context) }
+  end
   if not TAKES_COMMAND[name:match("[%w_]*$")] then
     return { commands.new(commands.call_text(name, arguments, call, first), node, context) }
   end

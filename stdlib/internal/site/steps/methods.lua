@@ -185,6 +185,8 @@ methods["Context.point_of_no_return"] = function(self, arguments, call)
   self:add("point of no return", at(arguments, 2), call).text = shown(at(arguments, 3))
 end
 
+methods["Context.offer_rollback_if"] = function() end
+
 methods["Context.fail"], methods["Context.refuse"] = lua.natives.error, lua.natives.error
 
 --- A fact is unknown, unless it only records a setting, or builds a text.

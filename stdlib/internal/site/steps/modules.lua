@@ -59,6 +59,9 @@ local function command_method(library, name)
     return { values.map(at(arguments, 2), function(setting)
       local command = filled(setting, at(arguments, 3))
       if values.kind(command) == "table" then command.region = self.context.region end
+      if self.commands and command.setting and not command.fields[1] then
+        self.commands.empty_settings = text.append(self.commands.empty_settings or {}, { command.setting })
+      end
       return command
     end) }
   end }

@@ -170,7 +170,13 @@ function Reader:call_unknown(callee, arguments, call)
     return methods["Context." .. method](self, arguments, call)
   end
   if self.commands and not self.skim_depth then
-    text.append(self.commands, native.internal("site/steps/commands").of_call(callee, arguments, call, self.context))
+    local found = native.internal("site/steps/commands").of_call(callee, arguments, call, self.context)
+    text.append(self.commands, found)
+    -- An empty setting has no word in the command that it would change.
+    if found[1] and not found[1].is_unread then
+      text.append(found[1].settings, self.commands.empty_settings or {})
+      self.commands.empty_settings = nil
+    end
   elseif not is_native and not self.commands then
     -- A function without arguments may have the context from the function around it.
     local given = not method and not arguments[1] and self.context ~= self.root and { CONTEXT } or arguments

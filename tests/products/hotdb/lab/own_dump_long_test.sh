@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# A site exports one file, and puts the handbook's mysqldump into it. A rollback restores that dump, and a dump that it
+# A site puts the handbook's mysqldump into the setting commands.dump. A rollback restores that dump, and a dump that it
 # could not restore fails before the first SQL statement.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
@@ -10,8 +10,7 @@ export OPSHOST_SCRIPTS=$PWD/own
 # upgrade_with COMMAND: an upgrade whose dump is the output of this shell line.
 upgrade_with() {
   rm -rf own && mkdir own
-  run scripts export own hotdb.steps.config_db
-  sed -i "/^local function own_mysqldump/s/nil/{ 'sh', '-c', '$1' }/" own/hotdb/steps/config_db.lua
+  echo "return { settings = { hotdb = { commands = { dump = { 'sh', '-c', '$1' } } } } }" >own/site.lua
   procedure run upgrade.node --target hotdb1 --package "$(package 2.5.4)" --sql "$(sql_file 2.5.4)"
 }
 switch_on quick-start
@@ -19,7 +18,7 @@ make_single hotdb1 hotdb2
 switch_on new-version-fails
 before=$(config_state)
 
-upgrade_with 'mysqldump --single-transaction --master-data=1 --databases hotdb_config -uroot'
+upgrade_with 'mysqldump --single-transaction --master-data=1 --databases DATABASE -uroot'
 exits 2 "the new version does not start"
 holds "it says why" grep -qF 'the data directory of the node is damaged' "$TMPDIR/stderr"
 same "the site after the rollback" "MASTER ON 2.5.3 $before" "$(node hotdb1) $(config_state)"

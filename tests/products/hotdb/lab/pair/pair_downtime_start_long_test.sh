@@ -19,7 +19,8 @@ holds "it names the variable" grep -qF 'change user or ssh_as_user_password in t
 LAB_HOTDB_INVENTORY=$PWD/ansible.yml procedure run upgrade.pair "${upgrade[@]}"
 exits 2 "an upgrade whose new version does not start"
 holds "it says why" grep -qF 'the data directory of the node is damaged' "$TMPDIR/stderr"
-holds "and what to do" grep -qF "No node serves clients. Remove the cause and resume, or return to the old version with \`opshost resume RUN --rollback\`" "$TMPDIR/stderr"
+holds "and what to do" grep -qF "No node serves clients. Remove the cause and resume" "$TMPDIR/stderr"
+holds "it offers the rollback" grep -qe --rollback "$TMPDIR/stderr"
 long resume last --rollback
 exits 0 "its rollback"
 for fault in new-version-fails sudo-password; do "$LAB_COMMAND" mend hotdb "$fault" >/dev/null; done
@@ -30,7 +31,7 @@ switch_on sudo-password
 "$LAB_COMMAND" break hotdb start-fails hotdb2 >/dev/null
 LAB_HOTDB_INVENTORY=$PWD/reference.yml procedure run upgrade.pair "${upgrade[@]}"
 exits 2 "an upgrade whose backup does not start"
-holds "it advises no rollback" grep -qF 'Remove the cause and resume; a rollback is not possible in this state' "$TMPDIR/stderr"
+same "offers of the rollback, which is refused" "" "$({ cat "$TMPDIR/stderr" && "$OPSHOST" show last; } | grep -e --rollback)"
 "$LAB_COMMAND" mend hotdb start-fails >/dev/null
 long resume last
 exits 0 "a resume starts the node again, without a question"

@@ -33,6 +33,7 @@ done
 exits 137 "killed during the switch"
 has_moved() { [[ $(holder) == hotdb2 ]]; }
 wait_until has_moved
+same "offers of the rollback, which is refused" "" "$("$OPSHOST" show last | grep -e --rollback)"
 long resume last
 exits 0 "a resume does not ask about a switch that is over"
 same "the pair" "hotdb2 BACKUP OFF 2.5.3 MASTER ON 2.5.3" "$(holder) $(node hotdb1) $(node hotdb2)"
