@@ -19,7 +19,6 @@ stands_for 'opshost bundle' "opshost bundle --program $OPSHOST"
 
 not_run fleets '--on k8s:' "needs Kubernetes with a node that runs pods; tests/cli/fleet/lab tests these options there"
 not_run plan '(one at a time)' "it is a part of a page, not a program; tests/cli/plan tests the order of pages"
-not_run triage-web 'answers 502' "it is a finding; tests/products/triage/lab/website tests such findings"
 
 not_run one-liners ':blockers()' "needs an inventory of databases; tests/cli/repl/lab/site tests it"
 not_run one-liners 'opshost sql' "needs an inventory of databases; tests/cli/repl/lab/site tests it"
