@@ -147,7 +147,6 @@ END
 mkdir ../scripts
 export OPSHOST_SCRIPTS=../scripts
 guide DIRECTORY ../scripts /etc/opshost/scripts ../scripts NAME ark.maintenance.stop <<'END'
-0 opshost scripts --all
 0 opshost scripts settings ark
 0 opshost scripts runbook hotdb.upgrade.pair
 0 opshost scripts export DIRECTORY NAME

@@ -4,7 +4,7 @@ import pathlib
 import re
 
 ROOT = pathlib.Path(os.environ["OPSHOST_SOURCE"])
-INTERNALS = {"adding-a-binding", "architecture", "performance", "recordings"}
+INTERNALS = {"adding-a-binding", "architecture", "libraries", "performance", "recordings"}
 # Their commands need a whole site of the product. tests/products runs the procedures, and links.py checks the flags.
 LIBRARIES = ("ark", "hotdb", "mysql", "tianqing", "zookeeper")
 FENCED = re.compile(r"^```(\w*)\n(.*?)^```$", re.M | re.S)
