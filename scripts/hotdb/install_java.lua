@@ -60,14 +60,12 @@ end
 ---@param archive {path: string, sha256: string}
 ---@param home string
 local function install(ctx, machine, archive, home)
-  local copy = site.work_folder .. "/" .. archive.path:match("[^/]*$")
+  local copy = package_file.copy_of(archive)
   ctx:step("install Java 8", {
     host = machine.name, trust_done = true,
     done = function() return java.has_8(machine) end,
     run = function()
-      package_file.require_same(archive)
-      machine:make_work_folder()
-      machine.ssh:put(archive.path, copy)
+      package_file.upload(archive, machine, copy)
       machine:run({ "sh", "-euc", UNPACK, "sh", home, copy }, { timeout = "10m" })
     end,
     undo_title = "delete " .. home,

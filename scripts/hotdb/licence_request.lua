@@ -35,9 +35,7 @@ local function collect(ctx, machine, package, folder)
   local copy = site.work_folder .. "/licence-" .. package.name
   ctx:step("collect the fingerprint", {
     run = function()
-      package_file.require_same(package)
-      machine:make_work_folder()
-      machine.ssh:put(package.path, copy)
+      package_file.upload(package, machine, copy)
       local script = FINGERPRINT:format(library:shell_command("commands.fingerprint", { JAVA = "$3" }))
       local result = machine:run({ "sh", "-euc", script, "sh", copy, package.folder, site.java_8.JAVA_BIN },
         { timeout = "10m" })

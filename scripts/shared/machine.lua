@@ -1,5 +1,6 @@
 -- One machine that is reached by ssh and used as root: what the machines of all products have in common. The login
 -- needs sudo, unless it is root.
+local ops = require "ops"
 local ssh = require "ssh"
 
 local M = {}
@@ -19,6 +20,14 @@ end
 function M.open(class, host)
   local root = host.user ~= "root" and "root" or nil
   return setmetatable({ name = host.name, ssh = ssh.connect { host = host, as_user = false }, root = root }, class)
+end
+
+--- Calls fn(one) for each machine or program, at the same time. Returns the results in their order; the first error is
+--- raised.
+function M.ask_all(list, fn)
+  local values = {}
+  for i, result in ipairs(ops.each(list, {}, function(one) return fn(one) end)) do values[i] = result.value end
+  return values
 end
 
 local function as_root(self, options)

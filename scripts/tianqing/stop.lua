@@ -13,6 +13,7 @@ local list = require "ops.list"
 local procedure = require "ops.procedure"
 local site = require "tianqing.site"
 local site_access = require "tianqing.lib.site_access"
+local start_checks = require "tianqing.lib.checks.start"
 local stop_checks = require "tianqing.lib.checks.stop"
 local unit_state = require "tianqing.lib.unit_state"
 local param = procedure.param
@@ -127,7 +128,10 @@ local function run(ctx, p)
     ctx:refuse(("the groups %s and %s of the inventory are empty or missing, so the databases would not be "
       .. "stopped"):format(site.groups.db, site.groups.bigdata))
   end
-  local earlier = ctx:fact("earlier stop", function() return stop_checks.earlier_stop(ctx, world.name) end)
+  local earlier = ctx:fact("earlier stop", function()
+    local stop = start_checks.last_stop(ctx, world.name)
+    return not stop.back_by and stop.run and stop
+  end)
   if earlier and earlier.done and ctx:fact("nothing runs", function()
     return (stop_checks.nothing_runs(world, earlier.before))
   end) then

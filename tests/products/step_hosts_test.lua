@@ -6,17 +6,17 @@ local testing = require "testing"
 local EXAMPLES = testing.path "../examples/libraries/"
 local SITE = [[
 local site = %s
-site.steps = { [%q] = { [%q] = { always = false, before = function(_, step)
+site.steps = { [%q] = { ["*"] = { always = false, before = function(_, step)
   local address = step.host and require("ops.inventory").host(step.host).address
   print("hook", step.path, step.host or "none", address or "none")
 end } } }
 return site]]
 
-local function check(site, library, recording, procedure, key)
+local function check(site, library, recording, procedure)
   local recorded, scripts = EXAMPLES .. library .. "/scripts/site.lua", machine.temp()
   if machine.exists(recorded) then machine.run { "cp", "-rT", EXAMPLES .. library .. "/scripts", scripts } end
   machine.write_file(scripts .. "/site.lua",
-    SITE:format(machine.exists(recorded) and ("dofile(%q)"):format(recorded) or "{}", procedure[1], key or "*"))
+    SITE:format(machine.exists(recorded) and ("dofile(%q)"):format(recorded) or "{}", procedure[1]))
   site:replay(EXAMPLES .. library .. "/" .. recording)
   local result = site:run(procedure, { inventory = EXAMPLES .. library .. "/site.yml", scripts = scripts })
   local changed, wrong, count = {}, {}, 0
@@ -28,8 +28,8 @@ local function check(site, library, recording, procedure, key)
     end
   end
   for path, host, address in result.output:gmatch("hook\t([^\t]*)\t([^\t]*)\t([^\n]*)") do
-    -- These work on a cluster and on a DRDS node, through another machine.
-    local targets = not (path:find(" of the old sabre$") or path:find("/scale down$")) and changed[path]
+    -- This task is about a DRDS node, and its hook works through another machine.
+    local targets = not path:find("/scale down$") and changed[path]
     count = count + (targets and 1 or 0)
     wrong[#wrong + 1] = targets and not (targets[host] or targets[address]) and path .. ": " .. host or nil
   end
@@ -42,11 +42,31 @@ t.test("Tianqing's upgrade", function(site)
     package = "tianqing-server_10.7.0.2800.tar.gz", password = "env:LAB_TIANQING_PASSWORD" })
 end)
 
-t.test("HotDB's dump", function(site)
+t.test("HotDB's pair", function(site)
   check(site, "hotdb", "pair.rec", { "hotdb.upgrade.pair", nodes = { "hotdb1", "hotdb2" },
-    package = "hotdb-server-2.5.4-20200320-linux.tar.gz", sql = "hotdb_config_2.5.4.sql" }, "back up *")
+    package = "hotdb-server-2.5.4-20200320-linux.tar.gz", sql = "hotdb_config_2.5.4.sql" })
 end)
 
 t.test("Ark's stop", function(site)
   check(site, "ark", "stop.rec", { "ark.maintenance.stop", target = "ark1", writable_side = "outage" })
+end)
+
+-- The names of a library's steps whose source has this pattern, and no option `host`.
+local function without_host(library, pattern)
+  local names, folder = {}, testing.path "../scripts/" .. library
+  for path in machine.read({ "find", folder, "-name", "*.lua" }).stdout:gmatch "[^\n]+" do
+    for method, call in machine.read_file(path):gmatch "ctx:(%l+)(%b())" do
+      local is_step = method == "step" or method == "wait" or method == "manual"
+      if is_step and call:find(pattern) and not call:find "host = " then names[#names + 1] = call:match '"(.-)"' end
+    end
+  end
+  return names
+end
+
+-- The recordings lack most procedures.
+t.test("each step of HotDB names its host", function() t.equal(without_host("hotdb", "{"), {}) end)
+
+t.test("each step of Tianqing that changes a machine names it, because the default is the cluster", function()
+  t.equal(without_host("tianqing", ":run%("), {})
+  t.equal(without_host("tianqing", "%.ssh:"), {})
 end)

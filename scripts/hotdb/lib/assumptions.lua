@@ -1,5 +1,6 @@
 -- What the library assumes about a HotDB site. The checks take a list of `hotdb.lib.program`.
 local backup_tasks = require "hotdb.lib.backup_tasks"
+local common = require "shared.assumptions"
 local config_checks = require "hotdb.lib.checks.config_db"
 local config_db = require "hotdb.lib.config_db"
 local connections = require "hotdb.lib.connections"
@@ -12,7 +13,7 @@ local site = require "hotdb.site"
 local snapshot = require "hotdb.lib.snapshot"
 local tools = require "shared.tools"
 
----@alias hotdb.Check fun(program: any): boolean?, string?
+local parsing = common.parsing
 
 local TOOLS = "chown cp df find grep gzip mv ps readlink sha256sum ss stat tail tar tr xargs"
 local INSTALL, COMMANDS = "install-and-deploy.md", "hotdb-server-manager-commands.md"
@@ -48,21 +49,9 @@ local function running_nodes(programs)
   end)
 end
 
---- The parsers raise a text for output of an unknown format.
----@param check hotdb.Check
----@return hotdb.Check
-local function parsing(check)
-  return function(program)
-    local ok, holds, seen = pcall(check, program)
-    if ok then return holds, seen end
-    if type(holds) ~= "string" then error(holds, 0) end
-    return nil, (holds:gsub("; run hotdb%.doctor.*", ""))
-  end
-end
-
 --- For checks of every program, of which a host may have several.
----@param check hotdb.Check
----@return hotdb.Check
+---@param check fun(program: any): boolean?, string?
+---@return shared.Check
 local function installed(check)
   return parsing(function(program)
     local folder = program:locate()
@@ -173,12 +162,7 @@ end
 return doctor.declare("hotdb", {
   { id = "timeouts", text = 'Each timeout is a duration, such as "20m".', source = "this library",
     setting = "times in hotdb.site", check = check_times },
-  { id = "root", text = "The login is root, or may run any command with sudo.", source = "handbook",
-    setting = "user or ssh_as_user_password in the inventory", subjects = hosts,
-    check = function(program)
-      local id = program.machine:read({ "id", "-u" }).stdout
-      return id == "0\n", "uid " .. id:gsub("\n$", "")
-    end },
+  common.root("handbook", hosts),
   { id = "tools", text = "These programs exist, and ss, ps and df print a known format: " .. TOOLS .. ".",
     source = "this library", subjects = hosts, check = parsing(check_tools) },
   { id = "owner", text = "The user and the group hotdb exist, and the login may run commands as that user.",

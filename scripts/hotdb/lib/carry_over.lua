@@ -87,8 +87,7 @@ end
 
 -- The keys of the new file in their order, then those that only the live one has.
 local function all_keys(files)
-  local keys = {}
-  for _, key in ipairs(files.new.keys) do keys[#keys + 1] = key end
+  local keys = { unpack(files.new.keys) }
   for _, key in ipairs(files.live.keys) do
     if not files.new.entries[key] then keys[#keys + 1] = key end
   end
@@ -191,7 +190,7 @@ local function write_file(about, texts, list, decisions)
   for _, item in ipairs(users_first(list, live)) do
     local decision = item.file == about.file and decisions[M.name(item)]
     if decision == "live" or decision == "set" then
-      local entry = live:find(item.key) or new:find(item.key)
+      local entry = live.entries[item.key] or new.entries[item.key]
         or error(("hotdb.carry_over: %s is no longer in the site's file; put it back"):format(M.name(item)), 0)
       -- The list has no passwords, so the values are those of the live file.
       local problem = new:write(entry, decision == "set" and item.result or live:get(entry.key))
@@ -288,13 +287,11 @@ end
 --- Returns a list of {file, key, old_default, live, new_default, result, decision, reason}, without settings that are
 --- the same everywhere. `decision` is "new" or "live" (whose value counts), "set" (`result`), "ask" (a person decides)
 --- or "by hand" (it cannot be written in place). Passwords are shown as "***".
---- `has_step`: the run has a manual step for the setting.
 function M.compare(program, texts, versions)
   local list = {}
   for _, about in ipairs(settings_of(program)) do
     compare_file(about, texts_of(texts, about.file), versions, function(item) list[#list + 1] = item end)
   end
-  for _, item in ipairs(list) do item.has_step = item.decision == "by hand" or nil end
   return list
 end
 

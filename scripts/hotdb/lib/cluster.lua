@@ -20,9 +20,6 @@ function M.look(nodes, before)
   end)
 end
 
---- Whether every node has answered. `views`: from `look`.
-function M.all_answer(views) return #ops.list.filter(views, function(view) return view.members end) == #views end
-
 -- What one node sees: the names of members that it misses, those of strangers, and those of primaries.
 local function read_view(view, views, names)
   local seen, missing, strangers, primaries = {}, {}, {}, {}
@@ -133,10 +130,7 @@ function M.next_node(ctx, upgrade, pending, place)
     return (ops.list.filter(pending, function(node) return node.name ~= primary end)[1] or pending[1]).name
   end)
   for i, node in ipairs(pending) do
-    if node.name == name then
-      table.remove(pending, i)
-      return node
-    end
+    if node.name == name then return table.remove(pending, i) end
   end
 end
 
@@ -154,7 +148,8 @@ local function may_stop_in_rollback(upgrade, node)
   if #node:processes() == 0 then return true, node.name .. " does not run" end
   local _, serve, seen = patience.look(site.times.election, function()
     local serve, seen = M.others_serve(upgrade, node)
-    return serve or not M.all_answer(M.look((M.without(upgrade, node)), upgrade.before)), serve, seen
+    local views = serve and {} or M.look((M.without(upgrade, node)), upgrade.before)
+    return serve or ops.list.filter(views, function(view) return not view.members end)[1] ~= nil, serve, seen
   end)
   return serve, seen
 end

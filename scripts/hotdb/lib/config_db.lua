@@ -2,8 +2,10 @@
 -- other. Where they are and how to log in is in the program's own configuration file. Changes nothing.
 local mysql = require "mysql"
 local ops = require "ops"
+local patience = require "shared.patience"
 local replicas = require "hotdb.lib.checks.replicas"
 local secret = require "ops.secret"
+local site = require "hotdb.site"
 local site_access = require "hotdb.lib.site_access"
 local widening = require "hotdb.lib.widening"
 
@@ -71,8 +73,8 @@ local function each_server(program, settings, places, fn)
   end
 end
 
--- Returns nil and the reason if the account cannot be used.
-local function open(program, from, places, has_journal)
+-- With `may_fail`, it returns nil and the reason if the account cannot be used.
+local function open(program, from, places, has_journal, may_fail)
   local text = from and program:text_before(places.file, from) or program:text(places.file)
   if not text then error(("%s has no %s"):format(program.name, program:path(places.file)), 0) end
   local settings = program:settings(text, places.file)
@@ -85,6 +87,7 @@ local function open(program, from, places, has_journal)
     if not unusable then self.servers[name], unusable = connect(program, settings, place, about, has_journal) end
     self.database = self.database or about.database
   end)
+  if unusable and not may_fail then error(unusable, 0) end
   if unusable then return nil, unusable end
   if #self.names == 0 then
     error(("%s of %s names no config database in %s"):format(places.file, program.name, places[1].url), 0)
@@ -98,11 +101,7 @@ end
 ---   names      its servers, as "HOST:PORT", in the order of the file
 ---   servers    the connections by these names
 --- `may_fail`: if the account cannot be used, it returns nil and the reason instead of raising.
-function M.open(program, from, may_fail)
-  local self, unusable = open(program, from, PLACES[program.kind], true)
-  if not self and not may_fail then error(unusable, 0) end
-  return self, unusable
-end
+function M.open(program, from, may_fail) return open(program, from, PLACES[program.kind], true, may_fail) end
 
 --- The same for a script without a journal, which can also use the account of a default installation.
 function M.open_for_report(program) return open(program, nil, PLACES[program.kind], false) end
@@ -110,8 +109,7 @@ function M.open_for_report(program) return open(program, nil, PLACES[program.kin
 --- Opens the copy of the config database in the recovery room, which a compute node of the center names. It replicates
 --- from the center.
 function M.open_copy(program, from)
-  local self, unusable = open(program, from, PLACES.copy, true)
-  if not self then error(unusable, 0) end
+  local self = open(program, from, PLACES.copy, true)
   self.is_copy = true
   return self
 end
@@ -255,6 +253,9 @@ function ConfigDb:is_level()
   if #problems > 0 then return false, table.concat(problems, "; ") end
   return true, table.concat(self.names, " and ") .. (#self.names > 1 and " are in sync" or " is in sync")
 end
+
+--- The same after a wait: nodes that run write to them, so one may lag for a moment.
+function ConfigDb:becomes_level() return patience.look(site.times.lag, function() return self:is_level() end) end
 
 --- Whether a server can be written to. Returns a boolean and what was seen.
 function ConfigDb:is_writable(name)

@@ -1,4 +1,5 @@
 -- TCP connections of a program on its host: whether others have found it again after a restart.
+local ops = require "ops"
 local output = require "hotdb.lib.output"
 
 local M = {}
@@ -31,13 +32,9 @@ end
 
 --- The addresses that are connected with a port of this host, each once, in their order.
 function M.clients(machine, port)
-  local known, addresses = {}, {}
-  for _, connection in ipairs(read(machine, "sport", port)) do
-    if not known[connection.address] then addresses[#addresses + 1] = connection.address end
-    known[connection.address] = true
-  end
-  table.sort(addresses)
-  return addresses
+  local addresses = {}
+  for _, connection in ipairs(read(machine, "sport", port)) do addresses[connection.address] = true end
+  return ops.table.keys(addresses)
 end
 
 return M

@@ -1,7 +1,5 @@
 -- Tells by its files which version of a program is installed: no command does for the platform, backup programs,
 -- listeners, and compute nodes that are switched off.
-local machine = require "local"
-local output = require "hotdb.lib.output"
 local package_file = require "hotdb.lib.package_file"
 local packages = require "hotdb.lib.package"
 local version = require "ops.version"
@@ -11,9 +9,6 @@ local M = {}
 -- Folders whose files the site or the program changes.
 local CHANGED = { bin = true, conf = true, keys = true, logs = true, run = true }
 
--- tar calls it for each file, which it gets as its input.
-local CHECKSUM = [[printf '%s  %s\n' "$(sha256sum | cut -c -64)" "$TAR_FILENAME"]]
-
 -- Results of `checksums` by the checksum of their package: reading one takes long, and there may be many hosts.
 local known = {}
 
@@ -21,12 +16,8 @@ local known = {}
 local function checksums(package)
   if known[package.sha256] then return known[package.sha256] end
   local lines = {}
-  local text = machine.read({ "tar", "-xf", package.path, "--to-command=" .. CHECKSUM }, { timeout = "5m" }).stdout
-  for _, line in ipairs(output.lines("this machine", "tar and sha256sum", text)) do
-    local sum, path = line:match("^(%x+)  (.+)$")
-    if not sum then output.unknown("this machine", "tar and sha256sum", line) end
-    local name = path:gsub("^%./", ""):sub(#package.folder + 2)
-    if not CHANGED[name:match("^[^/]+")] then lines[#lines + 1] = ("%s  %s\n"):format(sum, name) end
+  for _, file in ipairs(package_file.checksums(package)) do
+    if not CHANGED[file.path:match("^[^/]+")] then lines[#lines + 1] = ("%s  %s\n"):format(file.sum, file.path) end
   end
   known[package.sha256] = table.concat(lines)
   return known[package.sha256]

@@ -23,9 +23,6 @@ function Machine:port_answers(port)
   return machine.port_answers("127.0.0.1", port, { via = self.ssh, connect_timeout = "3s" })
 end
 
---- The free space in bytes where a path is or will be.
-function Machine:free_space(path) return self:disk(path).free end
-
 -- One line for each process: pid, user, working folder and command line, separated by tabs. One grep selects them,
 -- because a program for each of a host's thousands of processes takes seconds. The script matches its own shell, which
 -- proves that the search works; the last line has that pid.

@@ -92,19 +92,17 @@ function Manager:version()
   return M.parse_version(greeting) or output.unknown(self.name, "show @@version", greeting)
 end
 
---- The node's own view: {role, status, mode, version, uptime}. `role`: "MASTER" or "BACKUP". `status`: "ON" if it
---- serves clients, else "OFF".
+--- The node's own view: {role, status}. `role`: "MASTER" or "BACKUP". `status`: "ON" if it serves clients, else "OFF".
 function Manager:server()
   local row = row_of(self, "show @@server")
-  return { role = row.role, status = row.status:upper(), mode = row.mode, version = row.version, uptime = row.uptime }
+  return { role = row.role, status = row.status:upper() }
 end
 
---- The members of a cluster, as this node sees them: a list of {role, host, port, server_port, manager_port}. `role`:
---- "PRIMARY" or "SECONDARY". Without a meaning for single nodes and pairs.
+--- The members of a cluster, as this node sees them: a list of {role, host}. `role`: "PRIMARY" or "SECONDARY".
+--- Without a meaning for single nodes and pairs.
 function Manager:cluster()
   return ops.list.map(rows_of(self, "show @@cluster"), function(row)
-    return { role = row.status:upper(), host = row.host, port = number(row.port),
-      server_port = number(row.server_port), manager_port = number(row.manager_port) }
+    return { role = row.status:upper(), host = row.host }
   end)
 end
 
@@ -148,12 +146,13 @@ function Manager:config_master_status()
   return { file = row.file, position = number(row.position) }
 end
 
---- The data sources: a list of {data_node, host, port, schema, available, listener}. `listener`: whether the node is
---- connected with the listener beside it.
+--- The data sources: a list of {data_node, address, name, available, listener}. `address`: "HOST:PORT". `listener`:
+--- whether the node is connected with the listener beside it.
 function Manager:datasources()
   local sources = {}
   for i, row in ipairs(rows_of(self, "show @@datasource")) do
-    sources[i] = { data_node = number(row.dn), host = row.host, port = number(row.port), schema = row.schema,
+    local address = ("%s:%d"):format(row.host, number(row.port))
+    sources[i] = { data_node = number(row.dn), address = address, name = ("%s/%s"):format(address, row.schema),
       available = number(row.status) == 1, listener = number(row.listener_status) == 1 }
   end
   -- A node that is offline may not have opened them yet.

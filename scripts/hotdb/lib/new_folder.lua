@@ -16,7 +16,7 @@ local text = require "ops.text"
 local M = {}
 
 local function has_space(machine, path, needed)
-  local free = machine:free_space(path)
+  local free = machine:disk(path).free
   return free >= needed, ("%s has %s free for %s; %s are needed"):format(machine.name, ops.size_text(free), path,
     ops.size_text(needed))
 end
@@ -26,12 +26,6 @@ local CAN_USE = [[
 if test -e "$1"; then exec test -O "$1"; fi
 while ! test -e "$1"; do set -- "$(dirname "$1")"; done
 test -w "$1"]]
-
--- From one version on, programs run on a Java that the site has to install first.
-local function check_java(ctx, program, package, from)
-  if packages.has("java_8", from) or not packages.has("java_8", package.version) then return end
-  java.require_8(ctx, program.machine)
-end
 
 -- A new default for JAVA_BIN may not exist on this host.
 local function check_default_java(ctx, program, list)
@@ -63,17 +57,19 @@ function M.check(ctx, program, package, from)
     return not is_there, old .. (is_there and " exists, and the old version is to be moved there; rename or delete it"
       or " is free")
   end)
-  if program.kind == "node" or program.kind == "platform" then check_java(ctx, program, package, from) end
+  -- From one version on, these programs run on a Java that the site has to install first.
+  local needs_java = packages.has("java_8", package.version) and not packages.has("java_8", from)
+  if needs_java and (program.kind == "node" or program.kind == "platform") then java.require_8(ctx, machine) end
 end
 
 -- Asks before the first change, because an unattended run would end at the manual step while the program is down.
 local function drops_manual_settings(ctx, program, list)
-  local names = ops.list.map(ops.list.filter(list, function(item) return item.has_step end), carry_over.name)
-  if #names == 0 or site_hooks.find("hotdb.settings.edit") then return false end
+  local by_hand = ops.list.filter(list, function(item) return item.decision == "by hand" end)
+  if #by_hand == 0 or site_hooks.find("hotdb.settings.edit") then return false end
   return ctx:choose("settings by hand on " .. program.name, {
     text = ("These settings of the %s on %s cannot be carried over automatically: %s. Should the run wait before the "
       .. "start until you have copied them (wait), or use the package's values (new)?"):format(program.title,
-      program.name, table.concat(names, ", ")),
+      program.name, table.concat(ops.list.map(by_hand, carry_over.name), ", ")),
     choices = { "wait", "new" },
     assume = "wait",
   }) == "new"
@@ -103,9 +99,7 @@ local function review_files(ctx, program, settings, log_sizes)
     -- Both versions write to these logs, and the errors of the old one do not count.
     if file.path == "logs" then program.kept_log_sizes = log_sizes end
   end
-  for _, file in ipairs(files) do
-    if file.path == "keys" and file.is_link then settings.has_linked_keys = true end
-  end
+  settings.has_linked_keys = ops.list.filter(files, function(file) return file.path == "keys" and file.is_link end)[1]
   if size > 0 then
     ctx:require(("%s has room for the files to keep"):format(program.name), function()
       return has_space(program.machine, site.root, settings.package.unpacked_size + size)
@@ -190,8 +184,8 @@ function M.differences(program, settings)
   end
   for _, item in ipairs(settings.list) do
     if item.decision == "by hand" then
-      parts[#parts + 1] = ("by hand%s: %s: %s"):format(settings.drops_manual and " (NOT carried over)"
-        or item.has_step and " (the run waits for it before the start)" or "", carry_over.name(item), item.reason)
+      parts[#parts + 1] = ("by hand (%s): %s: %s"):format(settings.drops_manual and "NOT carried over"
+        or "the run waits for it before the start", carry_over.name(item), item.reason)
     end
   end
   return table.concat(parts, "\n")

@@ -18,17 +18,14 @@ M.since = {
   platform_migration = "2.5.3",
 }
 
--- Ways to upgrade nodes, in the order to list them. `from`: the versions that it can start from. `builds`: the first
--- build date that it can start from, for single versions.
+-- Ways to upgrade nodes. `from`: the versions that it can start from. `builds`: the first build date that it can start
+-- from, for single versions.
 M.forms = {
-  { name = "single node" },
-  { name = "pair with downtime" },
-  { name = "pair without downtime" },
-  { name = "cluster with downtime" },
-  {
-    name = "cluster without downtime", from = ">= 2.5.1",
-    builds = { ["2.5.1"] = "20190821", ["2.5.3"] = "20190821" },
-  },
+  ["single node"] = {},
+  ["pair with downtime"] = {},
+  ["pair without downtime"] = {},
+  ["cluster with downtime"] = {},
+  ["cluster without downtime"] = { from = ">= 2.5.1", builds = { ["2.5.1"] = "20190821", ["2.5.3"] = "20190821" } },
 }
 
 -- The first `count` numbers of a version, without pre-release, build date and revision: "2.5.4".
@@ -158,9 +155,9 @@ function M.is_later(from, to)
   return true, ("from %s to %s"):format(from, to)
 end
 
-local function can_start_from(form, from)
+local function can_start_from(name, form, from)
   if form.from and not version.fits(numbers(from), form.from) then
-    return false, ("%s: it needs a version %s, and %s runs"):format(form.name, form.from, from)
+    return false, ("%s: it needs a version %s, and %s runs"):format(name, form.from, from)
   end
   local first = form.builds and form.builds[numbers(from, 3)]
   if not first then return true end
@@ -168,22 +165,18 @@ local function can_start_from(form, from)
   if build_date and build_date:sub(1, 8) >= first then return true end
   local runs = build_date and from .. " runs" or ("%s without a known build date runs; put its package beside the new "
     .. "one, or use --from %s-YYYYMMDD"):format(from, from)
-  return false, ("%s: it needs a build of %s from %s on, and %s"):format(form.name, numbers(from, 3), first, runs)
+  return false, ("%s: it needs a build of %s from %s on, and %s"):format(name, numbers(from, 3), first, runs)
 end
 
 --- Whether nodes of version `from` can be upgraded to `to` in this form, which is a name in `package.forms`. Returns a
 --- boolean and what was seen. The SQL of the upgrade has its own rule for those without downtime
 --- (`hotdb.lib.sql_rule`). `is_confirmed`: a person decides about two builds whose order is unknown.
 function M.allows(name, from, to, is_confirmed)
-  for _, form in ipairs(M.forms) do
-    if form.name == name then
-      local later, seen = M.is_later(from, to)
-      if not later and not (is_confirmed and M.is_order_unknown(from, to)) then return false, seen end
-      local can_start, problem = can_start_from(form, from)
-      return can_start, problem or seen
-    end
-  end
-  error(("hotdb.package.forms has no %q"):format(name), 0)
+  local form = M.forms[name] or error(("hotdb.package.forms has no %q"):format(name), 0)
+  local later, seen = M.is_later(from, to)
+  if not later and not (is_confirmed and M.is_order_unknown(from, to)) then return false, seen end
+  local can_start, problem = can_start_from(name, form, from)
+  return can_start, problem or seen
 end
 
 return M

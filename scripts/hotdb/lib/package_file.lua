@@ -64,11 +64,32 @@ function M.texts(package)
   return texts
 end
 
---- Raises if the file of a package is another one than when it was opened: a resume has to go on with the same.
-function M.require_same(package)
-  if machine.checksum(package.path, { timeout = PATIENCE }) == package.sha256 then return end
-  error(("%s has changed since the run began; put it back, or abandon the run and begin again"):format(
-    package.path), 0)
+--- Where a package is uploaded to.
+function M.copy_of(package) return site.work_folder .. "/" .. package.path:match("[^/]*$") end
+
+--- Uploads a package to `path` on a host. Raises if its file has changed: a resume has to continue with the same one.
+function M.upload(package, host, path)
+  if machine.checksum(package.path, { timeout = PATIENCE }) ~= package.sha256 then
+    error(package.path .. " has changed since the run began; put it back, or abandon the run and begin again", 0)
+  end
+  host:make_work_folder()
+  host.ssh:put(package.path, path)
+end
+
+-- tar calls it for each file, which it gets as its input.
+local CHECKSUM = [[printf '%s  %s\n' "$(sha256sum | cut -c -64)" "$TAR_FILENAME"]]
+
+--- A name that tar prints, without the package's top folder.
+function M.inside(package, name) return (name:gsub("^%./", ""):sub(#package.folder + 2):gsub("/$", "")) end
+
+--- The SHA-256 of each file in a package: a list of {path, sum}.
+function M.checksums(package)
+  local text = machine.read({ "tar", "-xf", package.path, "--to-command=" .. CHECKSUM }, { timeout = PATIENCE }).stdout
+  return ops.list.map(output.lines("this machine", "tar and sha256sum", text), function(line)
+    local sum, name = line:match("^(%x+)  (.+)$")
+    if not sum then output.unknown("this machine", "tar and sha256sum", line) end
+    return { path = M.inside(package, name), sum = sum }
+  end)
 end
 
 --- The other packages of the same program in a package's folder: a list of {path, version, build_date}.

@@ -5,7 +5,6 @@ local keepalived = require "keepalived"
 local keepalived_form = require "hotdb.lib.keepalived_form"
 local machine = require "local"
 local ops = require "ops"
-local patience = require "shared.patience"
 local probes = require "hotdb.lib.program.probes"
 local site = require "hotdb.site"
 
@@ -170,7 +169,7 @@ function Pair:problems(primary, ports, open_db)
     { name = "config database", look = function(add)
       local db, unusable = (open_db or config_db.open)(primary, nil, true)
       if not db then return add(nil, "config database: " .. unusable) end
-      local level, seen = patience.look(site.times.lag, function() return db:is_level() end)
+      local level, seen = db:becomes_level()
       if not level then add(nil, "config database: " .. seen) end
     end },
   }

@@ -4,6 +4,7 @@ local environment = require "hotdb.lib.program.environment"
 local installed = require "hotdb.lib.installed"
 local new_folder = require "hotdb.lib.new_folder"
 local node_upgrade = require "hotdb.lib.node_upgrade"
+local ops = require "ops"
 local packages = require "hotdb.lib.package"
 local page = require "hotdb.lib.page"
 local precondition = require "hotdb.lib.precondition"
@@ -22,14 +23,6 @@ function M.params()
       optional = true, doc = "the version that runs; needed only if its package is not beside the new one",
     },
   }
-end
-
--- {version, is_new, package}. `package`: the one that it was installed from, if that is known.
-local function version_of(ctx, program, new, given)
-  return ctx:fact(("version on %s"):format(program.name), function()
-    local found, problem = installed.find_version(program, new, given)
-    return found or ctx:refuse(problem)
-  end)
 end
 
 -- Whether a program runs. `process`: its first one, or nil. Returns a boolean and what was seen, such as another
@@ -68,13 +61,13 @@ function M.open(ctx, programs, p)
         has_keys = program.machine:exists(program:path("keys")), environment = environment.read(program, process) }
     end)
     program.folder, program.environment = state.folder or program.folder, state.environment
-    local found = version_of(ctx, program, package, p.from)
+    local found = ctx:fact("version on " .. program.name, function()
+      local found, problem = installed.find_version(program, package, p.from)
+      return found or ctx:refuse(problem)
+    end)
     if not found.is_new then
       upgrade.pending[#upgrade.pending + 1] = program
-      upgrade.before[program.name] = {
-        version = found.version, package = found.package, ports = state.ports, log_sizes = state.log_sizes,
-        user = state.user, has_keys = state.has_keys,
-      }
+      upgrade.before[program.name] = ops.table.merge(state, found)
       require_newer(ctx, program, package, found.version)
       new_folder.check(ctx, program, package, found.version)
     end
@@ -111,7 +104,7 @@ end
 --- Compares the settings of all pending programs with the new defaults; a person decides about conflicts. Then a person
 --- signs what will happen. `effects`: what others will notice. `sections`: more parts of the page (`hotdb.lib.page`).
 function M.confirm(ctx, upgrade, p, effects, sections)
-  local versions, parts = {}, {}
+  local versions, parts = {}, { { "What others will notice:", effects }, unpack(sections or {}) }
   local old_package = node_upgrade.old_packages(ctx, p, upgrade.package)
   upgrade.settings = {}
   for i, program in ipairs(upgrade.pending) do
@@ -126,11 +119,8 @@ function M.confirm(ctx, upgrade, p, effects, sections)
     parts[#parts + 1] = settings.review_files(from.log_sizes)
   end
   parts[#parts + 1] = environment.review(ctx, upgrade.pending)
-  local all = { { "Versions:", table.concat(versions, "\n") }, { "What others will notice:", effects },
-    unpack(sections or {}) }
-  for _, section in ipairs(parts) do all[#all + 1] = section end
   page.sign(ctx, ("Upgrade of the %s to %s (%s)"):format(upgrade.pending[1].title, upgrade.to, upgrade.package.name),
-    all)
+    { { "Versions:", table.concat(versions, "\n") }, unpack(parts) })
 end
 
 return M

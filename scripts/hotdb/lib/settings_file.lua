@@ -158,9 +158,6 @@ function File:get(key)
   return entry and entry.value
 end
 
---- The entry of a key; nil: there is none.
-function File:find(key) return self.entries[key] end
-
 --- The value to compare with a key that is there more than once in another file: an XML element with all that is in it.
 function File:get_whole(key)
   local entry = self.entries[key]

@@ -2,6 +2,7 @@
 local machine = require "hotdb.lib.machine"
 local ops = require "ops"
 local program = require "hotdb.lib.program"
+local shared = require "shared.machine"
 local site = require "hotdb.site"
 
 local M = {}
@@ -36,12 +37,6 @@ function M.all(hosts, kind) return M.programs(M.select(hosts, M.GROUPS[kind]), k
 --- The names of hosts, programs, files or rows.
 function M.names(list) return ops.list.map(list, function(one) return one.name end) end
 
---- Calls fn(program) for each, at the same time. Returns a list of the results in their order; the first error is
---- raised.
-function M.ask_all(programs, fn)
-  local results, values = ops.each(programs, {}, function(one) return fn(one) end), {}
-  for i in ipairs(programs) do values[i] = results[i].value end
-  return values
-end
+M.ask_all = shared.ask_all
 
 return M

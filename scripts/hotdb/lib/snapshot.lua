@@ -20,7 +20,7 @@ end
 --- The room of a node that is installed: "center" or "recovery"; nil: the site has one room.
 function M.room_of(node) return mode_of(node, node:settings(node:text("conf/server.xml"), "conf/server.xml"))[2] end
 
---- Returns {name, running, ports, log_sizes, ha_mode, room, ha_state, ha_node_host, vip, cluster}; for a running node
+--- Returns {name, running, ports, log_sizes, ha_mode, room, ha_state, vip, cluster}; for a running node
 --- also {version, role, status, sessions, licence, data_nodes, databases, user, pid, unavailable}.
 --- `unavailable`: the data sources that it cannot use. `ha_mode`: "pair" or "cluster".
 --- `room`: "center" or "recovery" at a site with two rooms. `cluster`: of a member {name, size, host}: the cluster's
@@ -32,8 +32,7 @@ function M.of_node(node)
   local mode = mode_of(node, settings)
   local state = {
     name = node.name, ports = node:ports(), log_sizes = node:log_sizes(), running = #node:processes() > 0,
-    ha_mode = mode[1], room = mode[2], ha_state = settings:get("haState"),
-    ha_node_host = settings:get("haNodeHost"), vip = settings:get("VIP"),
+    ha_mode = mode[1], room = mode[2], ha_state = settings:get("haState"), vip = settings:get("VIP"),
   }
   if state.ha_mode == "cluster" then
     state.cluster = { name = settings:get("clusterName"), size = tonumber(settings:get("clusterSize")),
@@ -58,9 +57,7 @@ function M.of_node(node)
   local data_nodes, count = { [-1] = true }, 0
   state.unavailable = {}
   for _, source in ipairs(manager:datasources()) do
-    if not source.available then
-      table.insert(state.unavailable, ("%s:%d/%s"):format(source.host, source.port, source.schema))
-    end
+    if not source.available then table.insert(state.unavailable, source.name) end
     if not data_nodes[source.data_node] then data_nodes[source.data_node], count = true, count + 1 end
   end
   state.data_nodes, state.databases = count, state.status == "ON" and manager:count_databases() or nil

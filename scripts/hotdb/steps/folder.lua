@@ -18,10 +18,6 @@ local M = {}
 -- Each of the commands does nothing if it is done already. `mv -T` never moves a folder into another one.
 local ON_FOLDER = { repeatable = true, timeout = "10m" }
 
----@param package any
----@return any
-local function uploaded(package) return site.work_folder .. "/" .. package.name end
-
 --- Uploads the package, and renames the old folder.
 ---@param ctx any
 ---@param program any
@@ -29,19 +25,13 @@ local function uploaded(package) return site.work_folder .. "/" .. package.name 
 ---@param options table?
 function M.set_aside(ctx, program, settings, options)
   local machine, package, folder = program.machine, settings.package, program.folder
-  local old = program:old_folder(settings.from)
+  local old, copy = program:old_folder(settings.from), package_file.copy_of(package)
   ctx:step(("copy the package to %s"):format(program.name), {
-    host = program.name, subject = uploaded(package),
+    host = program.name, subject = copy,
     title = "upload " .. package.name,
-    run = function()
-      package_file.require_same(package)
-      machine:make_work_folder()
-      machine.ssh:put(package.path, uploaded(package))
-    end,
+    run = function() package_file.upload(package, machine, copy) end,
     undo_title = "delete the uploaded package",
-    undo = way_back.undo(program, options, function()
-      machine:run({ "rm", "-f", uploaded(package) }, { repeatable = true })
-    end),
+    undo = way_back.undo(program, options, function() machine:run({ "rm", "-f", copy }, { repeatable = true }) end),
     timeout = "1h",
   })
   ctx:step(("move the old folder of the %s on %s aside"):format(program.title, program.name), {
@@ -87,7 +77,7 @@ function M.unpack(ctx, program, settings, options)
       return is_there, is_there and folder or "it is not unpacked"
     end,
     run = function()
-      machine:run({ "sh", "-euc", UNPACK, "sh", folder, uploaded(package), package.folder }, ON_FOLDER)
+      machine:run({ "sh", "-euc", UNPACK, "sh", folder, package_file.copy_of(package), package.folder }, ON_FOLDER)
     end,
     undo_title = ("move the new version to %s_failed, in place of an earlier one"):format(folder),
     undo = way_back.undo(program, options, function()
@@ -115,10 +105,9 @@ done]]
 ---@param ctx any
 ---@param program any
 ---@param settings table
----@param old any
 ---@param options table?
-local function carry(ctx, program, settings, old, options)
-  local kept = new_folder.kept_entries(program, settings)
+local function carry(ctx, program, settings, options)
+  local old, kept = program:old_folder(settings.from), new_folder.kept_entries(program, settings)
   local copied = { "settings", unpack(kept) }
   for _, file in ipairs(settings.licence or {}) do copied[#copied + 1] = "the licence " .. file:match("[^/]*$") end
   ctx:step(("carry the settings of the %s on %s over"):format(program.title, program.name), {
@@ -159,11 +148,10 @@ end
 ---@param ctx any
 ---@param program any
 ---@param settings table
----@param old any
-local function carry_by_hand(ctx, program, settings, old)
-  local lines, items = {}, {}
+local function carry_by_hand(ctx, program, settings)
+  local old, lines, items = program:old_folder(settings.from), {}, {}
   for _, item in ipairs(settings.list) do
-    if item.has_step then
+    if item.decision == "by hand" then
       local value = type(item.live) == "table" and item.live.expression or item.live
       items[#items + 1] = { file = item.file, key = item.key }
       lines[#lines + 1] = ("  %s (%s)%s"):format(carry_over.name(item), item.reason,
@@ -207,10 +195,10 @@ end
 ---@param ctx any
 ---@param program any
 ---@param settings table
----@param old any
 ---@param options table?
-local function keep_files(ctx, program, settings, old, options)
+local function keep_files(ctx, program, settings, options)
   if #site.keep == 0 then return end
+  local old = program:old_folder(settings.from)
   local step = ctx:step(("copy the site's files of the %s on %s"):format(program.title, program.name), {
     host = program.name, subject = program.folder,
     title = "copy the site's files into the new version: " .. table.concat(site.keep, ", "),
@@ -235,11 +223,10 @@ end
 ---@param settings table
 ---@param options table?
 function M.configure(ctx, program, settings, options)
-  local old = program:old_folder(settings.from)
-  carry(ctx, program, settings, old, options)
-  carry_by_hand(ctx, program, settings, old)
+  carry(ctx, program, settings, options)
+  carry_by_hand(ctx, program, settings)
   set_owner(ctx, program, options)
-  keep_files(ctx, program, settings, old, options)
+  keep_files(ctx, program, settings, options)
 end
 
 --- All of that for a compute node, where the handbook refers to the chapter about a single node.

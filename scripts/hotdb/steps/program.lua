@@ -100,8 +100,6 @@ end
 function M.start(ctx, one, goal)
   local is_undone = false
   local plain = not try_environment(ctx, one, goal)
-  -- Step names: start the compute node on *; start the management platform on *; start the backup program on *;
-  --   start the listener on *; start the old version again
   return ctx:step(goal.step or ("start the %s on %s"):format(one.title, one.name), {
     host = one.name, subject = one.title,
     title = "start the " .. one.title,
@@ -126,8 +124,6 @@ end
 --- `start`); a rollback brings it back to that, if `goal.may_undo` does not raise. `title`, `undo_title`, `impact` and
 --- `irreversible` are for the page.
 function M.stop(ctx, one, goal)
-  -- Step names: stop the compute node on *; stop the management platform on *; stop the backup program on *;
-  --   stop the listener on *
   return ctx:step(("stop the %s on %s"):format(one.title, one.name), {
     host = one.name, subject = one.title,
     title = goal.title or "stop the " .. one.title,

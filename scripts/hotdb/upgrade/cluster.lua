@@ -21,12 +21,6 @@ local SERVING = probes.SERVING
 -- A node opens its service port when it knows a majority and a primary, so the first ones of a start have none.
 local STARTED = probes.STARTED
 
--- `host`: the node that has to join; false: all of them.
-local function await_members(ctx, name, upgrade, host)
-  ctx:wait(name, function() return cluster.are_complete(upgrade) end,
-    { host = host, timeout = site.times.election, recheck = false })
-end
-
 local function upgrade_together(ctx, upgrade, primary)
   local last = ops.list.filter(upgrade.nodes, function(node) return node.name == primary end)[1]
   ctx:section("2.5.1", function()
@@ -50,7 +44,8 @@ local function upgrade_together(ctx, upgrade, primary)
           program_steps.start(ctx, node, goal)
         end)
       end)
-      await_members(ctx, "all nodes are members again", upgrade, false)
+      ctx:wait("all nodes are members again", function() return cluster.are_complete(upgrade) end,
+        { host = false, timeout = site.times.election, recheck = false })
       for _, node in ipairs(upgrade.nodes) do node_upgrade.require_licence(ctx, upgrade, node) end
     end)
   end)
@@ -101,7 +96,8 @@ local function upgrade_member(ctx, upgrade, node)
   if failure then return failure end
   folder_steps.replace_node(ctx, upgrade, node)
   config_checks.while_level(ctx, upgrade.config, function() program_steps.start(ctx, node, after) end)
-  await_members(ctx, "it is a member again", upgrade, node.name)
+  ctx:wait("it is a member again", function() return cluster.are_complete(upgrade) end,
+    { host = node.name, timeout = site.times.election, recheck = false })
   node_upgrade.require_licence(ctx, upgrade, node)
   balancer.restore(ctx, member)
 end

@@ -30,21 +30,15 @@ local function check_config_db(ctx, upgrade)
   end
 end
 
--- A rollback may be refused, and the message is about that then.
 local function start(ctx, upgrade)
-  local ok, failure = pcall(function()
-    for _, node in ipairs(upgrade.nodes) do
-      -- A start may fail long after the node has begun to serve, as in a site's hook.
-      local may_roll_back = upgrade.has_just_started
-      upgrade.has_just_started = false
-      program_steps.start(ctx, node, node_upgrade.goal_after(upgrade, node, SERVING))
-      upgrade.has_just_started = may_roll_back
-      node_upgrade.require_licence(ctx, upgrade, node)
-    end
-  end)
-  if ok then return end
-  ctx:log("the upgrade has failed: " .. tostring(failure))
-  error(failure, 0)
+  for _, node in ipairs(upgrade.nodes) do
+    -- A start may fail long after the node has begun to serve, as in a site's hook.
+    local may_roll_back = upgrade.has_just_started
+    upgrade.has_just_started = false
+    program_steps.start(ctx, node, node_upgrade.goal_after(upgrade, node, SERVING))
+    upgrade.has_just_started = may_roll_back
+    node_upgrade.require_licence(ctx, upgrade, node)
+  end
 end
 
 local function run(ctx, p)

@@ -69,18 +69,9 @@ end
 
 --- The template of the first installation, whose name has the id of the licence.
 function M.old_template(ctx, world)
-  local found = ctx:fact("old template", function()
-    local list = templates.first(world.first, { site.packages .. "/tq_saas", paths.last_plan_client() })
-    if #list > 0 then return list end
-    -- Refused in here, nothing is recorded, and a resume looks again.
-    return ctx:refuse(("%s has no darwin_template_*.yaml in %s/tq_saas or %s"):format(world.first.name, site.packages,
-      paths.last_plan_client()))
-  end)
-  if #found == 1 then return found[1] end
-  return ctx:choose("template", {
-    text = "There are several templates. Which has the id of this access point's licence?", choices = found,
-    assume = found[1],
-  })
+  local folders = { site.packages .. "/tq_saas", paths.last_plan_client() }
+  return templates.pick(ctx, "old template", function() return templates.first(world.first, folders) end,
+    ("%s has no darwin_template_*.yaml in %s"):format(world.first.name, table.concat(folders, " or ")))
 end
 
 --- The images in the file: a list of {name, id}. Without names nobody could tell later whether they are loaded.

@@ -1,8 +1,10 @@
 -- What the library assumes about a Tianqing site. The checks take the world of tianqing.lib.site_access.
+local common = require "shared.assumptions"
 local doctor = require "ops.doctor"
 local etcd = require "tianqing.lib.etcd_keys"
 local installation = require "tianqing.lib.installation"
 local installed = require "tianqing.lib.installed"
+local ops = require "ops"
 local platform_check = require "tianqing.lib.platform_check"
 local site = require "tianqing.site"
 local site_access = require "tianqing.lib.site_access"
@@ -11,6 +13,8 @@ local tools = require "shared.tools"
 local upgraded = require "tianqing.lib.checks.upgraded"
 local versions = require "tianqing.lib.versions"
 local workloads = require "tianqing.lib.workloads"
+
+local parsing = common.parsing
 
 local TOOLS = "bash dd df du find ps sha256sum ss systemctl tar"
 
@@ -21,18 +25,6 @@ local function all_machines(world) return world.all end
 ---@param world any
 ---@return any[]
 local function first_machine(world) return { world.first } end
-
---- The parsers raise a text for output of an unknown format.
----@param check fun(subject: any, world: any): boolean?, string?
----@return fun(subject: any, world: any): boolean?, string?
-local function parsing(check)
-  return function(subject, world)
-    local ok, holds, seen = pcall(check, subject, world)
-    if ok then return holds, seen end
-    if type(holds) ~= "string" then error(holds, 0) end
-    return nil, holds
-  end
-end
 
 --- Calls check(machine, folder) with the folder of the running version's package.
 ---@param check fun(machine: any, folder: string): boolean?, string?
@@ -52,24 +44,17 @@ end
 local function check_units(machine, world)
   local found = {}
   for _, role in ipairs { "app", "db" } do
-    for _, one in ipairs(world[role]) do
-      local count = #found
-      for _, unit in ipairs(one == machine and site.units[role] or {}) do
-        if machine:unit(unit) then found[#found + 1] = unit end
-      end
-      if one == machine and #found == count then return false, "none of " .. table.concat(site.units[role], ", ") end
+    if ops.list.contains(world[role], machine) then
+      local units = ops.list.filter(site.units[role], function(unit) return machine:unit(unit) end)
+      if not units[1] then return false, "none of " .. table.concat(site.units[role], ", ") end
+      found[#found + 1] = table.concat(units, ", ")
     end
   end
   return true, #found > 0 and table.concat(found, ", ") or "none is expected"
 end
 
 return doctor.declare("tianqing", {
-  { id = "root", text = "The login is root, or may run any command with sudo.", source = "guide 4.2",
-    setting = "user or ssh_as_user_password in the inventory", subjects = all_machines,
-    check = function(machine)
-      local id = machine:read({ "id", "-u" }).stdout
-      return id == "0\n", "uid " .. id:gsub("\n$", "")
-    end },
+  common.root("guide 4.2", all_machines),
   { id = "tools", text = "These programs exist, and ss, ps and df print their usual formats: " .. TOOLS .. ".",
     source = "this library", subjects = all_machines,
     check = parsing(function(machine)

@@ -56,8 +56,8 @@ function M.read(world)
   return state
 end
 
---- The TCP ports of a machine that something listens on: port -> true.
-function M.open_ports(machine)
+-- The TCP ports of a machine that something listens on: port -> true.
+local function open_ports(machine)
   local ports = {}
   for _, listener in ipairs(machine:listeners()) do ports[listener.port] = true end
   return ports
@@ -81,7 +81,7 @@ end
 --- What listened on these machines before and does not now, as a list of texts.
 function M.missing_listeners(machines, before)
   local texts = {}
-  for i, now in ipairs(site_access.ask_all(machines, M.open_ports)) do
+  for i, now in ipairs(site_access.ask_all(machines, open_ports)) do
     for _, listener in ipairs(before.machines[machines[i].name].listeners) do
       if not now[listener.port] and listener.port < FIRST_RANDOM_PORT then
         texts[#texts + 1] = text_of(machines[i], listener)

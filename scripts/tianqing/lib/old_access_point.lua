@@ -18,16 +18,11 @@ local function containers(one)
   return list
 end
 
--- The product's folder that a path is in: "/data01/s/services".
----@param path string
----@return string?
-local function install_folder(path) return path:match(site.access_point.folder) end
-
 ---@param container table
 ---@return boolean
 local function is_of_product(container)
   for _, path in ipairs(container.folders) do
-    if install_folder(path) then return true end
+    if path:match(site.access_point.folder) then return true end
   end
   for _, word in ipairs(site.access_point.images) do
     if container.image:find(word, 1, true) then return true end
@@ -62,7 +57,7 @@ local function find_folder(ctx, found)
   local folders, known = {}, {}
   for _, container in ipairs(found) do
     for _, path in ipairs(container.folders) do
-      local folder = install_folder(path)
+      local folder = path:match(site.access_point.folder)
       if folder and not known[folder] then folders[#folders + 1], known[folder] = folder, true end
     end
   end

@@ -3,6 +3,7 @@ local inventory = require "ops.inventory"
 local k8s = require "k8s"
 local machine = require "tianqing.lib.machine"
 local ops = require "ops"
+local shared = require "shared.machine"
 local site = require "tianqing.site"
 
 local M = {}
@@ -68,12 +69,7 @@ function M.check_nodes(ctx, world)
   ctx:require("the nodes of the cluster are the application servers", function() return M.nodes_match(world) end)
 end
 
---- Calls fn(machine) for each, at the same time. Returns the results in their order; the first error is raised.
-function M.ask_all(machines, fn)
-  local values = {}
-  for i, result in ipairs(ops.each(machines, {}, fn)) do values[i] = result.value end
-  return values
-end
+M.ask_all = shared.ask_all
 
 --- Calls fn(machine) with steps for each, at the same time, each in a group of its own. All come to their end, also if
 --- one fails; then the first error is raised.

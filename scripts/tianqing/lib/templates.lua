@@ -1,4 +1,5 @@
 -- Finds the template of the last installation, from which the installer knows the site. Changes nothing.
+local ops = require "ops"
 local paths = require "tianqing.lib.paths"
 
 local M = {}
@@ -29,45 +30,42 @@ function M.choose(list)
   return newest and { newest } or first
 end
 
-local function select(list, pattern)
-  local paths_of = {}
-  for _, file in ipairs(list) do
-    if file.name:find(pattern) then paths_of[#paths_of + 1] = file.path end
-  end
-  return paths_of
+-- The files of `files` whose names begin so.
+local function named(start, machine, folders)
+  return ops.list.filter(files(machine, folders), function(file) return file.name:find("^" .. start) end)
 end
 
 --- The paths of the templates that first installations have made, in these folders.
-function M.first(machine, folders) return select(files(machine, folders), "^darwin_template_%w+%.yaml$") end
+function M.first(machine, folders) return M.choose(named("darwin_template_", machine, folders)) end
 
 --- The path of the newest template that an upgrade has made, in these folders, as a list.
-function M.of_upgrade(machine, folders)
-  local list = {}
-  for _, file in ipairs(files(machine, folders)) do
-    if file.name:find("^darwin_update_template_") then list[#list + 1] = file end
-  end
-  return M.choose(list)
-end
+function M.of_upgrade(machine, folders) return M.choose(named("darwin_update_template_", machine, folders)) end
 
 --- The templates that may be the last installation's, as a list of paths. `old_folder`: of the version that runs.
 function M.candidates(machine, old_folder)
   return M.choose(files(machine, { paths.last_plan_client(), paths.in_folder(old_folder).plan_client }))
 end
 
---- The path of the template, a fact; a person chooses between several.
-function M.find(ctx, world, old_folder)
-  local found = ctx:fact("templates", function()
-    local list = M.candidates(world.first, old_folder)
-    if #list > 0 then return list end
+--- The path of a template; a person chooses between several. `fact` records the result of `search`, a list of paths.
+--- `refusal`: the message if there is none.
+function M.pick(ctx, fact, search, refusal)
+  local found = ctx:fact(fact, function()
+    local list = search()
     -- Refused in here, nothing is recorded, and a resume looks again.
-    return ctx:refuse(("%s has no template of the last installation: there is neither darwin_update_template_*.yaml "
-      .. "nor darwin_template_*.yaml in %s"):format(world.first.name, paths.last_plan_client()))
+    return list[1] and list or ctx:refuse(refusal)
   end)
   if #found == 1 then return found[1] end
   return ctx:choose("template", {
     text = "There are several templates of first installations. Which has the id of this site's licence?",
     choices = found, assume = found[1],
   })
+end
+
+--- The template of the last installation.
+function M.find(ctx, world, old_folder)
+  return M.pick(ctx, "templates", function() return M.candidates(world.first, old_folder) end,
+    ("%s has no template of the last installation: there is neither darwin_update_template_*.yaml nor "
+      .. "darwin_template_*.yaml in %s"):format(world.first.name, paths.last_plan_client()))
 end
 
 return M

@@ -1,4 +1,6 @@
 -- Whether the systemd units of a machine are stopped, or serve. Changes nothing.
+local list = require "ops.list"
+
 local M = {}
 
 ---@param machine any
@@ -23,16 +25,6 @@ function M.are_stopped(machine, units)
   return true, ("%d units are stopped"):format(#units)
 end
 
----@param listeners table[]
----@param port integer?
----@return boolean
-local function has_port(listeners, port)
-  for _, listener in ipairs(listeners) do
-    if listener.port == port then return true end
-  end
-  return false
-end
-
 --- Whether a unit runs, and listens on the port in its name. `before`: what listened before the stop; a port that was
 --- closed then is not waited for.
 ---@param machine any
@@ -41,8 +33,9 @@ end
 ---@return boolean, string
 function M.serves(machine, unit, before)
   local state, port = machine:unit(unit) or "not there", tonumber(unit:match("%d%d%d+$"))
-  if state ~= "running" or not has_port(before, port) then return state == "running", state end
-  if has_port(machine:listeners(), port) then return true, state end
+  local function has_port(listeners) return list.filter(listeners, function(one) return one.port == port end)[1] end
+  if state ~= "running" or not has_port(before) then return state == "running", state end
+  if has_port(machine:listeners()) then return true, state end
   return false, ("its port %d is closed"):format(port)
 end
 

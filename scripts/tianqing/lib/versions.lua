@@ -1,4 +1,5 @@
 -- Versions of the product, which have four numbers, and what depends on them.
+local ops = require "ops"
 local site = require "tianqing.site"
 local version = require "ops.version"
 
@@ -49,9 +50,7 @@ function M.is_version(text) return text:find("^%d+%.%d+%.%d+%.%d+$") ~= nil end
 --- Whether a version can be upgraded. The guide cannot list those after its own; for these only the vendor's upgrade
 --- paths decide.
 function M.is_source(text)
-  for _, source in ipairs(M.sources()) do
-    if source == text then return true end
-  end
+  if ops.list.contains(M.sources(), text) then return true end
   return M.is_version(text) and version.compare(text, OF_GUIDE) > 0 and version.compare(text, M.target) < 0
 end
 

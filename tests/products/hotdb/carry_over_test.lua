@@ -358,7 +358,7 @@ test("files that one version does not have", function()
     file = file, key = "VIP", live = "a", result = "a", decision = "live", reason = "added by the site",
   } })
   t.equal(carry_over.compare("node", { live = { [file] = text }, new = {} }, VERSIONS), { {
-    file = file, key = "whole file", has_step = true, decision = "by hand",
+    file = file, key = "whole file", decision = "by hand",
     reason = "the new version has no such file; see whether its settings are needed elsewhere",
   } })
 end)

@@ -32,7 +32,7 @@ local PARSERS = {
   ss = { "Recv-Q Send-Q Local Peer\n0 0 10.0.0.1:3330 10.0.0.2:51000\n",
     function(host) return connections.clients(host, 3330) end },
   df = { "Filesystem 1-blocks Used Available Capacity Mounted on\n/dev/sda1 900 100 800 12% /usr\n",
-    function(host) return host:free_space("/usr") end },
+    function(host) return host:disk("/usr") end },
   processes = { "812\troot\t/\tsh -c xargs grep -ls java\nend 812\n", function(host) return host:java_programs() end },
   logs = { "ERROR one\nend\n", function(host) return program.open(host, "node"):log_errors({}) end },
   java = { 'Picked up JAVA_TOOL_OPTIONS\nopenjdk version "1.8.0_252"\n', function(host) assert(java.has_8(host)) end },

@@ -99,26 +99,24 @@ test("a cluster without downtime needs a version and a build", function()
 end)
 
 test("every form goes to a later version only", function()
-  for _, form in ipairs(packages.forms) do
-    t.equal({ packages.allows(form.name, "2.5.4-20190901", "2.5.4-20190805") },
+  for form in pairs(packages.forms) do
+    t.equal({ packages.allows(form, "2.5.4-20190901", "2.5.4-20190805") },
       { false, "2.5.4-20190805 is older than 2.5.4-20190901, which runs" })
-    t.equal({ packages.allows(form.name, "2.5.4-20190901", "2.5.4-ga-20190901") },
+    t.equal({ packages.allows(form, "2.5.4-20190901", "2.5.4-ga-20190901") },
       { false, "2.5.4-ga-20190901 is the version that runs" })
-    t.equal({ packages.allows(form.name, "2.5.4", "2.5.4-ga-20190901") },
+    t.equal({ packages.allows(form, "2.5.4", "2.5.4-ga-20190901") },
       { false, "the build date of 2.5.4 is not known; give the version with it, as in 2.5.4-20190805" })
-    t.equal({ packages.allows(form.name, "2.5.4-20190805", "2.5.4-20190901") },
+    t.equal({ packages.allows(form, "2.5.4-20190805", "2.5.4-20190901") },
       { true, "from 2.5.4-20190805 to 2.5.4-20190901" })
   end
 end)
 
 test("all forms for a pair of versions", function()
   local allowed = {}
-  for i, form in ipairs(packages.forms) do
-    allowed[i] = { form.name, (packages.allows(form.name, "2.4.9", "2.5.4")) }
-  end
+  for form in pairs(packages.forms) do allowed[form] = packages.allows(form, "2.4.9", "2.5.4") end
   t.equal(allowed, {
-    { "single node", true }, { "pair with downtime", true }, { "pair without downtime", true },
-    { "cluster with downtime", true }, { "cluster without downtime", false },
+    ["single node"] = true, ["pair with downtime"] = true, ["pair without downtime"] = true,
+    ["cluster with downtime"] = true, ["cluster without downtime"] = false,
   })
 end)
 

@@ -7,7 +7,8 @@ local test = t.test
 local ROOT = "/usr/local/hotdb/"
 
 local function owners(folder, command)
-  local host, kinds = { java_programs = function() return { { pid = 1, folder = folder, command = command } } end }, {}
+  local processes, kinds = { { pid = 1, folder = folder, command = command } }, {}
+  local host = { name = "db1", java_programs = function() return processes end }
   for kind in pairs(site.programs) do
     if #program.open(host, kind):processes() > 0 then kinds[#kinds + 1] = kind end
   end

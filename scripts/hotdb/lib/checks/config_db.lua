@@ -3,10 +3,8 @@ local config_db = require "hotdb.lib.config_db"
 local machine = require "local"
 local mysql = require "mysql"
 local ops = require "ops"
-local patience = require "shared.patience"
 local site = require "hotdb.site"
 local site_access = require "hotdb.lib.site_access"
-local sql_attempts = require "hotdb.lib.sql.attempts"
 local sql_effects = require "hotdb.lib.sql_effects"
 local sql_encoding = require "hotdb.lib.sql.encoding"
 local sql_files = require "hotdb.lib.sql_files"
@@ -30,9 +28,7 @@ function M.find(ctx, program, options)
     return found or ctx:refuse("the config database in use was not found", problem)
   end)
   ctx:require("the config database is writable", function() return db:is_writable(name) end)
-  ctx:require("the config databases are level", function()
-    return patience.look(site.times.lag, function() return db:is_level() end)
-  end, { recheck = false })
+  ctx:require("the config databases are level", function() return db:becomes_level() end, { recheck = false })
   return { db = db, name = name, database = db.database, hosts = options.hosts, allow = options.allow }
 end
 
@@ -103,8 +99,7 @@ local HAS_CLIENTS = "{ command -v mysqldump || command -v mariadb-dump; } && "
 
 --- Whether the host of a program has the clients for dumps and restores. Returns a boolean and what was seen.
 function M.has_clients(program)
-  local folder = (sql_attempts.client_options() or {}).client_folder
-  local command = folder and { "sh", "-c", 'PATH=$1:$PATH; ' .. HAS_CLIENTS, "sh", folder }
+  local command = site.mysql_bin ~= "" and { "sh", "-c", 'PATH=$1:$PATH; ' .. HAS_CLIENTS, "sh", site.mysql_bin }
     or { "sh", "-c", HAS_CLIENTS }
   local found = program.machine.ssh:read(command, { accept = "any" }).exit_code == 0
   return found, found and "both are there" or program.name .. " needs the programs mysql and mysqldump; install them, "
@@ -153,10 +148,7 @@ end
 
 --- Calls `body`, which starts nodes or moves the service between them: they need config databases that are level.
 function M.while_level(ctx, target, body)
-  return ctx:guard("the config databases are level", function()
-    -- Nodes that run write to them, so they may be behind for a moment.
-    return patience.look(site.times.lag, function() return target.db:is_level() end)
-  end, body)
+  return ctx:guard("the config databases are level", function() return target.db:becomes_level() end, body)
 end
 
 --- Reads a file again, which may have been edited after its failure.

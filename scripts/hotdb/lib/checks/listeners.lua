@@ -46,25 +46,23 @@ local function ask(nodes, fn)
   return results
 end
 
--- Whether no node has a statement or transaction under way. Returns a boolean and what was seen.
+--- Whether no node has a statement or transaction under way, and what was seen. It waits, because short statements end
+--- in a moment.
 ---@param nodes any[]
 ---@return any, any
-local function is_idle(nodes)
-  local sessions, problem = ask(nodes, function(one) return one:sessions() end)
-  if not sessions then return false, problem end
-  local busy = {}
-  for i, one in ipairs(nodes) do
-    if sessions[i].running > 0 then busy[#busy + 1] = ("%d on %s"):format(sessions[i].running, one.name) end
-  end
-  if #busy == 0 then return true, "no statement or transaction is under way" end
-  return false, ("sessions with an active statement or transaction: %s; stop the clients first"):format(
-    table.concat(busy, ", "))
+function M.becomes_idle(nodes)
+  return patience.look(site.times.drained, function()
+    local sessions, problem = ask(nodes, function(one) return one:sessions() end)
+    if not sessions then return false, problem end
+    local busy = {}
+    for i, one in ipairs(nodes) do
+      if sessions[i].running > 0 then busy[#busy + 1] = ("%d on %s"):format(sessions[i].running, one.name) end
+    end
+    if #busy == 0 then return true, "no statement or transaction is under way" end
+    return false, ("sessions with an active statement or transaction: %s; stop the clients first"):format(
+      table.concat(busy, ", "))
+  end)
 end
-
---- The same after a wait, because short statements end in a moment.
----@param nodes any[]
----@return any
-function M.becomes_idle(nodes) return patience.look(site.times.drained, function() return is_idle(nodes) end) end
 
 -- The data sources whose listener the nodes are connected with: for each node a table "HOST:PORT" -> true.
 ---@param nodes any[]
@@ -73,7 +71,7 @@ local function links(nodes)
   return ask(nodes, function(one)
     local connected = {}
     for _, source in ipairs(one:datasources()) do
-      if source.listener then connected[("%s:%d"):format(source.host, source.port)] = true end
+      if source.listener then connected[source.address] = true end
     end
     return connected
   end)

@@ -25,15 +25,6 @@ function M.check(ctx, programs, ids)
   for _, id in ipairs(ids) do assumptions:require(unrecorded, programs, { id }) end
 end
 
----@param hosts any[]
----@param kind string
----@param names string[]
----@return any
-local function open(hosts, kind, names)
-  local records = ops.list.map(names, function(name) return site_access.host(hosts, site_access.GROUPS[kind], name) end)
-  return site_access.programs(records, kind)
-end
-
 --- Checks assumptions about programs of one kind, records the hosts of the inventory, and opens the programs.
 ---@param ctx any
 ---@param kind string a name in `site.programs`
@@ -42,12 +33,16 @@ end
 ---@return any[] programs
 ---@return any[] hosts all of the inventory
 function M.programs(ctx, kind, names, ids)
+  local function open(hosts)
+    local function record(name) return site_access.host(hosts, site_access.GROUPS[kind], name) end
+    return site_access.programs(ops.list.map(names, record), kind)
+  end
   local hosts = ctx:fact("hosts", function()
     local hosts = inventory.hosts()
-    M.check(ctx, open(hosts, kind, names), ids)
+    M.check(ctx, open(hosts), ids)
     return hosts
   end)
-  return open(hosts, kind, names), hosts
+  return open(hosts), hosts
 end
 
 return M

@@ -75,42 +75,6 @@ function M.serves_nobody(world)
   return true, "all service ports are closed"
 end
 
----@param world table
----@return any, any
-local function sources_are_available(world)
-  for _, node in ipairs(world.center) do
-    for _, source in ipairs(node:manager(world.before[node.name].ports.manager):datasources()) do
-      if not source.available then
-        return false, ("%s:%d/%s is not available"):format(source.host, source.port, source.schema)
-      end
-    end
-  end
-  return true, "all data sources are available"
-end
-
--- The form of the recovery room's upgrade, a name in `hotdb.lib.package.forms`.
----@param world table
----@return any
-local function form_of(world)
-  if #world.recovery == 1 then return "single node" end
-  return world.before[world.recovery[1].name].ha_mode .. " with downtime"
-end
-
--- Adds to the states of nodes that are switched off what the upgrade has to know of them, or refuses them.
----@param ctx any
----@param world table
----@param package any
----@param p table
-local function read_switched_off(ctx, world, package, p)
-  for _, node in ipairs(world.recovery) do
-    local state = world.before[node.name]
-    if not state.running then
-      precondition.check(ctx, node.name .. " can be upgraded while it is switched off",
-        switched_off.read(node, state, package, p.from))
-    end
-  end
-end
-
 -- Refuses a site that cannot be upgraded. What keeps the recovery room from it is found before the center is touched.
 ---@param ctx any
 ---@param world table
@@ -120,12 +84,21 @@ local function check_site(ctx, world, package, p)
   local states = ops.list.map(world.nodes, function(node) return world.before[node.name] end)
   precondition.check(ctx, "nodes of both rooms are given", M.are_both(states))
   precondition.check(ctx, "the center serves, and the recovery room does not", M.has_service_in_center(states))
-  precondition.check(ctx, "all data sources are available", sources_are_available(world))
+  for _, node in ipairs(world.center) do
+    local lost = world.before[node.name].unavailable[1]
+    precondition.check(ctx, "all data sources are available", not lost, lost and lost .. " is not available")
+  end
   precondition.check(ctx, "the config database of the recovery room is that of the center",
     patience.look(site.times.lag, function() return M.has_tables(world) end))
-  read_switched_off(ctx, world, package, p)
+  for _, node in ipairs(world.recovery) do
+    if not world.before[node.name].running then
+      precondition.check(ctx, node.name .. " can be upgraded while it is switched off",
+        switched_off.read(node, world.before[node.name], package, p.from))
+    end
+  end
   for _, node in ipairs(world.center) do build.identify(node, world.before[node.name], package, p) end
-  node_upgrade.check(ctx, world.recovery, world.before, form_of(world), package, p)
+  local form = world.recovery[2] and world.before[world.recovery[1].name].ha_mode .. " with downtime" or "single node"
+  node_upgrade.check(ctx, world.recovery, world.before, form, package, p)
 end
 
 --- {hosts, nodes, center, recovery, before}: the inventory's hosts, all nodes, those of each room, and their states

@@ -2,6 +2,7 @@
 -- `keep` names them. Files with settings are the job of `hotdb.lib.carry_over`.
 local ops = require "ops"
 local output = require "hotdb.lib.output"
+local package_file = require "hotdb.lib.package_file"
 local site = require "hotdb.site"
 local this_machine = require "local"
 
@@ -22,12 +23,11 @@ local OUTPUT = { logs = true, run = true }
 -- Only here may a file of the site replace one of the new version.
 local CHANGEABLE = { bin = true, conf = true, keys = true, logs = true, run = true }
 
-local LIST = { "sh", "-c", [[
+local LIST = [[
 cd "$1" || exit
 find . -mindepth 1 -ignore_readdir_race \( -type l -o ! -path './logs/*' ! -path './run/*' \) \
-  -printf '%y %s %P\0%l\0' && echo end]], "sh" }
+  -printf '%y %s %P\0%l\0' && echo end]]
 local SUMS = 'cd "$1" && xargs -0 -r sha256sum --'
-local PACKAGE_SUMS = [[--to-command=printf '%s  %s\n' "$(sha256sum | cut -c -64)" "$TAR_FILENAME"]]
 
 ---@param path string
 ---@return string[] folders those around it, the outermost first
@@ -45,29 +45,25 @@ local known = {}
 local function package_entries(package)
   if known[package.sha256] then return known[package.sha256] end
   local entries = {}
-  local function tar(env, ...)
-    local result = this_machine.read({ "tar", ... }, { timeout = "5m", env = env })
-    return output.lines("this machine", "tar", result.stdout)
-  end
-  local function inside(name) return (name:gsub("^%./", ""):sub(#package.folder + 2):gsub("/$", "")) end
   -- tar translates "link to".
-  for _, line in ipairs(tar({ LC_ALL = "C" }, "--numeric-owner", "--quoting-style=literal", "-tvf", package.path)) do
+  local listing = this_machine.read({ "tar", "--numeric-owner", "--quoting-style=literal", "-tvf", package.path },
+    { timeout = "5m", env = { LC_ALL = "C" } }).stdout
+  for _, line in ipairs(output.lines("this machine", "tar", listing)) do
     local kind, name = line:match("^(.)%S+%s+%d+/%d+%s+%S+%s+%S+%s+%S+ +(.+)$")
     if not kind then output.unknown("this machine", "tar -tv", line) end
     local link, target = name:match(kind == "h" and "^(.-) link to (.*)$" or "^(.-) %-> (.*)$")
-    local path = inside(link or name)
+    local path = package_file.inside(package, link or name)
     entries[path] = entries[path] or { kind = kind, target = target }
     for _, folder in ipairs(kind ~= "d" and parents(path) or {}) do
       entries[folder] = { kind = "d", has_files = true }
     end
   end
-  for _, line in ipairs(tar(nil, "-xf", package.path, PACKAGE_SUMS)) do
-    local sum, name = line:match("^(%x+)  (.+)$")
-    if not sum or not entries[inside(name)] then output.unknown("this machine", "tar and sha256sum", line) end
-    entries[inside(name)].sum = sum
+  for _, file in ipairs(package_file.checksums(package)) do
+    local entry = entries[file.path] or output.unknown("this machine", "tar and sha256sum", file.path)
+    entry.sum = file.sum
   end
   for _, entry in pairs(entries) do
-    if entry.kind == "h" then entry.sum = (entries[inside(entry.target)] or {}).sum end
+    if entry.kind == "h" then entry.sum = (entries[package_file.inside(package, entry.target)] or {}).sum end
   end
   known[package.sha256] = entries
   return entries
@@ -77,7 +73,7 @@ end
 ---@param folder string
 ---@return table<string, hotdb.Entry>
 local function live_entries(machine, folder)
-  local text = machine:read({ LIST[1], LIST[2], LIST[3], LIST[4], folder }, { timeout = "5m" }).stdout
+  local text = machine:read({ "sh", "-c", LIST, "sh", folder }, { timeout = "5m" }).stdout
   if not text:find("^%a %d+ ") or not text:find("%zend\n$") then output.unknown(machine.name, "find", text) end
   local entries = {}
   for kind, size, path, target in text:gmatch("(%a) (%d+) (%Z+)%z(%Z*)%z") do

@@ -14,24 +14,20 @@ while [ $# -gt 0 ]; do
   shift 2
 done]]
 
--- For logs without an error: neither Java nor the shell calls a bad option one.
----@param program any
----@param since table<string, integer>
----@return string
-local function last_lines(program, since)
-  local lines = program:read_logs(LAST_LINES, since):gsub("%s+$", "")
-  if lines ~= "" then return "the logs name no error, and end with: " .. lines end
-  local result = program.last_control
-  local printed = (result and result.stdout .. result.stderr or ""):gsub("%s+$", "")
-  return "the logs name no error" .. (printed ~= "" and "; the start script printed: " .. printed or "")
-end
-
 --- The errors in the logs; without any, their last lines, or what the start script has printed.
 ---@param program any
+---@param since table<string, integer>? the sizes of the logs before the start; default: all of the new version's lines
 ---@return string
-function M.reason(program)
-  local since = program.kept_log_sizes or {}
-  return secrets.hide(program:log_errors(since) or last_lines(program, since))
+function M.reason(program, since)
+  since = since or program.kept_log_sizes or {}
+  local errors = program:log_errors(since)
+  if errors then return secrets.hide(errors) end
+  -- Neither Java nor the shell calls a bad option an error.
+  local lines = program:read_logs(LAST_LINES, since):gsub("%s+$", "")
+  if lines ~= "" then return secrets.hide("the logs name no error, and end with: " .. lines) end
+  local result = program.last_control
+  local printed = (result and result.stdout .. result.stderr or ""):gsub("%s+$", "")
+  return secrets.hide("the logs name no error" .. (printed ~= "" and "; the start script printed: " .. printed or ""))
 end
 
 -- How many polls without a process and without an error make a start count as failed, one a second.
@@ -59,13 +55,11 @@ function M.watch(ctx, program, goal, is_undone)
     -- The first poll is before the start, also in a resume.
     if not is_up and polls > 0 and not (is_undone and is_undone()) and #program:processes() == 0 then
       local since = goal.log_sizes or program.kept_log_sizes or {}
-      local errors = program:log_errors(since)
-      if errors or polls >= MOST_POLLS then
+      if polls >= MOST_POLLS or program:log_errors(since) then
         -- A retry at the terminal begins with a poll, too.
         polls = 0
         ctx:fail(("the %s on %s ended instead of starting; its logs are in %s%s"):format(program.title, program.name,
-          program:path("logs"), goal.advice and ". " .. goal.advice or ""),
-          secrets.hide(errors or last_lines(program, since)))
+          program:path("logs"), goal.advice and ". " .. goal.advice or ""), M.reason(program, since))
       end
     end
     polls = polls + 1

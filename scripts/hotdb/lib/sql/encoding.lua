@@ -1,6 +1,5 @@
 -- Checks that the server reads an SQL file as its author meant it. Files are sent as UTF-8. Nothing is converted,
 -- because the bytes do not distinguish GBK from Big5 or Latin-1.
-local sql_comments = require "hotdb.lib.sql.comments"
 local sql_text = require "hotdb.lib.sql_text"
 local is_utf8 = require("ops.text").is_utf8
 
@@ -75,19 +74,16 @@ end
 ---@param sql string
 ---@return string?
 function M.problem(name, sql)
-  if sql:find("^\255\254") or sql:find("^\254\255") then
-    return ("%s is in UTF-16, which the mysql client cannot read. %s"):format(name, CONVERT:format("UTF-16"))
-  elseif sql:sub(1, 2):find("%z") then
-    return ("%s is in UTF-16, which the mysql client cannot read. %s"):format(name,
-      CONVERT:format(sql:byte() == 0 and "UTF-16BE" or "UTF-16LE"))
-  end
+  local utf16 = (sql:find("^\255\254") or sql:find("^\254\255")) and "UTF-16"
+    or sql:find("^%z") and "UTF-16BE" or sql:find("^.%z") and "UTF-16LE"
+  if utf16 then return name .. " is in UTF-16, which the mysql client cannot read. " .. CONVERT:format(utf16) end
   if not sql:find("\n.") and (sql:find("%-%-[^\r]*\r%s*%S") or sql:find("#[^\r]*\r%s*%S")) then
     return name .. " ends its lines with CR alone, so a comment would hide all later statements. Save it with LF or "
       .. "CR LF"
   end
   if not sql:find("[\128-\255]") then return nil end
   local encoding, charset = encoding_of(sql), nil
-  sql = sql_comments.blank((sql:gsub("^\239\187\191", "")))
+  sql = sql_text.blank_dashes((sql:gsub("^\239\187\191", "")))
   local tokens = sql_text.tokens(sql)
   for i, token in ipairs(tokens) do
     charset = declared_at(tokens, i) or charset

@@ -1,6 +1,5 @@
 -- Which statements of an SQL file have run when the mysql client stops, and what is left of the file.
 local mysql = require "mysql"
-local sql_comments = require "hotdb.lib.sql.comments"
 local sql_text = require "hotdb.lib.sql_text"
 
 local M = {}
@@ -61,7 +60,7 @@ end
 ---@param sql string
 ---@return hotdb.Statement[]
 function M.statements(sql)
-  sql = sql_comments.blank(sql)
+  sql = sql_text.blank_dashes(sql)
   local list, starts, at = {}, { 1 }, 1
   for start in sql:gmatch("\n()") do starts[#starts + 1] = start --[[@as integer]] end
   for _, change in ipairs(mysql.parse_changes(sql)) do

@@ -10,10 +10,7 @@ local M = {}
 ---@param before tianqing.Expected
 ---@return string[]
 function M.excused(before)
-  local texts = ops.table.keys(site.may_be_down)
-  for i = #texts, 1, -1 do
-    if not site.may_be_down[texts[i]] then table.remove(texts, i) end
-  end
+  local texts = ops.list.filter(ops.table.keys(site.may_be_down), function(name) return site.may_be_down[name] end)
   for _, one in ipairs(before.workloads or {}) do
     local name = workloads.name(one)
     if not one.rolled_out and one.replicas > 0 and not site.may_be_down[name] then

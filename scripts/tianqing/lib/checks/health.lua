@@ -1,5 +1,6 @@
 -- The health check with which every procedure that changes a running site ends: units, ports, the BM platform, nodes,
 -- workloads and the console. It reports what it has not checked. Changes nothing.
+local bm_ports = require "tianqing.lib.bm_ports"
 local cluster_health = require "tianqing.lib.checks.cluster_health"
 local levels = require "tianqing.lib.levels"
 local ops = require "ops"
@@ -38,42 +39,15 @@ local function probe(found, what, fn)
   end
 end
 
----@param listeners { port: integer }[]
----@return string[]
-local function bm_ports_in(listeners)
-  local ports = {}
-  for _, listener in ipairs(listeners) do
-    if ops.list.contains(site.bm_ports, listener.port) then ports[#ports + 1] = ("%d"):format(listener.port) end
-  end
-  return ports
-end
-
---- The known ports of the BM platform that these machines had open: "9200 on data1".
----@param world any
----@param machines table<string, table>?
----@return string[]
-function M.bm_ports(world, machines)
-  local texts = {}
-  for _, machine in ipairs(world.data) do
-    local state = (machines or {})[machine.name]
-    for _, port in ipairs(bm_ports_in(state and state.listeners or {})) do
-      texts[#texts + 1] = ("%s on %s"):format(port, machine.name)
-    end
-  end
-  return texts
-end
-
 --- Whether the services of the BM platform listen, and what was seen.
 ---@param world any
 ---@param expected tianqing.Expected
 ---@return boolean, string
 function M.look_at_bm(world, expected)
-  local now, closed = {}, {}
-  for _, machine in ipairs(world.data) do now[machine.name] = { listeners = machine:listeners() } end
-  local open = M.bm_ports(world, now)
-  for _, text in ipairs(M.bm_ports(world, expected.machines)) do
-    if not ops.list.contains(open, text) then closed[#closed + 1] = text end
-  end
+  local open = bm_ports.open_now(world)
+  local closed = ops.list.filter(bm_ports.open_in(world, expected.machines), function(port)
+    return not ops.list.contains(open, port)
+  end)
   if #closed > 0 then return false, "the BM platform does not listen on port " .. table.concat(closed, ", ") end
   if #open > 0 then return true, "port " .. table.concat(open, ", ") end
   if not expected.needs_bm or #world.bigdata == 0 or #site.bm_ports == 0 then return true, "none" end

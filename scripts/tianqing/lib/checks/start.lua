@@ -1,5 +1,6 @@
 -- Decides what tianqing.start has to start, and what has to run in the end.
 local acceptance = require "tianqing.lib.acceptance"
+local bm_ports = require "tianqing.lib.bm_ports"
 local health = require "tianqing.lib.checks.health"
 local levels = require "tianqing.lib.levels"
 local ops = require "ops"
@@ -9,8 +10,8 @@ local units = require "tianqing.lib.checks.units"
 
 local M = {}
 
--- The last stop: {run, before, back_by, has_no_console}; `run` is false if there is none. `back_by`: the run that has
--- brought the site back since, or nil.
+-- The last stop: {run, done, before, back_by, has_no_console}; `run` is false if there is none. `back_by`: the run that
+-- has brought the site back since, or nil.
 ---@param ctx any
 ---@param target string
 ---@return table
@@ -19,8 +20,8 @@ function M.last_stop(ctx, target)
   if not stop or not stop.facts.before then return { run = false } end
   local start = ctx:last("tianqing.start", { target = target })
   local is_back = start and start.run > stop.run and start.state == "done"
-  return { run = stop.run, before = stop.facts.before, back_by = is_back and start.run or nil,
-    has_no_console = stop.facts["console for the health check"] == false }
+  return { run = stop.run, done = stop.state == "done", before = stop.facts.before,
+    back_by = is_back and start.run or nil, has_no_console = stop.facts["console for the health check"] == false }
 end
 
 -- What has to run in the end, for the health check. Once the site was back, it may have been changed, so the stop only
@@ -44,7 +45,7 @@ end
 ---@param expected table
 ---@return boolean
 function M.runs_already(ctx, world, stop, expected)
-  if #world.bigdata > 0 and #health.bm_ports(world, expected.machines) == 0 then return false end
+  if #world.bigdata > 0 and #bm_ports.open_in(world, expected.machines) == 0 then return false end
   local found = ctx:fact("first health check", function() return health.look(world, expected) end)
   if #found.problems > 0 then return false end
   health.tell_unchecked(ctx, found)
@@ -73,17 +74,6 @@ local function installed_units(world, machine, level)
   return found
 end
 
----@param ctx any
----@param machine any
----@param unit string
----@return boolean
-local function is_wanted(ctx, machine, unit)
-  return ctx:choose(("%s on %s"):format(unit, machine.name), {
-    text = ("%s on %s is disabled and does not run. Does the site need it?"):format(unit, machine.name),
-    choices = { "start it", "leave it" }, assume = "start it",
-  }) == "start it"
-end
-
 -- The units to start in a level, by machine, if no stop says what ran.
 ---@param ctx any
 ---@param world any
@@ -100,9 +90,12 @@ function M.choose_units(ctx, world, level)
       end
       chosen[machine.name] = {}
       for _, unit in ipairs(all[i].units) do
-        if not ops.list.contains(all[i].disabled, unit) or is_wanted(ctx, machine, unit) then
-          table.insert(chosen[machine.name], unit)
-        end
+        local name = ("%s on %s"):format(unit, machine.name)
+        local answer = ops.list.contains(all[i].disabled, unit) and ctx:choose(name, {
+          text = name .. " is disabled and does not run. Does the site need it?",
+          choices = { "start it", "leave it" }, assume = "start it",
+        })
+        if answer ~= "leave it" then table.insert(chosen[machine.name], unit) end
       end
     end
     return chosen

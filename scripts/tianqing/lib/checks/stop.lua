@@ -10,17 +10,6 @@ local versions = require "tianqing.lib.versions"
 
 local M = {}
 
--- The last stop, if no start from here came to its end since: {run, done, before}; or false.
----@param ctx any
----@param target string
----@return table|false
-function M.earlier_stop(ctx, target)
-  local stop = ctx:last("tianqing.stop", { target = target })
-  local start = ctx:last("tianqing.start", { target = target })
-  if not stop or not stop.facts.before or start and start.run > stop.run and start.state == "done" then return false end
-  return { run = stop.run, done = stop.state == "done", before = stop.facts.before }
-end
-
 ---@param world any
 ---@param before table
 ---@return boolean, string

@@ -93,13 +93,13 @@ end
 ---@return boolean
 function menu.after_failure(failure)
   local history = read_history()
-  local question = text.join(" ", "Stop here (it can be resumed), roll back, or retry?",
+  local prompt = text.join(" ", "Stop here (it can be resumed), roll back, or retry?",
     open_questions.rollback_caution(history))
   local choices = { "stop", "rollback", "retry" }
   if next_commands.withholds_rollback(history) then
-    question, choices = "Stop here (it can be resumed), or retry?", { "stop", "retry" }
+    prompt, choices = "Stop here (it can be resumed), or retry?", { "stop", "retry" }
   end
-  local answer = questions.choose_at_terminal(("The run failed: %s\n%s"):format(tostring(failure), question), choices)
+  local answer = questions.choose_at_terminal(("The run failed: %s\n%s"):format(tostring(failure), prompt), choices)
   if answer ~= "retry" then return answer == "rollback" end
   error(continue_with(text.append({ "--on-failure=ask" }, text.map(open_questions.of(history).resume, function(question)
     return question.has_failed and ("--answer=%s=retry"):format(question.key)

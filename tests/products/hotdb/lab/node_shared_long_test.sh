@@ -37,7 +37,7 @@ exits 5 "there is no way back by itself"
 same "what is said of the rollback" "The rollback was refused: clients are served with version 2.5.4-20200320-linux, and the backup of the config database lacks their later changes; so nothing is rolled back. Resume this run to finish it, or abandon it to leave it so. To return to the old version anyway, stop the compute nodes, then roll back again; the current database is then saved in $copy on hotdb1; seen: \"hotdb1\" [procedure.refused]" \
   "$(grep -m 1 '^The rollback was refused: ' "$TMPDIR/stderr" | sed -E 's#: [^ ]*\.lua:[0-9]+: #: #')"
 holds "the first failure comes before it" grep -q 'the data directory of the node is damaged' "$TMPDIR/stderr"
-holds "it also says why the upgrade failed" grep -q 'the upgrade has failed: .*the data directory of the node is damaged' "$TMPDIR/stdout"
+same "offers of the refused rollback" "" "$(grep -e --rollback "$TMPDIR/stderr")"
 same "the first node" "MASTER ON 2.5.4" "$(node hotdb1)"
 "$LAB_COMMAND" mend hotdb start-fails >/dev/null
 
