@@ -131,9 +131,11 @@ local function edits_of(reader)
   for _, module in ipairs(names.sorted(reader.copies)) do
     edits[#edits + 1] = ("%s replaces %s; `opshost scripts diff` shows how"):format(reader.copies[module], module)
   end
+  local has_calls = text.any(reader.steps, function(step) return step.kind == "procedure" end)
   for _, key in ipairs(names.sorted(reader.hook_keys)) do
-    edits[#edits + 1] = ('hooks for "%s", in %s%s'):format(key, file.path,
-      reader.hook_keys[key] and "" or ", which match no step below")
+    local remark = has_calls and ", which also apply in the procedures that it calls"
+      or not reader.hook_keys[key] and ", which match no step below" or ""
+    edits[#edits + 1] = ('hooks for "%s", in %s%s'):format(key, file.path, remark)
   end
   return list(edits)
 end

@@ -6,10 +6,17 @@ local text = native.internal("front/text")
 
 local ABOUT = "Read from the source, without a site. <name> is a value that only a run knows, and [word] may be"
   .. " missing. A step whose goal is already reached sends nothing."
+local ABOUT_CALLS = "`opshost scripts runbook NAME` shows the steps of each procedure that is only named here."
 local LONGEST_CONDITION, MOST_UNREAD = 100, 4
 
 --- A line of the outline. `code` may have several lines.
----@alias runbook.Line { depth: integer, label: string, code: string?, note: string?, is_heading: boolean? }
+---@class runbook.Line
+---@field depth integer
+---@field label string
+---@field code string?
+---@field note string?
+---@field is_heading boolean?
+---@field is_unread boolean?  `code` names calls that were not followed
 
 ---@param value string
 ---@return string
@@ -33,7 +40,7 @@ local function add_commands(lines, depth, label, commands)
   if unread[1] then
     local calls = text.unique(text.map(unread, function(command) return command.text end))
     lines[#lines + 1] = { depth = depth, label = label .. ": NOT SHOWN, what these calls may send:",
-      code = table.concat(calls, ", ", 1, math.min(#calls, MOST_UNREAD)),
+      is_unread = true, code = table.concat(calls, ", ", 1, math.min(#calls, MOST_UNREAD)),
       note = text.join("; ", #calls > MOST_UNREAD and ("and %d more"):format(#calls - MOST_UNREAD),
         unread[1].position) }
   end
@@ -42,48 +49,140 @@ local function add_commands(lines, depth, label, commands)
   end
 end
 
---- The number of steps under each heading, so that conditions around the same steps can share a line.
+--- A step, or a heading with what is under it.
+---@class runbook.Node
+---@field [integer] runbook.Node
+---@field step runbook.Step?
+---@field heading runbook.Heading?
+---@field id integer?  equal for the same steps of the source with the same names and commands
+---@field first integer?  the number of its first line, once it is written
+---@field last integer?
+
 ---@param steps runbook.Step[]
----@return table<integer, integer>
-local function sizes_of(steps)
-  local sizes = {}
+---@return runbook.Node
+local function tree_of(steps)
+  local root = {}
   for _, step in ipairs(steps) do
-    for _, heading in ipairs(step.within) do sizes[heading.id] = (sizes[heading.id] or 0) + 1 end
+    local node = root
+    for _, heading in ipairs(step.within) do
+      if not (node[1] and node[#node].heading == heading) then node[#node + 1] = { heading = heading } end
+      node = node[#node]
+    end
+    node[#node + 1] = { step = step }
   end
-  return sizes
+  return root
+end
+
+--- The lines under the name of a step.
+---@param step runbook.Step
+---@param depth integer
+---@return runbook.Line[]
+local function details_of(step, depth)
+  local lines = { step.text and { depth = depth, label = (step.text:gsub("%s*\n%s*", " ")) } }
+  add_commands(lines, depth, "run", step.kind ~= "check" and step.run or nil)
+  add_commands(lines, depth, "undo", step.undo)
+  return lines
+end
+
+---@param node runbook.Node
+---@return string
+local function label_of(node)
+  local step = node.step
+  if not step then return shortened(node.heading.text) end
+  return ("%s: %s"):format(step.kind == "gap" and "NOT SHOWN" or step.kind, step.name)
+end
+
+--- Sets the `id` of all nodes under this one.
+---@param parent runbook.Node
+---@param ids table<string, integer>  by their texts; `count` is their number
+local function identify(parent, ids)
+  for _, node in ipairs(parent) do
+    identify(node, ids)
+    local parts = node.step and { label_of(node), node.step.position } or { node.heading.text, node.heading.deviation }
+    for _, line in ipairs(node.step and details_of(node.step, 0) or {}) do
+      table.insert(parts, text.join(" ", line.label, not line.is_unread and line.code))
+    end
+    local key = "\0" .. table.concat(text.append(parts, text.map(node, function(child) return child.id end)), "\0")
+    if not ids[key] then ids[key], ids.count = ids.count + 1, ids.count + 1 end
+    node.id = ids[key]
+  end
+end
+
+---@class runbook.Outline
+---@field lines runbook.Line[]
+---@field number integer  of the last numbered line
+---@field written table<integer, { parent: runbook.Node, index: integer }?>  the first node with each id
+local Outline = {}
+Outline.__index = Outline
+
+--- Adds the line that refers to earlier ones, for as many nodes from `index` on as were written in this order.
+---@param parent runbook.Node
+---@param index integer
+---@param depth integer
+---@return integer count
+function Outline:refer(parent, index, depth)
+  local earlier, count = self.written[parent[index].id], 0
+  local function original(offset) return earlier.parent[earlier.index + offset] end
+  while earlier and parent[index + count] and (original(count) or {}).last
+    and original(count).id == parent[index + count].id do
+    count = count + 1
+  end
+  if count == 0 then return 0 end
+  local first, last = original(0).first, original(count - 1).last
+  self.number = self.number + 1
+  local range = last > first and ("[%d] to [%d]"):format(first, last) or ("[%d]"):format(first)
+  table.insert(self.lines, { depth = depth, label = ("[%d] the same as %s"):format(self.number, range),
+    note = label_of(parent[index]) .. (count > 1 and "; ..." or "") })
+  return count
+end
+
+---@param node runbook.Node
+---@param depth integer
+function Outline:write(node, depth)
+  local step, label = node.step, label_of(node)
+  if step then
+    self.number = self.number + 1
+    local has_no_undo = step.kind == "step" and not step.undo and not step.is_of_block
+    table.insert(self.lines, { depth = depth, label = ("[%d] %s"):format(self.number, label),
+      note = text.join("; ", has_no_undo and "no undo", step.position) })
+    text.append(self.lines, details_of(step, depth + 1))
+    return
+  end
+  -- Conditions around the same steps share a line.
+  while node.heading.is_condition and not node[2] and node[1].heading and node[1].heading.is_condition
+    and not self.written[node[1].id] do
+    node = node[1]
+    label = label .. "; " .. label_of(node)
+  end
+  table.insert(self.lines, { depth = depth, label = label, is_heading = true })
+  local deviation = node.heading.deviation
+  if deviation then table.insert(self.lines, { depth = depth + 1, label = "deviation: " .. deviation }) end
+  self:write_children(node, depth + 1)
+end
+
+--- Steps that repeat are written once, and referred to afterwards.
+---@param parent runbook.Node
+---@param depth integer
+function Outline:write_children(parent, depth)
+  local index = 1
+  while parent[index] do
+    local node, count = parent[index], self:refer(parent, index, depth)
+    if count == 0 then
+      node.first = self.number + 1
+      self:write(node, depth)
+      node.last, self.written[node.id] = self.number, { parent = parent, index = index }
+    end
+    index = index + math.max(count, 1)
+  end
 end
 
 ---@param steps runbook.Step[]
 ---@return runbook.Line[]
 local function outline(steps)
-  local lines, open, depths, sizes = {}, {}, { [0] = 0 }, sizes_of(steps)
-  for number, step in ipairs(steps) do
-    local is_new = false
-    for index, heading in ipairs(step.within) do
-      local outer = step.within[index - 1]
-      local shares_line = is_new and heading.is_condition and outer.is_condition
-        and sizes[heading.id] == sizes[outer.id]
-      is_new = is_new or open[index] ~= heading
-      depths[index] = not is_new and depths[index] or depths[index - 1] + (shares_line and 0 or 1)
-      if shares_line then
-        lines[#lines].label = lines[#lines].label .. "; " .. shortened(heading.text)
-      elseif is_new then
-        lines[#lines + 1] = { depth = depths[index - 1], label = shortened(heading.text), is_heading = true }
-        lines[#lines + 1] = heading.deviation and { depth = depths[index], label = "deviation: " .. heading.deviation }
-      end
-    end
-    open = step.within
-    local depth = depths[#open]
-    lines[#lines + 1] = { depth = depth, note = step.position,
-      label = ("[%d] %s: %s"):format(number, step.kind == "gap" and "NOT SHOWN" or step.kind, step.name) }
-    lines[#lines + 1] = step.text and { depth = depth + 1, label = (step.text:gsub("%s*\n%s*", " ")) }
-    add_commands(lines, depth + 1, "run", step.run)
-    add_commands(lines, depth + 1, "undo", step.undo)
-    if step.kind == "step" and not step.undo and not step.is_of_block then
-      lines[#lines + 1] = { depth = depth + 1, label = "no undo" }
-    end
-  end
-  return lines
+  local root, self = tree_of(steps), setmetatable({ lines = {}, number = 0, written = {} }, Outline)
+  identify(root, { count = 0 })
+  self:write_children(root, 0)
+  return self.lines
 end
 
 ---@param line runbook.Line
@@ -114,7 +213,8 @@ return function(runbook, is_markdown)
     or as_text
   local parts = { (is_markdown and "# " or "") .. escaped(text.join(": ", runbook.procedure, runbook.summary)) }
   parts[#parts + 1] = runbook.source and escaped("Source: " .. runbook.source)
-  parts[#parts + 1] = escaped(ABOUT)
+  local has_calls = text.any(runbook.steps, function(step) return step.kind == "procedure" end)
+  parts[#parts + 1] = escaped(text.join(" ", ABOUT, has_calls and ABOUT_CALLS))
   local function add(title, lines)
     parts[#parts + 1] = is_markdown and "## " .. title or title .. ":"
     parts[#parts + 1] = table.concat(text.map(lines, write), "\n")

@@ -320,8 +320,8 @@ expressions["binary"] = function(self, node, scope)
       return values.text(one) .. values.text(other)
     end)
   end
-  if OPERATORS[operator] and type(left) == "number" and type(right) == "number" then
-    return OPERATORS[operator](left, right)
+  if OPERATORS[operator] and values.kind(left) == "number" and values.kind(right) == "number" then
+    return OPERATORS[operator](values.constant(left), values.constant(right))
   end
   return { kind = "unknown", is_number = true, node = node }
 end

@@ -44,6 +44,9 @@ natives["pairs"] = function(_, arguments)
 end
 natives["error"] = function(self) self.exit = "error" end
 natives["tostring"] = function(_, arguments) return { values.map(at(arguments, 1), values.text) } end
+natives["tonumber"] = function(_, arguments)
+  return values.kind(arguments[1]) == "number" and { arguments[1] } or nil
+end
 natives["assert"] = function(_, arguments) return { values.operand(at(arguments, 1)), unpack(arguments, 2) } end
 natives["unpack"] = function(_, arguments) return not arguments[2] and elements_of(at(arguments, 1)) or nil end
 natives["rawget"] = function(_, arguments) return { values.index(at(arguments, 1), at(arguments, 2)) } end

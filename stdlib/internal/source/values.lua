@@ -4,6 +4,7 @@
 --   unknown    any value; people see its `name`, or else the expression `node`
 --   choice     one of its elements
 --   table      `fields`; `extra` has values whose keys are unknown
+--   number     of a setting: `value`, `setting`
 --   function   of the source: `node`, `scope`
 --   native     a function, module or value of Lua or opshost: `name`, and `run` if it has no entry in `natives`
 --
@@ -116,6 +117,7 @@ end
 ---@param value source.Value
 ---@return any
 function values.constant(value)
+  if type(value) == "table" and value.kind == "number" then return value.value end
   if type(value) == "table" or type(value) == "string" and value:find("\1", 1, true) then return nil end
   return type(value) == "string" and value:find("\3", 1, true) and value:gsub("\3.-\4", "") or value
 end
@@ -133,6 +135,7 @@ end
 ---@return string
 function values.text(value)
   if type(value) ~= "table" then return tostring(value) end
+  if value.kind == "number" then return "\3" .. value.setting .. "\4" .. value.value end
   local source = value.kind == "unknown" and value.node and tree.source(value.node)
   return "\1" .. (value.name or source and #source <= LONGEST_SOURCE and source or "...") .. "\2"
 end
@@ -190,7 +193,7 @@ function values.index(object, key)
   if values.kind(key) == "choice" then return values.map(key, function(one) return values.index(object, one) end) end
   -- This is true only in a plan.
   if kind == "native" and object.name == "Context" and constant == "planning" then return false end
-  if type(constant) == "string" and (kind == "native" or kind == "string") then
+  if type(constant) == "string" and (kind == "native" or kind == "string" and string[constant]) then
     return { kind = "native", name = (kind == "string" and kind or object.name) .. "." .. constant }
   end
   if kind ~= "table" then return values.unknown() end
@@ -204,7 +207,8 @@ function values.index(object, key)
   if constant == nil or object.extra and (object.has_any_key or type(constant) == "number") then
     for _, extra in ipairs(object.extra or {}) do candidates[#candidates + 1] = extra.value end
     -- Skimming notes only that a table gets values, and a later pass of a loop may fill an empty one.
-    local is_unknown = object.extra and not object.extra[1] or not object.extra and not next(object.fields)
+    local is_unknown = object.extra and not object.extra[1]
+      or not object.extra and not next(object.fields) and not object.setting
     if is_unknown then candidates[#candidates + 1] = values.unknown() end
   end
   return values.any_of(candidates)

@@ -177,7 +177,9 @@ function commands.of_call(callee, arguments, call, context)
       or commands.call_text(name, { command }, { node = node }, 1)
     local parameters = method == "execute" and at(arguments, 3) or NIL
     if values.truth(parameters) ~= false then line = line .. "  with " .. literal(parameters) end
-    return commands.new(line, is_list and command.node or origin,
+    -- The list of a setting may have been copied anywhere.
+    local is_written_there = is_list and not line:find("^'?\3")
+    return commands.new(line, is_written_there and command.node or origin,
       alternatives[2] and { parent = context, label = "in one of several cases", is_uncertain = true } or context)
   end)
 end

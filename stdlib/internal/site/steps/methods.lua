@@ -234,7 +234,9 @@ end
 
 ---@param options source.Value
 ---@return string
-local function in_parallel(options) return option(options, "parallel") == 1 and "" or ", in parallel" end
+local function in_parallel(options)
+  return values.constant(option(options, "parallel")) == 1 and "" or ", in parallel"
+end
 
 methods["Context.each"], methods["ops.each"] = loop_method(2, in_parallel), loop_method(1, in_parallel)
 methods["Context.rolling"] = loop_method(2, function() return ", in batches" end)
@@ -250,25 +252,30 @@ local function procedures_like(pattern)
   end)
 end
 
+--- Follows a procedure if the source names just one. Others are only named, because each has a runbook of its own.
 methods["Context.call"] = function(self, arguments, call)
-  local called, lists = {}, {}
+  local called = {}
   for _, name in ipairs(self.skim_depth and {} or values.alternatives(values.operand(at(arguments, 2)))) do
     local found = procedures_like(values.pattern(values.text(name)))
     text.append(called, found[1] and found or { shown(name) })
   end
-  for position, name in ipairs(called) do
+  local function add_call(name)
     local definition = not name:find("<", 1, true) and modules.load(self, name) or NIL
     local run = option(definition, "run")
-    lists[position] = self:within({ is_uncertain = called[2] ~= nil, label = called[2] and "if it is needed" },
-      function()
-      if values.kind(run) == "function" and (self.active[run.node] or 0) == 0 then
-        return self:procedure(name, definition, arguments[3] or self:new_table(), call)
-      end
+    if values.kind(run) ~= "function" then
       self:add("gap", "the steps of the procedure " .. name, call)
-      return self.UNKNOWN
-    end)
+    elseif called[2] or self.procedures[name] then
+      local summary = values.constant(option(definition, "summary"))
+      local source = values.constant(option(definition, "source"))
+      self:add("procedure", name, call).text = text.join(" ", summary, source and "(" .. source .. ")")
+    else
+      return self:procedure(name, definition, arguments[3] or self:new_table(), call)
+    end
   end
-  return self.any_results(lists)
+  if not called[2] then return called[1] and add_call(called[1]) end
+  self:within({ label = "one of these procedures", is_uncertain = true }, function()
+    for _, name in ipairs(called) do add_call(name) end
+  end)
 end
 
 --- Adds a ready step. Its name in a run continues with details and the target.

@@ -17,7 +17,7 @@ local modules = {}
 ---@type table<string, source.Node?>
 local trees = {}
 
---- A setting as a value. Its texts and tables know its name.
+--- A setting as a value. Its texts, numbers and tables know its name.
 ---@param value any
 ---@param name string
 ---@return source.Value
@@ -26,12 +26,29 @@ local function of_setting(value, name)
     local is_secret = classifier.is_secret_field(name:match("[^.]*$"), value)
     return "\3" .. name .. "\4" .. (is_secret and "***" or values.of(value))
   end
+  if type(value) == "number" then return { kind = "number", value = value, setting = name } end
   if type(value) ~= "table" then return values.named(values.of(value), name) end
   local fields = {}
   for key, field in pairs(value) do
     fields[key] = of_setting(field, type(key) == "string" and name .. "." .. key or name)
   end
   return { kind = "table", fields = fields, region = 0, setting = name }
+end
+
+--- The names that a name with an unknown key may mean, such as "commands.after_start." .. component.
+---@param library library.Library
+---@param name source.Value
+---@return source.Value
+local function settings_like(library, name)
+  local before, after = (type(name) == "string" and values.pattern(name) or ""):match("^([^*]+)%.%*([^*]*)$")
+  local section = library.sections[library.name]
+  local holder = before and section and of_setting(settings.values(section), "")
+  for key in (before or ""):gmatch("[^.]+") do holder = holder and values.index(holder, key) end
+  if values.kind(holder) ~= "table" or not next(holder.fields) then return name end
+  return values.any_of(text.map(values.keys(holder), function(key)
+    local has_field = after == "" or values.index(holder.fields[key], after:sub(2)) ~= NIL
+    return has_field and before .. "." .. key .. after
+  end))
 end
 
 --- Library:command and Library:shell_command.
@@ -56,7 +73,7 @@ local function command_method(library, name)
   end
   return { kind = "native", name = name, run = function(self, arguments)
     if not self.wants_commands then return nil end
-    return { values.map(at(arguments, 2), function(setting)
+    return { values.map(settings_like(library, at(arguments, 2)), function(setting)
       local command = filled(setting, at(arguments, 3))
       if values.kind(command) == "table" then command.region = self.context.region end
       if self.commands and command.setting and not command.fields[1] then

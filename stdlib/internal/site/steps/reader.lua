@@ -18,7 +18,8 @@ local NIL, UNKNOWN = values.NIL, Evaluation.UNKNOWN
 
 --- A line of the runbook.
 ---@class site.Step
----@field kind string  such as "step", "check" or "manual task"; "gap": the source does not show what happens here
+---@field kind string  such as "step", "check" or "manual task"; "gap": the source does not show what happens here;
+---  "procedure": a call that is not followed
 ---@field names string[]  one of them is its name
 ---@field keys string[]  the patterns that a key of a hook has to match; none: it takes no hooks
 ---@field position string
@@ -41,7 +42,7 @@ local NIL, UNKNOWN = values.NIL, Evaluation.UNKNOWN
 ---@field step_limit integer
 ---@field site table?  the result of site.lua, if its hooks are to be shown
 ---@field hook_keys table<string, boolean>  whether each key of its hooks may match
----@field procedures table<string, true?>  it, and those that it calls
+---@field procedures table<string, true?>  those that it is reading
 ---@field definition source.Value
 ---@field root source.Context
 ---@field modules table<string, source.Value?>
@@ -326,13 +327,16 @@ function Reader:procedure(name, definition, given, call)
     end
     parameters.fields[key] = value
   end
-  self.procedures[name] = true
+  -- A helper that both procedures use does not call itself.
+  local active = self.active
+  self.procedures[name], self.active = true, {}
   local context = { procedure = name, label = given and "procedure " .. name }
   return self:group(context, function()
     local function boundary(key) self:hooked(self:hooks_for({ key }, "boundary"), call, function() end) end
     boundary "begin"
     local results = self:apply(values.index(definition, "run"), { CONTEXT, parameters }, { node = call.node })
     boundary "end"
+    self.procedures[name], self.active = nil, active
     return results
   end)
 end
