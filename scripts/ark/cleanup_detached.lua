@@ -3,7 +3,9 @@
 -- else on a host is touched.
 local component = require "ark.lib.recovery.component"
 local container_faults = require "ark.lib.recovery.container_faults"
+local lists = require "ark.lib.lists"
 local procedure = require "ops.procedure"
+local recreate = require "ark.steps.recreate"
 local report = require "ark.lib.report"
 local site = require "ark.site"
 local site_access = require "ark.lib.site_access"
@@ -59,23 +61,10 @@ local function find(ctx, world, host, name)
     ctx:refuse(("Docker does not answer on %s, so its containers are unknown; recover it first"):format(
       table.concat(silent, ", ")))
   end
-  local found, all = {}, containers(list)
-  for _, one in ipairs(endpoints(world, list)) do all[#all + 1] = one end
-  for _, one in ipairs(all) do
-    if (not host or one.host == host) and (not name or one.name == name) then found[#found + 1] = one end
-  end
+  local all = lists.with(containers(list), unpack(endpoints(world, list)))
+  local found = survey.select(all, { host = host, name = name })
   table.sort(found, function(one, other) return one.host .. one.name < other.host .. other.name end)
   return found
-end
-
-local function remove_container(ctx, world, one)
-  ctx:step("delete " .. one.name, {
-    host = world.machine.name, subject = one.name,
-    trust_done = true,
-    done = function() return world.machine.engine:find_container(one.id) == nil, one.name end,
-    run = function() world.machine.engine:container(one.id):delete({ force = true }) end,
-    repeatable = true,
-  })
 end
 
 -- A container may have got the name since, and would lose its network.
@@ -102,7 +91,8 @@ local function remove(ctx, world, one)
   })
   if answer == "keep" then return end
   local of_host = worlds.also(ctx, world, one.host)
-  if one.kind == "container" then remove_container(ctx, of_host, one) else remove_endpoint(ctx, of_host, one) end
+  if one.kind == "endpoint" then return remove_endpoint(ctx, of_host, one) end
+  recreate.delete(ctx, of_host.machine, "delete " .. one.name, one.name, one.id, { force = true })
 end
 
 local function run(ctx, p)

@@ -4,15 +4,15 @@
 --
 -- A round surveys the site (lib/recovery/diagnosis.lua), gives each fault a phase (lib/recovery/decision.lua), and runs
 -- the phases in order. After a phase that has repaired something, a new round begins. Inside a phase, the order is that
--- of `recoveries` in recovery/settings.lua.
+-- of `recoveries` in recovery/settings.lua. The steps of a round are in steps/rounds.lua.
 local alarm = require "ark.lib.recovery.alarm"
 local assumptions = require "ark.lib.assumptions"
 local component = require "ark.lib.recovery.component"
 local maintenance = require "ark.lib.recovery.maintenance"
 local procedure = require "ops.procedure"
-local rounds = require "ark.lib.recovery.rounds"
+local rounds = require "ark.steps.rounds"
 local targets = require "ark.lib.recovery.targets"
-local verdict = require "ark.lib.recovery.verdict"
+local verdict = require "ark.steps.verdict"
 local worlds = require "ark.lib.recovery.world"
 local param = procedure.param
 
@@ -40,7 +40,10 @@ local function run(ctx, p)
   world.target = p.target and ctx:fact("target", function() return targets.find(ctx, world, p.target) end) or nil
   alarm.accept(ctx, world, p.force)
   maintenance.check(ctx, world)
-  rounds.run(ctx, world, PHASES)
+  ctx:section("recovery", {
+    deviation = "The guide has one procedure for each alarm. This surveys the site, and calls the procedure of each "
+      .. "fault, in these phases: " .. table.concat(PHASES, ", ") .. ".",
+  }, function() rounds.run(ctx, world, PHASES) end)
   verdict.give(ctx, world)
 end
 

@@ -7,6 +7,7 @@ local engine_steps = require "ark.lib.deployment.engine_steps"
 local existing = require "ark.lib.deployment.existing"
 local host_steps = require "ark.lib.deployment.host_steps"
 local installation = require "ark.lib.deployment.installation"
+local lists = require "ark.lib.lists"
 local middleware_steps = require "ark.lib.deployment.middleware_steps"
 local network_check = require "ark.lib.deployment.network_check"
 local ops = require "ops"
@@ -17,11 +18,7 @@ local trust_steps = require "ark.lib.deployment.trust_steps"
 local vendor_installer = require "ark.lib.deployment.vendor_installer"
 local param = procedure.param
 
-local function all_scripts(world)
-  local all = { unpack(world.base) }
-  for _, script in ipairs(world.scripts) do all[#all + 1] = script end
-  return all
-end
+local function all_scripts(world) return lists.with(world.base, unpack(world.scripts)) end
 
 -- `is_done(world, machine)`: whether a host has what later steps need of this one, and what was seen. The test of the
 -- network leaves nothing behind that would tell.
@@ -47,12 +44,11 @@ local function chosen(ctx, names)
 end
 
 local function is_done_everywhere(world, step)
-  local results = ops.each(world.hosts, {}, function(host) return { step.is_done(world, world.of[host.name]) } end)
-  local lacks = {}
-  for i, host in ipairs(world.hosts) do
-    local is_done, seen = unpack(results[i].value)
-    if not is_done then lacks[#lacks + 1] = ("%s: %s"):format(host.name, seen) end
-  end
+  local results = ops.each(world.hosts, {}, function(host)
+    local is_done, seen = step.is_done(world, world.of[host.name])
+    return not is_done and ("%s: %s"):format(host.name, seen)
+  end)
+  local lacks = lists.collect(results, function(result) return result.value end)
   return #lacks == 0, #lacks == 0 and "on all hosts" or table.concat(lacks, "; ")
 end
 

@@ -7,16 +7,6 @@ local properties_check = require "ark.lib.deployment.properties_check"
 local ssh = require "ssh"
 local param = procedure.param
 
--- Files are here, or on the client host.
-local function place_of(host)
-  if not host then return machine end
-  local connection = ssh.connect { host = host, as_user = false }
-  return {
-    exists = function(path) return connection:exists(path) end,
-    read_file = function(path) return connection:read_file(path) end,
-  }
-end
-
 local function print_rows(rows)
   for _, row in ipairs(rows) do
     row.state = row.problem and (row.value and "wrong" or "missing") or row.parameter and "ok" or "not checked"
@@ -26,7 +16,8 @@ local function print_rows(rows)
 end
 
 local function run(ctx, p)
-  local found = properties_check.read(place_of(p.host), p.file, p.mode, p.host)
+  local place = p.host and properties_check.place_on(ssh.connect { host = p.host, as_user = false }) or machine
+  local found = properties_check.read(place, p.file, p.mode, p.host)
   print_rows(found.rows)
   if #found.warnings > 0 then ops.print(found.warnings) end
   if #found.problems > 0 then ctx:fail(properties_check.problem_text(found)) end

@@ -2,6 +2,7 @@
 -- deployment needs, by class. Changes nothing.
 local csv = require "shared.csv"
 local data = require "data"
+local lists = require "ark.lib.lists"
 local ops = require "ops"
 local procedure = require "ops.procedure"
 local sizing = require "ark.lib.deployment.sizing"
@@ -39,9 +40,7 @@ local function print_csv(plan)
   end
   for _, text in ipairs(plan.also_needed) do rows[#rows + 1] = { purpose = text, basis = "also needed" } end
   for _, text in ipairs(plan.to_clarify) do rows[#rows + 1] = { purpose = text, basis = "ask the vendor" } end
-  local columns = { unpack(COLUMNS) }
-  columns[#columns + 1] = "basis"
-  print((csv.text(rows, columns):gsub("\n$", "")))
+  print((csv.text(rows, lists.with(COLUMNS, "basis")):gsub("\n$", "")))
 end
 
 local function run(ctx, p)

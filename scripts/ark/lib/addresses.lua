@@ -1,5 +1,6 @@
 -- Finds the owner of an IP address: a container with an address of its own, or a host.
 local answers = require "ark.lib.answers"
+local lists = require "ark.lib.lists"
 local site = require "ark.site"
 
 local M = {}
@@ -79,15 +80,10 @@ local function of_running(containers, address)
 end
 
 local function of_stopped(engine, containers, address)
-  local found = {}
-  for _, container in ipairs(containers) do
-    if not container.running and M.given(engine, container) == address then
-      found[#found + 1] = {
-        kind = "container", host = container.host, name = container.name, state = container.status,
-      }
-    end
-  end
-  return found
+  return lists.collect(containers, function(container)
+    return not container.running and M.given(engine, container) == address
+      and { kind = "container", host = container.host, name = container.name, state = container.status }
+  end)
 end
 
 -- The endpoints of the networks whose containers have addresses of their own: a list of {id, name, address, network}.
@@ -111,21 +107,15 @@ end
 local function detached(engine, containers, address)
   local known = {}
   for _, container in ipairs(containers) do known[container.id] = true end
-  local found = {}
-  for _, endpoint in ipairs(endpoints(engine)) do
-    if not known[endpoint.id] and endpoint.address == address then
-      found[#found + 1] = { kind = "detached", name = endpoint.name, state = "unknown to every engine",
-        network = endpoint.network }
-    end
-  end
-  return found
+  return lists.collect(endpoints(engine), function(endpoint)
+    return not known[endpoint.id] and endpoint.address == address
+      and { kind = "detached", name = endpoint.name, state = "unknown to every engine", network = endpoint.network }
+  end)
 end
 
 local function of_hosts(hosts, address)
-  for _, host in ipairs(hosts) do
-    if host.address == address then return { { kind = "host", host = host.name, name = host.name } } end
-  end
-  return {}
+  local host = lists.find(hosts, function(one) return one.address == address end)
+  return { host and { kind = "host", host = host.name, name = host.name } }
 end
 
 --- All addresses that containers have, also stopped ones and those that no engine knows any more: {address = name}.

@@ -1,4 +1,5 @@
 -- Parses the output of the site's commands.
+local ops = require "ops"
 local sync = require "shared.lib.sync"
 local server_text, states = require "shared.lib.server.text", require "shared.replication.state"
 
@@ -30,11 +31,6 @@ function M.role(text, port)
   return only_mark(own == "" and text or own:find("%[R[WO]%]") and own or without_port)
 end
 
-local function yes_or_no(value)
-  if value == "Yes" then return true end
-  return false
-end
-
 -- Newer servers use the names Replica and Source instead of Slave and Master.
 local function field(fields, name)
   return fields[name] or fields[name:gsub("Slave", "Replica"):gsub("Master", "Source")]
@@ -44,9 +40,6 @@ local function known(value)
   if value == nil or value == "" or value == "NULL" then return nil end
   return value
 end
-
---- The filters in a row of SHOW SLAVE STATUS or SHOW MASTER STATUS: a sorted list of "NAME = VALUE"; nil: none.
-function M.filters(fields) return sync.filters(fields) end
 
 --- Parses SHOW SLAVE STATUS in vertical form to {from, io, sql, lag, errno, error, connecting, log, position}; nil if
 --- the server does not replicate. `io` and `sql`: whether that thread runs. `lag`: in seconds, nil if the server does
@@ -72,15 +65,15 @@ function M.replication(text)
   return states.masked {
     from = host and (port and host .. ":" .. port or host),
     source_uuid = known(field(fields, "Master_UUID")),
-    io = yes_or_no(io),
-    sql = yes_or_no(field(fields, "Slave_SQL_Running")),
+    io = io == "Yes",
+    sql = field(fields, "Slave_SQL_Running") == "Yes",
     connecting = io == "Connecting",
     lag = tonumber(known(field(fields, "Seconds_Behind_Master"))),
     errno = sql_errno ~= 0 and sql_errno or io_errno ~= 0 and io_errno or nil,
     error = known(fields.Last_SQL_Error) or known(fields.Last_IO_Error),
     log = known(field(fields, "Relay_Master_Log_File")),
     position = tonumber(known(field(fields, "Exec_Master_Log_Pos"))),
-    filters = M.filters(fields),
+    filters = sync.filters(fields),
   }
 end
 
@@ -182,10 +175,7 @@ end
 
 --- Splits a probe's command into words. A command with shell syntax becomes a call of the shell.
 function M.probe_words(command)
-  if command:find("[\"'|&;<>$`\\*?()]") then return { "sh", "-c", command } end
-  local words = {}
-  for word in command:gmatch("%S+") do words[#words + 1] = word end
-  return words
+  return command:find("[\"'|&;<>$`\\*?()]") and { "sh", "-c", command } or ops.text.fields(command)
 end
 
 return M

@@ -1,6 +1,7 @@
 -- Determines the class of a container: part of the base, control database, broker, DRDS server, other middleware, or
 -- unknown. The operator has to decide about unknown ones.
 local container_types = require "ark.lib.containers.types"
+local lists = require "ark.lib.lists"
 local ops = require "ops"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
@@ -28,9 +29,7 @@ end
 --- Why a container is part of the base: the matching word or name; nil if it is not. Checks name, image and command,
 --- but not the name of its host.
 function M.base_mark(container)
-  for _, name in ipairs(site.base.names) do
-    if container.name == name then return "its name is " .. name end
-  end
+  if ops.list.contains(site.base.names, container.name) then return "its name is " .. container.name end
   local looked_at = { name = container.name, image = repository(container.image), command = container.command }
   for _, word in ipairs(site.base.words) do
     for _, what in ipairs { "image", "command", "name" } do
@@ -69,12 +68,7 @@ end
 -- `Container:recreate`, and a new one that is not finished.
 local BESIDE = { "%.old%-%x+$", "%.new$" }
 
-local function is_beside(name)
-  for _, pattern in ipairs(BESIDE) do
-    if name:find(pattern) then return true end
-  end
-  return false
-end
+local function is_beside(name) return lists.find(BESIDE, function(pattern) return name:find(pattern) end) end
 
 local function class_of_site(container)
   local entry = site.classes[container.name]
@@ -133,10 +127,8 @@ local function class_by_text(container, from)
 end
 
 local function has_recovery(component)
-  for _, entry in ipairs(settings.recoveries) do
-    if component and ops.list.contains(entry.components or {}, component) then return true end
-  end
-  return false
+  return component
+    and lists.find(settings.recoveries, function(entry) return ops.list.contains(entry.components or {}, component) end)
 end
 
 -- Anybody can start a container from a database's image. So without the platform's labels or name, the image alone

@@ -1,9 +1,9 @@
 -- Steps for a container: stop it, start it, prevent it from starting with Docker. `machine` comes from ark.lib.machine,
--- `container` from a snapshot.
+-- `container` from a snapshot. This file is not in steps/, because the manual shows how to copy it under this name.
 local container_control = require "ark.lib.containers.control"
 local container_types = require "ark.lib.containers.types"
 local health = require "ark.lib.health"
-local patience = require "ark.lib.patience"
+local patience = require "shared.patience"
 local planned_containers = require "ark.lib.planned_containers"
 local site = require "ark.site"
 local snapshot = require "ark.lib.snapshot"
@@ -47,7 +47,10 @@ function M.set_policy(ctx, machine, name, step, policy)
       local seen = snapshot.policy(machine:container(name):inspect())
       return seen == policy, "restart policy " .. seen
     end,
-    run = function() planned_containers.handle(machine, name):update({ restart = policy }) end,
+    run = function()
+      local container = planned_containers.handle(machine, name)
+      container:update({ restart = policy })
+    end,
   })
 end
 

@@ -1,13 +1,10 @@
--- One side of a control database: its probes, and the steps of maintenance guide 3.4, which recoveries and the
--- installation use too.
+-- The probes of one side of a control database, and the conditions for stopping it or making it writable.
 local answers = require "ark.lib.answers"
 local guards = require "ark.lib.guards"
-local library = require "ark.library"
 local ops = require "ops"
 local pair_evidence = require "ark.lib.pair_evidence"
 local pairs_of_databases = require "ark.lib.pairs"
-local patience = require "ark.lib.patience"
-local relay_log = require "ark.lib.recovery.relay_log"
+local patience = require "shared.patience"
 local site = require "ark.site"
 local survey = require "ark.lib.survey"
 local sync = require "shared.lib.sync"
@@ -52,8 +49,8 @@ local function server_of(engine, side)
   return survey.pair_server(engine, { id = side.id, name = side.container, host = side.host, running = true })
 end
 
--- The side on this machine, through the handle that the machine has cached by its name.
-local function own_server(world, side)
+--- The side on this machine, through the handle that the machine has cached by its name.
+function M.own_server(world, side)
   return survey.pair_server(world.machine, { id = side.container, name = side.container, running = true })
 end
 
@@ -63,7 +60,7 @@ function M.survivor(world, of)
     local side = of.other and M.look(world.swarm, of.other)
     local runs = M.server_runs(world.machine, of.side.container)
     if side and runs and side.role == "RO" and of.side.role == "RW" and guards.survivor(side, runs, of.side) then
-      pair_evidence.await_sync(side, server_of(world.swarm, of.other), own_server(world, of.side))
+      pair_evidence.await_sync(side, server_of(world.swarm, of.other), M.own_server(world, of.side))
     end
     local holds, seen = guards.survivor(side, runs, of.side)
     local lag = side and side.replication and side.replication.lag or 0
@@ -87,27 +84,6 @@ function M.run_sql(world, name, statement)
   world.machine:container(name):run(survey.client(statement), { repeatable = true })
 end
 
---- Starts the server of a side in its container.
-function M.start_server(ctx, world, of)
-  local name = of.side.container
-  ctx:step("start the server in " .. name, {
-    host = world.machine.name, subject = name,
-    title = "start MySQL in " .. name,
-    trust_done = true,
-    done = function()
-      local side = M.look_here(world, of)
-      return side.server_runs, side.server_runs and "it answers as " .. tostring(side.role) or side.error
-    end,
-    -- After an interrupted start the server may still be starting: then wait instead of starting it again.
-    run = function()
-      if M.server_runs(world.machine, name) then return end
-      world.machine:container(name):run(library:command "commands.database_start",
-        { timeout = site.times.database_start, repeatable = true })
-    end,
-    timeout = site.times.database_start,
-  })
-end
-
 --- Whether both replication threads of a side run, and what they do.
 function M.threads(side)
   local replication = side.replication
@@ -120,37 +96,14 @@ function M.threads(side)
     replication.sql and "runs" or "stopped")
 end
 
--- Whether both replication threads run and all received changes are applied.
-local function level(side)
+--- Whether both replication threads run and all received changes are applied.
+function M.level(side)
   if not side.server_runs or side.is_unknown then return false, side.error or "its server does not run" end
   local both, seen = M.threads(side)
   local lag = side.replication and side.replication.lag
   if not both then return false, seen end
   return not sync.thread_problem(side.replication),
     lag and lag .. " s behind" or "it does not report its replication lag"
-end
-
---- Runs START SLAVE also on the side that will write, because each side replicates from the other. `nobody`: the other
---- side is dead or not started yet, so it is enough that the receiver waits for it.
-function M.replicate(ctx, world, of, nobody)
-  local name = of.side.container
-  ctx:step("replicate in " .. name, {
-    host = world.machine.name, subject = name,
-    title = "start replication in " .. name,
-    trust_done = true,
-    done = function()
-      local side = M.look_here(world, of)
-      local is_level, seen = level(side)
-      if nobody and side.replication and side.replication.sql then return true, (select(2, M.threads(side))) end
-      return is_level, seen
-    end,
-    -- A server may start its replication by itself; then just wait until it has caught up.
-    run = function()
-      if M.threads(M.look_here(world, of)) then return end
-      M.run_sql(world, name, library:command "commands.replicate")
-    end,
-    timeout = site.times.database_start,
-  })
 end
 
 local function place(side) return side.host .. "/" .. side.container end
@@ -174,7 +127,7 @@ local function lack_of(side, partner, partner_engine)
   pair_evidence.identify(side, partner, server_of(partner_engine, partner))
   local foreign = pairs_of_databases.source_problem(side, partner)
   if foreign then return place(side) .. " " .. foreign end
-  local is_level, seen = level(side)
+  local is_level, seen = M.level(side)
   if is_level then is_level, seen = has_all(side.replication, partner_engine, partner) end
   return not is_level and ("%s is not in sync: %s"):format(place(side), seen) or nil
 end
@@ -182,8 +135,8 @@ end
 --- Why the side on this machine lacks changes of the other; nil: it has all.
 function M.lack(world, of) return lack_of(M.look_here(world, of), of.other, world.swarm) end
 
--- Why one of the two sides lacks changes of the other; nil: both have all.
-local function apart(world, of, other) return M.lack(world, of) or lack_of(other, of.side, world.machine.engine) end
+--- Why one of the two sides lacks changes of the other; nil: both have all.
+function M.apart(world, of, other) return M.lack(world, of) or lack_of(other, of.side, world.machine.engine) end
 
 --- Whether this side may become writable: the other side has to answer and be read-only. `levelled`: both sides were up
 --- to date, and have to be so still.
@@ -195,60 +148,9 @@ function M.may_write(world, of, partner_dead, levelled)
   if other.role ~= "RO" then
     return partner_dead, place(other) .. " does not answer" .. (other.error and ": " .. other.error or "")
   end
-  local problem = levelled and apart(world, of, other)
+  local problem = levelled and M.apart(world, of, other)
   if problem then return false, problem end
   return true, place(other) .. " is read-only"
-end
-
---- Waits until both sides are up to date, so that neither lacks changes of the other when this one becomes writable.
---- Returns false in a plan, which does not wait.
-function M.await_level(ctx, world, of)
-  local result = ctx:wait("both sides of " .. of.pair.name .. " are level", function()
-    local problem = apart(world, of, M.look(world.swarm, of.other))
-    return problem == nil, problem or "both apply all that they receive"
-  end, { title = "primary and replica of " .. of.pair.name .. " are in sync", timeout = site.times.database_start })
-  return result.seen ~= nil
-end
-
---- Waits until a side has applied what it had received from its dead partner, and fails if its applier stops before
---- that. `starts_applier`: no earlier step has started its replication.
-function M.await_relay_log(ctx, world, of, starts_applier)
-  local name = of.side.container
-  relay_log.apply(ctx, name, own_server(world, of.side),
-    starts_applier and function(statement) M.run_sql(world, name, statement) end or nil)
-end
-
---- Makes a side writable while the other one is not. `partner_dead`, `levelled`: see M.may_write.
-function M.open_for_writing(ctx, world, of, partner_dead, levelled)
-  local name = of.side.container
-  ctx:guard("only one side of " .. of.pair.name .. " is writable", function()
-    return M.may_write(world, of, partner_dead, levelled)
-  end, function()
-    ctx:step("make " .. name .. " writable", {
-      host = world.machine.name, subject = name,
-      title = "make " .. name .. " the primary (writable)",
-      trust_done = true,
-      done = function()
-        local side = M.look_here(world, of)
-        return side.role == "RW", side.role or side.error
-      end,
-      run = function() M.run_sql(world, name, library:command "commands.open_for_writing") end,
-    })
-  end)
-end
-
---- Makes a side read-only, in case its own options have opened it.
-function M.keep_read_only(ctx, world, of)
-  local name = of.side.container
-  ctx:step("keep " .. name .. " read-only", {
-    title = "set read_only in " .. name .. ", if it is writable",
-    trust_done = true,
-    done = function()
-      local now = M.look_here(world, of)
-      return now.role ~= "RW" and not now.is_unknown, now.role or now.error or "it does not answer"
-    end,
-    run = function() M.run_sql(world, name, "SET GLOBAL read_only = 1") end,
-  })
 end
 
 --- Whether the partner of the side on this machine is the only primary.

@@ -1,5 +1,5 @@
--- Docker on a host: its probes, the order of its base containers, and the step of maintenance guide 3.1, which the
--- recovery of a host uses too.
+-- Docker on a host: its probes, and the order of its base containers.
+local lists = require "ark.lib.lists"
 local site = require "ark.site"
 local snapshot = require "ark.lib.snapshot"
 local survey = require "ark.lib.survey"
@@ -61,34 +61,11 @@ end
 ---@return boolean, string
 function M.nothing_runs(machine, excluded)
   if not machine:docker_runs() then return true, "Docker is stopped" end
-  local running = {}
-  for _, container in ipairs(machine.engine:containers({ status = "running" })) do
-    if not excluded[container.name] then running[#running + 1] = container.name end
-  end
+  local containers = machine.engine:containers({ status = "running" })
+  local running = lists.collect(containers, function(one) return not excluded[one.name] and one.name end)
   -- An engine lists the youngest first, and a plan of the same state has to read the same.
   table.sort(running)
   return #running == 0, #running == 0 and "no container runs" or table.concat(running, ", ")
-end
-
---- Starts Docker. `with_socket`: also start its socket, which was active before.
----@param ctx any
----@param machine any
----@param with_socket boolean?
-function M.start(ctx, machine, with_socket)
-  ctx:step("start " .. site.docker.service, {
-    host = machine.name,
-    trust_done = true,
-    done = function()
-      local state = machine:unit(site.docker.service)
-      return state == "running", "the service is " .. (state or "not there")
-    end,
-    run = function()
-      if with_socket then machine:start_unit(site.docker.socket) end
-      machine:start_unit(site.docker.service)
-    end,
-    verify = function() return machine.engine:alive(), "the engine's answer" end,
-    timeout = site.times.docker,
-  })
 end
 
 return M

@@ -1,5 +1,7 @@
 -- Checks the ports of a DRDS node. The node's machine may be unable to reach its own containers, and this machine may
 -- be unable to reach their network. So a middleware container on another machine does the check.
+local lists = require "ark.lib.lists"
+local network = require "ark.lib.network"
 local ops = require "ops"
 local site = require "ark.site"
 local survey = require "ark.lib.survey"
@@ -10,25 +12,13 @@ local M = {}
 local CANNOT_TELL = 125
 
 --- "3306 and 3406"
-function M.words()
-  local words = ops.list.map(site.drds_ports, function(port) return tostring(port) end)
-  return table.concat(words, " and ")
-end
+function M.words() return table.concat(site.drds_ports, " and ") end
 
 --- A command that prints those ports of a node that are closed, and fails if it cannot check them.
 function M.command(address)
   local script = 'for port in %s; do "$@" "$port" || { [ $? -lt %d ] || exit 2; echo "$port"; }; done'
-  local command = { "sh", "-c", script:format(table.concat(site.drds_ports, " "), CANNOT_TELL), "sh" }
-  for _, word in ipairs(site.commands.connect) do command[#command + 1] = word end
-  command[#command + 1] = address
-  return command
-end
-
-local function on_vlan(container)
-  for network in pairs(container.addresses) do
-    if network:find(site.vlan) then return true end
-  end
-  return false
+  local shell = { "sh", "-c", script:format(table.concat(site.drds_ports, " "), CANNOT_TELL), "sh" }
+  return lists.with(shell, unpack(lists.with(site.commands.connect, address)))
 end
 
 -- The containers that may check, the best first: the DRDS-Manager, which reaches every node; then others in its
@@ -36,7 +26,7 @@ end
 local function find_lookers(world)
   local found, on_hosts = {}, {}
   for _, container in ipairs(survey.select(survey.containers(world.swarm), { class = "middleware", running = true })) do
-    local list = on_vlan(container) and found or next(container.addresses) == nil and on_hosts
+    local list = network.vlan_of(container.addresses) and found or next(container.addresses) == nil and on_hosts
     if list and container.host ~= world.before.node then
       table.insert(list, container.component == site.components.drds_manager and 1 or #list + 1, container)
     end
@@ -45,9 +35,7 @@ local function find_lookers(world)
 end
 
 local function is_open(world, looker, address, port)
-  local command = { unpack(site.commands.connect) }
-  command[#command + 1], command[#command + 2] = address, tostring(port)
-  local result = survey.ask(world.swarm, looker, command)
+  local result = survey.ask(world.swarm, looker, lists.with(site.commands.connect, address, tostring(port)))
   if not result or result.exit_code >= CANNOT_TELL then return nil end
   return result.exit_code == 0
 end

@@ -1,5 +1,6 @@
 -- All engines of a site as one, for recoveries: Swarm may be down itself. It has the methods with which this library
 -- reads a site through Swarm: info, containers, container, networks, network.
+local lists = require "ark.lib.lists"
 local ops = require "ops"
 local site = require "ark.site"
 
@@ -50,12 +51,9 @@ end
 -- Calls fn(engine) for all machines whose Docker runs, at the same time: a list of {machine, answer}.
 local function ask_all(self, fn)
   local looks = ops.each(self.machines, {}, function(machine) return { answer = ask(self, machine, fn) } end)
-  local answers = {}
-  for index, machine in ipairs(self.machines) do
-    local answer = looks[index].value.answer
-    if answer ~= nil then answers[#answers + 1] = { machine = machine, answer = answer } end
-  end
-  return answers
+  return lists.collect(looks, function(look)
+    return look.value.answer ~= nil and { machine = look.item, answer = look.value.answer }
+  end)
 end
 
 --- The containers of all machines whose Docker runs, with names "HOST/NAME" as Swarm has them. Afterwards
@@ -92,11 +90,9 @@ end
 
 --- The machines with Docker that did not answer then: a list of names. A machine for databases alone has no Docker.
 function Engines:silent()
-  local names = {}
-  for _, machine in ipairs(self.machines) do
-    if not self.answered[machine.name] and self.units[machine.name] ~= "none" then names[#names + 1] = machine.name end
-  end
-  return names
+  return lists.collect(self.machines, function(machine)
+    return not self.answered[machine.name] and self.units[machine.name] ~= "none" and machine.name
+  end)
 end
 
 --- The handle of a container. Raises docker.not_found also if its machine is down.

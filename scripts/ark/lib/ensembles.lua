@@ -2,21 +2,18 @@
 -- the middleware's, and others such as ADHA's.
 local addresses = require "ark.lib.addresses"
 local container_class = require "ark.lib.container_class"
+local lists = require "ark.lib.lists"
 local ops = require "ops"
 local site = require "ark.site"
 local zk = require "zk"
 
 local M = {}
 
-local function swarm_servers(survey)
-  local servers, seen = {}, {}
-  for _, manager in ipairs(survey.managers) do
-    for _, server in ipairs(manager.servers or {}) do
-      if not seen[server] then servers[#servers + 1] = server end
-      seen[server] = true
-    end
-  end
-  return servers
+--- The servers in the arguments of Swarm's managers: a list of "HOST:PORT".
+function M.swarm_servers(managers)
+  local servers = {}
+  for _, manager in ipairs(managers) do servers = lists.with(servers, unpack(manager.servers or {})) end
+  return lists.unique(servers)
 end
 
 local DEFAULT_PORT = 2181
@@ -44,18 +41,12 @@ end
 --- The ensembles in containers: a list of {name, members, port}. A site's only one is the middleware's, whatever its
 --- product. `containers`: from ark.lib.survey.
 function M.in_containers(engine, containers)
-  local groups, by_key = {}, {}
-  for _, container in ipairs(containers) do
-    if container.component == site.components.zookeeper then
-      local key = key_of(container)
-      if not by_key[key] then
-        by_key[key] = { name = key, members = {} }
-        groups[#groups + 1] = by_key[key]
-      end
-      table.insert(by_key[key].members, container)
-    end
-  end
-  local main = by_key[site.zookeeper_product] or #groups == 1 and groups[1]
+  local servers = ops.list.filter(containers, function(one) return one.component == site.components.zookeeper end)
+  local groups = ops.list.map(lists.groups(servers, key_of), function(members)
+    return { name = members.key, members = { unpack(members) } }
+  end)
+  local main = #groups == 1 and groups[1]
+    or lists.find(groups, function(one) return one.name == site.zookeeper_product end)
   if main then main.name = "middleware" end
   table.sort(groups, function(one, other) return one.name < other.name end)
   for _, group in ipairs(groups) do group.port = port_of(engine, group) end
@@ -89,7 +80,7 @@ end
 function M.read(engine, survey)
   local ensembles = {}
   if #survey.managers > 0 then
-    local servers = swarm_servers(survey)
+    local servers = M.swarm_servers(survey.managers)
     ensembles[1] = { name = "swarm", servers = servers,
       problem = #servers == 0 and "no Swarm manager has an argument zk://" or nil }
   end

@@ -1,5 +1,6 @@
 -- Conditions for taking a machine out of the site. They work on data that was read before, so they can be tested
 -- without servers. Each returns a boolean and what was seen.
+local lists = require "ark.lib.lists"
 local pairs_of_databases = require "ark.lib.pairs"
 local site = require "ark.site"
 
@@ -123,10 +124,7 @@ end
 
 --- A paused container cannot shut down properly, so stopping it would kill its processes.
 function M.none_paused(containers)
-  local paused = {}
-  for _, container in ipairs(containers) do
-    if container.status == "paused" then paused[#paused + 1] = container.name end
-  end
+  local paused = lists.collect(containers, function(one) return one.status == "paused" and one.name end)
   return #paused == 0, #paused == 0 and "none is" or "paused: " .. table.concat(paused, ", ")
     .. "; their processes cannot shut down cleanly, so unpause them first"
 end
@@ -158,12 +156,9 @@ function M.other_broker(known, now, address)
   local seen
   for _, list in ipairs { known, now } do
     for _, own in ipairs(list) do
-      local others = {}
-      for _, broker in ipairs(now) do
-        if broker.cluster == own.cluster and broker.name == own.name and not is_own(broker) then
-          others[#others + 1] = broker.address
-        end
-      end
+      local others = lists.collect(now, function(broker)
+        return broker.cluster == own.cluster and broker.name == own.name and not is_own(broker) and broker.address
+      end)
       if is_own(own) then
         seen = ("other brokers of %s/%s: %s"):format(own.cluster, own.name, named(others))
         if #others == 0 then return false, seen end
@@ -176,10 +171,9 @@ end
 
 --- Whether all containers have a known class.
 function M.classed(containers)
-  local unknown = {}
-  for _, container in ipairs(containers) do
-    if container.class == "unknown" then unknown[#unknown + 1] = container.name .. " (" .. container.why .. ")" end
-  end
+  local unknown = lists.collect(containers, function(container)
+    return container.class == "unknown" and container.name .. " (" .. container.why .. ")"
+  end)
   return #unknown == 0, #unknown == 0 and #containers .. " containers" or table.concat(unknown, "; ")
 end
 

@@ -2,14 +2,15 @@
 local answers = require "ark.lib.answers"
 local container_command = require "ark.lib.containers.command"
 local container_types = require "ark.lib.containers.types"
+local lists = require "ark.lib.lists"
 local ops = require "ops"
-local patience = require "ark.lib.patience"
+local patience = require "shared.patience"
 local probe_url = require "ark.lib.containers.probe_url"
+local server_text = require "shared.lib.server.text"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
 local site_hooks = require "shared.site_hooks"
 local survey = require "ark.lib.survey"
-local server_text = require "shared.lib.server.text"
 
 local M = {}
 
@@ -42,8 +43,7 @@ local NOT_FOUND = 127
 
 -- The result of a probe that connects to a port.
 local function probe_port(handle, port)
-  local command = { unpack(site.commands.connect) }
-  command[#command + 1], command[#command + 2] = "127.0.0.1", port
+  local command = lists.with(site.commands.connect, "127.0.0.1", port)
   local result = container_command.read(handle, command)
   local is_unknown = result.exit_code >= CANNOT_TELL
   return { exit_code = result.exit_code, is_unknown = is_unknown, stderr = "",
@@ -170,10 +170,8 @@ end
 
 --- Checks all containers at once; returns the results in the same order. `port_label`, `more`: see M.check.
 function M.check_all(engine, containers, port_label, more)
-  local checks = {}
   local results = ops.each(containers, {}, function(container) return M.check(engine, container, port_label, more) end)
-  for index in ipairs(containers) do checks[index] = results[index].value end
-  return checks
+  return ops.list.map(results, function(result) return result.value end)
 end
 
 return M

@@ -1,7 +1,7 @@
 -- What the name servers know about a message broker.
 local addresses = require "ark.lib.addresses"
 local guards = require "ark.lib.guards"
-local site = require "ark.site"
+local lists = require "ark.lib.lists"
 local survey = require "ark.lib.survey"
 
 local M = {}
@@ -12,10 +12,8 @@ local function ask_name_servers(world) return survey.brokers(world.swarm, survey
 --- server can be asked, which says nothing about the broker.
 function M.entry_of(world, container)
   local answer = ask_name_servers(world)
-  for _, broker in ipairs(answer.brokers) do
-    if broker.address:match("^(.*):%d+$") == container.address then return broker, true end
-  end
-  return nil, #answer.asked > 0
+  local own = lists.find(answer.brokers, function(one) return one.address:match("^(.*):%d+$") == container.address end)
+  return own, #answer.asked > 0
 end
 
 --- A text about a listed address that no running broker is known to have; nil: there is none. A broker on its host's
@@ -23,11 +21,8 @@ end
 function M.unclaimed_entry(world)
   local brokers = survey.select(survey.containers(world.swarm), { class = "broker", running = true })
   for _, entry in ipairs(ask_name_servers(world).brokers) do
-    local is_claimed = false
-    for _, broker in ipairs(brokers) do
-      is_claimed = is_claimed or addresses.is_at(world.swarm, broker, entry.address:match("^(.*):%d+$"))
-    end
-    if not is_claimed then
+    local address = entry.address:match("^(.*):%d+$")
+    if not lists.find(brokers, function(broker) return addresses.is_at(world.swarm, broker, address) end) then
       return ("it may be listed as %s; if so, give its host this address in the inventory"):format(entry.address)
     end
   end
@@ -42,16 +37,13 @@ function M.other_is_listed(world, container)
   return guards.other_broker(world.before.brokers, now.brokers, container.address)
 end
 
---- Waits until every name server lists a broker. Only waits: a broker registers with each in turn, and a restart would
---- not speed that up.
-function M.await_registration(ctx, world, container)
-  ctx:wait("registration of " .. container.name, function()
-    local entry, is_known = M.entry_of(world, container)
-    if not entry then
-      return false, is_known and "no name server lists " .. container.address or "no name server can be queried"
-    end
-    return entry.everywhere, (entry.everywhere and "each" or "not each") .. " name server lists " .. container.address
-  end, { timeout = site.times.start, recheck = false })
+--- Whether every name server lists a broker. It registers with each in turn, and a restart would not speed that up.
+function M.is_registered(world, container)
+  local entry, is_known = M.entry_of(world, container)
+  if not entry then
+    return false, is_known and "no name server lists " .. container.address or "no name server can be queried"
+  end
+  return entry.everywhere, (entry.everywhere and "each" or "not each") .. " name server lists " .. container.address
 end
 
 return M

@@ -14,9 +14,6 @@ local function policy() return { intended = site.replication_filters } end
 --- filters of its own replication, and in `source_filters` those of its primary's binary log.
 function M.filter_problem(side) return sync.filter_problem(side, policy()) end
 
---- Whether a replica has applied its source's binary log up to a position.
-M.has_applied = require("shared.replication.state").has_applied
-
 local function is_source(replication, partner)
   if replication.source_uuid and replication.source_uuid == partner.uuid then return true end
   local host, port = replication.from:match("^(.*):(%d+)$")

@@ -2,6 +2,7 @@
 -- network. This machine and the hosts may have no route to the containers, so containers on other hosts do the check.
 local answers = require "ark.lib.answers"
 local ensembles = require "ark.lib.ensembles"
+local lists = require "ark.lib.lists"
 local ops = require "ops"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
@@ -106,25 +107,21 @@ end
 ---@param is_left_out? fun(container: table): boolean
 ---@return ark.Endpoint[][]  by host
 local function endpoints_of(engine, containers, is_left_out)
-  local zookeeper_ports, hosts, by_name = {}, {}, {}
+  local zookeeper_ports, endpoints = {}, {}
   for _, ensemble in ipairs(ensembles.in_containers(engine, containers)) do
     for _, member in ipairs(ensemble.members) do zookeeper_ports[member.id] = ensemble.port end
   end
   for _, container in ipairs(containers) do
     local address = container.class ~= "unknown" and address_of(container)
     if address and not (is_left_out and is_left_out(container)) then
-      if not by_name[container.host] then
-        by_name[container.host] = {}
-        hosts[#hosts + 1] = by_name[container.host]
-      end
       local ports = ports_of(container, zookeeper_ports)
       for index = 1, math.max(#ports, 1) do
-        table.insert(by_name[container.host],
+        table.insert(endpoints,
           { container = container, target = ports[index] and address .. ":" .. ports[index] or address, from = {} })
       end
     end
   end
-  return hosts
+  return lists.groups(endpoints, function(endpoint) return endpoint.container.host end)
 end
 
 --- The running containers that are not proven to answer at their addresses.
@@ -134,10 +131,8 @@ end
 ---@return {container: table, seen: string, is_unknown: boolean}[] failures
 ---@return table<string, boolean> is_reached  by host: whether any of its containers has answered
 function M.check(engine, containers, is_left_out)
-  local clients, failures, is_reached = {}, {}, {}
-  for _, container in ipairs(containers) do
-    if not (is_left_out and is_left_out(container)) then clients[#clients + 1] = container end
-  end
+  local failures, is_reached = {}, {}
+  local clients = ops.list.filter(containers, function(one) return not (is_left_out and is_left_out(one)) end)
   for _, result in ipairs(ops.each(endpoints_of(engine, containers, is_left_out), {}, function(endpoints)
     local host, count = endpoints[1].container.host, #endpoints
     for _, client in ipairs(clients_for(clients, host)) do

@@ -2,6 +2,8 @@
 -- variables have passwords, so no script and no variable may get into the journal.
 local container_class = require "ark.lib.container_class"
 local docker_run = require "ark.lib.docker_run"
+local lists = require "ark.lib.lists"
+local ops = require "ops"
 local secret = require "ops.secret"
 local shell_words = require "ark.lib.shell_words"
 local site = require "ark.site"
@@ -60,8 +62,7 @@ function M.passwords(spec)
   for _, text in ipairs(texts) do
     local ok, commands = pcall(shell_words.commands, text)
     if not ok then
-      commands = { {} }
-      for word in text:gmatch("%S+") do table.insert(commands[1], (word:gsub("['\"]", ""))) end
+      commands = { ops.list.map(ops.text.fields(text), function(word) return word:gsub("['\"]", "") end) }
     end
     for _, words in ipairs(commands) do add_passwords(found, words) end
   end
@@ -82,11 +83,9 @@ function M.options(spec)
   for _, password in ipairs(M.passwords(spec)) do
     secret.command({ "printenv", "ARK_PASSWORD" }, { env = { ARK_PASSWORD = password } })
   end
-  local options, env = {}, {}
-  for name, value in pairs(spec) do options[name] = value end
+  local env = {}
   for name, value in pairs(spec.env) do env[name] = secret.hide(value) end
-  options.env = env
-  return options
+  return ops.table.merge(spec, { env = env })
 end
 
 -- Prints each line behind the path of its file and a NUL.
@@ -116,18 +115,15 @@ end
 
 --- The machine with the scripts; nil if the inventory names none.
 function M.control(world)
-  for _, machine in ipairs(world.machines) do
-    if machine.host.vars.run_scripts and machine.name == machine.host.vars.control_host then return machine end
-  end
-  return nil
+  return lists.find(world.machines, function(machine)
+    return machine.host.vars.run_scripts and machine.name == machine.host.vars.control_host
+  end)
 end
 
 --- The host that a folder of the path is named after; nil: none. `hosts`: a list of what has a `name`.
 function M.host_in(path, hosts)
   for part in path:gmatch("[^/]+") do
-    for _, host in ipairs(hosts) do
-      if host.name == part then return host.name end
-    end
+    if lists.find(hosts, function(host) return host.name == part end) then return part end
   end
   return nil
 end

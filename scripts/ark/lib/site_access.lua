@@ -1,5 +1,6 @@
 -- Connects both procedures to the site: the machine itself through its engine and ssh, everything else through a Swarm
 -- manager on another machine.
+local lists = require "ark.lib.lists"
 local machine = require "ark.lib.machine"
 local ops = require "ops"
 local site = require "ark.site"
@@ -8,12 +9,9 @@ local swarm = require "ark.lib.swarm"
 local M = {}
 
 function M.host(ctx, hosts, name)
-  local names = {}
-  for _, host in ipairs(hosts) do
-    if host.name == name then return host end
-    names[#names + 1] = host.name
-  end
-  return ctx:refuse(("the inventory has no host %s"):format(name), table.concat(names, ", "))
+  local names = ops.list.map(hosts, function(host) return host.name end)
+  return lists.find(hosts, function(host) return host.name == name end)
+    or ctx:refuse(("the inventory has no host %s"):format(name), table.concat(names, ", "))
 end
 
 --- The port of the Swarm manager on a host of the inventory.
@@ -24,17 +22,13 @@ end
 --- Finds a Swarm manager: tries all hosts of the inventory except the machine. Returns the first that answers, as
 --- "tcp://HOST:PORT".
 function M.find_swarm(hosts, target)
-  local others, tried = {}, {}
-  for _, host in ipairs(hosts) do
-    if host.name ~= target.name then others[#others + 1] = host end
-  end
+  local others, tried = ops.list.filter(hosts, function(host) return host.name ~= target.name end), {}
   local looks = ops.each(others, {}, function(host)
-    local manager = swarm.connect(("tcp://%s:%s"):format(host.address, M.swarm_port(host)), host, "3s")
-    return { failure = swarm.failure_of(manager) }
-  end)
-  for index, host in ipairs(others) do
     local endpoint = ("tcp://%s:%s"):format(host.address, M.swarm_port(host))
-    local failure = looks[index].value.failure
+    return { endpoint = endpoint, failure = swarm.failure_of(swarm.connect(endpoint, host, "3s")) }
+  end)
+  for _, look in ipairs(looks) do
+    local endpoint, failure = look.value.endpoint, look.value.failure
     if not failure then return endpoint end
     tried[#tried + 1] = endpoint .. (failure.code ~= "docker.unreachable" and " (" .. failure.message .. ")" or "")
   end

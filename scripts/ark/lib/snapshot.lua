@@ -1,6 +1,7 @@
 -- The state of a site before a machine is stopped: what the stop must not affect elsewhere, and what the start has to
 -- restore. Plain data, because it is stored in the journal.
 local addresses = require "ark.lib.addresses"
+local lists = require "ark.lib.lists"
 local ops = require "ops"
 local site = require "ark.site"
 local survey = require "ark.lib.survey"
@@ -47,10 +48,8 @@ end
 
 -- Swarm has its own names for machines, so compare their addresses.
 local function node_of(nodes, machine)
-  for _, node in ipairs(nodes) do
-    if node.address == machine.address or node.name == machine.name then return node.name end
-  end
-  return machine.name
+  local node = lists.find(nodes, function(one) return one.address == machine.address or one.name == machine.name end)
+  return (node or machine).name
 end
 
 local function nodes_of_drds(containers)
@@ -70,16 +69,15 @@ end
 --- Returns {node, machine, containers, databases, brokers, managers, ensembles, drds}. `containers`
 --- has only those of the machine; the other fields describe the whole site.
 function M.take(swarm, machine)
-  local node, listed = node_of(survey.hosts(swarm), machine), {}
-  for _, container in ipairs(survey.containers(swarm)) do
-    -- An earlier stop has the containers of a host whose Docker is stopped.
-    if container.host ~= node or not container.is_host_down then listed[#listed + 1] = container end
-  end
+  local node = node_of(survey.hosts(swarm), machine)
+  -- An earlier stop has the containers of a host whose Docker is stopped.
+  local listed = ops.list.filter(survey.containers(swarm), function(container)
+    return container.host ~= node or not container.is_host_down
+  end)
   local found = survey.read(swarm, listed)
   local of_node = survey.select(found.containers, { host = node })
   local looks = ops.each(of_node, {}, function(container) return M.describe(swarm, container) end)
-  local containers = {}
-  for index in ipairs(of_node) do containers[index] = looks[index].value end
+  local containers = ops.list.map(looks, function(look) return look.value end)
   return {
     node = node, machine = of_machine(machine),
     containers = containers, databases = found.databases, brokers = found.brokers.brokers, managers = found.managers,
@@ -122,14 +120,6 @@ local function merged_side(earlier, now)
   return now
 end
 
--- True if an earlier stop has stopped one of the servers. The pair's other problems follow from that.
-local function is_partly_stopped(pair)
-  for _, side in ipairs(pair.sides) do
-    if not side.server_runs then return true end
-  end
-  return false
-end
-
 local function merged_databases(before, now)
   local earlier = by(before, "name")
   for _, pair in ipairs(now) do
@@ -139,7 +129,8 @@ local function merged_databases(before, now)
       then_sides[side.container] = nil
     end
     for _, side in pairs(then_sides) do pair.sides[#pair.sides + 1] = merged_side(side, nil) end
-    pair.partly_stopped = is_partly_stopped(pair)
+    -- The pair's other problems follow from a server that an earlier stop has stopped.
+    pair.partly_stopped = lists.find(pair.sides, function(side) return not side.server_runs end) ~= nil
   end
   return now
 end
@@ -184,12 +175,10 @@ end
 --- the partner; nil if there is none.
 function M.sides(snapshot, pair_name)
   local found = {}
-  for _, pair in ipairs(snapshot.databases) do
-    if pair.name == pair_name then
-      for index, side in ipairs(pair.sides) do
-        if side.host == snapshot.node then
-          found[#found + 1] = { pair = pair, side = side, other = pair.sides[3 - index] }
-        end
+  for _, pair in ipairs(survey.select(snapshot.databases, { name = pair_name })) do
+    for index, side in ipairs(pair.sides) do
+      if side.host == snapshot.node then
+        found[#found + 1] = { pair = pair, side = side, other = pair.sides[3 - index] }
       end
     end
   end

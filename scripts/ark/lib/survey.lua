@@ -3,9 +3,10 @@ local addresses = require "ark.lib.addresses"
 local answers = require "ark.lib.answers"
 local container_class = require "ark.lib.container_class"
 local container_command = require "ark.lib.containers.command"
+local lists = require "ark.lib.lists"
 local ops = require "ops"
-local site = require "ark.site"
 local server_text = require "shared.lib.server.text"
+local site = require "ark.site"
 
 local M = {}
 
@@ -74,19 +75,10 @@ function M.select(containers, wanted)
 end
 
 --- The command that runs a SQL statement in a database's container.
-function M.client(statement)
-  local words = { unpack(site.commands.database_client) }
-  words[#words + 1] = "-e"
-  words[#words + 1] = statement
-  return words
-end
+function M.client(statement) return lists.with(site.commands.database_client, "-e", statement) end
 
 --- The same for a query whose rows `answers.rows` parses.
-function M.batch_client(statement)
-  local command = M.client(statement)
-  table.insert(command, #command - 1, "--batch")
-  return command
-end
+function M.batch_client(statement) return lists.with(site.commands.database_client, "--batch", "-e", statement) end
 
 -- Behind the output of each command.
 local NEXT = "--- and then ---"
@@ -269,12 +261,7 @@ local function is_manager(container)
 end
 
 --- Whether one of the containers is a Swarm manager.
-function M.have_manager(containers)
-  for _, container in ipairs(containers) do
-    if is_manager(container) then return true end
-  end
-  return false
-end
+function M.have_manager(containers) return lists.find(containers, is_manager) ~= nil end
 
 --- The Swarm managers: a list of {container, host, running, servers, path}. `servers` are the ZooKeeper servers in its
 --- arguments.

@@ -8,17 +8,20 @@ local comparison = require "ark.lib.maintenance.comparison"
 local component = require "ark.lib.recovery.component"
 local container_steps = require "ark.lib.container_steps"
 local control_databases = require "ark.lib.control_databases"
+local database_steps = require "ark.steps.control_database"
 local docker_service = require "ark.lib.docker_service"
+local docker_steps = require "ark.steps.docker"
 local drained_nodes = require "ark.lib.maintenance.drained_nodes"
-local drds_steps = require "ark.lib.drds_steps"
+local drds_steps = require "ark.steps.drds"
 local inventory = require "ops.inventory"
 local name_servers = require "ark.lib.name_servers"
-local network_steps = require "ark.lib.network_steps"
+local network = require "ark.lib.network"
 local part_order = require "ark.lib.maintenance.part_order"
 local procedure = require "ops.procedure"
 local site = require "ark.site"
 local site_access = require "ark.lib.site_access"
 local snapshot = require "ark.lib.snapshot"
+local survey = require "ark.lib.survey"
 local param = procedure.param
 
 -- Before anything is started ------------------------------------------------------------------------------------------
@@ -86,14 +89,11 @@ end
 
 -- In the order of their start: containers that others need first.
 local function middleware(world)
-  local list = {}
-  for _, container in ipairs(snapshot.of_class(world.before, "middleware")) do
-    if container.running then
-      container.place = #site.middleware_first + 1
-      for index, name in ipairs(site.middleware_first) do
-        if container.component == name then container.place = index end
-      end
-      list[#list + 1] = container
+  local list = survey.select(world.before.containers, { class = "middleware", running = true })
+  for _, container in ipairs(list) do
+    container.place = #site.middleware_first + 1
+    for index, name in ipairs(site.middleware_first) do
+      if container.component == name then container.place = index end
     end
   end
   table.sort(list, function(one, other)
@@ -105,10 +105,8 @@ end
 
 -- Chooses the test container for the network: the first in the order of the start that has an address of its own.
 local function choose_witness(world)
-  local order, by_part = {}, { middleware = middleware(world), brokers = {}, databases = {} }
-  for _, broker in ipairs(snapshot.of_class(world.before, "broker")) do
-    if broker.running then table.insert(by_part.brokers, broker) end
-  end
+  local order, by_part = {}, { middleware = middleware(world), databases = {} }
+  by_part.brokers = survey.select(world.before.containers, { class = "broker", running = true })
   for _, of in ipairs(world.sides) do
     local container = snapshot.container(world.before, of.side.container)
     if of.side.role or container.running then table.insert(by_part.databases, container) end
@@ -116,7 +114,7 @@ local function choose_witness(world)
   for _, part in ipairs(world.order) do
     for _, container in ipairs(by_part[part] or {}) do order[#order + 1] = container end
   end
-  world.witness = network_steps.witness(order)
+  world.witness = network.witness(order)
 end
 
 -- 3.2, 3.3: the base, the middleware and the brokers ------------------------------------------------------------------
@@ -134,7 +132,7 @@ local function start_middleware(ctx, world)
   local rest = {}
   for _, container in ipairs(middleware(world)) do
     if container.place <= #site.middleware_first or container == world.witness then
-      network_steps.start(ctx, world, container)
+      docker_steps.start(ctx, world, container)
     else
       rest[#rest + 1] = container
     end
@@ -145,9 +143,10 @@ local function start_middleware(ctx, world)
 end
 
 local function start_broker(ctx, world, broker)
-  network_steps.start(ctx, world, broker)
+  docker_steps.start(ctx, world, broker)
   container_steps.await_well(ctx, world.machine, broker, world.mq_grace)
-  name_servers.await_registration(ctx, world, broker)
+  ctx:wait("registration of " .. broker.name, function() return name_servers.is_registered(world, broker) end,
+    { timeout = site.times.start, recheck = false })
 end
 
 -- 3.4: control databases ----------------------------------------------------------------------------------------------
@@ -156,15 +155,15 @@ end
 local function start_side(ctx, world, of, is_primary, partner_dead)
   -- If both sides are on this machine, the replica starts first, without its partner.
   local comes_first = of.other ~= nil and of.other.host == of.side.host and not is_primary
-  network_steps.start(ctx, world, snapshot.container(world.before, of.side.container))
-  control_databases.start_server(ctx, world, of)
-  if of.is_replaced then control_databases.keep_read_only(ctx, world, of) end
-  control_databases.replicate(ctx, world, of, partner_dead or comes_first)
+  docker_steps.start(ctx, world, snapshot.container(world.before, of.side.container))
+  database_steps.start_server(ctx, world, of)
+  if of.is_replaced then database_steps.keep_read_only(ctx, world, of) end
+  database_steps.replicate(ctx, world, of, partner_dead or comes_first)
   -- Not recorded: the operator may also open the partner while the run is stopped.
   if not is_primary or of.is_replaced or not ctx.planning and control_databases.is_replaced(world, of) then return end
-  if partner_dead then control_databases.await_relay_log(ctx, world, of) end
-  local levelled = of.other and not partner_dead and control_databases.await_level(ctx, world, of) or false
-  control_databases.open_for_writing(ctx, world, of, partner_dead, levelled)
+  if partner_dead then database_steps.await_relay_log(ctx, world, of) end
+  local levelled = of.other and not partner_dead and database_steps.await_level(ctx, world, of) or false
+  database_steps.open_for_writing(ctx, world, of, partner_dead, levelled)
 end
 
 -- A side without a role had no running server: start only its container, if that ran.
@@ -177,7 +176,7 @@ local function start_database(ctx, world, of)
     return
   end
   ctx:log("the server in " .. container.name .. " did not run before the stop and is not started")
-  if container.running then network_steps.start(ctx, world, container) end
+  if container.running then docker_steps.start(ctx, world, container) end
 end
 
 -- 3.5: checks ---------------------------------------------------------------------------------------------------------
@@ -241,8 +240,8 @@ local function start_part(ctx, world, part, drained)
     ctx:section("maintenance 3.1", {
       deviation = "The kernel module is loaded first, because Docker starts containers that need the network.",
     }, function()
-      network_steps.load_module(ctx, world.machine, world.before.machine.module)
-      docker_service.start(ctx, world.machine, world.before.machine.socket)
+      docker_steps.load_module(ctx, world.machine, world.before.machine.module)
+      docker_steps.start_docker(ctx, world.machine, world.before.machine.socket)
     end)
   elseif part == "base" then
     ctx:section("maintenance 3.2", function() start_base(ctx, world) end)

@@ -2,7 +2,7 @@
 -- databases over.
 local component = require "ark.lib.recovery.component"
 local library = require "ark.library"
-local revival = require "ark.lib.recovery.revival"
+local revival = require "ark.steps.revival"
 local settings = require "ark.recovery.settings"
 
 local function recover(ctx, world, container)
@@ -10,11 +10,7 @@ local function recover(ctx, world, container)
   ctx:step("its monitor runs", {
     host = world.machine.name, subject = container.name,
     trust_done = true,
-    done = function()
-      local result, state = world.machine:ask(container.name, settings.commands.adha_monitor, { accept = { 0, 1 } })
-      if not result then return false, state end
-      return result.exit_code == 0, result.exit_code == 0 and "process " .. result.stdout:match("%d+") or "no process"
-    end,
+    done = function() return revival.has_process(world, container, settings.commands.adha_monitor) end,
     run = function()
       world.machine:container(container.name):run(library:command("commands.after_start." .. container.component),
         { repeatable = true })

@@ -2,25 +2,17 @@
 -- it shows which of them overloads the host: the guide has no repair for that.
 local component = require "ark.lib.recovery.component"
 local library = require "ark.library"
+local lists = require "ark.lib.lists"
 local overload = require "ark.lib.recovery.overload"
-local revival = require "ark.lib.recovery.revival"
+local revival = require "ark.steps.revival"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
 local starting = require "ark.lib.containers.starting"
 
 -- Consoles ------------------------------------------------------------------------------------------------------------
 
-local function with(command, name)
-  local words = { unpack(command) }
-  words[#words + 1] = name
-  return words
-end
-
 local function runs(world, container, console)
-  local result, state = world.machine:ask(container.name, with(settings.commands.console_process, console),
-    { accept = { 0, 1 } })
-  if not result then return false, state end
-  return result.exit_code == 0, result.exit_code == 0 and "process " .. result.stdout:match("%d+") or "no process"
+  return revival.has_process(world, container, lists.with(settings.commands.console_process, console))
 end
 
 -- The old process has to be gone before the new one starts: it has the port. Returns the error if it stays.
@@ -37,8 +29,8 @@ local function end_console(ctx, world, container, console, state)
         return now.is == "well", now.seen
       end,
       run = function()
-        world.machine:container(container.name):run(with(library:command "recovery.commands.console_stop", console),
-          { repeatable = true })
+        local command = lists.with(library:command "recovery.commands.console_stop", console)
+        world.machine:container(container.name):run(command, { repeatable = true })
       end,
       timeout = site.times.grace,
     })
@@ -57,8 +49,8 @@ local function restart_console(ctx, world, container, console, state)
     trust_done = true,
     done = function() return runs(world, container, console) end,
     run = function()
-      world.machine:container(container.name):run(with(library:command "recovery.commands.console_start", console),
-        { repeatable = true })
+      local command = lists.with(library:command "recovery.commands.console_start", console)
+      world.machine:container(container.name):run(command, { repeatable = true })
     end,
   })
   revival.await(ctx, world, container)

@@ -6,12 +6,14 @@ local component = require "ark.lib.recovery.component"
 local instance_process = require "ark.lib.recovery.instance_process"
 local instances = require "ark.lib.recovery.instances"
 local library = require "ark.library"
+local lost_data = require "ark.lib.recovery.lost_data"
 local maintenance = require "ark.lib.recovery.maintenance"
+local ops = require "ops"
 local pair_evidence = require "ark.lib.pair_evidence"
-local pair_recovery = require "ark.lib.recovery.pair"
+local pair_recovery = require "ark.steps.database_pair"
 local pairs_of_databases = require "ark.lib.pairs"
 local procedure = require "ops.procedure"
-local rebuild = require "ark.lib.recovery.rebuild"
+local rebuild = require "ark.steps.rebuild"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
 local survey = require "ark.lib.survey"
@@ -31,17 +33,10 @@ end
 local function pairs_of(ctx, world, port)
   local found, list, unknown = {}, instances.list(world, platform_of(ctx, world))
   if unknown then ctx:fail(unknown) end
-  for _, own in ipairs(list) do
-    if own.host == world.machine.name and (not port or own.port == port) then
-      local pair = { own = own }
-      for _, other in ipairs(list) do
-        if other ~= own and other.pair == own.pair then
-          if pair.other then ctx:fail(named(own) .. " has several possible partners") end
-          pair.other = other
-        end
-      end
-      found[#found + 1] = pair
-    end
+  for _, own in ipairs(survey.select(list, { host = world.machine.name, port = port })) do
+    local others = ops.list.filter(list, function(other) return other ~= own and other.pair == own.pair end)
+    if others[2] then ctx:fail(named(own) .. " has several possible partners") end
+    found[#found + 1] = { own = own, other = others[1] }
   end
   if #found == 0 then
     ctx:refuse(("the platform lists no business database%s on %s"):format(port and " with port " .. port or "",
@@ -55,7 +50,7 @@ end
 -- A server that was given half of its data, or none, answers too. But it replicates from nobody.
 local function is_incomplete(world, instance, side)
   return side.role == "RO" and not side.replication
-    and (instance.is_reported or rebuild.is_open(worlds.machine(world, instance.host), instances.name(instance)))
+    and (instance.is_reported or lost_data.is_open(worlds.machine(world, instance.host), instances.name(instance)))
 end
 
 -- {is, seen}: `is` is "RW", "RO", "incomplete", "down" or "unknown".
@@ -212,20 +207,16 @@ end
 
 -- The role that the platform lists now, which a switch has changed since the run began.
 local function listed_role(ctx, world, instance)
-  for _, one in ipairs(instances.list(world, platform_of(ctx, world))) do
-    if one.address == instance.address and one.port == instance.port then return one.role end
-  end
-  return nil
+  local list = instances.list(world, platform_of(ctx, world))
+  return (survey.select(list, { address = instance.address, port = instance.port })[1] or {}).role
 end
 
 -- The platform's view, as the guide has one check it.
 local function show_roles(ctx, world, pair)
   ctx:log(ctx:fact("roles at the end", function()
     local parts, platform = { look_at_both(world, pair).seen }, platform_of(ctx, world)
-    for _, one in ipairs(instances.list(world, platform)) do
-      if one.pair == pair.own.pair then
-        parts[#parts + 1] = ("the platform lists %s as %s"):format(named(one), one.role)
-      end
+    for _, one in ipairs(survey.select(instances.list(world, platform), { pair = pair.own.pair })) do
+      parts[#parts + 1] = ("the platform lists %s as %s"):format(named(one), one.role)
     end
     local latest = instances.switches(platform, { pair.own, pair.other })[1]
     parts[#parts + 1] = latest and "the last line of ADHA is " .. latest or nil
@@ -262,10 +253,10 @@ local function survey_pair(ctx, world, listed)
   return now
 end
 
--- The side `name` of `listed`, as ark.lib.recovery.pair needs it.
-local function member_of(ctx, world, listed, name, pair)
+-- The side `name` of `listed`, as ark.steps.database_pair needs it.
+local function member_of(ctx, world, listed, name, pair, state)
   local instance, there = listed[name], name == "own" and world
-  local member = { name = named(instance) }
+  local member = { name = named(instance), role = ANSWERS[state] and state or nil }
   function member.server()
     there = there or worlds.also(ctx, world, instance.host)
     return instances.server(there, instance)
@@ -300,15 +291,13 @@ local function member_of(ctx, world, listed, name, pair)
   return member
 end
 
--- Gives its clients a side that they can write to. Returns the pair of ark.lib.recovery.pair.
+-- Gives its clients a side that they can write to. Returns the pair of ark.steps.database_pair.
 local function serve(ctx, world, listed, fault)
   local before = ctx:fact("roles before", function() return survey_pair(ctx, world, listed) end)
   local pair = { other = {}, starts = {}, names = { named(listed.own), listed.other and named(listed.other) } }
-  for name in pairs(listed) do
-    pair[name] = member_of(ctx, world, listed, name, pair)
-    pair[name].role = ANSWERS[before[name]] and before[name] or nil
-  end
-  for index, name in ipairs(before.starts) do pair.starts[index] = pair[name] end
+  pair.own = member_of(ctx, world, listed, "own", pair, before.own)
+  if listed.other then pair.other = member_of(ctx, world, listed, "other", pair, before.other) end
+  for index, name in ipairs(before.starts) do pair.starts[index] = name == "own" and pair.own or pair.other end
   pair.primary = before.own == "RW" and pair.own or nil
   function pair.bring_back()
     local server = pair.own.server()

@@ -1,7 +1,7 @@
 -- opshost run ark.recovery.container --inventory FILE --target HOST --container NAME: recovers a container that keeps
 -- no data and has no procedure of its own.
 local component = require "ark.lib.recovery.component"
-local revival = require "ark.lib.recovery.revival"
+local revival = require "ark.steps.revival"
 
 return component.define {
   name = "container",

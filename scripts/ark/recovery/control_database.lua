@@ -5,12 +5,14 @@ local component = require "ark.lib.recovery.component"
 local container_steps = require "ark.lib.container_steps"
 local control_databases = require "ark.lib.control_databases"
 local database_server = require "ark.lib.recovery.database_server"
+local database_steps = require "ark.steps.control_database"
 local last_writer = require "ark.lib.recovery.last_writer"
+local lost_data = require "ark.lib.recovery.lost_data"
 local ops = require "ops"
-local pair_recovery = require "ark.lib.recovery.pair"
+local pair_recovery = require "ark.steps.database_pair"
 local planned = require "shared.planned"
-local rebuild = require "ark.lib.recovery.rebuild"
-local revival = require "ark.lib.recovery.revival"
+local rebuild = require "ark.steps.rebuild"
+local revival = require "ark.steps.revival"
 local run_scripts = require "ark.lib.run_scripts"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
@@ -24,10 +26,7 @@ local function place(side) return side.host .. "/" .. side.container end
 -- The present state of a pair, by its name.
 local function survey_pair(world, name)
   local containers = survey.select(survey.containers(world.swarm), { pair = name })
-  for _, pair in ipairs(survey.databases(world.swarm, containers)) do
-    if pair.name == name then return pair end
-  end
-  return { sides = {} }
+  return survey.select(survey.databases(world.swarm, containers), { name = name })[1] or { sides = {} }
 end
 
 -- Its own side first: {name, side, other, healthy, silent, wrote}. `silent`: hosts that may have the other side;
@@ -67,9 +66,7 @@ local function find_copies(ctx, world, found, is_lost)
   local containers = survey.containers(world.swarm)
   local copies = { own = not is_lost and not found.side.role }
   -- Somebody may have opened a server since the run recorded the pair.
-  for _, side in ipairs(survey_pair(world, found.name).sides) do
-    if side.role == "RW" then return {} end
-  end
+  if survey.select(survey_pair(world, found.name).sides, { role = "RW" })[1] then return {} end
   for _, gone in ipairs(not found.other and run_scripts.lost(world, containers) or {}) do
     if gone.pair == found.name and gone.name ~= found.side.container and world.swarm.answered[gone.host or ""]
       and volumes.has_files(worlds.machine(world, gone.host), gone, settings.database_data) then
@@ -82,7 +79,7 @@ local function find_copies(ctx, world, found, is_lost)
   local there = setmetatable({ machine = worlds.machine(world, other.host) }, { __index = world })
   other = snapshot.describe(world.swarm, other)
   copies.why_not = not other.running and other.policy == "no" and 'it is stopped with the restart policy "no"'
-    or (rebuild.is_gone(there.machine, other) or rebuild.is_open(there.machine, other.name)) and "it lacks its data"
+    or (lost_data.is_gone(there.machine, other) or lost_data.is_open(there.machine, other.name)) and "it lacks its data"
   copies.other, copies.address = not copies.why_not, other.address
   copies.other_wrote = copies.other and found.side.role == "RO" and last_writer.is(there, other, found.side)
   return copies
@@ -149,9 +146,9 @@ local function open(ctx, world, of, has_partner, is_early)
     end
     return true, "none is seen writable"
   end, function()
-    if not has_partner then control_databases.await_relay_log(ctx, world, of, is_early) end
-    local levelled = has_partner and not is_early and control_databases.await_level(ctx, world, of)
-    control_databases.open_for_writing(ctx, world, of, not has_partner, levelled)
+    if not has_partner then database_steps.await_relay_log(ctx, world, of, is_early) end
+    local levelled = has_partner and not is_early and database_steps.await_level(ctx, world, of)
+    database_steps.open_for_writing(ctx, world, of, not has_partner, levelled)
   end)
 end
 
@@ -205,7 +202,7 @@ end
 
 -- Recovery ------------------------------------------------------------------------------------------------------------
 
--- A side as ark.lib.recovery.pair needs it. open_world() returns the world whose steps change its host.
+-- A side as ark.steps.database_pair needs it. open_world() returns the world whose steps change its host.
 local function member_of(ctx, side, open_world)
   local member, of, world = { name = side.container, side = side, role = side.role }, { side = side }, nil
   function member.world()
@@ -216,9 +213,9 @@ local function member_of(ctx, side, open_world)
   function member.start(without_server)
     container_steps.start(ctx, member.world().machine, { name = member.name },
       side.container_runs and "start the container " .. member.name .. ", if it is stopped")
-    if not without_server then control_databases.start_server(ctx, world, of) end
+    if not without_server then database_steps.start_server(ctx, world, of) end
   end
-  function member.fence() control_databases.keep_read_only(ctx, member.world(), of) end
+  function member.fence() database_steps.keep_read_only(ctx, member.world(), of) end
   return member
 end
 
@@ -265,7 +262,7 @@ end
 local function prepare(ctx, world, container)
   local data = ctx:fact("its data", function()
     return { is_there = volumes.has_files(world.machine, container, settings.database_data),
-      is_open = rebuild.is_open(world.machine, container.name) }
+      is_open = lost_data.is_open(world.machine, container.name) }
   end)
   if data.is_there and not data.is_open then
     ctx:log(("the data of %s is still on %s, and is used again"):format(container.name, world.machine.name))
@@ -287,7 +284,7 @@ local function lacks_data(ctx, world, pair, container, fault)
   -- What was found in a volume of a container that was gone is asked about only if a rebuild had begun there.
   local is_reported = fault == "hardware" and container.lacks_data == nil
   return rebuild.is_needed(ctx, world.machine, container.name, is_reported, function()
-    return not rebuild.is_gone(world.machine, container)
+    return not lost_data.is_gone(world.machine, container)
   end)
 end
 

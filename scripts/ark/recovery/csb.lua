@@ -1,6 +1,6 @@
 -- opshost run ark.recovery.csb --inventory FILE --target HOST: recovers a CSB broker.
 local component = require "ark.lib.recovery.component"
-local revival = require "ark.lib.recovery.revival"
+local revival = require "ark.steps.revival"
 
 return component.define {
   name = "csb",

@@ -3,7 +3,7 @@
 local component = require "ark.lib.recovery.component"
 local domains = require "ark.lib.recovery.domains"
 local health = require "ark.lib.health"
-local revival = require "ark.lib.recovery.revival"
+local revival = require "ark.steps.revival"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
 local survey = require "ark.lib.survey"

@@ -2,13 +2,13 @@
 -- another node takes its place first, because that is fastest.
 local component = require "ark.lib.recovery.component"
 local drds_ports = require "ark.lib.drds_ports"
-local drds_steps = require "ark.lib.drds_steps"
+local drds_steps = require "ark.steps.drds"
 local menus = require "ark.lib.recovery.drds_menus"
-local revival = require "ark.lib.recovery.revival"
+local revival = require "ark.steps.revival"
 local run_scripts = require "ark.lib.run_scripts"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
-local site_hooks = require "ark.lib.site_hooks"
+local site_hooks = require "shared.site_hooks"
 local starting = require "ark.lib.containers.starting"
 local worlds = require "ark.lib.recovery.world"
 
@@ -18,10 +18,6 @@ local IN_STOCK, NOWHERE = "UNUSED", "none"
 -- Its variables have passwords.
 local PUT_AWAY = 'umask 077 && mkdir -p "$1" && mv --backup=numbered -- "$0" "$1"'
 
-local function arguments(world, node)
-  return { host = world.machine.name, container = node.container, address = node.address, node = node.node }
-end
-
 -- The console shows the instance first. A dead node is silent anyway, so only the console tells that it has left;
 -- without the site's function a person does.
 local function has_left(world, node)
@@ -29,7 +25,7 @@ local function has_left(world, node)
   if not show then return nil end
   local instance = node.node:match("^[^,]*")
   return function()
-    local shown = tostring(show(arguments(world, node)))
+    local shown = tostring(show(drds_steps.arguments(world, node)))
     return shown:match("^[^,]*") ~= instance, shown
   end
 end
@@ -40,7 +36,7 @@ local function scale_down(ctx, world, node)
       menus.scale_down(node.address)),
     answer = "scaled down",
     hook = "ark.drds.scale_down",
-    args = arguments(world, node),
+    args = drds_steps.arguments(world, node),
     done = has_left(world, node),
     timeout = site.times.start,
   })
@@ -52,7 +48,7 @@ local function release(ctx, world, node, is_gone)
     text = ("In the DRDS-Manager release the node: %s."):format(menus.release(node.address)),
     answer = "released",
     hook = "ark.drds.release",
-    args = arguments(world, node),
+    args = drds_steps.arguments(world, node),
     done = not is_gone and function()
       local state = world.machine:container_state(node.container)
       return state == "gone", node.container .. ": " .. state

@@ -6,13 +6,15 @@ local closing = require "ark.lib.checks.closing"
 local component = require "ark.lib.recovery.component"
 local container_steps = require "ark.lib.container_steps"
 local docker_service = require "ark.lib.docker_service"
+local docker_steps = require "ark.steps.docker"
 local files = require "local"
+local lists = require "ark.lib.lists"
 local managers = require "ark.lib.recovery.managers"
-local network_steps = require "ark.lib.network_steps"
-local patience = require "ark.lib.patience"
+local network = require "ark.lib.network"
+local patience = require "shared.patience"
 local procedure = require "ops.procedure"
-local remake = require "ark.lib.recovery.remake"
-local revival = require "ark.lib.recovery.revival"
+local recreate = require "ark.steps.recreate"
+local revival = require "ark.steps.revival"
 local run_scripts = require "ark.lib.run_scripts"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
@@ -71,10 +73,9 @@ end
 
 -- Whether the containers' network needs the kernel module: the other hosts have it.
 local function needs_module(world)
-  for _, machine in ipairs(world.machines) do
-    if machine ~= world.machine and machine:answers() and machine:has_module(site.network_module) then return true end
-  end
-  return false
+  return lists.find(world.machines, function(machine)
+    return machine ~= world.machine and machine:answers() and machine:has_module(site.network_module)
+  end) ~= nil
 end
 
 local function stop_hung_docker(ctx, machine)
@@ -103,10 +104,10 @@ end
 local function start_docker(ctx, world)
   local machine = world.machine
   local module = ctx:fact("needs " .. site.network_module, function() return needs_module(world) end)
-  local is_late = network_steps.load_module(ctx, machine, module)
+  local is_late = docker_steps.load_module(ctx, machine, module)
   stop_hung_docker(ctx, machine)
   local with_socket = ctx:fact("has a socket", function() return machine:unit(site.docker.socket) ~= nil end)
-  docker_service.start(ctx, machine, with_socket)
+  docker_steps.start_docker(ctx, machine, with_socket)
   -- A connection to its socket would start it.
   await_answer(ctx, "Docker on " .. machine.name, function()
     return machine:docker_runs() and machine.engine:alive()
@@ -128,10 +129,7 @@ local function containers_of(ctx, world)
     -- One that is kept beside the new one stays as it is.
     if not container.is_kept then list[#list + 1] = snapshot.describe(world.swarm, container) end
   end
-  for _, container in ipairs(run_scripts.lost(world, known) or {}) do
-    if container.host == world.machine.name then list[#list + 1] = container end
-  end
-  return list
+  return lists.with(list, unpack(survey.select(run_scripts.lost(world, known) or {}, { host = world.machine.name })))
 end
 
 local function start_base(ctx, world)
@@ -139,7 +137,7 @@ local function start_base(ctx, world)
   for index = #base, 1, -1 do
     local container = base[index]
     if container.is_gone then
-      ctx:group(container.name, function() remake.make(ctx, world, container, world.grace) end)
+      ctx:group(container.name, function() recreate.make(ctx, world, container, world.grace) end)
     end
     if container.policy ~= "no" then container_steps.start(ctx, world.machine, container) end
   end
@@ -184,18 +182,18 @@ local function check_network(ctx, world, witness, is_late)
   end, { "docker.*" })
   local reached = not failure and ctx:fact("reaches its gateway", function()
     local answers, seen, is_unknown = patience.look(SOON, function()
-      return network_steps.reaches_gateway(world.machine, witness)
+      return network.reaches_gateway(world.machine, witness)
     end)
     if is_unknown then ctx:fail("the containers' network cannot be checked: " .. seen) end
     return answers
   end)
   if reached then return end
   if not is_late then
-    network_steps.load_module(ctx, world.machine, true)
+    docker_steps.load_module(ctx, world.machine, true)
     restart_network(ctx, world)
   end
   if failure then container_steps.start(ctx, world.machine, witness) end
-  network_steps.await_gateway(ctx, world, witness)
+  docker_steps.await_gateway(ctx, world, witness)
 end
 
 local function run(ctx, p)
@@ -212,7 +210,7 @@ local function run(ctx, p)
   end)
   local containers = ctx:fact("containers", function() return containers_of(ctx, world) end)
   world.before = { node = machine.name, containers = containers }
-  local witness = network_steps.witness_after_boot(containers)
+  local witness = network.witness_after_boot(containers)
   ctx:section("deployment 7.2", {
     deviation = "The network containers are restarted only if a container does not reach its gateway, or the kernel "
       .. "module was missing.",

@@ -1,7 +1,7 @@
 -- opshost run ark.recovery.txc --inventory FILE --target HOST: recovers a TXC server.
 local component = require "ark.lib.recovery.component"
 local other_nodes = require "ark.lib.recovery.other_nodes"
-local revival = require "ark.lib.recovery.revival"
+local revival = require "ark.steps.revival"
 
 -- Each node has a copy of the others' running transactions on its disk.
 local function ask_about_transactions(ctx, world, container)

@@ -2,7 +2,7 @@
 -- a service of the host, and those in containers.
 local component = require "ark.lib.recovery.component"
 local container_types = require "ark.lib.containers.types"
-local revival = require "ark.lib.recovery.revival"
+local revival = require "ark.steps.revival"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
 local survey = require "ark.lib.survey"

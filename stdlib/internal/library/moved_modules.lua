@@ -15,14 +15,32 @@ local moved_modules = {}
 local WAS_FLAT = { ark = true, hotdb = true, tianqing = true }
 local OF_ARK_MAINTENANCE = { "broker_steps", "container_steps", "database_steps", "docker_steps", "drds_ports",
   "drds_steps", "guards", "network_steps", "site_access", "snapshot" }
-local RENAMED = { ["ark.lib.broker_steps"] = "ark.lib.name_servers",
-  ["ark.lib.docker_steps"] = "ark.lib.docker_service", ["ark.lib.database_steps"] = "ark.lib.control_databases" }
+local RENAMED = {
+  ["ark.lib.recovery.pair"] = "ark.steps.database_pair",
+  ["ark.lib.recovery.replication"] = "ark.steps.replication",
+  ["ark.lib.recovery.verdict"] = "ark.steps.verdict",
+}
 --- Two modules have the words of each of these names.
 local AMBIGUOUS = { ["mysql_ha.internal.drift"] = "decision.drift", ["mysql_ha.internal.probe"] = "evidence.probe",
   ["mysql_ha.internal.timeouts"] = "checks.timeouts" }
 
 --- Modules whose code has gone into several files, each with one of these that all of its procedures load.
 local DIVIDED = {
+  ["ark.internal.relay_log"] = "ark.steps.control_database",
+  ["ark.lib.broker_steps"] = "ark.lib.name_servers",
+  ["ark.lib.database_steps"] = "ark.lib.control_databases",
+  ["ark.lib.docker_steps"] = "ark.lib.docker_service",
+  ["ark.lib.drds_steps"] = "ark.steps.drds",
+  ["ark.lib.network_steps"] = "ark.lib.network",
+  ["ark.lib.patience"] = "shared.patience",
+  ["ark.lib.recovery.broker_store"] = "ark.recovery.broker",
+  ["ark.lib.recovery.connections"] = "ark.lib.recovery.address_faults",
+  ["ark.lib.recovery.rebuild"] = "ark.lib.recovery.lost_data",
+  ["ark.lib.recovery.remake"] = "ark.steps.recreate",
+  ["ark.lib.recovery.replacement"] = "ark.steps.recreate",
+  ["ark.lib.recovery.revival"] = "ark.steps.revival",
+  ["ark.lib.recovery.rounds"] = "ark.steps.rounds",
+  ["ark.lib.site_hooks"] = "shared.site_hooks",
   ["hotdb.lib.balancer"] = "hotdb.steps.balancer",
   ["hotdb.lib.config_steps"] = "hotdb.steps.config_db",
   ["hotdb.lib.folder_swap"] = "hotdb.steps.folder",
@@ -63,6 +81,14 @@ local function has_words_of(former, module)
   return former:find(module:match("[^.]*$"), 1, true) ~= nil
 end
 
+--- The name in lib/ of a helper module that was beside its procedures.
+---@param name string
+---@return string
+local function name_in_lib(name)
+  local moved = text.find(OF_ARK_MAINTENANCE, name:match("^ark%.maintenance%.(.+)"))
+  return moved and "ark.lib." .. moved or (name:gsub("%.", ".lib.", 1))
+end
+
 --- The present name of a module; nil if it has not moved.
 ---@param name string
 ---@return string?
@@ -72,7 +98,7 @@ function moved_modules.present_name(name)
   local is_built_in = library == "shared" or library and (registry.locate(library) or {}).folder == ""
   if not is_built_in or built_in[name] or private.is_exported_copy(name) then return nil end
   local lib, former = library .. ".lib.", AMBIGUOUS[name] or rest:match("^internal%.(.+)")
-  local present = lib .. (former or text.find(OF_ARK_MAINTENANCE, name:match("^ark%.maintenance%.(.+)")) or rest)
+  local present = former and lib .. former or name_in_lib(name)
   if RENAMED[name] or RENAMED[present] then return RENAMED[name] or RENAMED[present] end
   if built_in[present] and (former or WAS_FLAT[library]) then return present end
   for _, module in ipairs(former and text.keys(built_in) or {}) do
@@ -101,8 +127,8 @@ function moved_modules.copies(folders)
   for _, directory in ipairs(moved_modules.directories(folders)) do
     for _, script in ipairs(native.script_listings { directory.path }) do
       local name = directory.library .. "." .. script.name
-      local divided = DIVIDED[name] or WAS_FLAT[directory.library] and DIVIDED[(name:gsub("%.", ".lib.", 1))]
-      local module = script.folder ~= "" and (moved_modules.present_name(name) or divided)
+      local divided = DIVIDED[name] or WAS_FLAT[directory.library] and DIVIDED[name_in_lib(name)]
+      local module = script.folder ~= "" and (divided or moved_modules.present_name(name))
       local advice = module and (module == divided and "Make your changes again in the procedure's file or in %s.lua, "
         .. "and delete the copy" or "Move the file to %s.lua in its script folder, or delete it")
       copies[#copies + 1] = module and advice and { module = module,

@@ -72,7 +72,7 @@ while read -r file module; do
 done <<'END'
 ark/guards.lua ark.lib.guards
 ark/maintenance/snapshot.lua ark.lib.snapshot
-ark/lib/database_steps.lua ark.lib.control_databases
+ark/lib/recovery/pair.lua ark.steps.database_pair
 everyday/internal/compose_tag.lua everyday.lib.compose.tag
 shared/internal/sync.lua shared.lib.sync
 END
@@ -82,6 +82,19 @@ run run --scripts own hotdb.upgrade.pair
 exits 1 "the copy of a module that was split"
 holds "its successor is named" warned 'or in hotdb/steps/config_db.lua, and delete the copy'
 rm -r own
+while read -r file procedure; do
+  own "$file" <<<'return {}'
+  run run --scripts own "$procedure"
+  exits 1 "a copy of $file"
+  holds "it is named" warned "own/$file replaces the built-in module"
+  rm -r own
+done <<'END'
+ark/lib/recovery/broker_store.lua ark.recovery.broker
+ark/lib/recovery/revival.lua ark.recover
+ark/recovery/remake.lua ark.recovery.csb
+ark/maintenance/network_steps.lua ark.maintenance.start
+ark/lib/database_steps.lua ark.maintenance.stop
+END
 own mysql_ha/internal/effort.lua <<<'return {}'
 run run --scripts own mysql_ha.failover
 exits 1 "a built-in procedure that needs it indirectly"

@@ -110,7 +110,7 @@ same "lines of more than 80 columns" "" "$(grep -E '.{81}' "$TMPDIR/stdout" || t
 holds "a flag has its text below it" grep -qx -- '  --target host (required)' "$TMPDIR/stdout"
 run describe ark.maintenance.stop
 exits 0 "one that is built in"
-for line in 'in scripts/ark/lib/container_steps.lua' 'in scripts/ark/lib/drds_steps.lua' '  manual '; do
+for line in 'in scripts/ark/lib/container_steps.lua' 'in scripts/ark/steps/drds.lua' '  manual '; do
   holds "it has: $line" grep -qF -- "$line" "$TMPDIR/stdout"
 done
 run describe ark.deployment.size

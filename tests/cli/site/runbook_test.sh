@@ -6,13 +6,13 @@ source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/cli/site/helpers.sh"
 
 lacks() { same "it does not print: $1" "" "$(grep -F -- "$1" "$TMPDIR/stdout")"; }
-follows() { holds "the steps of $1" python3 -B "$OPSHOST_SOURCE/tests/cli/site/runbook_order.py" "$TMPDIR/stdout" "$1"; }
+follows() { holds "the steps of $1" python3 -B "$OPSHOST_SOURCE/tests/cli/site/runbook_order.py" "$TMPDIR/stdout" "$@"; }
 
 for recording in "$OPSHOST_SOURCE"/examples/libraries/*/*.rec; do
   scripts=${recording%/*}/scripts
   [[ -d $scripts ]] || scripts=.
   run scripts --scripts "$scripts" --json runbook "$(head -1 "$recording" | grep -oP '"procedure":"\K[^"]*')"
-  follows "$recording"
+  follows "$recording" "$OPSHOST" scripts --scripts "$scripts" --json runbook
 done
 
 echo "== a user's procedure"
@@ -75,6 +75,28 @@ procedure 'local c = ctx
 site ''
 run scripts runbook p.lua
 printed "run: echo last"
+
+echo "== steps that repeat are written once"
+procedure 'local function restart(name)
+    ctx:step("stop " .. name, function() machine.run { "stop", name } end)
+    ctx:step("start " .. name, function() machine.run { "start", name } end)
+  end
+  ctx:group("first", function() restart "a" end)
+  ctx:group("again", function() restart "a" end)
+  ctx:group("other", function() restart "b" end)'
+run scripts runbook p.lua
+printed "[3] the same as [1] to [2]"
+same "each command" "stop a,start a,stop b,start b" "$(grep -oP 'run: \K\w+ \w' "$TMPDIR/stdout" | paste -sd ,)"
+
+echo "== Ark's recoveries"
+run scripts runbook ark.recover
+printed "procedure: ark.recovery.broker"
+lacks "docker cp"
+for name in control_database business_database; do
+  run scripts runbook "ark.recovery.$name"
+  lacks "NOT SHOWN: the steps"
+  printed "ark.recovery.slave_parallel_workers; "
+done
 
 echo "== a site's settings and copies"
 site 'settings = { ark = { commands = { database_stop = { "ourstop", "--password=hunter2-Secret" } } } }'

@@ -17,6 +17,15 @@ test("a broker is not restarted because no name server can be queried", function
   t.equal(world.machine.did, {})
 end)
 
+-- The archive of a store exists after the command that writes it.
+local function keep_archives(machine)
+  local run = machine.ssh.run
+  function machine.ssh.run(self, command)
+    if command[1] == "sh" and command[4]:find("%.tar$") then machine.files[command[4]] = {} end
+    return run(self, command)
+  end
+end
+
 -- Replaces a broker that is gone, while an earlier recovery has left a new one. `peer`: the name of the other broker,
 -- if that exists. Returns what was asked and what was done.
 local function replace(site, has_store, peer)
@@ -30,6 +39,7 @@ local function replace(site, has_store, peer)
     containers = { { name = BROKER .. ".new", status = "created" } },
     answers = fake_site.run_scripts(scripts, on_host) })
   local container = { name = BROKER, address = "10.0.1.33", is_gone = true, labels = {} }
+  keep_archives(world.machine)
   local run = driver.run(site, { "products.ark.drivers.remake_broker", world, container }, {
     questions = { { "messages", "go on" } },
     replace = {
@@ -37,7 +47,7 @@ local function replace(site, has_store, peer)
         find = function() return { cluster = "c", name = "a", role = "primary", peer = "10.0.1.34" } end,
         container_of = function() return peer and { host = "h1", name = peer } or nil end,
       },
-      ["ark.lib.recovery.broker_store"] = { fetch = function() return "/copy" end },
+      ["ark.lib.recovery.message_store"] = { require_room = function() end },
     },
   })
   return run.asked[1], world.machine.did
@@ -55,7 +65,8 @@ test("and it is kept beside the new one if another broker of the group runs, whi
   local asked, did = replace(site, true, "peer")
   t.truthy(asked:find("What an earlier recovery had copied is kept in a container beside the new one. Continue?", 1,
     true))
-  t.equal({ (did[1]:gsub("%x+$", "ID")), did[2] }, { ("rename %s.new %s.new.old-ID"):format(BROKER, BROKER),
+  t.truthy(did[1]:find(".tar peer", 1, true), "the peer's store is copied first")
+  t.equal({ (did[2]:gsub("%x+$", "ID")), did[3] }, { ("rename %s.new %s.new.old-ID"):format(BROKER, BROKER),
     ("create %s.new"):format(BROKER) })
 end)
 
@@ -86,22 +97,20 @@ test("a lost broker gets the store of a stopped peer, also of one that is back o
   local world = fake_site.world(fake_site.machine { name = "h1", vars = { run_scripts = "/s", control_host = "h1" },
     answers = fake_site.run_scripts({ ["/s/h1/a.sh"] = ("docker run --name %s --ip 10.0.1.33 mq:1"):format(BROKER) },
       on_host) })
-  local fetched
+  keep_archives(world.machine)
   local run = driver.run(site, { "products.ark.drivers.remake_broker", world,
     { name = BROKER, address = "10.0.1.33", is_gone = true, labels = {} } }, {
     questions = { { "messages", false, function() world.machine:add(peer) end }, { "messages", "go on" } },
     replace = {
       ["ark.lib.recovery.broker_group"] = {
         find = function() return { cluster = "c", name = "a", role = "primary", peer = "10.0.1.34" } end },
-      ["ark.lib.recovery.broker_store"] = { fetch = function(_, _, _, name, is_stopped)
-        fetched = { name, is_stopped }
-        return "/copy"
-      end },
+      ["ark.lib.recovery.message_store"] = { require_room = function() end },
     },
   })
   t.truthy(run.asked[1]:find("comes from nowhere", 1, true), run.asked[1])
   t.truthy(run.asked[2]:find("comes from " .. peer.name .. " on h1", 1, true), run.asked[2])
-  t.equal(fetched, { peer.name, true })
+  t.truthy(world.machine.did[1]:find('docker cp "$1:$3" -', 1, true), "the copy is made without a running broker")
+  t.truthy(world.machine.did[1]:find(".tar " .. peer.name, 1, true), world.machine.did[1])
 end)
 
 -- ZooKeeper -----------------------------------------------------------------------------------------------------------

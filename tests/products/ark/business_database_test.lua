@@ -70,7 +70,7 @@ local function recover(site, sides, options)
     fails = options.fails,
     replace = { ["ark.lib.recovery.world"] = worlds, ["ark.lib.recovery.instances"] = instances,
       ["ark.lib.checks.closing"] = { end_recovery = function() end },
-      ["ark.lib.recovery.replication"] = { restore = function() end },
+      ["ark.steps.replication"] = { restore = function() end },
       ["ark.site"] = { times = { database_start = "5s", database_level = "3s", in_sync = 0 } } },
   })
   return did, options.fails and run.message

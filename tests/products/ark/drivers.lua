@@ -18,12 +18,12 @@ function drivers.prepare_and_recover(ctx, name, world, container, fault)
 end
 
 function drivers.replace(ctx, name, world, container)
-  require("ark.lib.recovery.replacement").replace(ctx, world, container, definition(name))
+  require("ark.steps.recreate").replace(ctx, world, container, definition(name))
 end
 
 function drivers.remake_broker(ctx, world, container)
   local broker = definition "broker"
-  require("ark.lib.recovery.remake").make(ctx, world, container, 60, {
+  require("ark.steps.recreate").make(ctx, world, container, 60, {
     prepare = function(is_begun) return broker.prepare(ctx, world, container, is_begun) end,
     restore = function(...) broker.restore(ctx, world, container, ...) end,
   })
@@ -31,7 +31,7 @@ end
 
 --- The question makes the test resume a run whose steps are all done.
 function drivers.remake_and_ask(ctx, world, container, on_restore)
-  require("ark.lib.recovery.remake").make(ctx, world, container, 30,
+  require("ark.steps.recreate").make(ctx, world, container, 30,
     { restore = function(_, _, name) on_restore(name()) end })
   ctx:confirm("finish", { text = "Finish?" })
 end

@@ -1,4 +1,5 @@
 -- When a pair of databases is well.
+local has_applied = require("shared.replication.state").has_applied
 local pairs_of_databases = require "ark.lib.pairs"
 local t = require "testing"
 local test = t.test
@@ -77,7 +78,7 @@ test("a replica has to follow its partner: by address and port, or by the server
 end)
 
 test("positions compare by the number of the log first", function()
-  local function has(log, position) return pairs_of_databases.has_applied({ log = log, position = position },
+  local function has(log, position) return has_applied({ log = log, position = position },
     "bin.999999", 50) end
   t.equal({ has("bin.999999", 50), has("bin.999999", 49), has("bin.999998", 90), has("bin.1000000", 4) },
     { true, false, false, true })

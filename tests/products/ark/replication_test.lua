@@ -78,7 +78,7 @@ local function new_server(options)
   return server
 end
 
-local RESTORE = "ark.lib.recovery.replication.restore"
+local RESTORE = "ark.steps.replication.restore"
 
 local function restore(site, server, partner, questions, fails)
   return driver.run(site, { RESTORE, server, partner }, { questions = questions, fails = fails })

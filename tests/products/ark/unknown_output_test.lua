@@ -30,7 +30,7 @@ end)
 
 only_good("routes", "Iface\tDestination\tGateway\neth0\t00000000\t0101000A\t0003\n", 44, function(result)
   local world, container = world_with("a_b", result)
-  return not select(3, require("ark.lib.network_steps").reaches_gateway(world.machine, container))
+  return not select(3, require("ark.lib.network").reaches_gateway(world.machine, container))
 end)
 
 only_good("the domains of DNCS", '{"count": 1, "doms": ["a.b"]}', 25, function(result)
@@ -57,7 +57,7 @@ t.test("a container without timeout is checked all the same, and a check that ca
 end)
 
 only_good("the owner of a store", "drwxr-xr-x 500/500 0 2018-03-31 10:00 store/\n", 17, function(result)
-  return require("ark.lib.recovery.broker_store").owner_in(world_with("a_b", result).machine, "broker") ~= nil
+  return require("ark.lib.recovery.message_store").owner_in(world_with("a_b", result).machine, "broker") ~= nil
 end)
 
 only_good("the end of a binary log", "File: bin.000007\nPosition: 4711\n", 29, function(result)
@@ -70,7 +70,7 @@ end)
 
 t.test("the list of business databases may be empty, but not truncated or foreign", function()
   local function problem(text)
-    local platform = { listed = require("ark.lib.recovery.database_server").rows(text) }
+    local platform = { listed = answers.rows(text) }
     return (select(2, require("ark.lib.recovery.instances").list({ machines = {} }, platform)))
   end
   local good = "instance_id\thost_name\tip\tport\trole\n5\th1\t10.0.0.9\t3701\tmaster\n"

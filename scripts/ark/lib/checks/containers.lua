@@ -3,13 +3,13 @@
 local addresses = require "ark.lib.addresses"
 local answers = require "ark.lib.answers"
 local broker_group = require "ark.lib.recovery.broker_group"
-local database_server = require "ark.lib.recovery.database_server"
 local domains = require "ark.lib.recovery.domains"
 local drds_ports = require "ark.lib.drds_ports"
 local ensembles = require "ark.lib.ensembles"
 local guards = require "ark.lib.guards"
 local instances = require "ark.lib.recovery.instances"
-local network_steps = require "ark.lib.network_steps"
+local lists = require "ark.lib.lists"
+local network = require "ark.lib.network"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
 local survey = require "ark.lib.survey"
@@ -112,8 +112,8 @@ function M.database_output(container, world)
   local side = survey.database_side(world.swarm, container)
   if side.is_unknown then return false, side.error end
   if not side.server_runs then return nil, side.error or "its server does not run" end
-  local text, problem = output_of(world, container, database_server.command("SELECT @@global.read_only + 0 AS value"))
-  local row = database_server.rows(text or "")[1]
+  local text, problem = output_of(world, container, survey.batch_client("SELECT @@global.read_only + 0 AS value"))
+  local row = answers.rows(text or "")[1]
   if not row or not row.value then return false, problem or "the client prints no table with --batch" end
   local processes, why = output_of(world, container, site.commands.database_processes)
   if not processes then return false, why end
@@ -198,8 +198,8 @@ function M.gateway(machine, world)
   local state = machine:unit(site.docker.service)
   if state ~= "running" then return not state or world.machine and true, "Docker is " .. (state or "not installed") end
   for _, one in ipairs(survey.select(survey.containers(machine.engine), { class = "middleware", running = true })) do
-    if network_steps.witness { { networks = one.addresses } } then
-      local reached, seen, is_unknown = network_steps.reaches_gateway(machine, one)
+    if network.vlan_of(one.addresses) then
+      local reached, seen, is_unknown = network.reaches_gateway(machine, one)
       return reached or world.machine ~= nil and not is_unknown, seen
     end
   end
@@ -209,10 +209,9 @@ end
 M.consoles = of_all(function(world, containers)
   for _, container in ipairs(survey.select(containers, { running = true })) do
     local console = settings.consoles[container.component]
-    local command = console and { unpack(settings.commands.console_process) }
+    local command = console and lists.with(settings.commands.console_process, console)
       or container.component == settings.components.adha and settings.commands.adha_monitor
     if command then
-      if console then command[#command + 1] = console end
       local found, problem = output_of(world, container, command)
       if not found then return false, container.name .. ": " .. problem end
     end

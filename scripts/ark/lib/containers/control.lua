@@ -16,7 +16,8 @@ function M.start(machine, name)
   if command[1] then
     machine.ssh:run(command, { as_user = site.docker.as_user, repeatable = true, timeout = site.times.start })
   else
-    planned_containers.handle(machine, name):start()
+    local container = planned_containers.handle(machine, name)
+    container:start()
   end
 end
 
@@ -30,7 +31,8 @@ function M.stop(machine, name, grace)
     machine.ssh:run(command,
       { as_user = site.docker.as_user, repeatable = true, timeout = seconds + ops.seconds(site.times.docker) })
   else
-    planned_containers.handle(machine, name):stop({ grace = grace })
+    local container = planned_containers.handle(machine, name)
+    container:stop({ grace = grace })
   end
 end
 

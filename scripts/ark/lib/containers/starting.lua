@@ -3,7 +3,7 @@
 local container_types = require "ark.lib.containers.types"
 local health = require "ark.lib.health"
 local ops = require "ops"
-local patience = require "ark.lib.patience"
+local patience = require "shared.patience"
 local site = require "ark.site"
 
 local M = {}
@@ -20,7 +20,7 @@ end
 --- Polls while the server may be starting, at most for `time`. Returns the last state.
 ---@param world any
 ---@param container table
----@param look function  as `look` of ark.lib.recovery.revival
+---@param look function  as `look` of ark.steps.revival
 ---@param state table  its first result
 ---@param time string|number
 ---@return table

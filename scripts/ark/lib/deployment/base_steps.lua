@@ -3,9 +3,9 @@
 local answers = require "ark.lib.answers"
 local base_scripts = require "ark.lib.deployment.base_scripts"
 local boot_steps = require "ark.lib.deployment.boot_steps"
+local docker_steps = require "ark.steps.docker"
 local library = require "ark.library"
 local maker = require "ark.lib.deployment.container_maker"
-local network_steps = require "ark.lib.network_steps"
 local ops = require "ops"
 local settings = require "ark.deployment.site"
 local site = require "ark.site"
@@ -35,14 +35,10 @@ end
 -- Network -------------------------------------------------------------------------------------------------------------
 
 local function network_command(world, machine)
-  local command = {}
-  for word in library:command("deployment.network_command"):gmatch("%S+") do
-    command[#command + 1] = base_scripts.filled(word, {
-      NETWORK = world.network.name, SUBNET = world.network.subnet, GATEWAY = world.network.gateway,
-      VLAN = tostring(world.network.vlan), INTERFACE = world.interfaces[machine.name],
-    })
-  end
-  return command
+  return ops.text.fields(base_scripts.filled(library:command "deployment.network_command", {
+    NETWORK = world.network.name, SUBNET = world.network.subnet, GATEWAY = world.network.gateway,
+    VLAN = tostring(world.network.vlan), INTERFACE = world.interfaces[machine.name],
+  }))
 end
 
 local function make_network(ctx, world, machine)
@@ -109,7 +105,7 @@ function M.run(ctx, world)
     local machine, scripts = world.of[host.name], of_host(world.base, host.name, is_fetched)
     maker.fetch_images(ctx, machine, scripts)
     if world.network then
-      network_steps.load_module(ctx, machine, true)
+      docker_steps.load_module(ctx, machine, true)
       boot_steps.keep_module(ctx, machine)
     end
     for _, script in ipairs(scripts) do maker.run(ctx, machine, script) end

@@ -1,6 +1,8 @@
 -- Steps that make containers from their run scripts, which are those of `ark.lib.deployment.task`.
 local existing = require "ark.lib.deployment.existing"
 local library = require "ark.library"
+local lists = require "ark.lib.lists"
+local ops = require "ops"
 local run_scripts = require "ark.lib.run_scripts"
 local settings = require "ark.deployment.site"
 local site = require "ark.site"
@@ -14,13 +16,8 @@ end
 
 -- The images that a machine lacks, each once.
 local function missing_images(machine, scripts)
-  local missing, known = {}, {}
-  for _, script in ipairs(scripts) do
-    local image = script.spec.image
-    if not known[image] and not has_image(machine, image) then missing[#missing + 1] = image end
-    known[image] = true
-  end
-  return missing
+  local images = lists.unique(ops.list.map(scripts, function(script) return script.spec.image end))
+  return ops.list.filter(images, function(image) return not has_image(machine, image) end)
 end
 
 --- Fetches the images that a machine needs for these scripts.

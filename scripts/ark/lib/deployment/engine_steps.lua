@@ -1,6 +1,7 @@
 -- Docker on the hosts of a new site: Swarm reaches each engine over TLS, and the engines take images from the site's
 -- own registry.
 local engine_settings = require "ark.lib.deployment.engine_settings"
+local lists = require "ark.lib.lists"
 local ops = require "ops"
 local service = require "ops.service"
 local settings = require "ark.deployment.site"
@@ -129,8 +130,7 @@ end
 -- comes first, since the login may not yet be allowed to ask an engine that lacks them.
 local function has_settings(world, machine)
   if not machine:docker_runs() then return false, "Docker is stopped" end
-  local command = { unpack(site.commands.connect) }
-  command[#command + 1], command[#command + 2] = machine.address, tostring(settings.engine.port)
+  local command = lists.with(site.commands.connect, machine.address, tostring(settings.engine.port))
   if machine.ssh:read(command, { accept = "any" }).exit_code ~= 0 then
     return false, "it does not listen at " .. endpoint_of(machine)
   end
@@ -236,13 +236,8 @@ end
 
 --- Whether Docker is installed: a boolean, and the names of the hosts where it is not.
 function M.is_installed(world)
-  local missing = {}
-  local units = ops.each(world.hosts, {}, function(host)
-    return world.of[host.name]:unit(site.docker.service) or "none"
-  end)
-  for i, host in ipairs(world.hosts) do
-    if units[i].value == "none" then missing[#missing + 1] = host.name end
-  end
+  local units = ops.each(world.hosts, {}, function(host) return world.of[host.name]:unit(site.docker.service) end)
+  local missing = lists.collect(units, function(unit) return not unit.value and unit.item.name end)
   return #missing == 0, #missing == 0 and "on all hosts" or "not on " .. table.concat(missing, ", ")
 end
 

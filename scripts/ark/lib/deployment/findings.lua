@@ -1,4 +1,5 @@
 -- What a check of the environment has found: judges a site by the requirements, and shows them with the hosts across.
+local lists = require "ark.lib.lists"
 local ops = require "ops"
 local requirements = require "ark.lib.deployment.requirements"
 
@@ -44,18 +45,14 @@ end
 
 -- Hosts of which all cells are the same share a column: a list of {title, index of one of them}.
 local function columns_of(rows, hosts)
-  local columns, by_text = {}, {}
+  local columns = {}
   for j, host in ipairs(hosts) do
     local texts = ops.list.map(rows, function(row) return cell_text(row.cells[j]) end)
-    local text = table.concat(texts, "\n")
-    if not by_text[text] then
-      by_text[text] = { index = j, names = {} }
-      columns[#columns + 1] = by_text[text]
-    end
-    table.insert(by_text[text].names, host.name)
+    columns[j] = { index = j, name = host.name, text = table.concat(texts, "\n") }
   end
-  for _, column in ipairs(columns) do column.title = names_text(column.names, 3) end
-  return columns
+  return ops.list.map(lists.groups(columns, function(column) return column.text end), function(same)
+    return { index = same[1].index, title = names_text(ops.list.map(same, function(one) return one.name end), 3) }
+  end)
 end
 
 --- Records for a table, one for each requirement, with the hosts across; and the names of the columns.

@@ -1,5 +1,8 @@
 -- /etc/hosts with the names of a site: each name belongs to one address, also where a system has put its own name
 -- behind a loopback address.
+local lists = require "ark.lib.lists"
+local ops = require "ops"
+
 local M = {}
 
 -- The line without the names that belong to another address; nil: none is left.
@@ -18,11 +21,7 @@ end
 
 local function has(line, entry)
   local address, rest = line:match("^%s*([%x.:]+)%s+([^#]*)")
-  if address ~= entry.address then return false end
-  for name in rest:gmatch("%S+") do
-    if name == entry.name then return true end
-  end
-  return false
+  return address == entry.address and ops.list.contains(ops.text.fields(rest), entry.name)
 end
 
 --- The text of /etc/hosts in which each of the `entries` {address, name} is right; the same text if it is so already.
@@ -33,8 +32,7 @@ function M.with(text, entries)
     lines[#lines + 1] = corrected(line, address_of)
   end
   for _, entry in ipairs(entries) do
-    local is_there = false
-    for _, line in ipairs(lines) do is_there = is_there or has(line, entry) end
+    local is_there = lists.find(lines, function(line) return has(line, entry) end)
     if not is_there then lines[#lines + 1] = entry.address .. " " .. entry.name end
   end
   local result = table.concat(lines, "\n") .. "\n"

@@ -1,6 +1,7 @@
 -- The packages of images on the client host, and the images that they have.
 local base_scripts = require "ark.lib.deployment.base_scripts"
 local content = require "ark.lib.deployment.registry_content"
+local lists = require "ark.lib.lists"
 local settings = require "ark.deployment.site"
 local site = require "ark.site"
 
@@ -35,25 +36,14 @@ done]==]
 
 --- The names of all images in the folder and in its packages, without a registry: a list of "base/swarm:1.2.6".
 function M.images(client, root, packages)
-  local names, known = {}, {}
-  local command = { "bash", "-c", LIST, root }
-  for _, package in ipairs(packages) do command[#command + 1] = package end
-  local listed = client.ssh:read(command, { as_user = site.docker.as_user, timeout = settings.times.unpack }).stdout
-  for _, tag in ipairs(content.tags(listed)) do
-    local name = tag.name .. ":" .. tag.tag
-    if not known[name] then names[#names + 1], known[name] = name, true end
-  end
-  return names
+  local listed = client.ssh:read({ "bash", "-c", LIST, root, unpack(packages) },
+    { as_user = site.docker.as_user, timeout = settings.times.unpack }).stdout
+  return lists.unique(lists.collect(content.tags(listed), function(tag) return tag.name .. ":" .. tag.tag end))
 end
 
 --- The names of registries in front of the images of run scripts: a list of texts.
 function M.registries(scripts)
-  local names, known = {}, {}
-  for _, script in ipairs(scripts) do
-    local name = base_scripts.registry_of(script.spec.image)
-    if name and not known[name] then names[#names + 1], known[name] = name, true end
-  end
-  return names
+  return lists.unique(lists.collect(scripts, function(script) return base_scripts.registry_of(script.spec.image) end))
 end
 
 return M

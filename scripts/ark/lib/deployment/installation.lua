@@ -48,10 +48,7 @@ local function check_hosts(ctx, hosts, client, values)
 end
 
 local function read_properties(ctx, client, folder)
-  local place = {
-    exists = function(path) return client.ssh:exists(path) end,
-    read_file = function(path) return client.ssh:read_file(path) end,
-  }
+  local place = properties_check.place_on(client.ssh)
   local found = properties_check.read(place, folder, "physical", client.name)
   local mode = virtual_mode.is_meant(found.values.mode) and "virtual" or "physical"
   if mode == "virtual" then found = properties_check.read(place, folder, mode, client.name) end

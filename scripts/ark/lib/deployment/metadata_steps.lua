@@ -1,6 +1,8 @@
 -- The control databases of a new site: pairs whose sides replicate from each other, one of them writable.
 local control_databases = require "ark.lib.control_databases"
+local database_steps = require "ark.steps.control_database"
 local library = require "ark.library"
+local ops = require "ops"
 local pairs_of_databases = require "ark.lib.pairs"
 local secret = require "ops.secret"
 local settings = require "ark.deployment.site"
@@ -14,12 +16,9 @@ local M = {}
 local function read_pairs(ctx, scripts)
   local list = {}
   for _, pair in ipairs(site.databases) do
-    local sides = {}
-    for _, script in ipairs(scripts) do
-      if script.pair == pair.name then
-        sides[#sides + 1] = { host = script.host, container = script.name, id = script.name, address = script.address }
-      end
-    end
+    local sides = ops.list.map(survey.select(scripts, { pair = pair.name }), function(script)
+      return { host = script.host, container = script.name, id = script.name, address = script.address }
+    end)
     if #sides == 2 then
       list[#list + 1] = { name = pair.name, sides = sides }
     elseif #sides > 0 then
@@ -153,14 +152,14 @@ end
 local function start_new(ctx, world, pair)
   local writing, its_side = of_side(world, pair, 1)
   local reading, other_side = of_side(world, pair, 2)
-  control_databases.start_server(ctx, writing, its_side)
-  control_databases.start_server(ctx, reading, other_side)
+  database_steps.start_server(ctx, writing, its_side)
+  database_steps.start_server(ctx, reading, other_side)
   ctx:require("both sides have the same databases", function() return have_same_databases(world, pair) end)
   if was_joined(ctx, world, pair) then return await_well(ctx, world, pair) end
   join(ctx, world, pair)
-  control_databases.replicate(ctx, reading, other_side)
-  control_databases.replicate(ctx, writing, its_side)
-  control_databases.open_for_writing(ctx, writing, its_side, false, false)
+  database_steps.replicate(ctx, reading, other_side)
+  database_steps.replicate(ctx, writing, its_side)
+  database_steps.open_for_writing(ctx, writing, its_side, false, false)
 end
 
 local function is_empty(ctx, pair, state)

@@ -15,11 +15,7 @@ local M = {}
 
 local function fits(part, script)
   if part.class then return script.class == part.class end
-  if not part.components then return true end
-  for _, component in ipairs(part.components) do
-    if script.component == component then return true end
-  end
-  return false
+  return not part.components or script.component ~= nil and ops.list.contains(part.components, script.component)
 end
 
 --- The scripts in the parts of a version, in their order: a list of {name, scripts}, without empty parts. `release`: a

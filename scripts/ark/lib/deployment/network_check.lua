@@ -1,9 +1,11 @@
 -- Step 4 of the deployment guide: containers reach their gateway, on each host. That proves the modes of network cards
 -- and switch ports.
 local base_scripts = require "ark.lib.deployment.base_scripts"
+local docker_steps = require "ark.steps.docker"
 local ipv4 = require "ark.lib.deployment.ipv4"
 local library = require "ark.library"
-local network_steps = require "ark.lib.network_steps"
+local lists = require "ark.lib.lists"
+local network = require "ark.lib.network"
 local ops = require "ops"
 local site = require "ark.site"
 local survey = require "ark.lib.survey"
@@ -13,13 +15,9 @@ local M = {}
 -- A running container of the host with an address of its own; "": there is none yet.
 local function find_witness(machine)
   if not machine:docker_runs() then return "" end
-  local running = {}
-  for _, container in ipairs(survey.containers(machine.engine)) do
-    if container.running and container.class ~= "base" then
-      running[#running + 1] = { name = container.name, networks = container.addresses }
-    end
-  end
-  local witness = network_steps.witness(running)
+  local witness = lists.find(survey.containers(machine.engine), function(container)
+    return container.running and container.class ~= "base" and network.vlan_of(container.addresses)
+  end)
   return witness and witness.name or ""
 end
 
@@ -34,33 +32,22 @@ local function free_addresses(world)
   return list
 end
 
-local function first_image(scripts)
-  for _, script in ipairs(scripts) do
-    if not script.saved then return script.spec.image end
-  end
-  return nil
-end
-
 -- The exit code of a ping without an answer; those of Docker's own failures begin at 125.
 local NO_ANSWER = 1
 
 local function ping(ctx, world, machine, address)
-  local network = world.network
-  local words = { NETWORK = network.name, GATEWAY = network.gateway, ADDRESS = address,
-    IMAGE = first_image(world.base) }
-  ctx:step("ping " .. network.gateway, {
+  local vlan, image = world.network, lists.find(world.base, function(script) return not script.saved end)
+  local words = { NETWORK = vlan.name, GATEWAY = vlan.gateway, ADDRESS = address, IMAGE = image and image.spec.image }
+  ctx:step("ping " .. vlan.gateway, {
     run = function()
-      local command = {}
-      for word in library:command("deployment.network_test"):gmatch("%S+") do
-        command[#command + 1] = base_scripts.filled(word, words)
-      end
+      local command = ops.text.fields(base_scripts.filled(library:command "deployment.network_test", words))
       local _, failure = ops.try(function()
         machine.ssh:run(command, { as_user = site.docker.as_user, repeatable = true })
       end, { "ssh.exit" })
       if not failure then return end
       if failure.detail.exit_code ~= NO_ANSWER then error(failure, 0) end
       ctx:fail(("a container at %s gets no answer from its gateway %s: the switch port has to let VLAN %d pass (trunk "
-        .. "mode), and the network card has to be in tagged mode"):format(address, network.gateway, network.vlan))
+        .. "mode), and the network card has to be in tagged mode"):format(address, vlan.gateway, vlan.vlan))
     end,
   })
 end
@@ -74,7 +61,7 @@ function M.run(ctx, world)
   local results = ctx:each(world.hosts, { parallel = #world.hosts, on_error = "collect" }, function(host, index)
     local machine = world.of[host.name]
     local witness = ctx:fact("container for the test", function() return find_witness(machine) end)
-    if witness ~= "" then return network_steps.await_gateway(ctx, { machine = machine }, { name = witness }) end
+    if witness ~= "" then return docker_steps.await_gateway(ctx, { machine = machine }, { name = witness }) end
     if not free[index] then ctx:refuse("the containers use all addresses, so none is free for the network test") end
     return ping(ctx, world, machine, free[index])
   end)
@@ -90,12 +77,8 @@ end
 --- Has a container of the task ping its gateway, on each host that has one with an address of its own.
 function M.run_for_task(ctx, world)
   ctx:each(world.hosts, { parallel = #world.hosts }, function(host)
-    for _, script in ipairs(world.scripts) do
-      if script.host == host.name and script.spec.ip then
-        return network_steps.await_gateway(ctx, { machine = world.of[host.name] }, script)
-      end
-    end
-    return nil
+    local script = lists.find(world.scripts, function(one) return one.host == host.name and one.spec.ip end)
+    if script then docker_steps.await_gateway(ctx, { machine = world.of[host.name] }, script) end
   end)
 end
 

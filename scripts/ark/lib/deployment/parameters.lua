@@ -1,6 +1,7 @@
 -- The parameters of ark.properties: finds their keys, and says what is missing or wrong, all of it at once.
 local data = require "data"
 local ipv4 = require "ark.lib.deployment.ipv4"
+local lists = require "ark.lib.lists"
 local ops = require "ops"
 local secret = require "ops.secret"
 local site = require "ark.deployment.site"
@@ -10,10 +11,7 @@ local M = {}
 
 local function fits(key, patterns)
   local plain = key:lower():gsub("[_%-.]", "")
-  for _, pattern in ipairs(patterns) do
-    if plain:find(pattern) then return true end
-  end
-  return false
+  return lists.find(patterns, function(pattern) return plain:find(pattern) end) ~= nil
 end
 
 -- Forms of values. Each function returns what the value means, or nil and what is wrong with it.

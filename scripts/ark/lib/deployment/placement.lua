@@ -1,5 +1,6 @@
 -- Places the containers of a task: on hosts that have the labels they need, and with addresses that nobody has.
 local ipv4 = require "ark.lib.deployment.ipv4"
+local ops = require "ops"
 local tables = require "ark.lib.deployment.resource_tables"
 
 local M = {}
@@ -65,8 +66,7 @@ function M.missing(components, products)
   local has, problems = {}, {}
   for _, component in ipairs(components) do has[component.name:lower()] = true end
   for _, part in ipairs(tables.parts) do
-    local is_needed = not part.product
-    for _, product in ipairs(products) do is_needed = is_needed or product == part.product end
+    local is_needed = not part.product or ops.list.contains(products, part.product)
     if is_needed and not has[part.name:lower()] then
       problems[#problems + 1] = ("%s is missing, which %s needs"):format(part.name, part.product or "every product")
     end

@@ -221,13 +221,9 @@ end
 
 --- Those of the addresses that answer a ping from a host.
 function M.answering(connection, addresses)
-  local found = {}
   local result = connection:read({ "bash", "-c", SWEEP },
     { stdin = table.concat(addresses, "\n") .. "\n", timeout = site.times.host })
-  for line in result.stdout:gmatch("[^\n]+") do
-    if ipv4.number(line) then found[#found + 1] = line end
-  end
-  return found
+  return ops.list.filter(ops.text.lines(result.stdout), ipv4.number)
 end
 
 return M

@@ -20,10 +20,6 @@ end
 
 local function line_of(note) return (note.line and "line " .. note.line .. ": " or "") .. note.text end
 
-local function lines_of(notes)
-  return ops.list.map(notes, function(note) return line_of(note) end)
-end
-
 -- What is missing or wrong in a file: a list of {line, text} in the order of the lines; what is missing comes last.
 local function problems_of(file, rows)
   local list = { unpack(file.problems) }
@@ -56,6 +52,14 @@ local function add_problems_around(list, files, values, place, host)
   end
 end
 
+--- The `place` of M.read for an ssh connection.
+function M.place_on(connection)
+  return {
+    exists = function(path) return connection:exists(path) end,
+    read_file = function(path) return connection:read_file(path) end,
+  }
+end
+
 --- Reads a file, or the one in the folder of Ark. `place` has the functions exists(path) and read_file(path); `host` is
 --- the name of the client host that it stands for, or nil. Returns
 ---   path       of the file
@@ -69,8 +73,8 @@ function M.read(place, path, mode, host)
   local rows, values = parameters.check(file, mode)
   local problems = problems_of(file, rows)
   add_problems_around(problems, files, values, place, host)
-  return { path = files[1].path, rows = rows, values = values, warnings = lines_of(file.warnings),
-    problems = lines_of(problems) }
+  return { path = files[1].path, rows = rows, values = values, warnings = ops.list.map(file.warnings, line_of),
+    problems = ops.list.map(problems, line_of) }
 end
 
 --- All problems of what M.read has returned, as one text.

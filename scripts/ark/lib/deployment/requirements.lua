@@ -185,12 +185,10 @@ local function mail_server(host, world)
 end
 
 local function arms_disks(host, world)
-  local is_one = false
-  for _, group in ipairs(host.groups) do is_one = is_one or group == site.groups.arms end
   if not world.others.has_arms then
     return "ask", ("put the hosts for ARMS into the group %s of the inventory"):format(site.groups.arms)
   end
-  if not is_one then return "-" end
+  if not ops.list.contains(host.groups, site.groups.arms) then return "-" end
   local largest = host.seen.disks.largest
   -- The guide has a size only for physical machines.
   if world.about.mode == "virtual" then return "ask", ("the largest disk has %s"):format(size_text(largest)) end

@@ -2,21 +2,21 @@
 -- of any product counts once, the service machines of all products are added. That gives the printed numbers of
 -- physical combinations. The numbers of virtual combinations follow no rule.
 local data = require "data"
+local lists = require "ark.lib.lists"
 local ops = require "ops"
 local tables = require "ark.lib.deployment.resource_tables"
 
 local M = {}
 
-local function has(plan, product) return plan.chosen[product] == true end
+local function has(plan, product) return ops.list.contains(plan.products, product) end
 
 --- Reads names of products in any case. Returns them in the order of the guide and nil; or nil and the first unknown
 --- name.
 function M.products(names)
-  local chosen, known = {}, {}
-  for _, product in ipairs(tables.products) do known[product] = true end
+  local chosen = {}
   for _, name in ipairs(names) do
     local product = tables.other_names[name:upper()] or name:upper()
-    if not known[product] then return nil, name end
+    if not ops.list.contains(tables.products, product) then return nil, name end
     chosen[product] = true
   end
   return ops.list.filter(tables.products, function(product) return chosen[product] end)
@@ -68,10 +68,7 @@ end
 
 local function find_combination(plan)
   local name = table.concat(plan.products, "+")
-  for _, row in ipairs(tables.combined[plan.mode]) do
-    if row[1] == name then return row end
-  end
-  return nil
+  return lists.find(tables.combined[plan.mode], function(row) return row[1] == name end)
 end
 
 local function add_single(plan)
@@ -207,10 +204,8 @@ function M.problem(request)
   end
   if request.edition ~= "trial" then return nil end
   if request.mode ~= "physical" then return "the guide has a trial edition only for physical machines; plan a PoC" end
-  for _, product in ipairs(request.products) do
-    if product == tables.trial.without then return product .. " is not in the trial edition; plan a PoC" end
-  end
-  return nil
+  if not ops.list.contains(request.products, tables.trial.without) then return nil end
+  return tables.trial.without .. " is not in the trial edition; plan a PoC"
 end
 
 --- Plans machines. `request`: {products, mode, edition}, with products as `M.products` returns them, the mode
@@ -222,10 +217,9 @@ end
 ---   to_clarify    where the guide contradicts itself: a list of texts
 function M.plan(request)
   local plan = {
-    products = request.products, mode = request.mode, edition = request.edition, chosen = {},
+    products = request.products, mode = request.mode, edition = request.edition,
     machines = data.list {}, layout = data.list {}, also_needed = data.list {}, to_clarify = data.list {},
   }
-  for _, product in ipairs(plan.products) do plan.chosen[product] = true end
   if plan.edition == "trial" then
     add_trial(plan)
   elseif #plan.products == 1 then
@@ -237,7 +231,6 @@ function M.plan(request)
   tell_arms(plan)
   tell_drds(plan)
   tell_what_else(plan)
-  plan.chosen = nil
   return plan
 end
 

@@ -1,5 +1,6 @@
 -- Step 1 of the deployment guide: the login of the client host reaches all hosts over ssh, without a password. The
 -- platform's own tools work that way.
+local lists = require "ark.lib.lists"
 local ssh = require "ssh"
 
 local M = {}
@@ -43,9 +44,7 @@ local LOGIN = { "ssh", "-n", "-o", "BatchMode=yes", "-o", "StrictHostKeyChecking
 
 -- Whether the login of the client host reaches another one, and what ssh says.
 local function reaches(client, machine)
-  local command = { unpack(LOGIN) }
-  command[#command + 1], command[#command + 2] = machine.address, "true"
-  local result = client.ssh:read(command, { accept = "any" })
+  local result = client.ssh:read(lists.with(LOGIN, machine.address, "true"), { accept = "any" })
   return result.exit_code == 0, result.exit_code == 0 and "ssh works" or result.stderr:match("([^\r\n]+)%s*$")
 end
 

@@ -1,7 +1,8 @@
 -- What each menu step of Ark's own installer has to leave behind. The checks use only what the guides print, and
 -- return a boolean and what was seen.
 local health = require "ark.lib.health"
-local network_steps = require "ark.lib.network_steps"
+local lists = require "ark.lib.lists"
+local network = require "ark.lib.network"
 local readiness = require "ark.lib.deployment.readiness"
 local recovery_settings = require "ark.recovery.settings"
 local settings = require "ark.deployment.site"
@@ -55,16 +56,6 @@ end
 ---@return boolean, string
 function M.hosts(world) return readiness.are_met(world.sorted, world.about, world.accepted) end
 
----@param containers any[]
----@param word string
----@return boolean
-local function have_word(containers, word)
-  for _, one in ipairs(containers) do
-    if table.concat({ one.name, one.image, one.command }, " "):find(word, 1, true) then return true end
-  end
-  return false
-end
-
 ---@param world any
 ---@return boolean, string
 function M.base(world)
@@ -74,7 +65,8 @@ function M.base(world)
       return false, ("%s: %s"):format(machine.name, world.swarm.problems[machine.name] or "Docker does not run")
     end
     for _, word in ipairs(world.about.mode == "physical" and site.base.words or { "swarm" }) do
-      if not have_word(survey.select(base, { host = machine.name }), word) then
+      local function has_word(one) return (one.name .. " " .. one.image .. " " .. one.command):find(word, 1, true) end
+      if not lists.find(survey.select(base, { host = machine.name }), has_word) then
         return false, ("%s runs no container with %s"):format(machine.name, word)
       end
     end
@@ -90,10 +82,8 @@ end
 function M.network(world)
   if world.about.mode == "virtual" then return true, "the containers use the network of their host" end
   for _, machine in ipairs(world.machines) do
-    local exists = false
-    for _, network in ipairs(machine:docker_runs() and machine.engine:networks() or {}) do
-      exists = exists or network.name:find(site.vlan) ~= nil
-    end
+    local networks = machine:docker_runs() and machine.engine:networks() or {}
+    local exists = lists.find(networks, function(one) return one.name:find(site.vlan) end)
     if not exists then return false, ("%s has no network that matches %s"):format(machine.name, site.vlan) end
   end
   return true, "all hosts have the containers' network"
@@ -107,7 +97,7 @@ function M.middleware(world)
     local one = survey.select(containers, { name = name, running = true })[1]
     if not one then return false, name .. " does not run" end
     of_task[index] = one
-    witnesses[one.host] = witnesses[one.host] or network_steps.witness { { name = name, networks = one.addresses } }
+    witnesses[one.host] = witnesses[one.host] or network.witness { one }
   end
   for _, check in ipairs(health.check_all(world.swarm, of_task, recovery_settings.labels.port)) do
     if check.state ~= "healthy" and check.state ~= "no probe" then
@@ -116,7 +106,7 @@ function M.middleware(world)
   end
   for _, machine in ipairs(world.machines) do
     if witnesses[machine.name] then
-      local reached, seen = network_steps.reaches_gateway(machine, witnesses[machine.name])
+      local reached, seen = network.reaches_gateway(machine, witnesses[machine.name])
       if not reached then return false, seen end
     end
   end

@@ -85,9 +85,7 @@ end
 ---@param world any
 ---@return {mode: string?, version: string?, user: string?}
 local function read_properties(ctx, world)
-  local client = world.client.ssh
-  local place = { exists = function(path) return client:exists(path) end,
-    read_file = function(path) return client:read_file(path) end }
+  local place = properties_check.place_on(world.client.ssh)
   local found = properties_check.read(place, world.folder, "physical", world.client.name)
   -- vlan_id is one of the keys that the guide prints.
   local mode = virtual_mode.is_meant(found.values.mode) and "virtual" or found.values["VLAN id"] and "physical" or nil

@@ -1,5 +1,6 @@
 -- Compares the site with its state before the stop. Each function returns a boolean and the differences.
 local container_steps = require "ark.lib.container_steps"
+local lists = require "ark.lib.lists"
 local ops = require "ops"
 local snapshot = require "ark.lib.snapshot"
 local survey = require "ark.lib.survey"
@@ -24,24 +25,18 @@ function M.containers(world)
   for _, container in ipairs(world.machine.engine:containers({ status = "running" })) do
     running[container.name] = true
   end
-  local problems, list = {}, expected(world)
-  for _, container in ipairs(list) do
-    if not running[container.name] then problems[#problems + 1] = container.name .. " does not run" end
-  end
+  local list = expected(world)
+  local problems = lists.collect(list, function(one) return not running[one.name] and one.name .. " does not run" end)
   return verdict(problems, #list .. " containers run")
 end
 
 function M.probes(world)
-  local problems, list = {}, expected(world)
-  local results = ops.each(list, {}, function(container)
+  local results = ops.each(expected(world), {}, function(container)
     local well, seen = container_steps.is_well(world.machine, container)
-    return { well = well, seen = seen }
+    return not well and container.name .. ": " .. seen
   end)
-  for index, container in ipairs(list) do
-    local result = results[index].value
-    if not result.well then problems[#problems + 1] = container.name .. ": " .. result.seen end
-  end
-  return verdict(problems, "no probe of " .. #list .. " containers fails")
+  local problems = lists.collect(results, function(result) return result.value end)
+  return verdict(problems, "no probe of " .. #results .. " containers fails")
 end
 
 -- Problems of a pair that existed before the stop, and so do not count. If the stop was started twice, only problems of

@@ -1,5 +1,7 @@
 -- What a run of ark.recover has to do: in which order, what is tried again, and what waits for a person. A resume gets
 -- the same order from the same findings.
+local lists = require "ark.lib.lists"
+local ops = require "ops"
 local server_text = require "shared.lib.server.text"
 
 local M = {}
@@ -78,12 +80,9 @@ function Agenda:follow(host) self.crashed[host] = true end
 
 --- The findings that nobody has agreed to recover.
 function Agenda:unagreed(list)
-  local found = {}
-  for _, finding in ipairs(list) do
-    local is_agreed = self.agreed[agreement_to(finding)] or self.crashed[finding.host or ""]
-    if not is_agreed then found[#found + 1] = finding end
-  end
-  return found
+  return ops.list.filter(list, function(finding)
+    return not (self.agreed[agreement_to(finding)] or self.crashed[finding.host or ""])
+  end)
 end
 
 --- Leaves a finding to a person. `failure`: the question without an answer, or the refusal.
@@ -93,42 +92,34 @@ end
 
 --- Whether a finding is left to a person.
 function Agenda:is_left(finding)
-  for _, one in ipairs(self.left) do
-    if one.name == name_of(finding) then return true end
-  end
-  return false
+  return lists.find(self.left, function(one) return one.name == name_of(finding) end) ~= nil
 end
 
 --- Leaves a finding that needs one which was left: the other side of its database. Returns the name of that, or nil.
 function Agenda:leave_with(finding)
-  for _, one in ipairs(finding.pair and self.left or {}) do
-    if one.finding.pair == finding.pair then
-      self.left[#self.left + 1] = { name = name_of(finding), finding = finding, other = one.name }
-      return one.name
-    end
-  end
-  return nil
+  local other = finding.pair and lists.find(self.left, function(one) return one.finding.pair == finding.pair end)
+  if not other then return nil end
+  self.left[#self.left + 1] = { name = name_of(finding), finding = finding, other = other.name }
+  return other.name
+end
+
+--- Whether a person has decided about a finding, and is not asked again.
+function Agenda:is_decided(finding)
+  return finding.is_decided_once and self.decided[finding.pair or name_of(finding)]
 end
 
 --- The findings that are not left to a person. `most`: without those that were recovered that often, or once where a
 --- person decides whether anything is changed.
 function Agenda:open(list, most)
-  local found = {}
-  for _, finding in ipairs(list) do
-    local name = name_of(finding)
-    local is_decided = finding.is_decided_once and self.decided[finding.pair or name]
-    local is_over = most and (is_decided or (self.spent[name] or 0) >= most)
-    if not self:is_left(finding) and not is_over then found[#found + 1] = finding end
-  end
-  return found
+  return ops.list.filter(list, function(finding)
+    local is_over = most and (self:is_decided(finding) or (self.spent[name_of(finding)] or 0) >= most)
+    return not self:is_left(finding) and not is_over
+  end)
 end
 
 --- Whether one of these findings stays only because a person has decided about it.
 function Agenda:has_decided(list)
-  for _, finding in ipairs(self:open(list)) do
-    if finding.is_decided_once and self.decided[finding.pair or name_of(finding)] then return true end
-  end
-  return false
+  return lists.find(self:open(list), function(finding) return self:is_decided(finding) end) ~= nil
 end
 
 --- The error that ends a run which has left something: its text is `text`, and a question without an answer comes

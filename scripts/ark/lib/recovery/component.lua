@@ -79,9 +79,10 @@ end
 -- Only some faults need these modules, so they are loaded in their branches.
 local function recover(ctx, world, container, fault, about)
   if container.is_disconnected and fault ~= "hardware" then
-    require("ark.lib.recovery.connections").reconnect(ctx, world, container)
+    local docker_steps = require "ark.steps.docker"
+    docker_steps.reconnect(ctx, world, container)
     -- Its partners need time to connect again, and a restart for that would only do harm.
-    if container.running then return require("ark.lib.network_steps").await_gateway(ctx, world, container) end
+    if container.running then return docker_steps.await_gateway(ctx, world, container) end
   end
   if world.force == "recreate" then
     if container.class == "database" and not container.is_gone then
@@ -89,11 +90,12 @@ local function recover(ctx, world, container, fault, about)
     end
     fault = "hardware"
   end
-  if (container.is_gone or world.force == "recreate") and not about.takes_lost
-    or fault == "hardware" and about.is_moved then
-    require("ark.lib.recovery.replacement").replace(ctx, world, container, about)
+  local needs_new_container = (container.is_gone or world.force == "recreate") and not about.takes_lost
+    or fault == "hardware" and about.is_moved
+  if needs_new_container then
+    require("ark.steps.recreate").replace(ctx, world, container, about)
   elseif fault == "crash" and not container.is_gone then
-    require("ark.lib.recovery.replacement").recover_after_crash(ctx, world, container, about)
+    require("ark.steps.recreate").recover_after_crash(ctx, world, container, about)
   else
     about.recover(ctx, world, container, fault)
   end
@@ -112,7 +114,7 @@ end
 ---   prepare        optional, for containers with data: called as prepare(ctx, world, container, is_begun) before one
 ---                  is replaced
 ---   restore        optional; called as restore(ctx, world, container, prepared, kept, name) when the new one is there.
----                  See ark.lib.recovery.remake
+---                  See ark.steps.recreate
 ---   after          optional; called as after(ctx, world, container) when the new one is well
 function M.define(about)
   return procedure.define {

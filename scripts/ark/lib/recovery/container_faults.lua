@@ -5,10 +5,11 @@ local container_types = require "ark.lib.containers.types"
 local health = require "ark.lib.health"
 local held_back = require "ark.lib.recovery.held_back"
 local kinds = require "ark.lib.recovery.kinds"
-local network_steps = require "ark.lib.network_steps"
+local lists = require "ark.lib.lists"
+local lost_data = require "ark.lib.recovery.lost_data"
+local network = require "ark.lib.network"
 local ops = require "ops"
-local patience = require "ark.lib.patience"
-local rebuild = require "ark.lib.recovery.rebuild"
+local patience = require "shared.patience"
 local run_scripts = require "ark.lib.run_scripts"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
@@ -62,16 +63,12 @@ function M.networks(world, containers, found, suspects)
     if finding.container and finding.host and world.swarm.answered[finding.host] then suspects[finding.host] = true end
   end
   for host in pairs(suspects) do
-    local running = {}
-    for _, container in ipairs(survey.select(containers, { host = host, class = "middleware", running = true })) do
-      running[#running + 1] = { name = container.name, networks = container.addresses }
-    end
-    local witness = network_steps.witness(running)
+    local witness = network.witness(survey.select(containers, { host = host, class = "middleware", running = true }))
     if witness then
       -- A ping may be lost while the host is busy.
       local look, failure = ops.try(function()
         local reached, seen, is_unknown = patience.look(5, function()
-          return network_steps.reaches_gateway(worlds.machine(world, host), witness)
+          return network.reaches_gateway(worlds.machine(world, host), witness)
         end)
         return { reached = reached, seen = seen, problem = is_unknown and seen }
       end, { "docker.*", "ssh.*", "service.*" })
@@ -89,9 +86,9 @@ end
 
 local function add_stopped(world, found, container)
   local is_lost = container.class == "database"
-    and rebuild.is_gone(worlds.machine(world, container.host), snapshot.describe(world.swarm, container))
+    and lost_data.is_gone(worlds.machine(world, container.host), snapshot.describe(world.swarm, container))
   found:add_container(container, ("it does not run (%s)%s"):format(container.status,
-    is_lost and ", and " .. rebuild.GONE or ""), { is_down = true, fault = is_lost and "hardware" or nil })
+    is_lost and ", and " .. lost_data.GONE or ""), { is_down = true, fault = is_lost and "hardware" or nil })
 end
 
 -- The service that is down while this container is stopped; nil: others provide it.
@@ -158,12 +155,7 @@ end
 
 --- The network of the platform in which a container has an address although the platform does not manage it, and that
 --- address; nil: it is not detached.
-function M.detached_in(container)
-  for network, address in pairs(container.is_foreign and container.addresses or {}) do
-    if network:find(site.vlan) then return network, address end
-  end
-  return nil
-end
+function M.detached_in(container) return network.vlan_of(container.is_foreign and container.addresses) end
 
 --- A site may run containers of its own. So a detached one is a fault only if the alarm names it. Otherwise it is
 --- unknown, like each running container without a class.
@@ -182,13 +174,6 @@ function M.detached(world, containers, found)
         or container.why), container.host)
     end
   end
-end
-
-local function are_all_listed(world, listed)
-  for _, machine in ipairs(world.machines) do
-    if not listed[machine.name] then return false end
-  end
-  return true
 end
 
 -- Whether a container that is gone has left its data in a volume.
@@ -213,7 +198,8 @@ function M.lost(world, containers, found, states, listed)
     end
     return {}
   end
-  local awaited, all_listed = {}, are_all_listed(world, listed)
+  local awaited = {}
+  local all_listed = not lists.find(world.machines, function(machine) return not listed[machine.name] end)
   for _, container in ipairs(lost) do
     if all_listed or container.host and listed[container.host] then
       local has_data = container.host ~= nil and has_left_data(worlds.machine(world, container.host), container)
@@ -241,12 +227,10 @@ end
 --- The probes of databases are left out: their servers are asked themselves. `more`: another question to each of these
 --- containers, asked with the probe. Returns the answers, by the container's id.
 function M.failing(world, containers, found, more)
-  local probed, suspects, said = {}, {}, {}
-  for _, container in ipairs(containers) do
-    if container.running and container.class ~= "base" and container.class ~= "database" then
-      probed[#probed + 1] = container
-    end
-  end
+  local suspects, said = {}, {}
+  local probed = ops.list.filter(containers, function(container)
+    return container.running and container.class ~= "base" and container.class ~= "database"
+  end)
   for index, check in ipairs(health.check_all(world.swarm, probed, settings.labels.port, more)) do
     local lacks_probe = more and (check.state == "no probe" or check.lacks_probe)
     said[probed[index].id] = check.said or lacks_probe and survey.ask(world.swarm, probed[index], more) or nil

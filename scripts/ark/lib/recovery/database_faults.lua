@@ -1,10 +1,11 @@
 -- Finds databases that are broken: a side that does not serve or replicate, and pairs with no writable side or two.
 local instances = require "ark.lib.recovery.instances"
 local kinds = require "ark.lib.recovery.kinds"
+local lists = require "ark.lib.lists"
+local lost_data = require "ark.lib.recovery.lost_data"
 local ops = require "ops"
 local pair_evidence = require "ark.lib.pair_evidence"
 local pairs_of_databases = require "ark.lib.pairs"
-local rebuild = require "ark.lib.recovery.rebuild"
 local snapshot = require "ark.lib.snapshot"
 local survey = require "ark.lib.survey"
 local worlds = require "ark.lib.recovery.world"
@@ -54,11 +55,9 @@ end
 
 -- Like a failing probe, a database that is not well is asked twice.
 local function judge(world, containers)
-  local databases, odd, again = survey.databases(world.swarm, containers, instances.MORE), {}, {}
+  local databases, odd = survey.databases(world.swarm, containers, instances.MORE), {}
   for _, pair in ipairs(databases) do odd[pair.name] = not pair.healthy end
-  for _, container in ipairs(containers) do
-    if odd[container.pair] then again[#again + 1] = container end
-  end
+  local again = ops.list.filter(containers, function(container) return odd[container.pair] end)
   if #again == 0 then return databases end
   for index, pair in ipairs(survey.databases(world.swarm, again)) do
     if odd[pair.name] then databases[index] = pair end
@@ -74,7 +73,7 @@ end
 -- Whether the data of a side is gone. A server that replicates has it.
 local function lacks_data(world, side, container)
   return not side.replication
-    and rebuild.is_gone(worlds.machine(world, side.host), snapshot.describe(world.swarm, container))
+    and lost_data.is_gone(worlds.machine(world, side.host), snapshot.describe(world.swarm, container))
 end
 
 -- Reports what keeps a pair from being healthy, whether a repair is known or not. A site may lack a whole pair.
@@ -108,7 +107,7 @@ local function control(world, containers, found)
         found:miss(("%s on %s: %s"):format(side.container, side.host, side.error), side.host, pair.name)
       elseif problem and container.running then  -- containers that do not run are found by their state
         local is_lost = lacks_data(world, side, container)
-        found:add_container(container, ("%s: %s"):format(pair.name, is_lost and rebuild.GONE or problem),
+        found:add_container(container, ("%s: %s"):format(pair.name, is_lost and lost_data.GONE or problem),
           { is_down = not side.server_runs, fault = is_lost and "hardware" or nil })
       end
     end
@@ -124,7 +123,7 @@ local UNFINISHED = "a rebuild of its data was started, and is not confirmed as c
 --- later. `states`: of the hosts, from ark.lib.recovery.container_faults.
 function M.rebuilds(world, containers, found, states)
   ops.each(world.machines, {}, function(machine)
-    for _, name in ipairs(states[machine.name] == "up" and rebuild.open_on(machine) or {}) do
+    for _, name in ipairs(states[machine.name] == "up" and lost_data.open_on(machine) or {}) do
       local container = survey.select(containers, { host = machine.name, name = name })[1]
       local port = name:match("^" .. machine.name:gsub("%p", "%%%0") .. ":(%d+)$")
       if container then
@@ -159,19 +158,11 @@ end
 -- The sides of each pair: {{instance, side}, ...} by pair, `side` being nil if its host is down or not known.
 local function look_at_pairs(world, list, states)
   local looks = ops.each(list, {}, function(instance)
-    if states[instance.host or ""] ~= "up" then return {} end
-    local server = instances.server(world, instance)
-    return { side = server.look(), server = server }
+    local server = states[instance.host or ""] == "up" and instances.server(world, instance) or nil
+    return { instance = instance, server = server, side = server and server.look() }
   end)
-  local order, by_pair = {}, {}
-  for index, instance in ipairs(list) do
-    if not by_pair[instance.pair] then
-      by_pair[instance.pair] = {}
-      order[#order + 1] = by_pair[instance.pair]
-    end
-    looks[index].value.instance = instance
-    table.insert(by_pair[instance.pair], looks[index].value)
-  end
+  local sides = ops.list.map(looks, function(look) return look.value end)
+  local order = lists.groups(sides, function(one) return one.instance.pair end)
   ops.each(order, {}, function(pair)
     if #pair ~= 2 or not (pair[1].side and pair[2].side) then return end
     pair_evidence.complete({ pair[1].side, pair[2].side }, { pair[1].server, pair[2].server })
@@ -226,7 +217,7 @@ local function judge_pair(world, found, pair, states)
   local speaker = role and successor(pair)
   for index, one in ipairs(pair) do
     local side, partner = one.side, pair[3 - index]
-    local problem = side and not side.is_unknown and (one.is_lost and rebuild.GONE
+    local problem = side and not side.is_unknown and (one.is_lost and lost_data.GONE
       or side_problem(side, partner and partner.side)) or nil
     if side and side.is_unknown then
       found:miss(("business database %d on %s: %s"):format(one.instance.port, one.instance.host, side.error),

@@ -21,10 +21,6 @@ local M = {}
 M.CLOSE_GAPS = "START SLAVE SQL_THREAD UNTIL SQL_AFTER_MTS_GAPS"
 M.UNLOGGED = "SET SESSION sql_log_bin = 0"
 
-M.rows = answers.rows
-
-M.command = survey.batch_client
-
 --- The server of one side of a control database. Only changes need `world.machine`, which is its machine.
 function M.in_container(world, side)
   local function run(statement) control_databases.run_sql(world, side.container, statement) end
@@ -33,7 +29,7 @@ function M.in_container(world, side)
     side = side,
     look = function() return control_databases.look(world.swarm, side) end,
     query = function(sql, timeout)
-      return M.rows(world.swarm:container(side.id):read(M.command(sql), { timeout = timeout }).stdout)
+      return answers.rows(world.swarm:container(side.id):read(survey.batch_client(sql), { timeout = timeout }).stdout)
     end,
     start = function() run(library:command "commands.replicate") end,
     stop = function() run(library:command "commands.stop_replication") end,

@@ -1,6 +1,7 @@
 -- Gives each finding its phase of ark.recover, and says what it needs. Pure functions of the survey and the settings.
 local kinds = require "ark.lib.recovery.kinds"
 local settings = require "ark.recovery.settings"
+local survey = require "ark.lib.survey"
 
 local M = {}
 
@@ -35,16 +36,12 @@ end
 local function add_survivor(findings, lost, pair, containers)
   local side = pair and not pair.writable and pair.read_only
   if not side or side.container == lost.container then return end
-  for _, finding in ipairs(findings) do
-    if finding.container == side.container and finding.host == side.host then return end
-  end
-  for _, container in ipairs(containers) do
-    if container.id == side.id then
-      local procedure, place = kinds.of(container)
-      findings[#findings + 1] = { host = side.host, container = side.container, pair = lost.pair, partner = lost.host,
-        procedure = procedure, place = place, fault = "software",
-        seen = lost.pair .. ": no server is writable, and the other one has lost its data" }
-    end
+  if survey.select(findings, { container = side.container, host = side.host })[1] then return end
+  for _, container in ipairs(survey.select(containers, { id = side.id })) do
+    local procedure, place = kinds.of(container)
+    findings[#findings + 1] = { host = side.host, container = side.container, pair = lost.pair, partner = lost.host,
+      procedure = procedure, place = place, fault = "software",
+      seen = lost.pair .. ": no server is writable, and the other one has lost its data" }
   end
 end
 

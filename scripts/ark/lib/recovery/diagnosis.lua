@@ -1,6 +1,6 @@
 -- Looks at a whole site for what is broken. Changes nothing.
 local alarm = require "ark.lib.recovery.alarm"
-local connections = require "ark.lib.recovery.connections"
+local address_faults = require "ark.lib.recovery.address_faults"
 local container_faults = require "ark.lib.recovery.container_faults"
 local database_faults = require "ark.lib.recovery.database_faults"
 local decision = require "ark.lib.recovery.decision"
@@ -21,7 +21,7 @@ local LOOKS = {
   { name = "the rebuilds of databases", look = database_faults.rebuilds },
   { name = "the stopped containers", look = container_faults.stopped },
   { name = "the lost containers", look = container_faults.lost },
-  { name = "the addresses of containers", look = connections.look },
+  { name = "the addresses of containers", look = address_faults.look },
   { name = "Swarm's ZooKeeper", look = service_faults.swarm_zookeeper },
   { name = "the Swarm managers", look = managers.look },
   { name = "the databases", look = database_faults.all },
@@ -58,7 +58,7 @@ function M.read(world)
   local containers, found = survey.containers(world.swarm), findings.new()
   local states, listed = container_faults.hosts(world, found)
   local values = look_at_all(world, containers, states, listed, found)
-  local hosts, failure = ops.try(function() return connections.unreachable(world, containers, found) end, FAILURES)
+  local hosts, failure = ops.try(function() return address_faults.unreachable(world, containers, found) end, FAILURES)
   if failure then found:miss("whether the containers answer at their addresses: " .. failure.message) end
   container_faults.networks(world, containers, found, hosts or {})
   alarm.add(world, containers, found)

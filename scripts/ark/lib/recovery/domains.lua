@@ -1,7 +1,8 @@
 -- The products' domains that DNCS knows. Its nodes copy them from each other, so only the loss of all nodes loses them.
 local data = require "data"
+local lists = require "ark.lib.lists"
 local ops = require "ops"
-local patience = require "ark.lib.patience"
+local patience = require "shared.patience"
 local settings = require "ark.recovery.settings"
 local survey = require "ark.lib.survey"
 
@@ -21,12 +22,7 @@ end
 
 -- The domains in the labels of the site's containers.
 local function expected(containers)
-  local names = {}
-  for _, container in ipairs(containers) do
-    local domain = container.labels[settings.labels.domain]
-    if domain and container.running then names[#names + 1] = domain end
-  end
-  return names
+  return lists.collect(containers, function(one) return one.running and one.labels[settings.labels.domain] end)
 end
 
 --- Returns {silent, behind, missing, count}: nodes that do not answer; nodes that lack what others know, as {node,

@@ -5,7 +5,10 @@
 --   skipped    what is left out on purpose, for the verdict: {host, seen}
 --   unprobed   running containers whose server nothing has checked: {host, container}
 local kinds = require "ark.lib.recovery.kinds"
+local lists = require "ark.lib.lists"
+local ops = require "ops"
 local settings = require "ark.recovery.settings"
+local survey = require "ark.lib.survey"
 
 ---@class ark.Finding  Without a container it is about the host itself, or the business database at `port`
 ---@field host string?
@@ -47,9 +50,7 @@ end
 
 -- Several looks may find the same; the first one counts.
 local function insert(self, finding)
-  for _, known in ipairs(self.findings) do
-    if key_of(known) == key_of(finding) then return end
-  end
+  if lists.find(self.findings, function(known) return key_of(known) == key_of(finding) end) then return end
   self.findings[#self.findings + 1] = finding
 end
 
@@ -106,23 +107,17 @@ function Findings:skip(seen, host) self.skipped[#self.skipped + 1] = { host = ho
 
 --- Whether there is a finding about this container.
 function Findings:has(container)
-  for _, finding in ipairs(self.findings) do
-    if finding.container == container.name and finding.host == container.host then return true end
-  end
-  return false
+  return survey.select(self.findings, { container = container.name, host = container.host })[1] ~= nil
 end
 
 local function without_symptoms(self)
-  local explained, list = {}, {}
+  local explained = {}
   for _, entries in ipairs { self.findings, self.unseen } do
     for _, one in ipairs(entries) do
       if one.pair and not one.is_symptom then explained[one.pair] = true end
     end
   end
-  for _, one in ipairs(self.unseen) do
-    if not (one.is_symptom and explained[one.pair]) then list[#list + 1] = one end
-  end
-  return list
+  return ops.list.filter(self.unseen, function(one) return not (one.is_symptom and explained[one.pair]) end)
 end
 
 --- All of it as plain data.

@@ -1,9 +1,7 @@
 -- Databases and brokers that an ark.maintenance.stop on another machine may have held back. Their restart policy is
 -- "no", as for a container that was stopped on purpose, so only the operator can tell the two apart.
-local container_steps = require "ark.lib.container_steps"
 local site = require "ark.site"
 local survey = require "ark.lib.survey"
-local worlds = require "ark.lib.recovery.world"
 
 local M = {}
 
@@ -50,28 +48,6 @@ function M.unasked(world, list, asked)
     if is_meant and not world.away[one.host] and not asked[one.host] then found[#found + 1] = one end
   end
   return found
-end
-
---- Offers to give them a restart policy again. Then the next survey finds them as stopped containers.
----@param ctx any
----@param world any
----@param held ark.HeldBack
----@return boolean is_released
-function M.offer(ctx, world, held)
-  local answer = ctx:choose("held back on " .. held.host, {
-    text = ('These containers on %s are stopped with the restart policy "no", as ark.maintenance.stop leaves them: %s. '
-      .. 'If the maintenance is over, set the policy "always" and recover them (start)? If the journal of that stop '
-      .. "exists, use ark.maintenance.start on its machine instead, which also puts the DRDS nodes back.")
-      :format(held.host, table.concat(held.containers, ", ")),
-    choices = { "start", "leave" },
-    default = "leave",
-  })
-  if answer == "leave" then return false end
-  local machine = worlds.also(ctx, world, held.host).machine
-  for _, name in ipairs(held.containers) do
-    container_steps.set_policy(ctx, machine, name, ("restart policy of %s on %s"):format(name, held.host), "always")
-  end
-  return true
 end
 
 return M

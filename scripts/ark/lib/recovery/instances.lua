@@ -1,16 +1,19 @@
 -- Business databases: MySQL servers on the hosts themselves, in pairs that the platform's own database lists. Changes
 -- nothing by itself.
+local answers = require "ark.lib.answers"
 local database_server = require "ark.lib.recovery.database_server"
 local instance_process = require "ark.lib.recovery.instance_process"
+local lists = require "ark.lib.lists"
+local lost_data = require "ark.lib.recovery.lost_data"
 local mysql = require "mysql"
 local ops = require "ops"
-local rebuild = require "ark.lib.recovery.rebuild"
 local replication_state = require "shared.replication.state"
 local secret = require "ops.secret"
+local server_text = require "shared.lib.server.text"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
+local survey = require "ark.lib.survey"
 local worlds = require "ark.lib.recovery.world"
-local server_text = require "shared.lib.server.text"
 
 local M = {}
 
@@ -20,31 +23,23 @@ local LIST = ("SELECT instance_id, host_name, ip, port, role FROM %s.dbfree_inst
   .. "ORDER BY instance_id, ip, port"):format(settings.platform_database.schema)
 
 --- The question for the list, which ark.lib.survey can ask along with the state of its databases.
-M.MORE = { [settings.platform_database.pair] = database_server.command(LIST) }
+M.MORE = { [settings.platform_database.pair] = survey.batch_client(LIST) }
 
 --- The server of the platform's database: a `database_server` that only reads; nil and why there is none. The read-only
 --- side has the list, too. `databases`: from ark.lib.survey. `listed` has the list, if that was asked for.
 function M.platform(world, databases)
-  for _, pair in ipairs(databases) do
-    if pair.name == settings.platform_database.pair then
-      local found = pair.writable
-      for _, side in ipairs(pair.sides) do found = found or side.role and side end
-      if found then
-        local server, said = database_server.in_container(world, found), found.said
-        server.listed = said and said.exit_code == 0 and database_server.rows(said.stdout) or nil
-        return server
-      end
-      return nil, ("no server of %s answers; recover it first"):format(pair.name)
-    end
-  end
-  return nil, "the site has no database " .. settings.platform_database.pair
+  local pair = survey.select(databases, { name = settings.platform_database.pair })[1]
+  if not pair then return nil, "the site has no database " .. settings.platform_database.pair end
+  local found = pair.writable or lists.find(pair.sides, function(side) return side.role end)
+  if not found then return nil, ("no server of %s answers; recover it first"):format(pair.name) end
+  local server, said = database_server.in_container(world, found), found.said
+  server.listed = said and said.exit_code == 0 and answers.rows(said.stdout) or nil
+  return server
 end
 
 local function host_of(world, row)
-  for _, machine in ipairs(world.machines) do
-    if machine.address == row.ip or machine.name == row.host_name then return machine.name end
-  end
-  return nil
+  local host = lists.find(world.machines, function(one) return one.address == row.ip or one.name == row.host_name end)
+  return host and host.name
 end
 
 --- All instances, as the platform lists them: {pair, host, address, port, role}. `role` is "master" or "slave". `host`
@@ -133,7 +128,7 @@ end
 --- Whether a server that is down only has to be started.
 function M.can_start(world, instance)
   return ops.try(function()
-    return M.has_data(world, instance) and not rebuild.is_open(worlds.machine(world, instance.host), M.name(instance))
+    return M.has_data(world, instance) and not lost_data.is_open(worlds.machine(world, instance.host), M.name(instance))
   end, { "ssh.*" }) == true
 end
 

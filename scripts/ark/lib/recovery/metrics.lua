@@ -1,4 +1,6 @@
 -- Metrics of hosts and containers, as `tsar` prints them.
+local lists = require "ark.lib.lists"
+local ops = require "ops"
 local settings = require "ark.recovery.settings"
 
 local M = {}
@@ -6,16 +8,10 @@ local M = {}
 -- Width of a column.
 local WIDTH = 8
 
-local function words(line)
-  local list = {}
-  for word in line:gmatch("%S+") do list[#list + 1] = word end
-  return list
-end
-
 -- "---cpu-- -----traffic----" to {"cpu", "traffic", "traffic"}: the group of each column.
 local function groups(line)
   local list = {}
-  for _, word in ipairs(words(line)) do
+  for _, word in ipairs(ops.text.fields(line)) do
     for _ = 1, math.max(1, math.floor(#word / WIDTH)) do list[#list + 1] = word:match("^%-*(.-)%-*$") end
   end
   return list
@@ -33,9 +29,9 @@ end
 function M.parse(text)
   local head, columns = text:match("(Time%s+%-[^\n]*)\n(Time%s[^\n]*)\n")
   if not head then return nil end
-  local names, columns_of, found, has_lines = groups(head), words(columns), {}, false
+  local names, columns_of, found, has_lines = groups(head), ops.text.fields(columns), {}, false
   for line in text:gmatch("[^\n]+") do
-    for index, word in ipairs(line:find("^%d+/%d+/%d+%-%d+:%d+") and words(line) or {}) do
+    for index, word in ipairs(line:find("^%d+/%d+/%d+%-%d+:%d+") and ops.text.fields(line) or {}) do
       local group, column, value = names[index], columns_of[index], number(word)
       if index > 1 and group and column and value then
         found[group] = found[group] or {}
@@ -71,10 +67,6 @@ function M.overload(metrics)
 end
 
 --- The command that prints the metrics of the last days.
-function M.command(days)
-  local command = { unpack(settings.commands.metrics) }
-  command[#command + 1] = tostring(days)
-  return command
-end
+function M.command(days) return lists.with(settings.commands.metrics, tostring(days)) end
 
 return M

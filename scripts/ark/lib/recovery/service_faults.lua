@@ -5,9 +5,10 @@ local container_types = require "ark.lib.containers.types"
 local domains = require "ark.lib.recovery.domains"
 local drds_ports = require "ark.lib.drds_ports"
 local ensembles = require "ark.lib.ensembles"
+local lists = require "ark.lib.lists"
 local name_servers = require "ark.lib.name_servers"
 local ops = require "ops"
-local patience = require "ark.lib.patience"
+local patience = require "shared.patience"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
 local survey = require "ark.lib.survey"
@@ -25,10 +26,7 @@ function M.swarm_zookeeper(world, containers, found, states)
   local servers, looks = zookeepers.of_swarm(world, containers), nil
   patience.look(SOON, function()
     looks = zookeepers.look(world, servers)
-    for _, one in ipairs(looks) do
-      if one.is_out then return false end
-    end
-    return true
+    return not lists.find(looks, function(one) return one.is_out end)
   end)
   for _, one in ipairs(looks) do
     local seen = ("Swarm's ZooKeeper there is %s"):format((one.mode:gsub("_", " ")))
@@ -58,10 +56,7 @@ end
 local function is_listed(world, broker, brokers)
   local own = { [worlds.machine(world, broker.host).address] = next(broker.addresses) == nil }
   for _, address in pairs(broker.addresses) do own[address] = true end
-  for _, entry in ipairs(brokers) do
-    if own[entry.address:match("^(.*):%d+$")] then return true end
-  end
-  return false
+  return lists.find(brokers, function(entry) return own[entry.address:match("^(.*):%d+$")] end) ~= nil
 end
 
 -- Servers that are asked for more than their probe.
@@ -111,11 +106,9 @@ function M.brokers(world, containers, found)
   local brokers = survey.select(containers, { class = "broker", running = true })
   if #brokers == 0 then return end
   local _, left, seen = patience.look(ops.seconds(settings.times.listed), function()
-    local seen, left = survey.brokers(world.swarm, containers, said), {}
+    local seen = survey.brokers(world.swarm, containers, said)
     said = nil
-    for _, broker in ipairs(brokers) do
-      if not is_listed(world, broker, seen.brokers) then left[#left + 1] = broker end
-    end
+    local left = ops.list.filter(brokers, function(broker) return not is_listed(world, broker, seen.brokers) end)
     return #left == 0 or #seen.asked == 0, left, seen
   end)
   if #seen.asked == 0 or seen.is_unknown then

@@ -2,6 +2,7 @@
 local addresses = require "ark.lib.addresses"
 local decision = require "ark.lib.recovery.decision"
 local instances = require "ark.lib.recovery.instances"
+local lists = require "ark.lib.lists"
 local run_scripts = require "ark.lib.run_scripts"
 local settings = require "ark.recovery.settings"
 local survey = require "ark.lib.survey"
@@ -17,12 +18,8 @@ end
 
 -- The host of the inventory with this name or address.
 local function find_host(world, text)
-  for _, machine in ipairs(world.machines) do
-    if machine.name == text or machine.address == text then
-      return { host = machine.name, title = "the host " .. machine.name }
-    end
-  end
-  return nil
+  local machine = lists.find(world.machines, function(one) return one.name == text or one.address == text end)
+  return machine and { host = machine.name, title = "the host " .. machine.name }
 end
 
 -- The business database at a port of a host; nil if the platform lists none there.
@@ -34,13 +31,9 @@ local function find_instance(ctx, world, containers, host, port)
   end
   local list, unknown = instances.list(world, platform)
   if unknown then ctx:fail(unknown) end
-  for _, instance in ipairs(list) do
-    if instance.host == host and instance.port == port then
-      return { host = host, port = port, pair = "instance " .. instance.pair,
-        title = ("the business database %s:%d"):format(host, port) }
-    end
-  end
-  return nil
+  local instance = survey.select(list, { host = host, port = port })[1]
+  return instance and { host = host, port = port, pair = "instance " .. instance.pair,
+    title = ("the business database %s:%d"):format(host, port) }
 end
 
 local function find_container(world, containers, text)

@@ -1,4 +1,5 @@
 -- The volumes of containers on their host. What is in them outlives its container.
+local lists = require "ark.lib.lists"
 local site = require "ark.site"
 
 local M = {}
@@ -21,11 +22,9 @@ end
 
 --- Whether a container has a volume for data. `container`: from ark.lib.snapshot or ark.lib.run_scripts.
 function M.has_any(container)
-  for _, mount in ipairs(container.mounts or {}) do
-    -- One without a source is new for each container.
-    if mount:find("^[^:]+:[^:]") and not mount:find(NO_DATA) then return true end
-  end
-  return false
+  -- One without a source is new for each container.
+  local function keeps_data(mount) return mount:find("^[^:]+:[^:]") and not mount:find(NO_DATA) end
+  return lists.find(container.mounts or {}, keeps_data) ~= nil
 end
 
 --- The path on the host of a path in a container; nil if it is in no volume.
@@ -60,10 +59,7 @@ end
 
 --- Whether a container has data in any volume.
 function M.has_data(machine, container)
-  for _, volume in ipairs(volumes_of(machine, container)) do
-    if has_files(machine, volume.source) then return true end
-  end
-  return false
+  return lists.find(volumes_of(machine, container), function(one) return has_files(machine, one.source) end) ~= nil
 end
 
 return M

@@ -1,7 +1,9 @@
 -- The site as a recovery sees it: all machines of the inventory, whether they answer or not. Swarm is not needed.
 local engines = require "ark.lib.engines"
 local inventory = require "ops.inventory"
+local lists = require "ark.lib.lists"
 local machine = require "ark.lib.machine"
+local ops = require "ops"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
 local site_access = require "ark.lib.site_access"
@@ -24,20 +26,10 @@ end
 function M.open(ctx) return M.of_hosts(ctx:fact("hosts", inventory.hosts)) end
 
 --- The machine with this name.
-function M.machine(world, name)
-  for _, one in ipairs(world.machines) do
-    if one.name == name then return one end
-  end
-  return nil
-end
+function M.machine(world, name) return lists.find(world.machines, function(one) return one.name == name end) end
 
 -- A copy whose steps change the machine with this name.
-local function on(world, name)
-  local copy = {}
-  for field, value in pairs(world) do copy[field] = value end
-  copy.machine = M.machine(world, name)
-  return copy
-end
+local function on(world, name) return ops.table.merge(world, { machine = M.machine(world, name) }) end
 
 --- The same with `machine`, the one that the steps change.
 function M.of_host(ctx, name)

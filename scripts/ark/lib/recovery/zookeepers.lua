@@ -2,8 +2,9 @@
 -- containers' network.
 local addresses = require "ark.lib.addresses"
 local ensembles = require "ark.lib.ensembles"
+local lists = require "ark.lib.lists"
 local ops = require "ops"
-local patience = require "ark.lib.patience"
+local patience = require "shared.patience"
 local settings = require "ark.recovery.settings"
 local survey = require "ark.lib.survey"
 local zk = require "zk"
@@ -15,31 +16,16 @@ local SERVES = { leader = true, follower = true, standalone = true }
 -- Swarm's, on the hosts ----------------------------------------------------------------------------------------------
 
 --- The servers in the arguments of Swarm's managers: a list of "HOST:PORT".
-function M.of_swarm(world, containers)
-  local servers, known = {}, {}
-  for _, manager in ipairs(survey.managers(world.swarm, containers)) do
-    for _, server in ipairs(manager.servers or {}) do
-      if not known[server] then servers[#servers + 1] = server end
-      known[server] = true
-    end
-  end
-  return servers
-end
+function M.of_swarm(world, containers) return ensembles.swarm_servers(survey.managers(world.swarm, containers)) end
 
 local function host_of(world, server)
   local address = server:match("^(.*):%d+$")
-  for _, machine in ipairs(world.machines) do
-    if machine.address == address or machine.name == address then return machine end
-  end
-  return nil
+  return lists.find(world.machines, function(machine) return machine.address == address or machine.name == address end)
 end
 
 --- Whether one of these servers is on the machine that the steps change.
 function M.has_server(world, servers)
-  for _, server in ipairs(servers) do
-    if host_of(world, server) == world.machine then return true end
-  end
-  return false
+  return lists.find(servers, function(server) return host_of(world, server) == world.machine end) ~= nil
 end
 
 -- The state of a server, as zk.ensemble has it. `machine`: its host; nil: the inventory lacks it.
@@ -77,10 +63,8 @@ end
 -- In containers -------------------------------------------------------------------------------------------------------
 
 local function serves(servers, via)
-  for _, server in ipairs(zk.ensemble(servers, { via = via, timeout = "5s", connect_timeout = "3s" }).servers) do
-    if SERVES[server.mode] then return true end
-  end
-  return false
+  local health = zk.ensemble(servers, { via = via, timeout = "5s", connect_timeout = "3s" })
+  return lists.find(health.servers, function(server) return SERVES[server.mode] end) ~= nil
 end
 
 --- A client of the ensemble, through the first host from which a server serves. A host may reach only the containers of

@@ -97,6 +97,16 @@ test("a primary whose partner was opened during the maintenance comes back as it
   end
 end)
 
+test("a start is refused before any change if both servers are writable", function(site)
+  local function writable() return database { runs = true, role = "RW", threads = true, lag = 0 } end
+  local one = world(writable(), writable())
+  local run = driver.run(site, { CALL, local_function("maintenance/start.lua", "check_other"), one, of_pair() },
+    { fails = "procedure.refused" })
+  t.equal(run.message, "pair is writable on h1 and in h2/other, and its data diverges. Find out which server the "
+    .. "clients use, make the other read-only (SET GLOBAL read_only = 1), and run this again")
+  t.equal(one.machine.did, {})
+end)
+
 test("a server that replicates by itself, and is behind, is not opened before it is level", function(site)
   local own = { runs = false, role = "RO", autostart = true, lag = 7 }
   local seen = {}

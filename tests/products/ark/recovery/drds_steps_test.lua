@@ -33,7 +33,7 @@ local function world(open, runs)
   }
 end
 
-local DRAIN, BRING_BACK = "ark.lib.drds_steps.drain", "ark.lib.drds_steps.bring_back"
+local DRAIN, BRING_BACK = "ark.steps.drds.drain", "ark.steps.drds.bring_back"
 local ONE_LESS = { { "capacity", "one less" }, { "scale down", "scaled down" } }
 local SCALE_UP = { { "scale up", "scaled up" } }
 

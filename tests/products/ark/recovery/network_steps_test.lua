@@ -4,20 +4,20 @@ local docker_service = require "ark.lib.docker_service"
 local driver = require "products.driver"
 local fake = require "products.ark.fake_machine"
 local local_function = require "products.ark.local_function"
-local network_steps = require "ark.lib.network_steps"
+local network = require "ark.lib.network"
 local t = require "testing"
 local test = t.test
 
 local ROUTES = { exit_code = 0, stdout = "Iface\tDestination\tGateway\neth0\t00000000\t010E600A\t0003\n", stderr = "" }
 local CALL, STOP = "products.ark.drivers.call_local", local_function("maintenance/stop.lua", "stop_docker")
-local START = "ark.lib.network_steps.start"
+local START = "ark.steps.docker.start"
 local PING = "ping -c 1 -W 2 10.96.14.1"
 
 local function container(answers) return { status = "exited", answers = answers } end
 
 test("the module is loaded where it was before, and only once", function(site)
   local machine = fake.machine {}
-  local call = { "ark.lib.network_steps.load_module", machine, true }
+  local call = { "ark.steps.docker.load_module", machine, true }
   t.equal(driver.run(site, call).said, { "did load openvswitch" })
   t.equal(driver.run(site, call).said, { "already load openvswitch" })
   t.equal(machine.did, { "ssh modprobe openvswitch" })
@@ -25,7 +25,7 @@ end)
 
 test("a module that was not there before is not loaded", function(site)
   local machine = fake.machine {}
-  driver.run(site, { "ark.lib.network_steps.load_module", machine, false })
+  driver.run(site, { "ark.steps.docker.load_module", machine, false })
   t.equal(machine.did, {})
 end)
 
@@ -34,8 +34,8 @@ test("the first container with an address of its own tells about the network, wh
   local bridged, first, second = on("bridged"), on("first"), on("second")
   bridged.networks = { bridge = "172.17.0.2" }
   first.networks, second.networks = { vlan214 = "10.96.14.5" }, { vlan214 = "10.96.14.6" }
-  t.equal(network_steps.witness { bridged, first, second }, first)
-  t.equal(network_steps.witness { bridged, { name = "none" } }, nil)
+  t.equal(network.witness { bridged, first, second }, first)
+  t.equal(network.witness { bridged, { name = "none" } }, nil)
 end)
 
 test("after a boot any container tells about the network, but none that was stopped on purpose", function()
@@ -43,7 +43,7 @@ test("after a boot any container tells about the network, but none that was stop
     return { name = name, class = class, running = running, policy = policy or "always",
       networks = { vlan214 = "10.96.14.5" } }
   end
-  local function chosen(...) return (network_steps.witness_after_boot { ... } or { name = "none" }).name end
+  local function chosen(...) return (network.witness_after_boot { ... } or { name = "none" }).name end
   local base, stopped = on("ovs", "base", true), on("stopped", "middleware", false, "no")
   local node, zk, broker = on("node", "drds_server", false), on("zk", "middleware", false), on("broker", "broker", true)
   t.equal(chosen(base, stopped, node, zk, broker), "broker")

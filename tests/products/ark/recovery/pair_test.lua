@@ -12,6 +12,12 @@ test("if both servers are down, both are started, and the one with the last writ
   end
 end)
 
+test("two writable servers are left as they are", function(site)
+  local seen = model.recover(site, { "RW", "RW" }, nil, { fails = "procedure.failed" })
+  t.truthy(seen.run.message:find("are both writable, and their data diverges", 1, true), seen.run.message)
+  t.equal({ seen.roles, seen.run.changes }, { "RW RW", {} })
+end)
+
 test("without such writes, a person names the primary", function(site)
   t.equal(model.recover(site, { "dead", "stopped" }, nil, { questions = { { "the writable side", "h2" } } }).roles,
     "RO RW")

@@ -253,7 +253,7 @@ local function with_slow_server(site, call, status, started_at, polls)
 end
 
 test("recovery waits `times.start` for a starting server before it restarts the server", function(site)
-  local revive, future = "ark.lib.recovery.revival.revive", "2999-01-01T00:00:00Z"
+  local revive, future = "ark.steps.revival.revive", "2999-01-01T00:00:00Z"
   t.equal(with_slow_server(site, revive, "exited", nil, 15), { "start one" })
   t.equal(with_slow_server(site, revive, "exited", nil, 30), { "start one", "stop one", "start one" })
   t.equal(with_slow_server(site, revive, "running", future, 15), {})
@@ -265,7 +265,7 @@ test("a paused container whose server is dead is restarted, and not only unpause
   local one = { name = "one", status = "paused", answers = {} }
   function one.on_start() one.answers["/check.sh"] = "fine" end
   local world = fake_site.world(fake_site.machine { name = "h1", containers = { one } })
-  driver.run(site, { "ark.lib.recovery.revival.revive", world,
+  driver.run(site, { "ark.steps.revival.revive", world,
     { name = "one", labels = { ["aliyun.probe.cmd"] = "/check.sh" } } })
   t.equal(world.machine.did, { "unpause one", "stop one", "start one" })
 end)

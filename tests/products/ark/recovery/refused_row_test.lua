@@ -1,5 +1,5 @@
 -- The row that an applier refused, from its error and from both servers.
-local database_server = require "ark.lib.recovery.database_server"
+local answers = require "ark.lib.answers"
 local refused_row = require "ark.lib.recovery.refused_row"
 local t = require "testing"
 local test = t.test
@@ -65,8 +65,8 @@ test("names and values stay text, and a key may have several columns", function(
 end)
 
 test("the client's table", function()
-  t.equal(database_server.rows("id\ttext\n1\ta\\tb\\\\\\n\n2\t\n"), {
+  t.equal(answers.rows("id\ttext\n1\ta\\tb\\\\\\n\n2\t\n"), {
     { columns = { "id", "text" }, id = "1", text = "a\tb\\\n" }, { columns = { "id", "text" }, id = "2", text = "" },
   })
-  t.equal(database_server.rows(""), {})
+  t.equal(answers.rows(""), {})
 end)

@@ -1,13 +1,13 @@
 -- Containers that are made anew: nothing is made twice, and the old one is there until the new one is well.
 local driver = require "products.driver"
 local fake_site = require "products.ark.fake_site"
-local remake = require "ark.lib.recovery.remake"
+local recreate = require "ark.steps.recreate"
 local run_scripts = require "ark.lib.run_scripts"
 local t = require "testing"
 local test = t.test
 local volumes = require "ark.lib.recovery.volumes"
 
-local MAKE = "ark.lib.recovery.remake.make"
+local MAKE = "ark.steps.recreate.make"
 local NAME = "task_7_g0_csb-broker_csb_1"
 local SCRIPT = "docker run -d --restart=always --name " .. NAME .. " --net vlan1 --ip 10.0.1.5 csb/broker:1"
 
@@ -47,14 +47,14 @@ test("what an unfinished recovery left is deleted, and its old container found",
   local old = { name = NAME .. ".old-aa", status = "exited", finished_at = "2026-01-02T00:00:00Z" }
   local older = { name = NAME .. ".old-bb", status = "exited", finished_at = "2026-01-01T00:00:00Z" }
   local world = world_of(older, old, { name = NAME .. ".new", status = "created" })
-  t.equal(remake.find_kept(world, { name = NAME }), old.name)
+  t.equal(recreate.find_kept(world, { name = NAME }), old.name)
   driver.run(site, { MAKE, world, { name = NAME }, 30 })
   t.equal(world.machine.did, { "delete " .. NAME .. ".new", "create " .. NAME .. ".new",
     "rename " .. NAME .. ".new " .. NAME })
 end)
 
 test("an old container that a person kept beside one that served since is none to go back to", function()
-  t.equal(remake.find_kept(world_of { name = NAME .. ".old-aa", status = "exited" }, { name = NAME }), "")
+  t.equal(recreate.find_kept(world_of { name = NAME .. ".old-aa", status = "exited" }, { name = NAME }), "")
 end)
 
 test("one that came back meanwhile is not made anew", function(site)

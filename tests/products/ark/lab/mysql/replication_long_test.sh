@@ -22,7 +22,7 @@ return function(role)
 end
 LUA
 cat >repair.lua <<'LUA'
-local replication, server = require "ark.lib.recovery.replication", require "servers"
+local replication, server = require "ark.steps.replication", require "servers"
 return require("ops.procedure").define { summary = "Repair", uses = { mysql = "change" },
   run = function(ctx) replication.restore(ctx, server "REPLICA", server "PRIMARY") end }
 LUA

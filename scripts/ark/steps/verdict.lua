@@ -1,7 +1,7 @@
 -- The end of ark.recover: what is still broken, waits for a person or could not be checked; or that all is healthy.
 local closing = require "ark.lib.checks.closing"
-local rounds = require "ark.lib.recovery.rounds"
-local site_hooks = require "ark.lib.site_hooks"
+local rounds = require "ark.steps.rounds"
+local site_hooks = require "shared.site_hooks"
 local survey = require "ark.lib.survey"
 
 local M = {}
@@ -30,7 +30,7 @@ end
 
 --- Ends the run. Its survey is not recorded, because nothing depends on it.
 ---@param ctx any
----@param world any  after ark.lib.recovery.rounds
+---@param world any  after ark.steps.rounds
 function M.give(ctx, world)
   if world.is_planned then
     look_at_butler(ctx, world)

@@ -1,4 +1,4 @@
--- Steps that bring a container back: it is started, or restarted if its probe fails.
+-- Fault recovery guide, chapter 1: starts a container, or restarts it if its probe fails.
 local container_control = require "ark.lib.containers.control"
 local container_steps = require "ark.lib.container_steps"
 local container_types = require "ark.lib.containers.types"
@@ -19,6 +19,13 @@ function M.look(world, container)
   local well, seen, is_unknown = container_steps.is_well(world.machine, container, settings.labels.port)
   return { is = well and "well" or is_unknown and "unknown" or "failing", seen = seen,
     may_be_starting = not well and not is_unknown or nil }
+end
+
+--- Whether a `pgrep` in a container finds a process, and what was seen.
+function M.has_process(world, container, command)
+  local result, state = world.machine:ask(container.name, command, { accept = { 0, 1 } })
+  if not result then return false, state end
+  return result.exit_code == 0, result.exit_code == 0 and "process " .. result.stdout:match("%d+") or "no process"
 end
 
 -- Starts the server of a container whose start does not include it.

@@ -4,7 +4,6 @@ local addresses = require "ark.lib.addresses"
 local reachability = require "ark.lib.reachability"
 local run_scripts = require "ark.lib.run_scripts"
 local site = require "ark.site"
-local survey = require "ark.lib.survey"
 
 local M = {}
 
@@ -54,49 +53,6 @@ function M.unreachable(world, containers, found)
     end
   end
   return hosts
-end
-
----@param ctx any
----@param world any
----@param container table
----@return {network: string, address: string}
-local function place_of(ctx, world, container)
-  local script, problem = run_scripts.find(world, container.name, world.machine.name)
-  ---@type {network: string?, ip: string?}
-  local spec = script and script.spec or {}
-  if not (spec.network and spec.ip) then
-    ctx:fail(("%s on %s is disconnected from its network, and its address is unknown: %s. Connect it with `docker "
-      .. "network connect --ip ADDRESS NETWORK %s`"):format(container.name, world.machine.name,
-      script and (script.problem or "its run script has no --net and --ip") or problem, container.name))
-  end
-  local owner = addresses.used(world.swarm, survey.containers(world.swarm))[spec.ip]
-  if owner and owner ~= container.name then
-    ctx:fail(("%s cannot be reconnected, because %s now has its address %s"):format(container.name, owner, spec.ip))
-  end
-  return { network = spec.network, address = spec.ip }
-end
-
---- Connects a container with the address of its run script. A restart would give it any free address.
----@param ctx any
----@param world any
----@param container table  from ark.lib.snapshot; gets its `address`
-function M.reconnect(ctx, world, container)
-  local place = ctx:fact("address of " .. container.name, function() return place_of(ctx, world, container) end)
-  local function is_connected()
-    return not addresses.is_disconnected(world.machine:container(container.name):inspect())
-  end
-  ctx:step("connect " .. container.name, {
-    host = world.machine.name, subject = container.name,
-    title = ("connect %s to %s as %s"):format(container.name, place.network, place.address),
-    -- Not as `done`: a plan does not know that a change of the network alters the container.
-    run = function()
-      if is_connected() then return end
-      world.machine.engine:network(place.network):connect(container.name, { ip = place.address })
-    end,
-    verify = is_connected,
-    repeatable = true,
-  })
-  container.address = place.address
 end
 
 return M

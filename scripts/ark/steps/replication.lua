@@ -1,8 +1,9 @@
--- Makes a server replicate from its partner again: shared.replication.repair, with Ark's settings and its support.
+-- Fault recovery guide 4.1.3: makes a server replicate from its partner again. The repairs are those of
+-- shared.replication.repair, with Ark's settings and its support.
 local control_databases = require "ark.lib.control_databases"
 local pair_evidence = require "ark.lib.pair_evidence"
 local pairs_of_databases = require "ark.lib.pairs"
-local patience = require "ark.lib.patience"
+local patience = require "shared.patience"
 local refused_row = require "ark.lib.recovery.refused_row"
 local repair = require "shared.replication.repair"
 local settings = require "ark.recovery.settings"

@@ -1,9 +1,12 @@
--- Steps that make a container anew from its run script. The new one is made beside the old one, under another name, and
--- gets its own only when its data is there: so an unfinished one is never taken for the real one. The old one is kept
--- until the new one is well.
+-- Fault recovery guide 2.4 and chapter 3: recreates a container from its run script. The new one is created beside the
+-- old one, and gets its name only when its data is there: so an unfinished one is never taken for the real one. The old
+-- one is kept until the new one is healthy.
 local addresses = require "ark.lib.addresses"
 local container_steps = require "ark.lib.container_steps"
+local container_types = require "ark.lib.containers.types"
 local library = require "ark.library"
+local ops = require "ops"
+local other_nodes = require "ark.lib.recovery.other_nodes"
 local planned_containers = require "ark.lib.planned_containers"
 local run_scripts = require "ark.lib.run_scripts"
 local settings = require "ark.recovery.settings"
@@ -23,15 +26,15 @@ local function aside(name, id) return ("%s.old-%s"):format(name, id:sub(1, 12)) 
 local function spec_of(ctx, world, container)
   local script, problem = run_scripts.find(world, container.name, world.machine.name)
   if not script then ctx:fail(("%s cannot be recreated: %s"):format(container.name, problem)) end
-  if not script.spec then
-    ctx:fail(("%s cannot be recreated: %s: %s"):format(container.name, script.path, script.problem))
-  end
-  return script.spec
+  return script.spec or ctx:fail(("%s cannot be recreated: %s: %s"):format(container.name, script.path, script.problem))
 end
 
--- What the old container has and the run script has not, such as a newer image.
-local function differences(document, spec)
-  local parts = {}
+-- What the old container has and its run script has not, such as a newer image; "": nothing.
+local function differences(ctx, world, container)
+  local spec = spec_of(ctx, world, container)
+  local handle = world.machine.engine:find_container(container.name)
+  if not handle then return "" end
+  local document, parts = handle:inspect(), {}
   if document.Config.Image ~= spec.image then
     parts[#parts + 1] = ("its image was %s, the script has %s"):format(document.Config.Image, spec.image)
   end
@@ -46,18 +49,33 @@ local function differences(document, spec)
     local name, value = variable:match("^([^=]*)=(.*)$")
     if spec.env[name] and spec.env[name] ~= value then parts[#parts + 1] = "it had another value of " .. name end
   end
-  return parts
+  return table.concat(parts, "; ")
 end
 
---- How the old container differs from its run script, for the question whether to make it anew; "": it does not.
-function M.differences(ctx, world, container)
-  local spec = spec_of(ctx, world, container)
-  local handle = world.machine.engine:find_container(container.name)
-  return handle and table.concat(differences(handle:inspect(), spec), "; ") or ""
+-- `find()` returns the container's handle. The name shows whether it was renamed, so this can be repeated.
+local function rename(ctx, machine, step, about, find)
+  ctx:step(step, {
+    host = machine.name, subject = about.subject, title = about.title,
+    trust_done = true,
+    done = function() return machine.engine:find_container(about.name) ~= nil, about.name end,
+    run = function()
+      local container = find()
+      container:rename(about.name)
+    end,
+    repeatable = true,
+  })
 end
 
---- The volumes that the new container will have. Others of the old one are not there again.
-function M.volumes(ctx, world, container) return spec_of(ctx, world, container).volumes end
+--- Deletes the container with this id or name. `options`: of Container:delete.
+function M.delete(ctx, machine, step, name, id, options)
+  ctx:step(step, {
+    host = machine.name, subject = name,
+    trust_done = true,
+    done = function() return machine.engine:find_container(id) == nil, name end,
+    run = function() machine.engine:container(id):delete(options) end,
+    repeatable = true,
+  })
+end
 
 local function fetch_image(ctx, world, image)
   ctx:step("the image " .. image, {
@@ -93,43 +111,22 @@ local function require_address(ctx, world, container, spec)
 end
 
 -- Left by a recovery that was given up. `has_data`: some of it may be nowhere else.
-local function clear_unfinished(ctx, world, name, id, has_data)
+local function clear_unfinished(ctx, machine, name, id, has_data)
   if id == "" then return end
-  if has_data then
-    local kept = aside(name, id)
-    ctx:step("keep the unfinished " .. kept, {
-      host = world.machine.name, subject = name,
-      trust_done = true,
-      done = function() return world.machine.engine:find_container(kept) ~= nil, kept end,
-      run = function() world.machine.engine:container(id):rename(kept) end,
-      repeatable = true,
-    })
-    ctx:log(("%s on %s has data that an earlier recovery had copied. Delete it when that data is no longer "
-      .. "needed"):format(kept,
-      world.machine.name))
-    return
-  end
-  ctx:step("delete the unfinished " .. name, {
-    host = world.machine.name, subject = name,
-    trust_done = true,
-    done = function() return world.machine.engine:find_container(id) == nil, name end,
-    run = function() world.machine.engine:container(id):delete({ force = true }) end,
-    repeatable = true,
-  })
+  if not has_data then return M.delete(ctx, machine, "delete the unfinished " .. name, name, id, { force = true }) end
+  local kept = aside(name, id)
+  rename(ctx, machine, "keep the unfinished " .. kept, { name = kept, subject = name },
+    function() return machine.engine:container(id) end)
+  ctx:log(("%s on %s has data that an earlier recovery had copied. Delete it when that data is no longer needed")
+    :format(kept, machine.name))
 end
 
 -- Renamed first: should the rest fail, it counts as gone, and not as stopped on purpose.
 local function set_aside(ctx, world, container, id, grace)
   local name = aside(container.name, id)
-  ctx:step("keep it as " .. name, {
-    host = world.machine.name, subject = container.name,
-    title = "rename the old container to " .. name,
-    trust_done = true,
-    done = function() return world.machine.engine:find_container(name) ~= nil, name end,
-    run = function() world.machine.engine:container(id):rename(name) end,
-    -- The name tells whether it was renamed.
-    repeatable = true,
-  })
+  rename(ctx, world.machine, "keep it as " .. name,
+    { name = name, subject = container.name, title = "rename the old container to " .. name },
+    function() return world.machine.engine:container(id) end)
   world.machine:forget(container.name)
   container_steps.set_policy(ctx, world.machine, name, "hold back " .. name, "no")
   container_steps.stop(ctx, world.machine, { name = name }, grace)
@@ -157,7 +154,7 @@ local function create(ctx, world, container, before, grace, has_data)
   local spec, name = spec_of(ctx, world, container), unfinished(container.name)
   fetch_image(ctx, world, spec.image)
   require_address(ctx, world, container, spec)
-  clear_unfinished(ctx, world, name, before.unfinished, has_data)
+  clear_unfinished(ctx, world.machine, name, before.unfinished, has_data)
   -- Docker must not start it before it is finished.
   spec.name, spec.restart = name, "no"
   ctx:step("create " .. container.name, {
@@ -182,18 +179,11 @@ end
 -- Gives the new container its name and its restart policy.
 local function finish(ctx, world, container)
   local spec = spec_of(ctx, world, container)
-  ctx:step("name it " .. container.name, {
-    host = world.machine.name, subject = container.name,
-    title = "rename the new container to " .. container.name,
-    trust_done = true,
-    done = function() return world.machine.engine:find_container(container.name) ~= nil, container.name end,
-    run = function()
-      local new = planned_containers.find(world.machine, container.name)
-        or world.machine.engine:container(unfinished(container.name))
-      new:rename(container.name)
-    end,
-    repeatable = true,
-  })
+  local name = container.name
+  local about = { name = name, subject = name, title = "rename the new container to " .. name }
+  rename(ctx, world.machine, "name it " .. name, about, function()
+    return planned_containers.find(world.machine, name) or world.machine.engine:container(unfinished(name))
+  end)
   world.machine:forget(container.name)
   container_steps.set_policy(ctx, world.machine, container.name, "restart policy of " .. container.name,
     spec.restart or "no")
@@ -263,14 +253,80 @@ function M.discard(ctx, world, container, kept)
     choices = { "delete", "keep" },
     assume = "keep",
   })
-  if answer == "keep" then return end
-  ctx:step("delete " .. kept, {
-    host = world.machine.name, subject = kept,
-    trust_done = true,
-    done = function() return world.machine.engine:find_container(kept) == nil, kept end,
-    run = function() world.machine.engine:container(kept):delete() end,
-    repeatable = true,
+  if answer == "delete" then M.delete(ctx, world.machine, "delete " .. kept, kept, kept) end
+end
+
+-- The whole replacement -----------------------------------------------------------------------------------------------
+
+-- The data of a lost node is on the others only while they are well. New nodes without data that make a quorum would
+-- even have the last one drop its data. What is in a volume is not lost.
+local function require_others(ctx, world, container)
+  if not settings.replicated[container.component] then return end
+  local bad = ctx:fact("other nodes that are not well", function()
+    return volumes.has_data(world.machine, container) and {} or other_nodes.unwell(world, container)
+  end)
+  -- They may be back when a resume comes here.
+  if #bad == 0 or world.force == "recreate" or #other_nodes.unwell(world, container) == 0 then return end
+  local answer = ctx:choose("without its peers", {
+    text = ("%s has lost its data, and %s is unhealthy or lost too: together they may have the only copy of some data. "
+      .. "If a peer still has its data, recover that peer first, then resume. Recreate %s empty now, and accept the "
+      .. "loss?"):format(container.name, table.concat(bad, ", "), container.name),
+    choices = { "recreate it", "leave it" },
+    assume = "recreate it",
   })
+  if answer == "leave it" then
+    ctx:fail(("%s was not recreated, because you chose to wait for %s"):format(container.name, table.concat(bad, ", ")))
+  end
+end
+
+--- A new container with the same name and address, and what could be saved of the data.
+--- `about`: see `define` in ark.lib.recovery.component.
+function M.replace(ctx, world, container, about)
+  if not about.can_be_remade then
+    ctx:fail(("%s has no container %s, and the vendor's guide has no procedure that recreates "
+      .. "it"):format(world.machine.name, container.name))
+  end
+  -- The new container has only the volumes of its run script.
+  container.mounts = ctx:fact("its volumes", function() return spec_of(ctx, world, container).volumes end)
+  require_others(ctx, world, container)
+  local grace = container_types.of(container).grace or about.grace or world.grace
+  local data = {
+    prepare = about.prepare and function(is_begun) return about.prepare(ctx, world, container, is_begun) end,
+    restore = about.restore and function(...) about.restore(ctx, world, container, ...) end,
+  }
+  local kept = ctx:section("recovery 2.4", {
+    deviation = "The guide deletes the old container first. This keeps it until the new one is healthy, and after a "
+      .. "crash it tries a restart first.",
+  }, function() return M.make(ctx, world, container, grace, data) end)
+  about.recover(ctx, world, container, "hardware")
+  if about.after then about.after(ctx, world, container) end
+  M.discard(ctx, world, container, kept)
+end
+
+-- What a container raises that does not come back, although its engine answers.
+local NOT_WELL = { "procedure.goal", "procedure.failed", "docker.server", "docker.conflict" }
+
+--- After a crash a container may be damaged: offers a new one if it does not recover.
+--- `about`: see `define` in ark.lib.recovery.component.
+function M.recover_after_crash(ctx, world, container, about)
+  local _, failure = ctx:try("as it is", function() about.recover(ctx, world, container, "crash") end, NOT_WELL)
+  if not failure then return end
+  if not about.can_be_remade or container.class == "database" then ctx:fail(failure.message) end
+  local differs = ctx:fact("differences from its run script", function()
+    local text, problem = ops.try(function() return differences(ctx, world, container) end,
+      { "procedure.failed" })
+    return text or { problem = problem.message }
+  end)
+  if type(differs) == "table" then ctx:fail(("%s\n%s"):format(failure.message, differs.problem)) end
+  local answer = ctx:choose("make it anew", {
+    text = ("%s on %s does not recover: %s\nRecreate it from its run script? The old one is kept beside it.%s")
+      :format(container.name, world.machine.name, failure.message, differs == "" and ""
+      or " It differs from the script: " .. differs .. "."),
+    choices = { "make it anew", "leave it" },
+    assume = "leave it",
+  })
+  if answer == "leave it" then ctx:fail(failure.message) end
+  ctx:group("new container", function() M.replace(ctx, world, container, about) end)
 end
 
 return M

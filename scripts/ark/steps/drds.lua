@@ -1,5 +1,5 @@
--- Steps for DRDS nodes. Only the console of the DRDS-Manager can remove a node from its instance and add it again. The
--- operator does that, or a function of the site. These steps check the node's container and ports.
+-- Maintenance guide 2.3.4 and 3.3.3: only the DRDS-Manager's console can remove a node from its instance and add it
+-- again. The operator does that, or a hook of the site. These steps check the node's container and ports.
 local addresses = require "ark.lib.addresses"
 local container_control = require "ark.lib.containers.control"
 local container_steps = require "ark.lib.container_steps"
@@ -8,7 +8,7 @@ local drds_ports = require "ark.lib.drds_ports"
 local menus = require "ark.lib.recovery.drds_menus"
 local ops = require "ops"
 local site = require "ark.site"
-local site_hooks = require "ark.lib.site_hooks"
+local site_hooks = require "shared.site_hooks"
 local snapshot = require "ark.lib.snapshot"
 local survey = require "ark.lib.survey"
 
@@ -39,7 +39,8 @@ local function is_gone(world, address)
   return drds_ports.closed(world, address, seen)
 end
 
-local function arguments(world, node, more)
+--- The table that the hooks for a node get. `more`: further fields.
+function M.arguments(world, node, more)
   local args = { host = world.machine.name, container = node.container, address = node.address, node = node.node }
   return ops.table.merge(args, more or {})
 end
@@ -61,7 +62,7 @@ end
 function M.bring_stand_in(ctx, world, node)
   local address = site_hooks.change(ctx, "stand-in", {
     hook = "ark.drds.stand_in",
-    args = arguments(world, node),
+    args = M.arguments(world, node),
     text = ("In the DRDS-Manager add a node of the same specification and version as %s (%s), in state UNUSED and not "
       .. "on %s, to its instance: %s. When its state is normal and its ports %s answer, type its address.")
       :format(node.address, node.node, world.machine.name, menus.scale_up("its address"), drds_ports.words()),
@@ -73,7 +74,7 @@ end
 -- Whether the console's inventory shows the node outside of its instance, which comes first there.
 local function has_left(world, node)
   if not world.machine:runs(node.container) then return true, "its container does not run" end
-  local shown = tostring(site_hooks.find("ark.drds.node")(arguments(world, node)))
+  local shown = tostring(site_hooks.find("ark.drds.node")(M.arguments(world, node)))
   return shown:find("UNUSED", 1, true) ~= nil or shown:match("^[^,]*") ~= tostring(node.node):match("^[^,]*"),
     "the inventory shows " .. shown
 end
@@ -92,7 +93,7 @@ local function scale_down(ctx, world, node)
       menus.INVENTORY),
     answer = "scaled down",
     hook = "ark.drds.scale_down",
-    args = arguments(world, node),
+    args = M.arguments(world, node),
     done = not world.machine:runs(node.container) and is_down or nil,
     timeout = site.times.start,
   })
@@ -113,7 +114,7 @@ end
 function M.kind_of(ctx, world, node, more)
   return site_hooks.input(ctx, "node", {
     hook = "ark.drds.node",
-    args = arguments(world, node),
+    args = M.arguments(world, node),
     text = ("In the DRDS-Manager, under %s, search for the address %s (%s on %s), and type what it shows of it: "
       .. "instance, specification and version.%s"):format(menus.INVENTORY, node.address, node.container,
       world.machine.name, more or ""),
@@ -154,7 +155,7 @@ end
 -- check that, the container and its ports are checked instead.
 local function is_back(world, node)
   local hook = site_hooks.find("ark.drds.node")
-  local shown = hook and hook(arguments(world, node))
+  local shown = hook and hook(M.arguments(world, node))
   if shown ~= nil and shown ~= node.node then
     return false, ("the inventory shows %s, before the stop %s"):format(shown, node.node)
   end
@@ -190,7 +191,7 @@ local function scale_up(ctx, world, node)
       :format(node.node, world.machine.name, menus.scale_up("its address")),
     answer = "scaled up",
     hook = "ark.drds.scale_up",
-    args = arguments(world, node),
+    args = M.arguments(world, node),
     done = not is_blind and done or nil,
     timeout = site.times.start,
   })
@@ -210,7 +211,7 @@ local function release_stand_in(ctx, world, node)
       node.stand_in, menus.scale_down(node.stand_in), menus.release(node.stand_in)),
     answer = "released",
     hook = "ark.drds.release_stand_in",
-    args = arguments(world, node, { stand_in = node.stand_in }),
+    args = M.arguments(world, node, { stand_in = node.stand_in }),
     done = function() return is_gone(world, node.stand_in) end,
     timeout = site.times.start,
   })

@@ -1,6 +1,7 @@
 -- The rounds of ark.recover: survey, ask, run the phases. A resume replays them from the journal.
 local agendas = require "ark.lib.recovery.agenda"
 local closing = require "ark.lib.checks.closing"
+local container_steps = require "ark.lib.container_steps"
 local diagnosis = require "ark.lib.recovery.diagnosis"
 local held_back = require "ark.lib.recovery.held_back"
 local maintenance = require "ark.lib.recovery.maintenance"
@@ -9,6 +10,7 @@ local planned = require "shared.planned"
 local report = require "ark.lib.report"
 local settings = require "ark.recovery.settings"
 local targets = require "ark.lib.recovery.targets"
+local worlds = require "ark.lib.recovery.world"
 
 local M = {}
 
@@ -116,10 +118,7 @@ end
 ---@return boolean
 local function is_waiting(failure)
   if failure.detail and failure.detail.is_in_doubt then return false end
-  for _, code in ipairs(WAITING) do
-    if failure.code == code then return true end
-  end
-  return false
+  return ops.list.contains(WAITING, failure.code)
 end
 
 -- Recovers findings at the same time, or leaves them to a person. Returns how many succeeded.
@@ -296,6 +295,28 @@ local function look_for_work(ctx, world, round)
   return seen, now
 end
 
+-- Offers to give held-back containers a restart policy again. Then the next survey finds them as stopped ones.
+---@param ctx any
+---@param world any
+---@param held ark.HeldBack
+---@return boolean is_released
+local function offer_start(ctx, world, held)
+  local answer = ctx:choose("held back on " .. held.host, {
+    text = ('These containers on %s are stopped with the restart policy "no", as ark.maintenance.stop leaves them: %s. '
+      .. 'If the maintenance is over, set the policy "always" and recover them (start)? If the journal of that stop '
+      .. "exists, use ark.maintenance.start on its machine instead, which also puts the DRDS nodes back.")
+      :format(held.host, table.concat(held.containers, ", ")),
+    choices = { "start", "leave" },
+    default = "leave",
+  })
+  if answer == "leave" then return false end
+  local machine = worlds.also(ctx, world, held.host).machine
+  for _, name in ipairs(held.containers) do
+    container_steps.set_policy(ctx, machine, name, ("restart policy of %s on %s"):format(name, held.host), "always")
+  end
+  return true
+end
+
 -- Returns whether to look again.
 ---@param ctx any
 ---@param world any
@@ -306,13 +327,14 @@ local function one_round(ctx, world, round)
   for _, note in ipairs(round == 1 and (seen or now).notes or {}) do ctx:log(note) end
   world.last_look = (not seen or seen.is_over) and now or nil
   world.agenda.is_replaying = now == nil
-  if not seen or seen.is_over and now then return false end
+  local has_work = seen and not (seen.is_over and now)
+  if not has_work then return false end
   -- An earlier command ended here, and its operator may have changed their mind.
   if seen.is_over then world.agenda.decided = {} end
   local is_released = false
   for _, held in ipairs(seen.held_back or {}) do
     world.asked_hosts[held.host] = true
-    is_released = held_back.offer(ctx, world, held) or is_released
+    is_released = offer_start(ctx, world, held) or is_released
   end
   agree(ctx, world, seen, round)
   -- A plan changes nothing, so there is nothing new to see after it.

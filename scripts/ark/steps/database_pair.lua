@@ -1,6 +1,6 @@
--- The recovery of a database pair, for control and business databases: start every copy of the data read-only, decide
--- the roles, restore the redundancy. The two procedures describe their servers, and how one becomes the primary.
-local replication = require "ark.lib.recovery.replication"
+-- Fault recovery guide 4.1 and 4.2, for control and business databases: start every copy of the data read-only, decide
+-- the roles, restore the redundancy. The two procedures have the steps of their servers, and choose the primary.
+local replication = require "ark.steps.replication"
 local server_text = require "shared.lib.server.text"
 
 local M = {}
@@ -67,7 +67,7 @@ function M.bring_back(ctx, pair, fences)
   pair.is_back, pair.is_fenced = true, pair.is_fenced or fences
 end
 
---- Makes a member replicate from its partner, once. `on_delay`: see ark.lib.recovery.replication.
+--- Makes a member replicate from its partner, once. `on_delay`: see ark.steps.replication.
 ---@param ctx any
 ---@param pair ark.Pair
 ---@param member ark.PairMember

@@ -1,56 +1,25 @@
--- A database whose data is lost: the guide has no procedure for it, because it needs a complete copy of the other side.
--- Support does that, or a function of the site; what is known is handed over. Until its end is seen, a file on the host
--- marks it, because a server must not start with the half of its data.
+-- Fault recovery guide 3.1 and 3.9 to 3.13: a database whose data is lost needs a complete copy of the other side. The
+-- guide leaves that to the vendor's support; a hook of the site may do it.
+local lost_data = require "ark.lib.recovery.lost_data"
 local settings = require "ark.recovery.settings"
 local site = require "ark.site"
-local volumes = require "ark.lib.recovery.volumes"
 
 local M = {}
-
--- Everybody may read it: root takes far longer to ask, and each look at a site does.
-local FOLDER = settings.work_folder .. "-rebuilds"
-
-local function mark_of(name) return FOLDER .. "/" .. name end
-
---- Whether a rebuild of a server was begun there, and no run has seen the end. `name`: as M.begin had it.
-function M.is_open(machine, name)
-  return machine.ssh:exists(mark_of(name)) ~= nil
-end
-
--- Looks ---------------------------------------------------------------------------------------------------------------
-
---- What is wrong with a server whose data is not there.
-M.GONE = "its data is gone, or its disk is not mounted"
-
---- Whether the data of a control database is gone. `container`: from ark.lib.snapshot, `machine`: its host.
-function M.is_gone(machine, container)
-  return not volumes.may_have_files(machine, container, settings.database_data)
-end
-
---- The servers on a machine of which M.is_open is true: a list of names.
-function M.open_on(machine)
-  local names = {}
-  local result = machine.ssh:read({ "sh", "-c", 'test ! -e "$0" || ls "$0"', FOLDER })
-  for name in result.stdout:gmatch("[^\n]+") do names[#names + 1] = name end
-  return names
-end
-
--- Steps ---------------------------------------------------------------------------------------------------------------
 
 local function remove_mark(ctx, machine, name)
   ctx:step(name .. " has its data", {
     host = machine.name, subject = name,
     trust_done = true,
-    done = function() return not M.is_open(machine, name), mark_of(name) end,
+    done = function() return not lost_data.is_open(machine, name), lost_data.mark_of(name) end,
     run = function()
-      machine.ssh:run({ "rm", "-f", mark_of(name) }, { as_user = site.docker.as_user, repeatable = true })
+      machine.ssh:run({ "rm", "-f", lost_data.mark_of(name) }, { as_user = site.docker.as_user, repeatable = true })
     end,
   })
 end
 
 --- Ends a rebuild whose server replicates: people may have finished it after the run that began it.
 function M.close(ctx, machine, name)
-  if ctx:fact("a rebuild is open", function() return M.is_open(machine, name) end) then
+  if ctx:fact("a rebuild is open", function() return lost_data.is_open(machine, name) end) then
     remove_mark(ctx, machine, name)
   end
 end
@@ -59,7 +28,7 @@ end
 --- `is_reported`: a person says so. has_data() tells whether there is any.
 function M.is_needed(ctx, machine, name, is_reported, has_data)
   local data = ctx:fact("data of " .. name, function()
-    return { is_there = has_data(), is_open = M.is_open(machine, name) }
+    return { is_there = has_data(), is_open = lost_data.is_open(machine, name) }
   end)
   if not data.is_there or not data.is_open then return not data.is_there or is_reported end
   local answer = ctx:choose("the data of " .. name, {
@@ -78,9 +47,10 @@ function M.begin(ctx, machine, name)
   ctx:step(name .. " lacks its data", {
     host = machine.name, subject = name,
     trust_done = true,
-    done = function() return M.is_open(machine, name), mark_of(name) end,
+    done = function() return lost_data.is_open(machine, name), lost_data.mark_of(name) end,
     run = function()
-      machine.ssh:write_file(mark_of(name), "", { mode = "0644", parents = true, as_user = site.docker.as_user })
+      machine.ssh:write_file(lost_data.mark_of(name), "",
+        { mode = "0644", parents = true, as_user = site.docker.as_user })
     end,
   })
 end
