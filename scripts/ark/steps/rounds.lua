@@ -327,8 +327,9 @@ local function one_round(ctx, world, round)
   for _, note in ipairs(round == 1 and (seen or now).notes or {}) do ctx:log(note) end
   world.last_look = (not seen or seen.is_over) and now or nil
   world.agenda.is_replaying = now == nil
-  local has_work = seen and not (seen.is_over and now)
-  if not has_work then return false end
+  local is_finished = not seen or seen.is_over and now
+  if is_finished then return false end
+  ---@cast seen table
   -- An earlier command ended here, and its operator may have changed their mind.
   if seen.is_over then world.agenda.decided = {} end
   local is_released = false

@@ -3,6 +3,7 @@
 local data = require "data"
 local findings = require "ark.lib.deployment.findings"
 local library = require "ark.library"
+local lists = require "ark.lib.lists"
 local site = require "ark.deployment.site"
 local ssh = require "ssh"
 local sysctl = require "ark.lib.deployment.sysctl"
@@ -90,18 +91,22 @@ local function switch_selinux_off(ctx, host, seen)
   })
 end
 
--- By the number of the requirement. `ask`: the question before it, about the hosts in "%s"; `name`: its name.
+-- `number`: of the requirement. `ask`: the question before it, about the hosts in "%s"; `name`: its name.
 local FIXES = {
-  [5] = { run = stop_firewalls, name = "stop the firewall",
+  { number = 5, run = stop_firewalls, name = "stop the firewall",
     ask = "Stop the firewall on %s, and keep it off at boot? All its listening ports become reachable." },
-  [6] = { run = switch_selinux_off, name = "switch SELinux off",
+  { number = 6, run = switch_selinux_off, name = "switch SELinux off",
     ask = "Switch SELinux off on %s? It becomes permissive now, and disabled after the next boot." },
-  [9] = { run = function(ctx, host, seen) set_parameter(ctx, host, seen, "net.ipv4.ip_forward") end },
-  [23] = { run = function(ctx, host, seen) set_parameter(ctx, host, seen, "vm.max_map_count") end },
+  { number = 9, run = function(ctx, host, seen) set_parameter(ctx, host, seen, "net.ipv4.ip_forward") end },
+  { number = 23, run = function(ctx, host, seen) set_parameter(ctx, host, seen, "vm.max_map_count") end },
 }
 
+local function fix_for(requirement)
+  return lists.find(FIXES, function(fix) return fix.number == requirement.number end)
+end
+
 --- Whether opshost can make a requirement true.
-function M.is_known(requirement) return FIXES[requirement.number] ~= nil end
+function M.is_known(requirement) return fix_for(requirement) ~= nil end
 
 -- The indexes of the hosts that fail.
 local function failing(row)
@@ -118,16 +123,16 @@ local function is_wanted(ctx, fix, names)
   }) == "yes"
 end
 
--- The fixes of each host, by its index; the dangerous ones only if a person wants them.
+-- The numbers of the fixes for each host, by its index; the dangerous ones only if a person wants them.
 local function choose(ctx, rows, hosts)
   local chosen = {}
   for _, row in ipairs(rows) do
-    local fix = FIXES[row.requirement.number]
+    local fix = fix_for(row.requirement)
     local indexes = fix and failing(row) or {}
     if #indexes > 0 and is_wanted(ctx, fix, findings.each_name(hosts, indexes)) then
       for _, j in ipairs(indexes) do
         chosen[j] = chosen[j] or {}
-        table.insert(chosen[j], fix)
+        chosen[j][fix.number] = true
       end
     end
   end
@@ -161,8 +166,10 @@ function M.run(ctx, sorted, world, rows, password)
   end
   -- The hosts themselves, so that no other run changes them meanwhile.
   local results = ctx:each(work, { parallel = math.max(#work, 1), on_error = "collect" }, function(host)
-    local opened = open(host, password)
-    for _, fix in ipairs(about[host.name].fixes) do fix.run(ctx, opened, about[host.name].seen) end
+    local opened, is_chosen = open(host, password), about[host.name].fixes
+    for _, fix in ipairs(FIXES) do
+      if is_chosen[fix.number] then fix.run(ctx, opened, about[host.name].seen) end
+    end
   end)
   local failures = {}
   for i, result in ipairs(results.failed) do

@@ -38,7 +38,7 @@ local NIL, UNKNOWN = values.NIL, Evaluation.UNKNOWN
 ---@field steps site.Step[]
 ---@field sections string[]  their patterns
 ---@field wants_commands boolean  for a runbook; otherwise it finds only the names
----@field commands site.Command[]?  of the function of a step that it is reading
+---@field commands { [integer]: site.Command, empty_settings: string[]? }?  of the function of a step that it is reading
 ---@field step_limit integer
 ---@field site table?  the result of site.lua, if its hooks are to be shown
 ---@field hook_keys table<string, boolean>  whether each key of its hooks may match
