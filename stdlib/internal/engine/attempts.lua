@@ -178,15 +178,6 @@ local function finish_if_done(step)
   return reached and finish(step, "done", seen, value) or nil
 end
 
---- A `done` that fails does not tell: the step's server may be down, or a later step has removed what it reads.
----@param step table
----@return boolean
-local function has_goal(step)
-  if not step.options.done then return false end
-  local ok, reached = frames.catch(ask, step, "done")
-  return ok and reached
-end
-
 --- Goes on after a failure if the reply to a change was lost, or if the option `retry` can repeat the function safely.
 ---@param step table
 ---@param failure any
@@ -338,7 +329,7 @@ local function take_on(step, record)
     doubt.takes(step, word)
   end
   local after_cleanup = record.was_done and native.internal("engine/reopened").verdict(step, record)
-  if after_cleanup == "keep" or after_cleanup == "ask" and has_goal(step) then
+  if after_cleanup == "keep" or after_cleanup == "ask" and step_options.has_goal(step) then
     return finish(step, record.finished and record.state or record.changed and "done" or "already", record.seen)
   end
   if after_cleanup == "ask" then return decide(step, 1) end
@@ -358,5 +349,5 @@ local function take_on(step, record)
   return run_from_start(step)
 end
 
-return { from_start = run_from_start, take_on = take_on, finish = finish, fail = fail_step, has_goal = has_goal,
+return { from_start = run_from_start, take_on = take_on, finish = finish, fail = fail_step,
   handles_skip = handles_skip, skipped_verify = skipped_verify }

@@ -108,7 +108,7 @@ local function runs_in_replay(step, record)
   if run.mode == "run" and not record.given_up then return record.reopened end
   await_cut_off(step, record)
   if run.mode ~= "run" then return false end
-  local repeats = native.step_state(step.path).in_doubt and not attempts.has_goal(step)
+  local repeats = native.step_state(step.path).in_doubt and not step_options.has_goal(step)
     and continuation.decide(step) == nil
   doubt.answer_next(step, repeats and "retry" or "skip")
   frames.current().settled.handled[step.path] = true

@@ -26,6 +26,15 @@ function step_options.ask(step, what)
   return reached, seen, value
 end
 
+--- A `done` that fails does not tell: the step's server may be down, or a later step has removed what it reads.
+---@param step table
+---@return boolean
+function step_options.has_goal(step)
+  if not step.options.done then return false end
+  local ok, reached = frames.catch(step_options.ask, step, "done")
+  return ok and reached
+end
+
 --- Polls `what` until it returns `wanted`, or until the step's timeout.
 ---@param step table
 ---@param what "done"|"verify"|"verify_undo"

@@ -167,7 +167,8 @@ notes.skipped_item = fact "<item>/skipped by the operator"
 
 -- Edits between two processes -----------------------------------------------------------------------------------------
 
---- The operator has accepted edited Lua files, so a later resume needs no --edited for the same edit.
+--- The operator has accepted edited Lua files, so a later resume needs no --edited for the same edit. Each process
+--- that accepts one records it again.
 notes.script_edited = fact "the script was edited"
 --- The run continues without this step, which the script no longer reaches.
 notes.not_reached = mark "not reached: <step>"

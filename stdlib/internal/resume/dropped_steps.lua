@@ -117,7 +117,7 @@ function dropped.begin()
   -- Without an edited file, a step that a resume misses shows that the script has taken another branch. A rollback only
   -- restores, so --edited is enough for it. A plan writes no session record.
   if not dropped.files[1] and not run.rolls_back and not native.is_plan() then return end
-  if dropped.files[1] and not notes.script_edited():read() then notes.script_edited():set() end
+  if dropped.files[1] and (run.is_edited or not notes.script_edited():read()) then notes.script_edited():set() end
   read_steps(records)
   -- The undo of a dropped step wants the script's connection, to which nothing else may refer any more.
   if run.rolls_back then setmetatable(native.internal("connections"), nil) end

@@ -22,6 +22,7 @@ procedure '' 'ctx:step("work", { done = has_log, run = function() work_then_fail
 long run p.lua
 long resume last
 exits 3 "without trust_done, a resume asks although the goal holds"
+holds "the question says that it holds" grep -qF 'Its `done` is true now, so sending a change again may make it twice.' "$TMPDIR/stderr"
 
 for repeatable in true false; do
   procedure '' "ctx:step('work', { done = has_log, trust_done = true,
@@ -40,6 +41,17 @@ procedure '' 'ctx:step("work", { done = function() return false end, trust_done 
 long run p.lua
 long resume last
 exits 3 "trust_done asks if the goal does not hold"
+same "remarks that it holds" 0 "$(grep -c 'is true now' "$TMPDIR/stderr")"
+
+procedure '' 'ctx:step("work", function() machine.run { "sh", "-c", "echo first >>log" } machine.run { "false" } end)'
+long run p.lua
+sed -i 's/{ "false" }/{ "sh", "-c", "echo corrected >>log" }/' p.lua
+long resume last --edited
+exits 3 "the corrected command needs an answer"
+holds "the question says that it lists the old one" grep -qF 'What is sent next is from the edited script' "$TMPDIR/stderr"
+long resume last --answer work@2=retry
+exits 0 "the edit needs no second --edited"
+same "the work" "first corrected" "$(paste -sd ' ' log)"
 
 readonly SECOND_TRY='ctx:step("work", function()
   machine.run({ "sh", "-c", "test -e log || { touch log; false; }" }, { repeatable = true }) end)'

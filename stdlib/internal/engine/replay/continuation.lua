@@ -8,6 +8,8 @@ local call_log = native.internal("journal/call_log")
 local decision = native.internal("journal/decision")
 local decision_facts = native.internal("journal/decision_facts")
 local doubt = native.internal("operator/questions/doubt")
+local notes = native.internal("journal/notes")
+local question_text = native.internal("engine/replay/question_text")
 local step_options = native.internal("engine/step_options")
 local text = native.internal("front/text")
 local tracked = native.internal("engine/replay/tracked")
@@ -30,8 +32,6 @@ local journal = {
   is_edited = function() return run.is_edited end,
 }
 
-local MOST_LISTED = 20
-
 ---@param path string
 ---@return procedure.CallLog
 local function log_of(path) return call_log.of(native.attempt_calls(path), native.attempt_changes(path)) end
@@ -52,35 +52,12 @@ local function facts_of(step, has_lost_reply)
     { is_whole_now = step.is_whole, has_lost_reply = has_lost_reply, has_goal = options.done or options.verify })
 end
 
+--- True if the operator has accepted an edit since the step's last attempt, in this process or an earlier one.
 ---@param step table
----@param log procedure.CallLog
----@return string
-local function changes_text(step, log)
-  if log.is_parallel or not log.calls[1] then return native.attempt_text(step.path) end
-  local first = math.max(log.expected - MOST_LISTED, 0) + 1
-  local lines = { first > 1 and ("  finished:   %s\n"):format(text.counted(first - 1, "earlier change")) or nil }
-  for position = first, math.min(#log.calls, log.expected + MOST_LISTED) do
-    local call = log.calls[position]
-    local is_finished = position <= log.finished or call_log.has_succeeded(call)
-    for _, line in ipairs(call_log.lines(call)) do
-      lines[#lines + 1] = (is_finished and "  finished:   " or "  unfinished: ") .. native.printable(line) .. "\n"
-    end
-    -- Without a terminal, the report has the error.
-    local failure = not is_finished and native.has_terminal() and call.changes[1] and call.changes[#call.changes].error
-    lines[#lines + 1] = failure and ("    %s\n"):format(native.printable(tostring(failure.message))) or nil
-  end
-  return table.concat(lines)
-end
-
----@param step table
----@param log procedure.CallLog
----@param question procedure.OpenQuestion
----@return procedure.Asked
-local function with_text(step, log, question)
-  ---@cast question procedure.Asked
-  question.text = not question.is_whole
-    and ('The step "%s" %s:\n%s'):format(step.path, question.state, changes_text(step, log)) or nil
-  return question
+---@return boolean?
+local function follows_edit(step)
+  local edit = notes.script_edited():read()
+  return run.is_edited or edit and edit.record > (native.step_state(step.path).attempted or 0)
 end
 
 --- The question that the journal shows for an unfinished step; nil: it continues by itself.
@@ -89,7 +66,7 @@ end
 function continuation.question_of(step)
   local facts = facts_of(step)
   local question = decision.about(facts)
-  return question and with_text(step, assert(facts.log), question)
+  return question and question_text.add(question, step, assert(facts.log), follows_edit(step))
 end
 
 ---@param step table
@@ -98,7 +75,7 @@ end
 ---@param failure any
 ---@return string
 local function ask(step, log, question, failure)
-  local asked = with_text(step, log, question)
+  local asked = question_text.add(question, step, log, follows_edit(step))
   asked.failure = failure
   local answer = doubt.choose(step, asked)
   if answer == "stop" and failure and question.is_whole then raw_error(failure, 0) end
@@ -124,7 +101,7 @@ end
 ---@param keeps_all boolean?  see call_log.with_reads
 ---@return procedure.Position
 local function position_in(step, log, reads_live, keeps_all)
-  local position = { log = log, may_read = reads_live, may_differ = run.is_edited, has_failed = step.has_failed }
+  local position = { log = log, may_read = reads_live, may_differ = follows_edit(step), has_failed = step.has_failed }
   if reads_live or not has_reads(step, log, log.finished) then return position end
   local longer = call_log.with_reads(log, step.has_failed, keeps_all)
   -- After a clean-up, a repeatable change such as a stop has to be sent again.

@@ -17,6 +17,7 @@ local doubt = {
 
 ---@class procedure.Asked : procedure.OpenQuestion
 ---@field text string?  default: its state, and what the step has sent
+---@field remarks (fun(): string)?  lines that follow it. They may need a read, so only a question that is shown has them
 ---@field failure any  of the attempt that has just lost a reply
 ---@field frame table?  of a question that belongs to no step: that of its host
 ---@field hints history.Hints?  about its text
@@ -152,6 +153,7 @@ local function text_of(step, question, unused)
   end
   -- The first line may compare two calls that differ only in their options.
   return shown:gsub("\n.*", plain_calls)
+    .. (question.remarks and question.remarks() or "")
     .. (step.later_step and "Running it again may delete or overwrite the work of later steps.\n" or "")
     .. (question.failure and "  " .. tostring(question.failure) .. "\n" or "")
     .. (unused and unused .. ".\n" or "")
