@@ -126,8 +126,7 @@ std::string error_text(const Outcome& outcome, const std::string& advice, bool i
   std::string text = "opshost: " + lua::one_line(error, outcome.at) + "\n" + causes_text(error, is_verbose);
   const bool says_more = outcome.traceback != "  " + outcome.at + "\n";
   // An unanswered question is not a defect of the script, and its message has the question's path.
-  const auto* internal = error.detail().field("internal");
-  const bool is_question = internal != nullptr && internal->field("names_question") != nullptr;
+  const bool is_question = internal_field(error, "names_question") != nullptr;
   // Nor is a refusal, or a message of built-in code.
   const bool is_expected = has_no_line(outcome) || outcome.exit_code == static_cast<int>(ExitCode::refused);
   if (says_more && !is_question && (!is_expected || is_verbose)) text += outcome.traceback;

@@ -319,10 +319,11 @@ local function tell_progress(stop, state, list)
     names[progress] = names[progress] or {}
     table.insert(names[progress], item_name(list[i]))
   end
+  local lines = ""
   for _, progress in ipairs(PROGRESS) do
-    local its = names[progress]
-    if its then stop.message = stop.message .. progress_line(progress, its) end
+    if names[progress] then lines = lines .. progress_line(progress, names[progress]) end
   end
+  stop.message, stop.detail = stop.message .. lines, { internal = { progress = lines } }
   doubtful_stops[stop] = names[IN_DOUBT] ~= nil
 end
 

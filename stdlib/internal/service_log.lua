@@ -8,8 +8,6 @@ local service_log = {}
 --- systemd writes about six lines of its own for each attempt, and five more when it gives up.
 local LINES = 20
 local LONGEST_LINE, TIMEOUT = 400, 10
---- host/cli/run/advice.cpp looks for it.
-local SENTENCE = "\nThe service "
 
 --- ". Its last log lines:" and the lines; empty if the journal has none, or this user cannot read it.
 ---@param unit start_limit.Unit
@@ -37,10 +35,13 @@ function service_log.on_failure(unit, verb, fn)
   if native.is_plan() then return fn() end
   local ok, result = native.pcall(fn)
   if ok then return result end
-  local code = native.is_error(result) and not result.message:find(SENTENCE, 1, true) and result.code:match("%.(%l+)$")
-  if code == "exit" or code == "timeout" then
-    result.message = ("%s%s%s did not %s%s%s"):format(result.message, SENTENCE, unit.name, verb,
+  local code = native.is_error(result) and result.code:match("%.(%l+)$")
+  local hints = code and type(result.detail) == "table" and (result.detail.internal or {}).hints or {}
+  if (code == "exit" or code == "timeout") and not hints.has_service_log then
+    result.message = ("%s\nThe service %s did not %s%s%s"):format(result.message, unit.name, verb,
       code == "timeout" and " in time" or "", service_log.tail(unit))
+    result.detail = result.detail or {}
+    result.detail.internal = { hints = { has_service_log = true } }
   end
   error(result, 0)
 end

@@ -15,6 +15,7 @@
 #include "bindings/docker/exec/tracked.hpp"
 #include "bindings/docker/short_id.hpp"
 #include "bindings/net/failure.hpp"
+#include "host/runtime/base/shown_detail.hpp"
 #include "host/runtime/base/text/output.hpp"
 #include "host/runtime/base/text/output_text.hpp"
 #include "host/runtime/base/text/text.hpp"
@@ -336,7 +337,7 @@ class Run {
     throw Error(timed_out ? "docker.timeout" : "cancelled", message + place::last_output(command_, stopped))
         .on(engine())
         .maybe_applied()
-        .with(value_of(stopped));
+        .with(detail_of_stopped(value_of(stopped), stopped.ended && ending.signalled));
   }
 
   Call& call_;

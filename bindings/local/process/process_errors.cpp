@@ -14,6 +14,7 @@
 #include "bindings/local/files/file_work.hpp"
 #include "bindings/local/files/nearest_file.hpp"
 #include "bindings/local/system_error.hpp"
+#include "host/runtime/base/shown_detail.hpp"
 #include "host/runtime/base/text/names.hpp"
 #include "host/runtime/base/text/output_text.hpp"
 #include "host/runtime/declare/value_of.hpp"
@@ -175,7 +176,7 @@ Error stopped_error(const Command& command, std::optional<Duration> timeout, con
   if (!left.empty()) message += "; could not be killed and may still run: " + left;
   return Error(timeout ? "local.timeout" : "cancelled", message + place::last_output(command, stopped))
       .maybe_applied()
-      .with(value_of(stopped));
+      .with(detail_of_stopped(value_of(stopped), stopped.not_killed.empty()));
 }
 
 Error no_other_user_error(const std::string& wanted) {

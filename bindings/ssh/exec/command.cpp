@@ -9,6 +9,7 @@
 #include "bindings/ssh/exec/job_answer.hpp"
 #include "bindings/ssh/exec/kept_shell.hpp"
 #include "bindings/ssh/exec/remote_command.hpp"
+#include "host/runtime/base/shown_detail.hpp"
 #include "host/runtime/base/text/output_text.hpp"
 #include "host/runtime/declare/value_of.hpp"
 
@@ -56,7 +57,7 @@ Error stopped_error(const Connection& connection, const Command& command, std::o
   return Error(timeout ? "ssh.timeout" : "cancelled", message + place::last_output(command, stopped))
       .on(connection.name())
       .maybe_applied()
-      .with(value_of(stopped));
+      .with(detail_of_stopped(value_of(stopped), !stopped.kill_failed && stopped.not_killed.empty()));
 }
 
 /// True if the error only reports that the call was stopped.

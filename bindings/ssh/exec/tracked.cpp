@@ -9,6 +9,7 @@
 #include "bindings/ssh/exec/job_answer.hpp"
 #include "bindings/ssh/exec/secret_variables.hpp"
 #include "bindings/ssh/exec/sudo_dialog.hpp"
+#include "host/runtime/base/shown_detail.hpp"
 #include "host/runtime/declare/value_of.hpp"
 
 namespace opshost::ssh {
@@ -76,10 +77,8 @@ void forget_after_outcome(Call& call, const std::shared_ptr<Connection>& connect
 
 /// False if the command may have survived its timeout. A resume then needs its result.
 bool was_killed(const Error& error) {
-  if (error.code() != "ssh.timeout" || error.detail().is_null()) return false;
-  const auto* survivors = error.detail().field("not_killed");
-  const auto* list = survivors == nullptr ? nullptr : survivors->get_if<ValueList>();
-  return text_field(error.detail(), "kill_failed").empty() && (list == nullptr || list->empty());
+  const auto* stated = internal_field(error, "was_killed");
+  return error.code() == "ssh.timeout" && stated != nullptr && *stated == Value(true);
 }
 
 Awaitable<TrackedAnswer> answer_of(Call& call, TrackedNote note, AskOptions options) {

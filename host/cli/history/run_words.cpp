@@ -1,8 +1,6 @@
 #include "host/cli/history/run_words.hpp"
 
 #include <algorithm>
-#include <cstdlib>
-#include <filesystem>
 
 #include "host/cli/natives/front_end.hpp"
 #include "host/runtime/base/command.hpp"
@@ -23,17 +21,6 @@ bool is_script(const journal::History& history) {
 
 bool is_typed(const journal::Record& record) {
   return record.kind == "shell" || (record.kind == "intent" && record.text("step").empty());
-}
-
-const std::string& program_for_runs() {
-  static const std::string program = [] {
-    const char* state = std::getenv("OPSHOST_STATE");
-    if (state == nullptr || *state == '\0' || *state == '/') return std::string("opshost");
-    const std::string absolute = std::filesystem::absolute(state);
-    ::setenv("OPSHOST_STATE", absolute.c_str(), 1);
-    return "OPSHOST_STATE=" + shell_word(absolute) + " opshost";
-  }();
-  return program;
 }
 
 namespace {

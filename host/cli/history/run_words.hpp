@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "host/runtime/base/program_for_runs.hpp"
 #include "host/runtime/journal/store/run_store.hpp"
 
 namespace opshost::cli {
@@ -21,10 +22,6 @@ bool is_typed(const journal::Record& record);
 
 /// The path of the ctx:during block whose `leave` this clean-up stands for; empty: it is a clean-up of the script.
 std::string block_of(const journal::Cleanup& cleanup);
-
-/// The start of a printed command for a run: "opshost". A relative OPSHOST_STATE would not work from another directory,
-/// so it is put in front as an absolute path. The first call makes the variable absolute: call it before a chdir.
-const std::string& program_for_runs();
 
 /// The commands that the state of the run allows and that bring it nearer to an end, the usual one first. They are
 /// records; stdlib/internal/operator/command.lua describes and prints them.

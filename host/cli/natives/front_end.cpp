@@ -94,18 +94,11 @@ std::optional<std::string> procedure_summary(const std::string& name) {
 
 std::string program_words() { return program_for_runs(); }
 
-// advice_for(code, message, its own advice or nil) -> the advice for an error of a loaded module
+// advice_for(error) -> the advice for an error of a loaded module
 int advice_native(lua_State* state) {
-  const auto code = lua::view_at(state, 1);
-  const auto message = lua::view_at(state, 2);
   auto& runtime = *static_cast<Runtime*>(lua_touserdata(state, lua_upvalueindex(1)));
   return lua::native_body(state, [&] {
-    Error error{std::string(code), std::string(message)};
-    if (lua_type(state, 3) == LUA_TSTRING) {
-      const ValueMap hints{{"advice", std::string(lua::view_at(state, 3))}};
-      error.set_detail(ValueMap{{"internal", ValueMap{{"hints", hints}}}});
-    }
-    lua::push_value(state, advice_for(error, runtime));
+    lua::push_value(state, advice_for(lua::to_error(state, 1), runtime));
     return 1;
   });
 }

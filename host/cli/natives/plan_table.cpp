@@ -14,6 +14,7 @@
 #include "host/runtime/natives/declared.hpp"
 #include "host/runtime/plan/checkouts.hpp"
 #include "host/runtime/plan/downloads.hpp"
+#include "host/runtime/plan/failed_read.hpp"
 #include "host/runtime/plan/made_diffs.hpp"
 #include "host/runtime/plan/signed_form.hpp"
 
@@ -87,6 +88,13 @@ Value planned_entry(const Plan& plan, const Plan::Line& line) {
     return present_fields({{"kind", "unknown"}, {"path", unknown.path}, {"text", unknown.because}, {"at", unknown.at}});
   }
   const auto& remark = plan.remarks()[line.index];
+  if (const auto read = gate::failed_read_of(remark)) {
+    return present_fields({{"kind", "failed read"},
+                           {"path", remark.path},
+                           {"text", remark.text},
+                           {"failure", read->error},
+                           {"may_be_cured", read->may_be_cured}});
+  }
   return present_fields({{"kind", kRemarkKinds.at(static_cast<std::size_t>(remark.kind))},
                          {"path", remark.path},
                          {"text", remark.text},

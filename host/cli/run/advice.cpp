@@ -1,7 +1,7 @@
 #include "host/cli/run/advice.hpp"
 
-#include <array>
-
+#include "host/cli/run/message_words.hpp"
+#include "host/runtime/base/shown_detail.hpp"
 #include "host/runtime/journal/run_journal.hpp"
 #include "host/runtime/lua/sandbox/globals.hpp"
 
@@ -9,59 +9,56 @@ namespace opshost::cli {
 
 namespace {
 
-/// The advice for a failed command, if its message has no stderr to read. Empty: another advice, or it has.
-std::string without_stderr(const std::string& advice, std::string_view message) {
-  constexpr std::string_view kRead = "stderr in the message";
-  const auto has = [message](std::string_view words) { return message.find(words) != std::string_view::npos; };
-  const auto read = advice.find(kRead);
-  if (read == std::string::npos || has("; stderr: ")) return {};
-  const auto rest = advice.substr(read + kRead.size());
-  if (has("; nothing on stderr; stdout: ")) return advice.substr(0, read) + "stdout in the message" + rest;
-  return has("; it wrote nothing") ? "look up the exit code in the program's manual" + rest : "";
+/// True if the stream of a command has a line. A journal has only the size of a long one.
+bool has_line(const Value& result, std::string_view stream) {
+  const auto* output = result.field(stream);
+  if (output == nullptr || output->is_null()) return false;
+  const auto* text = output->get_if<std::string>();
+  return text == nullptr || text->find_first_not_of("\r\n") != std::string::npos;
 }
 
-/// Drops "the message suggests a similar one" from the advice if the message suggests none.
-std::string fitting(const std::string& advice, std::string_view message) {
-  // The caller of ops.service has no `accept`; stdlib/internal/service_log.lua writes this sentence.
-  if (advice.find("`accept`") != std::string::npos && message.find("\nThe service ") != std::string_view::npos)
+/// The advice for an exit code, where the declared one is not true. Empty: it is.
+std::string advice_about_exit(const Error& error) {
+  const auto& code = error.code();
+  const auto& result = error.detail();
+  if (code != "ssh.exit" && code != "local.exit" && code != "docker.exit" && code != "k8s.exit") return {};
+  // The caller of ops.service has no `accept`.
+  if (const auto* hints = hints_of(error); hints != nullptr && hints->field("has_service_log") != nullptr)
     return "correct the cause that the message or the service's log shows";
-  if (auto other = without_stderr(advice, message); !other.empty()) return other;
-  const auto claim = advice.find("; the message suggests a similar one");
-  const bool shows =
-      message.find("did you mean") != std::string_view::npos || message.find("the nearest") != std::string_view::npos;
-  constexpr std::string_view kUseSuggestion = "use the name the message suggests, or ";
-  if (!shows && advice.starts_with(kUseSuggestion) && message.find(" has no method ") != std::string_view::npos)
-    return advice.substr(kUseSuggestion.size());
-  return shows ? advice : advice.substr(0, claim);
+  if (code == "k8s.exit" || result.field("stderr") == nullptr || has_line(result, "stderr")) return {};
+  const std::string or_accept = "; add the code to `accept` if it is expected";
+  if (has_line(result, "stdout") || has_line(result, "stdout_tail"))
+    return std::string("read the ") + (code == "ssh.exit" ? "command" : "program") + "'s stdout in the message" +
+           or_accept;
+  const auto wrote = [&result](const std::string& stream) {
+    const auto* dropped = result.field(stream + "_dropped");
+    return !text_field(result, stream).empty() || (dropped != nullptr && describe(*dropped) != "0");
+  };
+  return wrote("stdout") || wrote("stderr") ? "" : "look up the exit code in the program's manual" + or_accept;
+}
+
+/// The declared advice, without what is not true of this error.
+std::string fitting(const std::string& advice, const Error& error) {
+  if (auto other = advice_about_exit(error); !other.empty()) return other;
+  if (message_words::suggests_name(error.message())) return advice;
+  if (error.code() == "usage.unknown_method") return "find it with: opshost help";
+  return message_words::without_suggestion(advice);
 }
 
 /// After a rollback that has sent nothing, a plain resume would go forward.
 std::string in_direction_of(journal::RunJournal* run, std::string advice) {
   if (run == nullptr || run->history().last_process().mode != "rollback" || run->history().is_bound_to_rollback())
     return advice;
-  for (const std::string_view words : {"then run or resume it", "then resume"}) {
-    if (const auto at = advice.find(words); at != std::string::npos)
-      return advice.replace(at, words.size(), "then resume with --rollback");
-  }
-  return advice;
-}
-
-/// The name in `attempt to call field 'popen' (a nil value)`: popen. Empty: another kind of error.
-std::string_view nil_that_was_used(std::string_view message) {
-  constexpr std::string_view kEnd = "' (a nil value)";
-  if (message.find("attempt to ") == std::string_view::npos || !message.ends_with(kEnd)) return {};
-  message.remove_suffix(kEnd.size());
-  const auto quote = message.rfind('\'');
-  return quote == std::string_view::npos ? std::string_view() : message.substr(quote + 1);
+  return message_words::for_rollback(std::move(advice));
 }
 
 /// Advice for a removed library function. Lua's message has only the name of the field, because missing fields of
 /// libraries are nil.
 std::string advice_about_removed(std::string_view message) {
-  const auto field = nil_that_was_used(message);
+  const auto field = message_words::nil_that_was_used(message);
   if (field.empty()) return {};
   // A method can only belong to the string library: ("x"):dump().
-  const bool is_method = message.find("method '") != std::string_view::npos;
+  const bool is_method = message_words::calls_method(message);
   for (const auto& removed : removed_names()) {
     const auto dot = removed.name.find('.');
     if (dot == std::string_view::npos || removed.name.substr(dot + 1) != field) continue;
@@ -73,10 +70,8 @@ std::string advice_about_removed(std::string_view message) {
 
 /// Advice for a method called on a plain table: the handles with that method, and how to get one.
 std::string advice_about_method(std::string_view message, Runtime& runtime) {
-  constexpr std::string_view kBegin = "attempt to call method '";
-  const auto begin = message.find(kBegin);
-  if (begin == std::string_view::npos) return {};
-  const auto name = nil_that_was_used(message);
+  if (!message_words::calls_method(message)) return {};
+  const auto name = message_words::nil_that_was_used(message);
   std::string text;
   for (const auto* module : runtime.modules().declared()) {
     if (const auto handles = handles_with(*module, name); !handles.empty()) text += "; " + handles;
@@ -86,27 +81,19 @@ std::string advice_about_method(std::string_view message, Runtime& runtime) {
 
 /// Advice for the use of a nil: Lua's message names the line, but not the cause.
 std::string advice_about_nil(std::string_view message) {
-  constexpr std::array<std::string_view, 2> kSigns{"a nil value", "nil with"};
-  const bool uses_nil = message.find("attempt to ") != std::string_view::npos &&
-                        std::any_of(kSigns.begin(), kSigns.end(), [&](std::string_view sign) {
-                          return message.find(sign) != std::string_view::npos;
-                        });
-  return uses_nil ? "check the named line for a misspelt or unset name; lists begin at [1]" : "";
+  if (!message_words::uses_nil(message)) return {};
+  return "check the named line for a misspelt or unset name; lists begin at [1]";
 }
 
 }  // namespace
 
-const Value* hints_of(const Error& error) {
-  const auto* internal = error.detail().field("internal");
-  return internal == nullptr ? nullptr : internal->field("hints");
-}
+const Value* hints_of(const Error& error) { return internal_field(error, "hints"); }
 
 std::string advice_for(const Error& error, Runtime& runtime) {
   // If all items of a fan-out failed with the same error, its advice helps more.
   if (error.code() == "group.failed" && error.cause() != nullptr) return advice_for(*error.cause(), runtime);
   // The message already contains the advice. A library has no other way to say so.
-  if (error.message().find("End this run with `opshost abandon") != std::string::npos) return {};
-  if (error.code() == "script.undeclared" && error.message().find("; ") != std::string::npos) return {};
+  if (message_words::advises_abandon(error.message())) return {};
   for (auto advice : {advice_about_method(error.message(), runtime), advice_about_removed(error.message()),
                       advice_about_nil(error.message())}) {
     if (!advice.empty()) return advice;
@@ -117,7 +104,7 @@ std::string advice_for(const Error& error, Runtime& runtime) {
   for (const auto* module : runtime.modules().declared()) {
     for (const auto& declared : module->errors) {
       if (declared.code == error.code())
-        return in_direction_of(runtime.vm().context().run, fitting(declared.advice, error.message()));
+        return in_direction_of(runtime.vm().context().run, fitting(declared.advice, error));
     }
   }
   return {};

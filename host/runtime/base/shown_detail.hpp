@@ -14,4 +14,17 @@ inline Value shown_detail(const Error& error) {
   return internal->field("rest") == nullptr ? Value() : *internal->field("rest");
 }
 
+/// The record of a command that a timeout or a stop has ended. `was_killed`: the client has seen it end by its signal,
+/// with all its processes. The journal keeps that, and a resume queries any other such command.
+inline Value detail_of_stopped(Value record, bool was_killed) {
+  record.get_if<ValueMap>()->emplace_back("internal", ValueMap{{"was_killed", was_killed}});
+  return record;
+}
+
+/// nullptr: the error has no such field in `detail.internal`.
+inline const Value* internal_field(const Error& error, std::string_view name) {
+  const auto* internal = error.detail().field("internal");
+  return internal == nullptr ? nullptr : internal->field(name);
+}
+
 }  // namespace opshost

@@ -2,6 +2,7 @@
 
 #include "host/runtime/base/text/call_text.hpp"
 #include "host/runtime/journal/records.hpp"
+#include "host/runtime/journal/stored_messages.hpp"
 
 namespace opshost::journal {
 
@@ -15,15 +16,13 @@ bool may_be_applied(const Value& error) {
 /// A command that ran counts as sent, whatever its exit code was.
 bool has_run(const std::string& code) { return code.ends_with(".exit") || code.ends_with(".signal"); }
 
-/// A timeout or a stop proves nothing about the host, unless the client has seen the command end. The message decides,
-/// because a sensitive step records no detail.
+/// A timeout or a stop proves nothing about the host, unless the client has seen the command end.
 bool was_killed(const Value& tracked, const Value& error) {
   const auto code = text_field(error, "code");
   if (code != "cancelled" && !code.ends_with(".timeout")) return false;
   if (tracked.field("is_always_killed") != nullptr) return true;
-  const auto message = bytes_field(error, "message");
-  const auto has = [&message](std::string_view words) { return message.find(words) != std::string::npos; };
-  return (has(" was killed") || has(" and killed")) && !has("could not be killed");
+  if (const auto* stated = error.field("was_killed")) return *stated == Value(true);
+  return stored_messages::says_killed(bytes_field(error, "message"));
 }
 
 }  // namespace

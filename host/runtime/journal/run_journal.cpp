@@ -278,8 +278,11 @@ ValueMap outcome_fields(ChangeId change, const Outcome& outcome, bool sensitive)
   if (outcome.error) {
     SensitiveOutput output;
     if (sensitive) output.add(*outcome.error);
-    fields.emplace_back("error",
-                        shrunk(to_journal_form(output.left_out_of(error_fields(*outcome.error))), kMostOfRecord));
+    auto error = output.left_out_of(error_fields(*outcome.error));
+    // Beside the detail, which a sensitive step does not record.
+    if (const auto* was_killed = internal_field(*outcome.error, "was_killed"))
+      error.get_if<ValueMap>()->emplace_back("was_killed", *was_killed);
+    fields.emplace_back("error", shrunk(to_journal_form(error), kMostOfRecord));
   } else {
     fields.emplace_back("result", shrunk(to_journal_form(without_passwords_in_commands(outcome.result)),
                                          sensitive ? 0 : kMostOfRecord));

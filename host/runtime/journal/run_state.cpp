@@ -4,6 +4,7 @@
 #include <array>
 
 #include "host/runtime/base/exit_codes.hpp"
+#include "host/runtime/base/program_for_runs.hpp"
 #include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/journal/fleet/shard_journal.hpp"
 #include "host/runtime/journal/notes.hpp"
@@ -111,8 +112,8 @@ Error refusal_of_old_rules(const History& history, const std::string& id) {
       start->flag("guards_way_back") ? std::string("api = 1") : "opshost " + printable(start->text("version"));
   return {"procedure.refused", "the run " + id + " began with " + began +
                                    ", whose rules this opshost does not have; nothing was changed. Finish the run "
-                                   "with opshost 0.7.0, or abandon it: `opshost abandon " +
-                                   id + " --reason TEXT`"};
+                                   "with opshost 0.7.0, or abandon it: `" +
+                                   program_for_runs() + " abandon " + id + " --reason TEXT`"};
 }
 
 std::optional<Error> refusal_of(Action action, const History& history, const std::string& id) {
@@ -126,9 +127,8 @@ std::optional<Error> refusal_of(Action action, const History& history, const std
   if (history.start() == nullptr)
     return nothing_to_do(" was interrupted before it started; nothing was done. Run the procedure again");
   if (history.start()->flag("prompt")) {
-    return nothing_to_do(
-        " is the record of a prompt or `eval`, which cannot be resumed or rolled back. `opshost show " + id +
-        "` lists its changes");
+    return nothing_to_do(" is the record of a prompt or `eval`, which cannot be resumed or rolled back. `" +
+                         program_for_runs() + " show " + id + "` lists its changes");
   }
   if (history.start()->flag("script")) {
     return nothing_to_do(
@@ -137,7 +137,8 @@ std::optional<Error> refusal_of(Action action, const History& history, const std
   }
   if (!state_allows(action, history)) {
     if (!state_allows(Action::cleanup, history)) return nothing_to_do(" is " + state + ", there is nothing to resume");
-    return nothing_to_do(" is " + state + ", but has a pending clean-up; run it with `opshost cleanup " + id + "`");
+    return nothing_to_do(" is " + state + ", but has a pending clean-up; run it with `" + program_for_runs() +
+                         " cleanup " + id + "`");
   }
   const bool rolls_back = action == Action::rollback || (action == Action::resume && history.rolling_back());
   // The shards of a fleet need the script.

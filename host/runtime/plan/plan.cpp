@@ -216,7 +216,7 @@ class Plan::Text {
       settings_[remark.path] = remark.text;
       return;
     }
-    if (remark.text.starts_with(kFailsNow)) {
+    if (failed_read_of(remark)) {
       const auto indent = begin(remark.path);
       text_ += indented(remark.text, indent);
       return;

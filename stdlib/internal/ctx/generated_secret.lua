@@ -117,8 +117,8 @@ local function supplied(path, reference, check)
   local value = native.reveal(native.globals.require("ops.secret").from(reference))
   if check_of(value) ~= check then
     fail("procedure.refused", ('the value from %s is not the secret "%s" that the run has generated; nothing that'
-      .. " depends on it was started. Give the content of the file that `opshost show %s` names"):format(reference,
-      path, native.run_folder().id))
+      .. " depends on it was started. Give the content of the file that `%s` names"):format(reference,
+      path, native.internal("operator/command").plain("show", native.run_folder().id)))
   end
   return value
 end

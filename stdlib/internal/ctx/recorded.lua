@@ -25,15 +25,15 @@ local function planned_fact(path, fn, assume)
   if ok then ok, value = raw_pcall(native.plain_data, value) end
   if ok then
     if behind then
-      planned.remark_stale(path, "as read before change ", behind)
+      planned.remark_stale("stale value", path, "as read before change ", behind)
       native.rely_on(behind)
     end
     return value
   end
   local stop = planned.passing(value, behind)
   if not stop or assume == nil then raw_error(stop or value, 0) end
-  if not planned.is_unknown(value) then planned.tell(path, "unknown now, because " .. stop.message, nil, behind) end
-  planned.remark_stale(path, "fact assumed: " .. native.describe(assume))
+  if not planned.is_unknown(value) then planned.tell_unknown(path, stop, behind) end
+  planned.remark_stale("assumed", path, "fact assumed: " .. native.describe(assume))
   return assume
 end
 
@@ -79,7 +79,7 @@ local function boolean_answer(what, name, reached, seen)
   return reached, seen
 end
 
-local WORDS = { yes = "holds now", no = "does not hold now" }
+local WORDS = { yes = "holds now", no = "does not hold now", kind = "unmet" }
 
 --- Raises a refusal whose message ends with what to do. A plan leaves no run to resume, so the declared advice does not
 --- fit there.
@@ -136,9 +136,8 @@ local function planned_guard(path, ask, refuse)
     if ok and not holds and not behind then refuse(change, seen) end
     if told or ok and not behind then return end
     told = true
-    if ok then return planned.tell(path, holds and WORDS.yes or WORDS.no, seen, behind) end
-    local again = behind and "; checked again after change " or ""
-    native.plan_remark(path, "unknown now, because " .. stop.message .. again, behind)
+    if ok then return planned.tell(path, holds and WORDS.yes or WORDS.no, seen, behind, not holds and WORDS.kind) end
+    planned.tell_unknown(path, stop, behind)
   end
 end
 

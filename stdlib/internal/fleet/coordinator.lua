@@ -171,7 +171,9 @@ local function serve_all(numbers, mode_of, stops_others)
     raw_error(stop, 0)
   end, {})
   if ended then return end
-  if native.is_stop(failure) then native.internal("operator/messages").name_group(failure, "the shards") end
+  if native.is_stop(failure) then
+    failure.message = native.internal("front/message_words").with_group_as(failure.message, "the shards")
+  end
   raw_error(failure, 0)
 end
 

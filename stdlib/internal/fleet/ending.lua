@@ -60,7 +60,8 @@ local function common_cause(failures)
   for _, failure in ipairs(failures) do
     if failure.error.code ~= first.code then return nil end
   end
-  return first and first.code and native.new_error(first.code, first.message:match("[^\n]*"))
+  return first and first.code and native.internal("journal/stored_error").restore {
+    code = first.code, message = first.message:match("[^\n]*"), detail = first.detail }
 end
 
 local LACKS_SUPPLIES = { ["ssh.auth"] = true, ["ssh.key"] = true, ["secret.not_found"] = true,

@@ -14,9 +14,14 @@ end
 ---@param fields table
 ---@return table
 function stored_error.restore(fields)
-  return native.new_error(fields.code, stored_error.message(fields), { op = fields.op, target = fields.target,
-    retryable = fields.retryable, maybe_applied = fields.maybe_applied,
-    detail = native.guard_cut_stdout(fields.detail) })
+  local message, detail = stored_error.message(fields), fields.detail
+  local hints = fields.hints or native.internal("journal/stored_messages").hints(fields.code, message)
+  if hints then
+    detail = { internal = { hints = hints } }
+    for name, value in pairs(type(fields.detail) == "table" and fields.detail or {}) do detail[name] = value end
+  end
+  return native.new_error(fields.code, message, { op = fields.op, target = fields.target,
+    retryable = fields.retryable, maybe_applied = fields.maybe_applied, detail = native.guard_cut_stdout(detail) })
 end
 
 return stored_error

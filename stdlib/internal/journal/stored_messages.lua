@@ -32,16 +32,24 @@ function stored_messages.blames_body(one)
   return (one.detail or {}).is_of_body or has(one.message, " inside it") and not one.message:find(" is pending$")
 end
 
---- The advice that replaces the declared one. Records of 0.7.0 and before have no `hints`.
+--- Not every release has quoted both streams of a command.
 ---@param one table
----@return string?
-function stored_messages.own_advice(one)
-  if one.hints then return one.hints.advice end
-  if one.code == "procedure.tolerated" and one.message:find(", then start a new run$") then
-    return "repair them, then start a new run"
+---@return boolean
+function stored_messages.quotes_stdout(one) return has(one.message or "", "; stdout: ") end
+
+--- For an error whose record has no `hints`: that of a step or a change, and any of 0.7.0 and before.
+---@param code string
+---@param message string
+---@return history.Hints?
+function stored_messages.hints(code, message)
+  if code == "procedure.tolerated" and message:find(", then start a new run$") then
+    return { advice = "repair them, then start a new run" }
+  elseif code == "inventory.limit" and message:find(" has no hosts$") then
+    return { advice = "add hosts to it, or name another inventory with --inventory" }
+  elseif code == "script.undeclared" and has(message, "; ") then
+    return { advice = "" }
   end
-  return one.code == "inventory.limit" and one.message:find(" has no hosts$")
-    and "add hosts to it, or name another inventory with --inventory" or nil
+  return has(message, "\nThe service ") and { has_service_log = true } or nil
 end
 
 return stored_messages

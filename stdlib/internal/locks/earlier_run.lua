@@ -96,9 +96,9 @@ local function find_unhandled()
       local later = next_later()
       if not later then
         return ('the earlier run %s of this procedure is not finished, and a new run skips the %s "%s" for changes'
-          .. " that are already made. Use `opshost resume %s`, with --rollback to undo it, or abandon that run")
+          .. " that are already made. Use `%s`, with --rollback to undo it, or abandon that run")
           :format(other.folder.id, open[1].handler and "handler" or "`verify` of", open[1].handler or open[1].step,
-            other.folder.id)
+            native.internal("operator/command").plain("resume", other.folder.id))
       end
       open = not_handled(open, read(later))
     end

@@ -1,7 +1,7 @@
 -- The last output lines of a failed command, for `opshost show`.
 local native = ...
 
-local messages = native.internal("operator/messages")
+local stored_messages = native.internal("journal/stored_messages")
 local text = native.internal("front/text")
 
 local LINES, LONGEST_LINE = 5, 500
@@ -26,7 +26,7 @@ return function(change, quoted)
   local detail = type(failure.detail) == "table" and failure.detail or {}
   -- The output of a ready step's script is internal, and its error has the reason.
   if change.description then return result end
-  if messages.has_stdout(failure) and quoted:find(failure.message, 1, true) then return result end
+  if stored_messages.quotes_stdout(failure) and quoted:find(failure.message, 1, true) then return result end
   for _, name in ipairs { "stdout", "stderr" } do
     local lines = last_lines(detail[name .. "_tail"] or detail[name])
     local is_missing = text.map(lines, function(line) return not quoted:find(line, 1, true) or nil end)[1]

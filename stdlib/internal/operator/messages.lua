@@ -1,8 +1,8 @@
 -- What the reports need to know about an error. It should be in the error's `detail`, or in `detail.internal`, which
--- journals and JSON omit. Only this module reads the messages of current errors (`tools/lint wording`): those that
--- Lua, another program, a binding or a library has worded. Do not add to these.
+-- journals and JSON omit.
 local native = ...
 
+local message_words = native.internal("front/message_words")
 local plain_calls = native.internal("front/plain_calls")
 local text = native.internal("front/text")
 
@@ -22,6 +22,7 @@ function messages.internal(one) return type(one.detail) == "table" and one.detai
 ---@class history.Hints
 ---@field advice string?  replaces the declared one; "": the message has it
 ---@field says_nothing_done true?  the message says that nothing was changed or undone
+---@field has_service_log true?  the message says which service has failed
 ---@field ended_blocks string[]?  the message says that somebody has ended them
 
 ---@param one table  an error, or its record
@@ -35,6 +36,7 @@ function messages.joined_hints(errors)
   local all = {}
   for _, hints in ipairs(text.map(errors, messages.hints)) do
     all.says_nothing_done = all.says_nothing_done or hints.says_nothing_done
+    all.has_service_log = all.has_service_log or hints.has_service_log
     if hints.ended_blocks then all.ended_blocks = text.append(all.ended_blocks or {}, hints.ended_blocks) end
   end
   return next(all) and all
@@ -50,11 +52,16 @@ function messages.failed_items(one)
   end) or nil
 end
 
+---@param one table
+---@return boolean
+local function is_of_host(one) return text.starts(one.op or "", "Host:") end
+
 --- What an error says, with its operation and its place.
 ---@param one table
+---@param omits_op boolean?
 ---@return string
-function messages.said_by(one)
-  local said, target = text.join(": ", one.op, one.message), one.target or ""
+function messages.said_by(one, omits_op)
+  local said, target = text.join(": ", not omits_op and one.op, one.message), one.target or ""
   return has(said, target) and said or ("%s (on %s)"):format(said, target)
 end
 
@@ -68,13 +75,16 @@ function messages.both(first, second, cause)
   for name, value in pairs(type(second.detail) == "table" and second.detail or {}) do detail[name] = value end
   local outcome = code == "procedure.refused" and "was refused"
     or (code == "answer.needed" or detail.obstacles) and "needs a decision" or "failed, too"
-  local items = messages.failed_items(first) or {}
+  local rollback, items = text.join(": ", "The rollback " .. outcome, second.at), messages.failed_items(first) or {}
   local parts = { code = first.code, first = messages.said_by(first),
     is_single = first.code ~= "group.failed" or #items == 1 and items[1].code ~= "group.failed",
-    second = text.join(": ", "The rollback " .. outcome, second.at, messages.said_by(second)) }
-  detail.internal = { both = parts, question = messages.internal(second).question,
-    hints = messages.joined_hints { first, second }, rest = not next(detail) and second.detail or nil }
-  local both = native.new_error(second.code, ("%s [%s]\n%s"):format(parts.first, parts.code, parts.second),
+    second = text.join(": ", rollback, messages.said_by(second, is_of_host(second))) }
+  local hints = messages.joined_hints { first, second } or {}
+  hints.advice = messages.hints(second).advice
+  detail.internal = { both = parts, question = messages.internal(second).question, hints = next(hints) and hints,
+    rest = not next(detail) and second.detail or nil }
+  local both = native.new_error(second.code,
+    ("%s [%s]\n%s: %s"):format(parts.first, parts.code, rollback, messages.said_by(second)),
     { detail = detail, maybe_applied = second.maybe_applied, target = second.target, cause = cause })
   both.at = first.at
   return both
@@ -88,58 +98,31 @@ function messages.is_of_command(code)
   return kind == "exit" or kind == "signal" or kind == "timeout"
 end
 
---- Splits "a | b" into its lines.
----@param quoted string
----@param whole any  the output that it is from, whose own lines may have such bars
----@return string[]
-local function output_lines(quoted, whole)
-  if quoted == "" or type(whole) ~= "string" or not has(whole, " | ") then
-    return text.words((quoted:gsub(" | ", "\n")), "[^\n]+")
-  end
-  local lines = text.words(whole:sub(-2 * #quoted), "[^\r\n]+")
-  for first = #lines, 1, -1 do
-    if table.concat(lines, " | ", first) == quoted then return { unpack(lines, first) } end
-  end
-  return { quoted }
-end
-
---- Takes the output from the first line of a message, which has it as "a | b". The message decides what is shown,
---- because it lacks secrets and the output of sensitive steps.
----@param one ending.Error
----@return string message
----@return string[] lines
-local function split_output(one)
-  local first, rest = one.message:match("^([^\n]*)(.*)$")
-  local head, stdout = first:match("^(.-); nothing on stderr; stdout: (.*)$")
-  local stderr
-  if not head then head, stderr = first:match("^(.-); stderr: (.*)$") end
-  if not head or not messages.is_of_command(one.code) then return one.message, {} end
-  if stderr and has(stderr, "; stdout: ") then stderr, stdout = stderr:match("^(.-); stdout: (.*)$") end
-  local lines, detail = {}, type(one.detail) == "table" and one.detail or {}
-  for _, stream in ipairs { { "stdout", stdout }, { "stderr", stderr } } do
-    local name, output = stream[1], stream[2] or ""
-    for i, line in ipairs(output_lines(output, detail[name])) do
-      lines[#lines + 1] = (i == 1 and "  " .. name .. ": " or (" "):rep(10)) .. line
-    end
-  end
-  return head .. rest, lines
+--- True if the message has an SQL statement.
+---@param one table
+---@return boolean
+function messages.is_of_statement(one)
+  local detail = type(one.detail) == "table" and one.detail or {}
+  return one.code == "mysql.script" or detail.stage == "statement" and (detail.statement or "") ~= ""
 end
 
 --- The message with its code, and then its output.
 ---@param one ending.Error
 ---@return string[]
 function messages.error_lines(one)
-  local message, output = split_output(one)
-  local op = one.op or ""
+  local message, output, op = one.message, {}, one.op or ""
+  if messages.is_of_command(one.code) then message, output = message_words.split_output(one) end
   -- These messages name the host, the command or the statement, and the call may be one inside a ready step.
-  local is_named = one.code:find("^ssh%.") and op:find("^Host:") or has(message, "; statement: ")
+  local is_named = one.code:find("^ssh%.") and is_of_host(one) or messages.is_of_statement(one)
     or messages.is_of_command(one.code) and (op:find("[:.]run$") or op:find("[:.]read$"))
   if one.code == "interrupted" or one.code == "deadline.exceeded" then
-    message = plain_calls(message:gsub(" while waiting for a group with %d+ running fibers?", ""))
+    message = plain_calls(message_words.with_group_as(message))
   end
   message = text.join(": ", not is_named and op, message)
   if one.target and not has(message, one.target) then message = ("%s (on %s)"):format(message, one.target) end
-  if one.maybe_applied and not has(message, "may have run") then message = message .. "; it may have been applied" end
+  if one.maybe_applied and not message_words.says_maybe_applied(message) then
+    message = message .. "; it may have been applied"
+  end
   -- At the end of a diff or of a command, the code would look like a part of it.
   local head, rest = message:match("^([^\n]-)(:?\n.*)$")
   if not head or not (rest:find("^:\n%-%-%- ") or type(one.detail) == "table" and one.detail.obstacles) then
@@ -148,66 +131,5 @@ function messages.error_lines(one)
   if one.code ~= "script.error" then message = ("%s [%s]%s"):format(head, one.code, rest) end
   return text.append(text.lines(message), output)
 end
-
---- The advice of an error, unless it is for plain scripts or says nothing new.
----@param one ending.Error
----@param advice string
----@param is_rolled_back boolean
----@return string?
-function messages.useful_advice(one, advice, is_rolled_back)
-  if one.code:find("%.exit$") and has(advice, "`accept`") then return nil end
-  if one.code == "script.error" and text.starts(advice, "correct the line") then return nil end
-  if has(one.message:lower(), advice:lower()) or is_rolled_back and has(advice, "resume") then return nil end
-  return advice
-end
-
---- The host whose name cannot be resolved (bindings/net/resolver.cpp).
----@param message string
----@param hosts string[]
----@return string?  in quotes
-function messages.unresolved_host(message, hosts)
-  return text.map(hosts, function(host)
-    return has(message, "the name " .. native.describe(host)) and native.describe(host)
-  end)[1]
-end
-
---- Libraries say so; host/cli/run/advice.cpp has the same words.
----@param message string
----@return boolean
-function messages.advises_abandon(message) return has(message, "End this run with `opshost abandon") end
-
---- True for Lua's own errors, and false for a script's `error`.
----@param one ending.Error
----@return boolean
-function messages.is_of_lua(one)
-  return has(one.message, "attempt to ") or has(one.message, "bad argument") or has(one.message, "assertion failed")
-end
-
----@param one ending.Error
----@return boolean
-function messages.has_position(one) return (one.message or ""):find("^%S+%.lua:%d+: ") ~= nil end
-
----@param one table
----@return boolean
-function messages.has_stdout(one) return has(one.message or "", "; stdout: ") end
-
---- See tell_progress in fan_out.lua.
----@param one ending.Error
----@return string
-function messages.without_progress(one) return (one.message:gsub("\n  [%l ]+ %(%d+%): [^\n]*", "")) end
-
----@param message string
----@return string
-function messages.without_host_call(message) return (message:gsub(": Host:[%l_]+: ", ": ", 1)) end
-
---- Names what a stop has waited for.
----@param stop table
----@param name string
-function messages.name_group(stop, name) stop.message = stop.message:gsub("a group with .*", name) end
-
---- Of a command in a pod.
----@param one table
----@return boolean
-function messages.lacks_file(one) return has(one.message, "No such file") end
 
 return messages

@@ -64,23 +64,26 @@ function offers.of(questions)
   return list
 end
 
+---@param one history.Offer
+---@return string
+local function steps_of(one)
+  return one.questions[2] and ("in all %d steps"):format(#one.questions) or '"' .. one.questions[1].path .. '"'
+end
+
 --- What an offer does, and where, if that is not the only question.
 ---@param one history.Offer
 ---@param has_others boolean
 ---@return string
 function offers.meaning(one, has_others)
-  local first = one.questions[1]
-  local where = one.questions[2] and ("in all %d steps"):format(#one.questions)
-    or has_others and '"' .. first.path .. '"'
-  return text.join(": ", where, first.meanings[one.word])
+  return text.join(": ", (has_others or one.questions[2]) and steps_of(one), one.questions[1].meanings[one.word])
 end
 
---- The same as the purpose of a command, whose only colon is the one before that command.
+--- The same as the purpose of a command, which has a colon only in a step's path and before that command.
 ---@param one history.Offer
 ---@return string
 function offers.clause(one)
-  local meaning = (one.questions[2] and "" or "for ") .. offers.meaning(one, true)
-  return ("%s (%s)"):format((meaning:gsub(": ", ", ")), one.word)
+  local meaning = (one.questions[1].meanings[one.word] or ""):gsub(": ", ", ")
+  return ("%s%s (%s)"):format(one.questions[2] and "" or "for ", text.join(", ", steps_of(one), meaning), one.word)
 end
 
 --- The end of a question without a terminal.

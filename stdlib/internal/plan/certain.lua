@@ -147,8 +147,7 @@ end
 ---@return boolean
 local function is_mistake_of_item(code, message)
   if not certain.is_mistake(code) or REFUSALS[code] then return false end
-  local lacks_value = code == "usage.argument" and (message:find("%f[%w]nil%f[%W]") or message:find('""', 1, true)
-    or message:find("empty", 1, true) or message:find("missing", 1, true))
+  local lacks_value = code == "usage.argument" and native.internal("front/message_words").lacks_value(message)
   return not (lacks_value and has_stale_values())
 end
 

@@ -93,7 +93,8 @@ local function list(source, from, to, replaces)
     tostring(to), replaces and ", which replaces that file" or ""))
   if native.in_sensitive_step() then said = "download a file (details hidden)" end
   notes.downloads = notes.downloads + 1
-  native.plan_remark(path or "this machine", said)
+  native.internal("plan_remarks").add(
+    { kind = "download", replaces = replaces and not native.in_sensitive_step() }, path or "this machine", said)
 end
 
 ---@param download function

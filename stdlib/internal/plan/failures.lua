@@ -1,34 +1,31 @@
 -- The reads and checks that fail now, although the plan continues: an earlier change may alter their result.
 local native = ...
 
+local message_words = native.internal("front/message_words")
 local text = native.internal("front/text")
 
 local failures = {}
-
---- The remark of host/runtime/plan/failed_read.cpp, and that of a `done`, a guard or a fact that has raised.
-local READ = "^a read fails now: (.*); ([^;]*)$"
-local CHECK = "^unknown now, because it fails in the current state: (.*); checked again after change %d+$"
 
 --- Takes the remark if it reports a failure.
 ---@param model plan.Builder
 ---@param path string
 ---@param name string  of the step or check
----@param said string
+---@param entry table
 ---@return boolean
-function failures.take(model, path, name, said)
-  local message, verdict = said:match(READ)
-  if message then
-    table.insert(model.failures, { text = message, may_be_cured = text.starts(verdict, "an earlier") })
+function failures.take(model, path, name, entry)
+  if entry.kind == "failed read" then
+    table.insert(model.failures, { text = entry.failure, may_be_cured = entry.may_be_cured })
     if path ~= "" then model.failing[path] = true end
     return true
   end
-  message = said:match(CHECK)
-  if message or said:find("^unknown now, because answer of %S+ after change") then
+  if entry.kind ~= "unchecked" then return false end
+  local message = entry.is_stale and model.notes.failures[entry.reason]
+  if message or select(2, message_words.failed_read(entry.reason)) then
     model.failing[path] = true
     if model.checks[path] then model.checks[path].detail = "(cannot be checked now)" end
   end
   -- Errors of Lua have a section of their own.
-  if not message or model.notes.lua_errors["it fails in the current state: " .. message] then return false end
+  if not message or model.notes.lua_errors[entry.reason] then return false end
   table.insert(model.failures, { text = text.join(": ", path ~= "" and path or name, message), may_be_cured = true })
   return true
 end

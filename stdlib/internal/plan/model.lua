@@ -4,6 +4,7 @@ local native = ...
 local command_input = native.internal("plan/command_input")
 local diff_lines = native.internal("plan/diff_lines")
 local file_effects = native.internal("file_effects")
+local message_words = native.internal("front/message_words")
 local remarks = native.internal("plan/remarks")
 local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
@@ -226,8 +227,7 @@ end
 ---@return boolean
 function Builder:is_uncertain(line, change, note)
   local said = change.text .. " " .. (change.subject or "") .. " " .. (line.step.is_ready and "" or change.call)
-  -- An unknown prints as "<stdout of change 3>" or "<the dump>".
-  if said:find("<[%l_]+ of ") or said:find("<the %l") or self.failing[line.path] then return true end
+  if message_words.has_unknown(said) or self.failing[line.path] then return true end
   local causes = text.append(text.append({}, self.causes[line.path] or {}), self.common_causes)
   local has_reads = causes[1] or change.unless_so or note.is_uncertain
   return has_reads and self.influence:may_alter(line, change, causes) or false
@@ -315,15 +315,16 @@ return function(plan, notes, hosts, is_kept)
   for _, event in ipairs(notes.events) do
     for depth, group in ipairs(event.groups or {}) do self.groups[group] = text.append({}, event.groups, depth) end
   end
-  for _, entry in ipairs(plan.entries) do
+  for position, entry in ipairs(plan.entries) do
+    for name, value in pairs(notes.entries[position] or {}) do entry[name] = value end
     if entry.path and (entry.behind or 0) > 0 then
       self.causes[entry.path] = text.append(self.causes[entry.path] or {}, { entry.behind })
     end
-    if entry.path and (entry.kind == "change" or entry.kind == "unknown" or remarks.is_download(entry)) then
+    if entry.path and (entry.kind == "change" or entry.kind == "unknown" or entry.kind == "download") then
       self.listed[entry.path] = true
     end
     local is_shown = not entry.is_stale and not (entry.kind == "change" and (plan.steps[entry.path] or {}).title)
-    for number in (is_shown and entry.text or ""):gmatch(" change (%d+)") do self.cited[tonumber(number)] = true end
+    for _, number in ipairs(message_words.cited_changes(is_shown and entry.text or "")) do self.cited[number] = true end
   end
   local next_event = 1
   for position = 0, #plan.entries do

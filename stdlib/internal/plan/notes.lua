@@ -25,6 +25,8 @@ local native = ...
 ---@field groups string[]?
 
 local notes = {
+  ---@type table<integer, plan.EntryNote>  by the position of the entry
+  entries = native.internal("plan_remarks").notes,
   --- By path: title, impact, irreversible, verifies, is_handler, handlers, is_ready, ready_kind, no_return,
   --- restores_all (its undo also restores what its calls destroy), restores_part (its undo restores all but what
   --- `irreversible` names); in a rollback: is_undo, host, remains, doubt, is_refused, can_revert; of a manual task:
@@ -37,6 +39,8 @@ local notes = {
   fan_outs = {},
   ---@type plan.Event[]
   events = {},
+  ---@type table<string, string>  the reason of an unknown -> the message of the error behind it
+  failures = {},
   ---@type table<string, string>  the reason of an unknown -> the error of Lua behind it, with its line
   lua_errors = {},
   ---@type table<string, string>  by the path of a step: the file of an earlier ready step that it writes again

@@ -2,11 +2,13 @@
 local native = ...
 
 local failures = native.internal("plan/failures")
+local message_words = native.internal("front/message_words")
 local text = native.internal("front/text")
 
 local remarks = {}
 
-local FAILS = "it fails in the current state: "
+--- The kinds of entries that get a line with their text, if no rule below takes them.
+local NOTES = { note = true, directory = true, unchecked = true, unmet = true }
 
 ---@param model plan.Builder
 ---@param event plan.Event
@@ -66,15 +68,12 @@ function remarks.add_event(model, event)
   end
 end
 
----@param entry table
----@return boolean
-function remarks.is_download(entry) return entry.kind == "note" and text.starts(entry.text or "", "download ") end
-
 --- The message of a failure, with its line in the script.
+---@param model plan.Builder
 ---@param entry table
 ---@return string
-local function failure_of(entry)
-  local message = entry.text:gsub("^" .. FAILS, "")
+local function failure_of(model, entry)
+  local message = model.notes.failures[entry.text] or entry.text
   return text.join(": ", entry.at and not text.starts(message, entry.at) and entry.at, message)
 end
 
@@ -83,7 +82,7 @@ end
 ---@param entry table
 function remarks.add(model, entry)
   local path, said = entry.path or "", entry.text or ""
-  if entry.kind == "note" and text.starts(said, "uses settings.") then return end
+  if entry.kind == "setting" then return end
   local groups, name = model:locate(path)
   local function add(mark, label, more)
     -- These lines are not below the name of a host.
@@ -96,7 +95,7 @@ function remarks.add(model, entry)
     return line
   end
   local step = model.plan.steps[path] or {}
-  if entry.kind ~= "unknown" and failures.take(model, path, name, said) then return end
+  if failures.take(model, path, name, entry) then return end
   if step.no_return then
     add("=", "======== POINT OF NO RETURN: " .. name .. " ========", step.no_return)
   elseif step.remains then
@@ -106,38 +105,38 @@ function remarks.add(model, entry)
     entry.kind = "doubt"
     table.insert(model.in_doubt, { label = name, target = groups[#groups] or "" })
   elseif entry.kind == "unknown" and step.is_refused then
-    add("!", "obstacle: " .. name, failure_of(entry)).is_private = true
+    add("!", "obstacle: " .. name, failure_of(model, entry)).is_private = true
     entry.kind, model.has_refused_undo = "refused", true
     model.can_revert = model.can_revert or step.can_revert
-  elseif entry.kind == "unknown" and text.starts(said, FAILS) then
+  elseif entry.kind == "unknown" and model.notes.failures[said] then
     local what = model.notes.lua_errors[said] and "Lua error" or "it fails in the current state"
-    add("?", text.join(": ", "not planned", name, what), failure_of(entry)).is_private = true
+    add("?", text.join(": ", "not planned", name, what), failure_of(model, entry)).is_private = true
     model.has_failing_part = true
     model.shown_errors[said] = true
   elseif entry.kind == "unknown" then
-    local reason = said:match("[^\n]*"):gsub("^.- of (%S+) after change %d+ (is not known before the run)",
-      "the result of %1 %2: an earlier step may create or change what it reads")
+    local read = message_words.failed_read(said)
+    local reason = read and ("the result of %s is not known before the run: an earlier step may create or change what"
+      .. " it reads"):format(read) or said:match("[^\n]*")
     add("?", text.join(": ", name, "not planned from here, because " .. reason), said:match("\n(.*)"))
   elseif entry.kind == "manual" then
     add("!", "by hand: " .. name, text.find(model.plan.questions, path, "path").text)
-  elseif entry.kind == "read" and path == "" or text.starts(said, "as read before")
-    or text.starts(said, "its result is") then
+  elseif entry.kind == "read" and path == "" or entry.kind == "stale value" then
     if not text.find(model.common_causes, entry.behind) then table.insert(model.common_causes, entry.behind) end
   elseif entry.kind == "read" then
     if model.plan.steps[path] and not model.listed[path] and entry.behind > 0 then
       table.insert(model.unchanged, { label = text.join(" ", name, groups[1] and "(in " .. groups[#groups] .. ")") })
     end
-  elseif said:find("^%l+ assumed: ") then
+  elseif entry.kind == "assumed" then
     table.insert(model.assumed, name)
-  elseif model.checks[path] and (text.starts(said, "does not hold") or text.starts(said, "waits for its goal")) then
+  elseif entry.kind == "unmet" and model.checks[path] then
     model.checks[path].detail = "(not true yet)"
-  elseif said:find("^needs the directory ") and (model.lines[#model.lines] or {}).path == path then
+  elseif entry.kind == "directory" and (model.lines[#model.lines] or {}).path == path then
     local line = model.lines[#model.lines]
     line.detail = text.join(" ", line.detail, "(" .. said .. ")")
-  elseif remarks.is_download(entry) then
-    local line = add(said:find("replaces that file$") and "~" or "+", step.title or step.name or said)
+  elseif entry.kind == "download" then
+    local line = add(entry.replaces and "~" or "+", step.title or step.name or said)
     line.target, line.is_download, line.detail = "this machine", true, step.name and said
-  elseif entry.kind == "note" and not entry.is_stale then
+  elseif NOTES[entry.kind] and not entry.is_stale then
     add("*", name .. ": " .. said:match("[^\n]*"), said:match("\n(.*)"))
   end
 end

@@ -7,7 +7,8 @@ local raw_pcall, raw_error = native.pcall, error
 
 ---@param message string
 local function fail(message)
-  local failure = native.new_error("script.undeclared", message)
+  local failure = native.new_error("script.undeclared", message,
+    { detail = { internal = { hints = { advice = "" } } } })
   native.locate(failure)
   raw_error(failure, 0)
 end

@@ -42,6 +42,16 @@ exits 2 "a sensitive step"
 holds "its stdout is not printed or recorded" lacks 'unpacking shop' "$TMPDIR/stderr" sensitive
 holds "its stderr is not recorded" lacks 'no space' sensitive
 
+# The words of a command do not decide whether it may still run. A sensitive step records no detail.
+for options in '' 'sensitive = true,'; do
+  export OPSHOST_STATE=$PWD/killed${options:0:1}
+  step "$options" 'machine.run({ "sh", "job.sh", "exec sleep 100 # could not be killed" }, { timeout = 1 })'
+  run run p.lua
+  holds "the journal says that it was killed ($options)" grep -rq '"k":"outcome".*"was_killed":true' "$OPSHOST_STATE"
+  run resume last
+  holds "so the resume does not query it ($options)" lacks '"key":"asked"' "$OPSHOST_STATE"
+done
+
 export OPSHOST_STATE=$PWD/live TERM=xterm API_KEY=very-secret-key
 cat >job.sh <<'SH'
 printf 'half\rkey %s\nunfinished' "$KEY"

@@ -16,6 +16,7 @@
 #include "host/runtime/base/digest.hpp"
 #include "host/runtime/base/os/signals_held.hpp"
 #include "host/runtime/base/os/write_all.hpp"
+#include "host/runtime/base/program_for_runs.hpp"
 #include "host/runtime/journal/notes.hpp"
 #include "host/runtime/journal/run_state.hpp"
 #include "host/runtime/journal/store/file_lock.hpp"
@@ -109,10 +110,11 @@ int sync_files(std::span<const Descriptor> files) {
   auto what = "is not finished (" + state + ")";
   if (!owed.empty()) what = (only_owed ? "" : what + " and ") + "has the pending clean-up " + owed;
   const auto procedure = history.start() == nullptr ? "a procedure" : history.start()->text("procedure");
-  const auto resume = only_owed ? ". Run" : ". Resume it: `opshost resume " + id + "`; run only";
+  const auto command = [&id](const char* verb) { return "`" + program_for_runs() + " " + verb + " " + id; };
+  const auto resume = only_owed ? ". Run" : ". Resume it: " + command("resume") + "`; run only";
   const auto summary = "the run " + id + " of " + procedure + " on " + target + " " + what;
-  throw Error("procedure.unfinished", summary + resume + " its pending clean-ups: `opshost cleanup " + id +
-                                          "`; or abandon it: `opshost abandon " + id + " --reason TEXT`")
+  throw Error("procedure.unfinished", summary + resume + " its pending clean-ups: " + command("cleanup") +
+                                          "`; or abandon it: " + command("abandon") + " --reason TEXT`")
       .on(target)
       .with(ValueMap{{"internal", ValueMap{{"run", id}, {"summary", summary}}}});
 }
@@ -154,8 +156,8 @@ bool TargetLocks::take(const std::string& target, const std::string& id, const s
   if (!take_lock(file, path_of(target))) {
     const auto holders = holders_of(file);
     const auto holder = holders.empty() ? std::string() : holders.front();
-    throw Error("procedure.target_busy", target + " is in use by the run " + holder +
-                                             "; wait until it has ended (`opshost show " + holder + "` shows it)")
+    throw Error("procedure.target_busy", target + " is in use by the run " + holder + "; wait until it has ended (`" +
+                                             program_for_runs() + " show " + holder + "` shows it)")
         .on(target);
   }
   const auto holders = holders_of(file);

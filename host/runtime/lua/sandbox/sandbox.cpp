@@ -51,6 +51,14 @@ int raise(lua_State* state) {
   return lua_error(state);
 }
 
+/// `remedy` ends the message, and replaces the declared advice unless it is empty.
+Error undeclared_error(const std::string& text, const std::string& remedy) {
+  Error error("script.undeclared", text + remedy);
+  const ValueMap hints{{"advice", ""}};
+  if (!remedy.empty()) error.set_detail(ValueMap{{"internal", ValueMap{{"hints", hints}}}});
+  return error;
+}
+
 /// `otherwise` is appended if there is no similar name.
 void push_undeclared(lua_State* state, const std::string& text, const std::string& otherwise) {
   std::vector<std::string> names;
@@ -58,7 +66,7 @@ void push_undeclared(lua_State* state, const std::string& text, const std::strin
   lua_rawget(state, LUA_REGISTRYINDEX);
   for (lua_pushnil(state); lua_next(state, -2) != 0; lua_pop(state, 1)) names.push_back(name_at(state, -2));
   const auto near = did_you_mean(name_at(state, 2), names);
-  push_error(state, Error("script.undeclared", text + (near.empty() ? otherwise : near)));
+  push_error(state, undeclared_error(text, near.empty() ? otherwise : near));
 }
 
 /// At the prompt a module can be used without `require`, so that a name from completion works.
@@ -79,16 +87,15 @@ int read_undeclared(lua_State* state) {
   const bool at_prompt = Vm::of(state).has_one_environment();
   const std::string name = name_at(state, 2);
   if (const auto* removed = find_removed_name(name)) {
-    push_error(state, Error("script.undeclared", "scripts have no " + std::string(removed->name) + "; use " +
-                                                     std::string(removed->instead)));
+    push_error(state, undeclared_error("scripts have no " + std::string(removed->name),
+                                       "; use " + std::string(removed->instead)));
     return raise(state);
   }
   const std::string undeclared = "variable \"" + name + "\" is not declared";
   const auto& bindings = Vm::of(state).bindings();
   if (std::find(bindings.begin(), bindings.end(), name) != bindings.end()) {
     if (at_prompt) return require_for_prompt(state);
-    push_error(state,
-               Error("script.undeclared", undeclared + "; write `local " + name + " = require \"" + name + "\"`"));
+    push_error(state, undeclared_error(undeclared, "; write `local " + name + " = require \"" + name + "\"`"));
     return raise(state);
   }
   push_undeclared(state, undeclared,
@@ -97,8 +104,8 @@ int read_undeclared(lua_State* state) {
 }
 
 int write_undeclared(lua_State* state) {
-  push_error(state, Error("script.undeclared", "variable \"" + name_at(state, 2) + "\" is not declared; write `local " +
-                                                   name_at(state, 2) + "`"));
+  push_error(state, undeclared_error("variable \"" + name_at(state, 2) + "\" is not declared",
+                                     "; write `local " + name_at(state, 2) + "`"));
   return raise(state);
 }
 

@@ -155,6 +155,8 @@ function Watch:send(send)
     -- This replaces the journal's last lines, which ops.service has added, and which include earlier starts.
     failure.message = ("%s\nThe service on %s did not start. %s"):format(failure.message:gsub("\nThe service .*", ""),
       self.name, quoted(found))
+    failure.detail = failure.detail or {}
+    failure.detail.internal = { hints = { has_service_log = true } }
   end
   error(failure, 0)
 end

@@ -6,6 +6,8 @@ local frames = native.internal("process/frame")
 
 local raw_pcall, raw_error = native.pcall, error
 
+local AGAIN = "; checked again after change "
+
 local planned = {
   changing = {},  -- path of a step with changes -> "surely", or "maybe" if it is done now
   replayed = {},  -- in the plan of a resume or rollback: path of a step or handler -> { name, frame, options }
@@ -17,12 +19,13 @@ local function notes() return native.internal("plan/notes") end
 function planned.lists_changes() return native.is_plan() and run.mode ~= "settle" end
 
 --- A remark about a value that the script gets, and that may be another one in the run.
+---@param kind "assumed"|"stale value"
 ---@param path string
 ---@param remark string
 ---@param behind integer?  see native.plan_remark
-function planned.remark_stale(path, remark, behind)
+function planned.remark_stale(kind, path, remark, behind)
   notes().has_stale_value = true
-  native.plan_remark(path, remark, behind)
+  native.internal("plan_remarks").add({ kind = kind }, path, remark, behind)
 end
 
 function planned.is_unknown(failure)
@@ -39,7 +42,7 @@ function planned.passing(failure, behind)
   local is_certain = certain.is_mistake(object.code) or certain.is(object) and behind ~= true
   if not behind or is_certain then return nil end
   local stop = native.new_stop("plan.unknown", "it fails in the current state: " .. object.message)
-  stop.at = object.at
+  stop.at, notes().failures[stop.message] = object.at, object.message
   if object.code == "script.error" then
     local has_line = not object.at or object.message:sub(1, #object.at) == object.at
     notes().lua_errors[stop.message] = (has_line and "" or object.at .. ": ") .. object.message
@@ -87,10 +90,20 @@ local function seen_text(seen)
 end
 
 --- Reports the current result of a function, and the change after which a run checks it again; nil: the step is done
---- and needs no change. `kind`: "to do" for a step that is not done now.
+--- and needs no change. `kind`: "to do" for a step that is not done now, "unmet" for a check that does not hold.
 function planned.tell(path, now, seen, behind, kind)
-  native.plan_remark(path, now .. seen_text(seen) .. (behind and "; checked again after change " or ""), behind,
-    behind and kind or not behind and "done" or nil)
+  local said = now .. seen_text(seen) .. (behind and AGAIN or "")
+  if kind == "unmet" then return native.internal("plan_remarks").add({ kind = kind }, path, said, behind) end
+  native.plan_remark(path, said, behind, behind and kind or not behind and "done" or nil)
+end
+
+--- Reports that a function has no result now.
+---@param path string
+---@param stop table  see planned.passing
+---@param behind integer?  the change after which a run calls the function again
+function planned.tell_unknown(path, stop, behind)
+  native.internal("plan_remarks").add({ kind = "unchecked", reason = stop.message }, path,
+    "unknown now, because " .. stop.message .. (behind and AGAIN or ""), behind)
 end
 
 local function groups_of(frame)
@@ -147,7 +160,7 @@ function planned.ask(path, words, fn)
   local stop = planned.passing(reached, behind)
   if not stop then raw_error(reached, 0) end
   if behind then
-    planned.tell(path, "unknown now, because " .. stop.message, nil, behind)
+    planned.tell_unknown(path, stop, behind)
   else
     native.plan_unknown(path, stop)
   end

@@ -3,6 +3,7 @@ local native = ...
 
 local frames = native.internal("process/frame")
 local notes = native.internal("plan/notes")
+local plan_remarks = native.internal("plan_remarks")
 local planned = native.internal("engine/plans/planned")
 local points = native.internal("process/points")
 local step_options = native.internal("engine/step_options")
@@ -16,7 +17,7 @@ local function value_of(step, value)
   -- If the procedure needs the value that the site's `run` lacks, the plan must fail as the run would.
   if step.options.has_site_action and not step.options.done and type(value) == "nil" then return nil end
   if step.options.assume ~= nil then
-    planned.remark_stale(step.path, "value assumed: " .. native.describe(step.options.assume))
+    planned.remark_stale("assumed", step.path, "value assumed: " .. native.describe(step.options.assume))
     return step.options.assume
   end
   -- Use type(), because comparing an unknown with nil raises.
@@ -56,7 +57,9 @@ end
 -- Reports that a run waits for the goal after its changes.
 local function tell_of_wait(path, look, changes, seen)
   local so_far = seen == nil and "" or " (so far " .. native.seen_in_plan(seen) .. ")"
-  if not changes then return native.plan_remark(path, "waits for its goal, without a change" .. so_far) end
+  if not changes then
+    return plan_remarks.add({ kind = "unmet" }, path, "waits for its goal, without a change" .. so_far)
+  end
   if native.change_behind(look) or not native.has_read(look) then return end
   native.plan_unknown(path,
     native.new_stop("plan.unknown", "no planned change can make its `done` true" .. so_far))
@@ -69,7 +72,7 @@ local function uncertain(result, behind, only_value)
   local function tell()
     if told then return end
     told = true
-    planned.remark_stale(result.path, "its result is used as before change ", behind)
+    planned.remark_stale("stale value", result.path, "its result is used as before change ", behind)
     native.rely_on(behind)
   end
   return setmetatable({}, {

@@ -128,7 +128,7 @@ local function present_state(access, file)
   end
   local state, failure = state_of(kind, outcome)
   local is_of_pod = failure and failure.code == "k8s.file"
-  if is_of_pod and native.internal("operator/messages").lacks_file(failure) then return ABSENT end
+  if is_of_pod and native.internal("front/message_words").lacks_file(failure.message) then return ABSENT end
   return not failure and state or nil, failure
 end
 

@@ -278,7 +278,8 @@ local function report_missing_parent(target, found)
   local parent, reported = probe.parent(found.path), model.of(target).missing
   if found.top == parent or reported[parent] then return end
   reported[parent] = true
-  native.plan_remark(native.step_path() or "", ("needs the directory %s, which does not exist yet"):format(parent))
+  native.internal("plan_remarks").add({ kind = "directory" }, native.step_path() or "",
+    ("needs the directory %s, which does not exist yet"):format(parent))
 end
 
 --- Notes the state that a planned change leaves.

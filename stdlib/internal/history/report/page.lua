@@ -5,7 +5,7 @@ local command = native.internal("operator/command")
 local Html = native.internal("history/report/html")
 local next_commands = native.internal("operator/next_commands")
 local Run = native.internal("journal/run")
-local stored_messages = native.internal("journal/stored_messages")
+local stored_error = native.internal("journal/stored_error")
 local text = native.internal("front/text")
 
 local MOST_HOSTS, MOST_STEPS = 4, 10
@@ -64,7 +64,7 @@ local function add_advice(page, failure, open)
   for _, name in ipairs { "ops.procedure", family, "ops." .. family } do
     if text.find(native.own_modules(), name) then native.globals.require(name) end
   end
-  local advice = native.advice_for(failure.code, failure.message, stored_messages.own_advice(failure))
+  local advice = native.advice_for(stored_error.restore(failure))
   if advice == "" then return end
   page:add("<p>What to do: ")
   for i, part in ipairs(text.words(advice .. "`", "([^`]*)`")) do

@@ -2,6 +2,7 @@
 local native = ...
 
 local last_output = native.internal("operator/last_output")
+local message_words = native.internal("front/message_words")
 local messages = native.internal("operator/messages")
 local plain_calls = native.internal("front/plain_calls")
 local text = native.internal("front/text")
@@ -143,7 +144,7 @@ local function step_lines(run, step, said, facts)
     local call = facts.is_verbose and change.call or plain_calls(change.call)
     local is_said = change == last and change.error and not change.description and not facts.is_verbose
       and (has(said, call) or has(said, "[" .. change.error.code .. "]")
-        and (messages.is_of_command(change.error.code) or has(said, "; statement: ")))
+        and (messages.is_of_command(change.error.code) or messages.is_of_statement(change.error)))
     if not facts.is_verbose then call = shortened(call) end
     lines[#lines + 1] = not is_said and ("  %s: %s%s"):format(state_of(change), call,
       i <= step.earlier_changes and " (in an earlier attempt)" or "") or nil
@@ -158,7 +159,7 @@ end
 ---@return string[]
 local function further_output(run, step, said)
   local last = run.change[step.changes[#step.changes]]
-  if not last or said:find("\n +std[oe][ur][tr]: ") then return {} end
+  if not last or message_words.has_output(said) then return {} end
   local source = { error = last.error or { detail = last.result }, description = last.description }
   -- A question quotes the command, which may have the words of its output.
   local lines = last_output(source, (said:gsub("`.-`", "")))
@@ -203,7 +204,7 @@ end
 ---@return boolean
 local function is_bug(one, exit_code)
   if one.code ~= "script.error" then return exit_code == 1 and one.code ~= "usage.option" end
-  return messages.is_of_lua(one)
+  return message_words.is_of_lua(one.message)
 end
 
 --- The error without the fan-outs around it, if only one item has failed, or all have the same question.
@@ -260,7 +261,7 @@ local function describe_both(run, facts)
   lines[1] = "opshost: " .. text.join(": ", facts.at, lines[1])
   if step then add_step(lines, run, step, facts, {}) end
   local last, answers = split_question { code = both.code, detail = both.detail, maybe_applied = both.maybe_applied,
-    advice = both.advice, message = messages.without_host_call(native.redact(parts.second)) }
+    advice = both.advice, message = native.redact(parts.second) }
   local of_rollback = error_lines(last)
   if undo then add_step(of_rollback, run, undo, facts, {}) end
   return { lines = text.append(lines, of_rollback), error = last, answers = answers, is_bug = false }
@@ -276,10 +277,12 @@ function failure.describe(run, facts, of_hosts)
   local inner, names = unwrapped(facts.error --[[@as ending.Error]])
   local one, answers = split_question(inner)
   -- The fan-out of one batch knows less than the lines about all hosts.
-  if has_hosts then one.message = messages.without_progress(one) end
+  local progress = has_hosts and messages.internal(one).progress
+  if progress then one.message = one.message:gsub(native.redact(progress):gsub("%p", "%%%0"), "") end
   local lines = head_lines(run, one, facts)
   local where = table.concat(text.map(names, function(name) return not has(lines[1], name) and name end), "/")
-  lines[1] = "opshost: " .. text.join(": ", not messages.has_position(one) and facts.at, where, lines[1] or "")
+  local at = not message_words.has_position(one.message or "") and facts.at
+  lines[1] = "opshost: " .. text.join(": ", at, where, lines[1] or "")
   local is_of_script = not one.is_question and is_bug(failed_items(one) and one.cause or one, facts.exit_code)
   -- The traceback of a fan-out's error has only the line of the fan-out.
   if facts.traceback and facts.traceback ~= ("  %s\n"):format(facts.at)

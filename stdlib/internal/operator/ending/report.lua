@@ -5,6 +5,7 @@ local native = ...
 local command = native.internal("operator/command")
 local failures = native.internal("operator/ending/failure")
 local hosts = native.internal("operator/ending/hosts")
+local message_words = native.internal("front/message_words")
 local messages = native.internal("operator/messages")
 local next_commands = native.internal("operator/next_commands")
 local Run = native.internal("journal/run")
@@ -49,6 +50,8 @@ local ADVICE = {
   ["procedure.tolerated"] = false, ["ssh.host_key_unknown"] = false,
   ["ssh.lost"] = "resume when the host answers again; the resume finds out what has happened there, or asks you",
 }
+
+local EXITS = { ["docker.exit"] = true, ["k8s.exit"] = true, ["local.exit"] = true, ["ssh.exit"] = true }
 
 --- The errors of a host on which no step can work.
 local NO_ACCESS = { ["ssh.lost"] = true, ["ssh.auth"] = true, ["ssh.key"] = true, ["ssh.protocol"] = true,
@@ -190,8 +193,12 @@ local function advice_line(run, failure)
   local advice = ADVICE[one.code]
   if advice == nil then advice = one.advice end
   if not advice or one.code == "gate.not_planned" and run.unfinished then return nil end
-  advice = messages.useful_advice(one, advice, run.rolled_back)
-  return advice and "What to do: " .. advice .. "."
+  -- These are for plain scripts.
+  if EXITS[one.code] and not messages.hints(one).has_service_log then return nil end
+  if one.code == "script.error" and advice == native.advice_for(native.new_error(one.code, "")) then return nil end
+  local is_said = one.message:lower():find(advice:lower(), 1, true)
+  if is_said or run.rolled_back and message_words.advises_resume(advice) then return nil end
+  return "What to do: " .. advice .. "."
 end
 
 --- A bug of the script stops each resume until it is corrected. An answer keeps its meaning in the text, because
@@ -312,7 +319,7 @@ local function add_ending(lines, run, facts, failure, has_hosts)
   if not run.owed[1] and messages.internal(facts.error or {}).needs_new_run then
     return add(named .. " is not finished. End it with: " .. abandon)
   end
-  if not run.owed[1] and messages.advises_abandon(message) then return add(named .. " is not finished.") end
+  if not run.owed[1] and message_words.advises_abandon(message) then return add(named .. " is not finished.") end
   add_commands(lines, run, facts, named .. " is not finished.", commands)
   local skipped = facts.ended_as == "partial" and text.map(run.pending, function(work) return work.host end) or {}
   if skipped[1] then add("If a skipped host is gone for good: " .. abandon) end
@@ -322,7 +329,9 @@ local function add_ending(lines, run, facts, failure, has_hosts)
   if held and held.plan and not facts.rolling_back and (facts.error or {}).code ~= "gate.not_planned" then
     add(("A resume must still match the plan %s; `plan --resume` can save a new one."):format(held.plan.name))
   end
-  local unknown = messages.unresolved_host(message, targets)
+  local unknown = text.map(targets, function(host)
+    return message_words.cannot_resolve(message, host) and native.describe(host)
+  end)[1]
   if unknown then add(("A resume keeps the hosts. If %s is misspelt, abandon the run: %s"):format(unknown, abandon)) end
 end
 

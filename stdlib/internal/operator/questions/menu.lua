@@ -77,7 +77,7 @@ function menu.ask(step, question, shown)
   for _, entry in ipairs(entries) do lines[#lines + 1] = ("  %-10s %s"):format(entry.word, entry.meaning) end
   while true do
     local word = questions.choose_at_terminal(shown .. table.concat(lines, "\n"),
-      text.map(entries, function(entry) return entry.word end))
+      text.map(entries, function(entry) return entry.word end), true)
     local options = text.find(entries, word, "word").options
     if options then
       native.record("decided", { path = step.path, answer = word, by = "terminal" })

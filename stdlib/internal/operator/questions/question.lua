@@ -20,6 +20,7 @@ local fail = frames.fail
 ---@field prompt string
 ---@field read fun(line: string): string?  the value of an answer; nil: it is not valid
 ---@field choices string[]?  nil: any text
+---@field lists_choices boolean?  `text` says which answers are valid
 ---@field default string?
 ---@field assumed string?  the answer in the plan of a resume
 ---@field is_perishable boolean?  a resume asks again if nothing was done since the answer
@@ -69,8 +70,11 @@ function question.with_choices(path, text, choices)
     choices = choices }
 end
 
-function question.choose_at_terminal(text, choices)
-  return ask_until(question.with_choices("what to do", text, choices))
+--- `lists_choices`: the text says which answers are valid.
+function question.choose_at_terminal(text, choices, lists_choices)
+  local asked = question.with_choices("what to do", text, choices)
+  asked.lists_choices = lists_choices
+  return ask_until(asked)
 end
 
 local function yes_or_no(line)

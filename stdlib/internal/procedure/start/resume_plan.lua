@@ -130,7 +130,7 @@ function resume_plan.ask(asked)
   local choices, said = asked.choices or {}, asked.text:match("^(.-)%s*$")
   -- Of the engine's questions, only that about edited inputs takes "yes".
   has_accepted_edits = has_accepted_edits or choices[1] == "yes"
-  if not said:find("Valid answers", 1, true) then
+  if not asked.lists_choices then
     said = said .. "\n" .. native.internal("operator/questions/answers").valid_text(asked)
   end
   local path = current or frames.path(asked.path)
@@ -171,8 +171,9 @@ end
 ---@return { state: string }
 function resume_plan.make(request, about, body)
   if run.fleet then
-    frames.fail("procedure.refused", ("the run %s is a fleet, whose resume cannot be planned; `opshost show %s` lists"
-      .. " the hosts that are left"):format(request.run, request.run))
+    frames.fail("procedure.refused", ("the run %s is a fleet, whose resume cannot be planned; `%s` lists"
+      .. " the hosts that are left"):format(request.run,
+      native.internal("operator/command").plain("show", request.run)))
   end
   about.summary = ("Resume the run %s: %s"):format(request.run, about.summary)
   native.about_run(about)

@@ -5,7 +5,7 @@ local test = t.test
 
 local function draft()
   local plan = { procedure = "p", parameters = {}, entries = {}, questions = {}, steps = {}, is_exact = true }
-  local notes = { steps = {}, changes = {}, events = {}, fan_outs = {}, lua_errors = {} }
+  local notes = { steps = {}, entries = {}, changes = {}, events = {}, fan_outs = {}, lua_errors = {} }
   local forks = {}
   function plan.add(host, text, more)
     local change, number = more or {}, #plan.entries + 1
@@ -53,8 +53,7 @@ end)
 test("a read that fails is listed by whether an earlier change may cure it", function()
   local plan = draft()
   plan.add("a", "run x")
-  plan.entries[2] = { kind = "note",
-    text = "a read fails now: denied; twice\nby b; no earlier change is on its target" }
+  plan.entries[2] = { kind = "failed read", failure = "denied; twice\nby b", may_be_cured = false }
   t.equal(plan.page():match("\n\n(.-)\n\n"),
     "Fails now, and no earlier change is on its target: the run probably fails there\n  denied; twice\n    by b")
 end)
