@@ -51,9 +51,11 @@ t.test("Ark's stop", function(site)
   check(site, "ark", "stop.rec", { "ark.maintenance.stop", target = "ark1", writable_side = "outage" })
 end)
 
--- The names of a library's steps whose source has this pattern, and no option `host`.
-local function without_host(library, pattern)
-  local names, folder = {}, testing.path "../scripts/" .. library
+t.test("Ark's recovery", function(site) check(site, "ark", "recover.rec", { "ark.recover" }) end)
+
+-- The names of the steps below a path of scripts/ whose source has this pattern, and no option `host`.
+local function without_host(below, pattern)
+  local names, folder = {}, testing.path "../scripts/" .. below
   for path in machine.read({ "find", folder, "-name", "*.lua" }).stdout:gmatch "[^\n]+" do
     for method, call in machine.read_file(path):gmatch "ctx:(%l+)(%b())" do
       local is_step = method == "step" or method == "wait" or method == "manual"
@@ -65,6 +67,12 @@ end
 
 -- The recordings lack most procedures.
 t.test("each step of HotDB names its host", function() t.equal(without_host("hotdb", "{"), {}) end)
+
+t.test("each step of Ark that may be on the partner of a database names its host", function()
+  t.equal(without_host("shared/replication", "{"), {})
+  t.equal(without_host("ark/steps/control_database.lua", "{"), {})
+  t.equal(without_host("ark/steps/replication.lua", "{"), {})
+end)
 
 t.test("each step of Tianqing that changes a machine names it, because the default is the cluster", function()
   t.equal(without_host("tianqing", ":run%("), {})

@@ -142,7 +142,7 @@ local function force_switch(ctx, world, pair, before)
       .. "console of DBPaaS, under database instances, AliSQL, choose more, switch, method forced, so that %s writes. "
       .. "What %s had not replicated yet remains only there."):format(named(pair.own), now.seen,
       #now.log > 0 and ":\n  " .. table.concat(now.log, "\n  ") or "", named(to), named(from)),
-    answer = "switched",
+    host = to.host or false, answer = "switched",
     hook = "ark.business_database.switch",
     args = { instance = pair.own.pair, from = from, to = to },
     done = function()
@@ -160,7 +160,8 @@ local function await_writer(ctx, world, pair)
       ctx:wait("a side of " .. named(pair.own) .. " is writable", function()
         local now = look_at_both(world, pair)
         return now.own == "RW" or now.other == "RW", now.seen
-      end, { title = named(pair.own) .. " has a primary", timeout = settings.times.switch, recheck = false })
+      end, { title = named(pair.own) .. " has a primary", timeout = settings.times.switch, recheck = false,
+        host = false })
     end)
   end, { "procedure.goal" })
   return not late

@@ -84,7 +84,7 @@ local function restore_domains(ctx, world, were_lost)
     local complete = not read.missing and #read.behind == 0
     return complete, complete and read.count .. " domains" or read.missing and "no node knows " .. read.missing
       or read.behind[1].node.name .. " does not know " .. read.behind[1].domain
-  end, { timeout = site.times.start, recheck = false })
+  end, { host = false, timeout = site.times.start, recheck = false })
 end
 
 return component.define {

@@ -40,6 +40,7 @@ end
 function M.keep_read_only(ctx, world, of)
   local name = of.side.container
   ctx:step("keep " .. name .. " read-only", {
+    host = world.machine.name, subject = name,
     title = "set read_only in " .. name .. ", if it is writable",
     trust_done = true,
     done = function()
@@ -102,10 +103,12 @@ function M.await_relay_log(ctx, world, of, starts_applier)
     return applied, seen
   end
   if not starts_applier then
-    ctx:wait(name .. " has applied its relay log", is_applied, { timeout = site.times.database_start, recheck = false })
+    ctx:wait(name .. " has applied its relay log", is_applied,
+      { host = of.side.host, timeout = site.times.database_start, recheck = false })
     return
   end
   ctx:step(name .. " has applied its relay log", {
+    host = world.machine.name, subject = name,
     title = ("apply the relay log of %s, and start its applier if that is stopped"):format(name),
     trust_done = true,
     done = is_applied,
@@ -132,7 +135,8 @@ function M.await_level(ctx, world, of)
   local result = ctx:wait("both sides of " .. of.pair.name .. " are level", function()
     local problem = control_databases.apart(world, of, control_databases.look(world.swarm, of.other))
     return problem == nil, problem or "both apply all that they receive"
-  end, { title = "primary and replica of " .. of.pair.name .. " are in sync", timeout = site.times.database_start })
+  end, { title = "primary and replica of " .. of.pair.name .. " are in sync", timeout = site.times.database_start,
+    host = of.side.host })
   return result.seen ~= nil
 end
 

@@ -209,7 +209,7 @@ local function release_stand_in(ctx, world, node)
   ctx:manual("release the stand-in", {
     text = ("In the DRDS-Manager take the stand-in %s out of the instance again: %s. Then release it: %s."):format(
       node.stand_in, menus.scale_down(node.stand_in), menus.release(node.stand_in)),
-    answer = "released",
+    host = false, answer = "released",
     hook = "ark.drds.release_stand_in",
     args = M.arguments(world, node, { stand_in = node.stand_in }),
     done = function() return is_gone(world, node.stand_in) end,

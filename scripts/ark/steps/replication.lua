@@ -22,7 +22,7 @@ local function unequal(ctx, server, partner, name)
   ctx:manual("compare the table", {
     text = ("%s could not be verified as equal on %s and %s: it differs, is being written to, or is too large. Compare "
       .. "its rows yourself."):format(name, server.name, partner.name),
-    answer = "noted", recheck = false,
+    host = server.host, answer = "noted", recheck = false,
     hook = "ark.support.compare_table",
     args = { table = name, server = server.name, partner = partner.name },
   })
@@ -33,7 +33,7 @@ local function escalate(ctx, server, state, why)
     text = ("%s does not replicate, and %s: error %s, %s. Call database support; the run's journal has the "
       .. "state of its replication."):format(server.name, why or "the guide has no repair for that",
       state.errno or "unknown", state.error or "no text"),
-    answer = "repaired",
+    host = server.host, answer = "repaired",
     hook = "ark.support.repair_replication",
     args = { server = server.name, state = state },
     done = function()

@@ -89,7 +89,8 @@ function M.await(ctx, world, container, look)
         world.machine.name), why_ended(world, container))
     end
     return state.is == "well", state.seen
-  end, { title = container.name .. " is healthy", timeout = site.times.start, recheck = false })
+  end, { title = container.name .. " is healthy", timeout = site.times.start, recheck = false,
+    host = world.machine.name })
 end
 
 --- Unpauses a container, if it is paused.

@@ -13,7 +13,7 @@ local function look_at_butler(ctx, world)
   if world.is_planned and site_hooks.find("ark.butler.green") then return end
   ctx:manual("Butler", {
     text = "In Butler's console check every product: all rows are green, and the alarm has cleared.",
-    answer = "green",
+    host = false, answer = "green",
     hook = "ark.butler.green",
     args = { host = world.target and world.target.host },
   })

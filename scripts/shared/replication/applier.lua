@@ -71,7 +71,7 @@ function M.apply_on_one_thread(ctx, policy, server)
     -- Threads that stopped have left out changes between others. Fewer threads would not know which.
     if before.workers.name ~= MARIADB_WORKERS then
       ctx:step("close the gaps in " .. server.name, {
-        title = "close the gaps of parallel replication in " .. server.name,
+        host = server.host, title = "close the gaps of parallel replication in " .. server.name,
         run = function()
           server.stop()
           server.close_gaps()
@@ -86,7 +86,7 @@ function M.apply_on_one_thread(ctx, policy, server)
     end
     local is_started = false
     return ctx:step("apply on one thread in " .. server.name, {
-      title = "replicate on one thread in " .. server.name,
+      host = server.host, title = "replicate on one thread in " .. server.name,
       trust_done = true,
       done = function()
         local replication = server.look().replication or {}
@@ -125,6 +125,7 @@ function M.replace_row(ctx, policy, server, refused, mode)
   return with_settings(ctx, server, function(before)
     local is_started = false
     return ctx:step(("apply the event at %s:%d in %s"):format(refused.log, refused.position, server.name), {
+      host = server.host,
       title = ("apply %s:%d in %s as IDEMPOTENT"):format(refused.log, refused.position, server.name),
       irreversible = "the conflicting rows in " .. server.name .. " are overwritten", needs_no_undo = true,
       trust_done = true,

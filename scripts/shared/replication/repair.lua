@@ -12,6 +12,7 @@ local M = {}
 
 ---@class shared.ReplicaServer  What changes something may be called twice
 ---@field name string
+---@field host string|false|nil  for step hooks
 ---@field look fun(): table  {server_runs, error, role, replication}; `role`: "RW" or "RO"; `replication`: see state.of
 ---@field query fun(sql: string, timeout: any?): any  rows; each has `columns`
 ---@field start fun()  both threads
@@ -61,7 +62,7 @@ end
 local function start(ctx, policy, server, partner)
   local is_started, alone = false, partner == nil
   ctx:step("replicate in " .. server.name, {
-    title = "start replication in " .. server.name .. ", if it is stopped",
+    host = server.host, title = "start replication in " .. server.name .. ", if it is stopped",
     trust_done = true,
     done = function()
       local side = server.look()
@@ -98,7 +99,8 @@ local function catch_up(ctx, policy, server, partner)
       goal = goal or partner.query(partner.log_status or "SHOW MASTER STATUS")[1] or {}
       return replication.lag == 0 and (not goal.File or has_applied(replication, goal.File, tonumber(goal.Position))),
         (replication.lag or "unknown") .. " s behind"
-    end, { title = server.name .. " is in sync", timeout = policy.times.catch_up, recheck = false })
+    end, { title = server.name .. " is in sync", timeout = policy.times.catch_up, recheck = false,
+      host = server.host })
   end, { "procedure.goal" })
   if late then ctx:log(("%s replicates, and is still behind: %s"):format(server.name, late.message)) end
 end

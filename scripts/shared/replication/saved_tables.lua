@@ -150,7 +150,7 @@ function M.save(ctx, server, tables, schema)
   for _, one in ipairs(tables) do
     local unfinished = quoted(one.copy .. "_new")
     ctx:step(("save %s in %s"):format(one.table, server.name), {
-      title = ("copy %s to %s in %s"):format(one.table, one.copy, server.name),
+      host = server.host, title = ("copy %s to %s in %s"):format(one.table, one.copy, server.name),
       trust_done = true,
       done = function() return size_of(server, one.copy) ~= nil, one.copy end,
       run = function()

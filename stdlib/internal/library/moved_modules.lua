@@ -15,17 +15,12 @@ local moved_modules = {}
 local WAS_FLAT = { ark = true, hotdb = true, tianqing = true }
 local OF_ARK_MAINTENANCE = { "broker_steps", "container_steps", "database_steps", "docker_steps", "drds_ports",
   "drds_steps", "guards", "network_steps", "site_access", "snapshot" }
-local RENAMED = {
-  ["ark.lib.recovery.pair"] = "ark.steps.database_pair",
-  ["ark.lib.recovery.replication"] = "ark.steps.replication",
-  ["ark.lib.recovery.verdict"] = "ark.steps.verdict",
-}
 --- Two modules have the words of each of these names.
 local AMBIGUOUS = { ["mysql_ha.internal.drift"] = "decision.drift", ["mysql_ha.internal.probe"] = "evidence.probe",
   ["mysql_ha.internal.timeouts"] = "checks.timeouts" }
 
---- Modules whose code has gone into several files, each with one of these that all of its procedures load.
-local DIVIDED = {
+--- Modules that were renamed or divided, each with a successor that all of its procedures load.
+local SUCCESSORS = {
   ["ark.internal.relay_log"] = "ark.steps.control_database",
   ["ark.lib.broker_steps"] = "ark.lib.name_servers",
   ["ark.lib.database_steps"] = "ark.lib.control_databases",
@@ -35,12 +30,16 @@ local DIVIDED = {
   ["ark.lib.patience"] = "shared.patience",
   ["ark.lib.recovery.broker_store"] = "ark.recovery.broker",
   ["ark.lib.recovery.connections"] = "ark.lib.recovery.address_faults",
+  ["ark.lib.recovery.pair"] = "ark.steps.database_pair",
   ["ark.lib.recovery.rebuild"] = "ark.lib.recovery.lost_data",
   ["ark.lib.recovery.remake"] = "ark.steps.recreate",
   ["ark.lib.recovery.replacement"] = "ark.steps.recreate",
+  ["ark.lib.recovery.replication"] = "ark.steps.replication",
   ["ark.lib.recovery.revival"] = "ark.steps.revival",
   ["ark.lib.recovery.rounds"] = "ark.steps.rounds",
+  ["ark.lib.recovery.verdict"] = "ark.steps.verdict",
   ["ark.lib.site_hooks"] = "shared.site_hooks",
+  ["hotdb.internal.sql_comments"] = "hotdb.lib.sql_text",
   ["hotdb.lib.balancer"] = "hotdb.steps.balancer",
   ["hotdb.lib.config_steps"] = "hotdb.steps.config_db",
   ["hotdb.lib.folder_swap"] = "hotdb.steps.folder",
@@ -99,7 +98,6 @@ function moved_modules.present_name(name)
   if not is_built_in or built_in[name] or private.is_exported_copy(name) then return nil end
   local lib, former = library .. ".lib.", AMBIGUOUS[name] or rest:match("^internal%.(.+)")
   local present = former and lib .. former or name_in_lib(name)
-  if RENAMED[name] or RENAMED[present] then return RENAMED[name] or RENAMED[present] end
   if built_in[present] and (former or WAS_FLAT[library]) then return present end
   for _, module in ipairs(former and text.keys(built_in) or {}) do
     if text.starts(module, lib) and has_words_of(former, module:sub(#lib + 1)) then return module end
@@ -127,9 +125,9 @@ function moved_modules.copies(folders)
   for _, directory in ipairs(moved_modules.directories(folders)) do
     for _, script in ipairs(native.script_listings { directory.path }) do
       local name = directory.library .. "." .. script.name
-      local divided = DIVIDED[name] or WAS_FLAT[directory.library] and DIVIDED[name_in_lib(name)]
-      local module = script.folder ~= "" and (divided or moved_modules.present_name(name))
-      local advice = module and (module == divided and "Make your changes again in the procedure's file or in %s.lua, "
+      local successor = SUCCESSORS[name] or WAS_FLAT[directory.library] and SUCCESSORS[name_in_lib(name)]
+      local module = script.folder ~= "" and (successor or moved_modules.present_name(name))
+      local advice = module and (successor and "Make your changes again in the procedure's file or in %s.lua, "
         .. "and delete the copy" or "Move the file to %s.lua in its script folder, or delete it")
       copies[#copies + 1] = module and advice and { module = module,
         message = ("%s replaces the built-in module %s, which has moved, so the library would run without your"

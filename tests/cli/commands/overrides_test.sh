@@ -72,7 +72,6 @@ while read -r file module; do
 done <<'END'
 ark/guards.lua ark.lib.guards
 ark/maintenance/snapshot.lua ark.lib.snapshot
-ark/lib/recovery/pair.lua ark.steps.database_pair
 everyday/internal/compose_tag.lua everyday.lib.compose.tag
 shared/internal/sync.lua shared.lib.sync
 END
@@ -89,6 +88,8 @@ while read -r file procedure; do
   holds "it is named" warned "own/$file replaces the built-in module"
   rm -r own
 done <<'END'
+ark/lib/recovery/pair.lua ark.recovery.control_database
+hotdb/internal/sql_comments.lua hotdb.upgrade.node
 ark/lib/recovery/broker_store.lua ark.recovery.broker
 ark/lib/recovery/revival.lua ark.recover
 ark/recovery/remake.lua ark.recovery.csb

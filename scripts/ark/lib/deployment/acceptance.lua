@@ -41,7 +41,7 @@ function M.await(ctx, world)
     local problems, failure = ops.try(function() return look(engines.open(machines)) end, { "docker.*", "zk.*" })
     if failure then return false, failure.message end
     return #problems == 0, #problems == 0 and #machines .. " hosts" or table.concat(problems, "; ")
-  end, { title = "the site is healthy", timeout = settings.times.acceptance, every = "5s" })
+  end, { host = false, title = "the site is healthy", timeout = settings.times.acceptance, every = "5s" })
 end
 
 return M

@@ -85,7 +85,7 @@ local function await_swarm(ctx, world)
       if not healthy[host.address] then return false, host.name .. " is not healthy there" end
     end
     return true, endpoint
-  end, { timeout = settings.times.swarm })
+  end, { host = false, timeout = settings.times.swarm })
 end
 
 --- Whether the base runs on a host, and what it lacks.

@@ -65,7 +65,7 @@ function M.initialise(ctx, database, schemas)
     text = ("Load the SQL files of the package into the customer's database (%s), so that these databases have their "
       .. "tables: %s."):format(name_of(database), table.concat(schemas, ", ")),
     done = function() return has_tables(database, schemas) end,
-    hook = "ark.metadb.initialise",
+    host = false, hook = "ark.metadb.initialise",
     args = { address = database.address, port = database.port, user = database.user, schemas = schemas },
     timeout = settings.times.schemas,
   })

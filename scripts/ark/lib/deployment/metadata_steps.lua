@@ -91,7 +91,7 @@ end
 
 local function join(ctx, world, pair)
   ctx:step("join", {
-    trust_done = true,
+    host = false, trust_done = true,
     done = function()
       for _, side in ipairs(look(world, pair)) do
         if not side.replication then return false, side.container .. " has no replication source" end
@@ -133,7 +133,7 @@ local function await_well(ctx, world, pair)
     local judged = pairs_of_databases.judge(pair.name, look(world, pair))
     return judged.healthy, judged.healthy and "both servers replicate"
       or table.concat(judged.problems, "; ") .. "; ark.recover repairs it"
-  end, { title = pair.name .. " is healthy", timeout = site.times.database_level })
+  end, { host = false, title = pair.name .. " is healthy", timeout = site.times.database_level })
 end
 
 -- Whether the data of a side is that of a pair in use. Only a running server tells: the container may have been

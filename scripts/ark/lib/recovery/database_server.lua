@@ -1,6 +1,6 @@
 -- A database server whose replication is to be repaired. Control databases are asked with the client in their
 -- container, business databases through a connection. Both have the same functions:
---   name             for messages
+--   name, host       for messages; for step hooks
 --   side             its identity: {container, host, addresses, port}
 --   look()           its state, as ark.lib.survey has it: {server_runs, role, replication, error}
 --   query(sql, timeout)  rows as tables of texts; each has `columns`, the names in order
@@ -25,7 +25,7 @@ M.UNLOGGED = "SET SESSION sql_log_bin = 0"
 function M.in_container(world, side)
   local function run(statement) control_databases.run_sql(world, side.container, statement) end
   return {
-    name = side.container,
+    name = side.container, host = side.host,
     side = side,
     look = function() return control_databases.look(world.swarm, side) end,
     query = function(sql, timeout)

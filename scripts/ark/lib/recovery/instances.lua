@@ -171,7 +171,7 @@ function M.server(world, instance)
   local db = connect(world, instance)
   local function run(statement) db:execute(statement, nil, { repeatable = true }) end
   return {
-    name = M.name(instance),
+    name = M.name(instance), host = instance.host,
     side = identity(world, instance),
     look = function() return look(db, identity(world, instance)) end,
     query = function(sql, timeout) return db:query(sql, nil, { timeout = timeout }) end,
