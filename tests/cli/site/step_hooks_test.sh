@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # `before`, `after` and `replace` of site.lua are planned, resumed and rolled back like other steps.
+# shellcheck disable=SC2016  # the variables are for the shell of a step
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/cli/site/helpers.sh"

@@ -90,9 +90,9 @@ function M.choose_units(ctx, world, level)
       end
       chosen[machine.name] = {}
       for _, unit in ipairs(all[i].units) do
-        local name = ("%s on %s"):format(unit, machine.name)
-        local answer = ops.list.contains(all[i].disabled, unit) and ctx:choose(name, {
-          text = name .. " is disabled and does not run. Does the site need it?",
+        local is_disabled = ops.list.contains(all[i].disabled, unit)
+        local answer = is_disabled and ctx:choose(("%s on %s"):format(unit, machine.name), {
+          text = ("%s on %s is disabled and does not run. Does the site need it?"):format(unit, machine.name),
           choices = { "start it", "leave it" }, assume = "start it",
         })
         if answer ~= "leave it" then table.insert(chosen[machine.name], unit) end
