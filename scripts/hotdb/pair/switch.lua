@@ -2,7 +2,6 @@
 -- rebuilds the pair with the roles swapped.
 local environment = require "hotdb.lib.program.environment"
 local health = require "hotdb.lib.checks.health"
-local node_upgrade = require "hotdb.lib.node_upgrade"
 local pair_checks = require "hotdb.lib.checks.pair"
 local pair_steps = require "hotdb.steps.pair"
 local precondition = require "hotdb.lib.precondition"
@@ -28,8 +27,10 @@ local function run(ctx, p)
     ctx:confirm("begin", { text = ("The compute node on %s stops, and %s takes over. %s Begin?"):format(primary.name,
       backup.name, pair_checks.effects(sessions) .. (check and " " .. check or "")) })
   end
-  switch_steps.switch(ctx, world.pair, primary, node_upgrade.goal_before(world, primary, probes.SERVING), world.ports,
-    "remove the cause and resume", confirm)
+  switch_steps.switch(ctx, world.pair, primary, {
+    ports = before.ports, version = before.version, log_sizes = before.log_sizes, user = before.user,
+    open = probes.SERVING.open, closed = probes.SERVING.closed,
+  }, world.ports, "remove the cause and resume", confirm)
   ctx:group("rebuild", function()
     pair_steps.rebuild(ctx, world.pair, backup,
       { ports = world.ports, log_sizes = before.log_sizes, user = before.user })
