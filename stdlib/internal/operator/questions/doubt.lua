@@ -17,7 +17,7 @@ local doubt = {
 
 ---@class procedure.Asked : procedure.OpenQuestion
 ---@field text string?  default: its state, and what the step has sent
----@field remarks (fun(): string)?  lines that follow it. They may need a read, so only a question that is shown has them
+---@field remarks (fun(): string)?  lines that follow it. They may need a read, so only a shown question has them
 ---@field failure any  of the attempt that has just lost a reply
 ---@field frame table?  of a question that belongs to no step: that of its host
 ---@field hints history.Hints?  about its text
