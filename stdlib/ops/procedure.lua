@@ -641,7 +641,7 @@ method { "offer_rollback_if",
   waits = true,
   doc = "From here on, offer a rollback after a failure only if the function returns true then. After a kill, none is"
     .. " offered. For undos that refuse in some states; `resume --rollback` still calls them",
-  run = function(fn) native.internal("engine/rollback_offer").add(fn) end }
+  run = function(fn) native.internal("operator/rollback_offer").add(fn) end }
 method { "allow_beside",
   params = { { "procedures", "string[]", "their names" } },
   doc = "From here on, let these procedures use the run's hosts without --if-locked, also while the run waits at a"

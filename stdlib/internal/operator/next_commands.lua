@@ -88,7 +88,7 @@ local function with_last_answer(run)
   end)
 end
 
---- True if the procedure has said that its undos may refuse now (engine/rollback_offer.lua).
+--- True if the procedure has said that its undos may refuse now (operator/rollback_offer.lua).
 ---@param run history.Run
 ---@return boolean
 function next_commands.withholds_rollback(run)

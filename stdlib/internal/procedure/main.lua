@@ -174,7 +174,7 @@ local function after(definition, p, ok, value)
   if run.aborted then ok, value = false, run.aborted.failure end
   if not ok then hook_errors.warn(value) end
   if run.shard and awaits_decision() then notes.shard_decision():append { note = true } end
-  if not ok then native.internal("engine/rollback_offer").update() end
+  if not ok then native.internal("operator/rollback_offer").update() end
   if not ok and wants_rollback(value) then
     local undone, second = raw_pcall(roll_back, definition, p)
     if not undone then raise_both(value, second) end

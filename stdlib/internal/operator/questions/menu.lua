@@ -30,7 +30,7 @@ end
 
 ---@return history.Run
 local function read_history()
-  native.internal("engine/rollback_offer").update()
+  native.internal("operator/rollback_offer").update()
   -- The history is read from the file, which this record brings up to date.
   notes.menu():record(nil, true)
   return native.internal("journal/run").read(native.run_folder())
