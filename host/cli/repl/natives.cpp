@@ -1,10 +1,12 @@
 #include "host/cli/repl/natives.hpp"
 
 #include <poll.h>
+#include <signal.h>
 #include <sys/mman.h>
 #include <termios.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <filesystem>
 #include <utility>
 
@@ -118,6 +120,22 @@ void announce_interrupts() {
   if (runtime_of_prompt() != nullptr) runtime_of_prompt()->watchdog().set_at_prompt(false);
 }
 
+void explain_suspend_key(int) {
+  constexpr std::string_view kLine = "\n(Ctrl-Z cannot suspend a command on a host; Ctrl-C stops it)\n";
+  const int errno_before = errno;
+  [[maybe_unused]] const auto written = ::write(STDERR_FILENO, kLine.data(), kLine.size());
+  errno = errno_before;
+}
+
+/// Ctrl-Z would suspend only opshost, and the commands on the hosts would continue unseen. The calls must alternate.
+void ignore_suspend_key(bool ignores) {
+  static struct sigaction usual{};
+  struct sigaction explaining{};
+  explaining.sa_handler = explain_suspend_key;
+  explaining.sa_flags = SA_RESTART;
+  sigaction(SIGTSTP, ignores ? &explaining : &usual, ignores ? &usual : nullptr);
+}
+
 void discard_typed_ahead() { tcflush(STDIN_FILENO, TCIFLUSH); }
 void add_to_record(const std::string& text) { transcribe(text); }
 
@@ -146,6 +164,7 @@ void declare_prompt_natives(lua::Module& natives) {
   natives.observe("run_at_terminal", run_at_terminal, {{"argv"}, {"input"}},
                   "Run a program at this terminal; returns its exit code", lua::Timeout{kUnlimited});
   natives.observe("announce_interrupts", announce_interrupts, {}, "From now on, Ctrl-C in this line has its message");
+  natives.observe("ignore_suspend_key", ignore_suspend_key, {{"ignores"}}, "Let Ctrl-Z only print an explanation");
   natives.observe("discard_typed_ahead", discard_typed_ahead, {}, "Drop the keys that wait on stdin");
   natives.observe("add_to_record", add_to_record, {{"text"}}, "Record it as output of the current line");
   natives.observe("refuse_all_changes", refuse_all_changes, {{"refuses"}}, "Set --observe-only; returns the old value");

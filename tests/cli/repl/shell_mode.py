@@ -1,6 +1,7 @@
 """See shell_mode_test.sh."""
 import os
 import re
+import signal
 import subprocess
 import unittest
 from pathlib import Path
@@ -116,6 +117,15 @@ class ShellMode(unittest.TestCase):
         self.assertFalse(Path("/proc", re.search(r"pid (\d+)", shown)[1]).exists())
         self.prompt.enter(":save stopped.lua")
         self.assertIn("--   sh:a,b> echo pid $$; exec sleep 600\nerror(", Path("stopped.lua").read_text())
+
+    def test_ctrl_z_does_not_suspend_a_line(self):
+        self.start()
+        self.prompt.enter(":sh a,b")
+        self.prompt.press("echo begun; exec sleep 600\r", until=r"(?s)(\n[ab]: begun.*){2}\n")
+        self.prompt.press("\x1a", until="Ctrl-Z cannot suspend a command on a host; Ctrl-C stops it")
+        self.assertRegex(self.prompt.press("\x03"), r"sh:a,b> $")
+        caught = re.search(r"SigCgt:\s+(\w+)", Path(f"/proc/{self.prompt.pid}/status").read_text())[1]
+        self.assertFalse(int(caught, 16) & 1 << signal.SIGTSTP - 1, "Ctrl-Z works again at the prompt")
 
     def test_loops_and_documents_take_several_lines(self):
         self.start()

@@ -19,6 +19,11 @@ find /var/log/app* -name '*.gz' -mtime +7
 iptables -S; nft list ruleset; ip route; ip -br a; ip route get 10.0.0.1
 ss -ltnp sport = :80; dmesg -T; sysctl fs.file-nr; date -u +%s; hostname -f; top -b -n 1; kill -0 7
 curl -sSik -m 30 --noproxy '*' -HHost:shop -o /dev/null -w '%{http_code}' http://127.0.0.1/
+sed 's/a/b/;s/[a-z][.]/d/' app.log; date -Iseconds; date -I -d yesterday; sudo LC_ALL=C ls
+systemctl show -p MainPID --value nginx; systemctl status -n50 'php*'; systemctl list-units --state failed
+docker logs -f --tail=20 web; podman ps -a --filter name=web; docker inspect -f '{{.State}}' web
+echo | openssl s_client -connect 127.0.0.1:443 2>/dev/null | openssl x509 -noout -dates
+cat a || openssl s_client -connect 127.0.0.1:443 </dev/null
 [ -d /srv ] && timeout 5 less app.log
 ]]
 
@@ -119,6 +124,25 @@ echo 'delete from t' | psql
 mysql -e "select 1 into outfile 'a'"
 redis-cli config set maxmemory 1g
 printf -v a b
+ls &>/dev/null rm a
+echo 'rm a' | sudo -i a=1
+date -Id 01011200
+sed 's/[[.].]/]/g;s/w /p/p' a
+awk 'BEGIN { extension("./a.so", "f") }'
+systemctl status --image=a.raw
+systemctl status --ima a.raw
+systemctl show -lH other
+timedatectl status --host=other
+podman ps --cpu-profile=a
+podman image ls --runtime /tmp/a
+echo rand -out a 8 | openssl
+echo FLUSHALL | openssl s_client -connect 127.0.0.1:6380
+echo FLUSHALL |\n sudo timeout 5 openssl s_client -connect 127.0.0.1:6380
+openssl s_client -connect 127.0.0.1:6380 <commands
+mysql -e "select 1 /*!50000into outfile 'a' */"
+psql -c 'select 1into t'
+psql -c 'select pg_terminate_backend -- in\n(7)'
+psql -c 'select drop$count(7)'
 ]]
 
 require "support.with_natives"(function(native, case)

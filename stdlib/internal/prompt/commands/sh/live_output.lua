@@ -120,6 +120,7 @@ end
 ---@return prompt.Result[]
 function LiveOutput:show(fn)
   local ended, results = native.latch(), {}
+  native.ignore_suspend_key(true)
   local ok, failure = native.pcall(native.globals.require("ops").group, function(group)
     group:spawn(function()
       native.wait_latch(self.first_news, "the first output of the command")
@@ -131,6 +132,7 @@ function LiveOutput:show(fn)
     native.open_latch(ended)
     native.open_latch(self.first_news)
   end)
+  native.ignore_suspend_key(false)
   local is_stopped = not ok and native.is_stop(failure)
   native.internal("process/frame").shielded(is_stopped and self.may_stream and self.begin_streaming or self.flush, self)
   if not ok then error(failure, 0) end

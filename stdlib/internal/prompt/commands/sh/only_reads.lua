@@ -8,15 +8,20 @@ local text = native.internal("front/text")
 --- Variables that change only how programs print. Any name in lower case also passes: programs do not read those.
 local HARMLESS_VARIABLES = text.words("LANG LC_ALL LC_COLLATE LC_TIME TZ COLUMNS")
 local SYSTEM_FOLDERS = text.words("/bin/ /sbin/ /usr/bin/ /usr/sbin/")
---- Each pattern ends with the position after the redirection.
-local HARMLESS_REDIRECTIONS = { "^%d?>&%d%f[%s;&|%z]()", "^[%d&]?>>?[ \t]*/dev/null%f[%s;&|%z]()",
-  "^<[ \t]*[%w_./~-]+%f[%s;&|%z]()" }
+--- Each pattern ends with the position after the redirection. For dash, a word after &>/dev/null is a new command.
+local HARMLESS_REDIRECTIONS = { "^%d?>&%d%f[%s;&|%z]()", "^%d?>>?[ \t]*/dev/null%f[%s;&|%z]()",
+  "^&>>?[ \t]*/dev/null[ \t]*%f[\n;&|%z]()", "^<[ \t]*/dev/null%f[%s;&|%z]()" }
+local INPUT_FILE = "^<[ \t]*[%w_./~-]+%f[%s;&|%z]()"
 
 ---@class prompt.Word
 ---@field text string  without its quotes
 ---@field is_pattern boolean?  it has a wildcard or braces, so it may become several words
 ---@field may_be_option boolean?  the shell may expand it to an option
 ---@field is_assignment boolean?
+
+---@class prompt.Command
+---@field [integer] prompt.Word
+---@field has_input boolean?  its stdin is a file, or a pipe from something else than a bare `echo`
 
 --- The position after the `$` and its name. Other forms, such as ${name@P}, can run commands.
 ---@param line string
@@ -67,7 +72,7 @@ local function add_part(line, at, word)
 end
 
 ---@param line string
----@return prompt.Word[][]?  nil: the line has other syntax than words, pipes, lists and harmless redirections
+---@return prompt.Command[]?  nil: the line has other syntax than words, pipes, lists and harmless redirections
 local function commands_of(line)
   local commands = { {} }
   ---@type integer?
@@ -76,14 +81,21 @@ local function commands_of(line)
     local after_blank = line:match("^[ \t]+()", at) or line:match("^\\\n()", at) or line:match("^#[^\n]*()", at)
       or text.first(HARMLESS_REDIRECTIONS, function(pattern) return line:match(pattern, at) end)
     local after_operator = line:match("^&&()", at) or line:match("^|[|&]?()", at) or line:match("^[;\n]()", at)
+    local command = commands[#commands]
     if after_blank then
       at = after_blank
+    elseif line:find(INPUT_FILE, at) then
+      command.has_input, at = true, line:match(INPUT_FILE, at)
     elseif after_operator then
-      commands[#commands + 1], at = {}, after_operator
+      local is_bare_echo = #command == 1 and command[1].text == "echo"
+      local is_pipe = line:find("^|", at) and not line:find("^||", at)
+      -- A pipe may continue after a line break.
+      local has_input = is_pipe and not is_bare_echo or not command[1] and command.has_input
+      commands[#commands + 1], at = { has_input = has_input }, after_operator
     else
       local word = { text = "", is_assignment = line:find("^[%a_][%w_]*=", at) ~= nil }
       repeat at = add_part(line, at, word) until not at or at > #line or line:find("^[ \t\n;&|<>]", at)
-      table.insert(commands[#commands], word)
+      table.insert(command, word)
     end
   end
   return at and commands
@@ -112,6 +124,7 @@ local function option_in(word, reader)
     name = word:sub(i, i)
     local at = name:find("%w") and (reader.short or ""):find(name, 1, true)
     if not at then return nil, nil end
+    if reader.short:sub(at + 1, at + 2) == "::" then return name, word:sub(i + 1) end
     if reader.short:sub(at + 1, at + 1) == ":" then return name, i == #word or word:sub(i + 1) end
   end
   return name, nil
@@ -121,8 +134,9 @@ local command_reads
 
 ---@param reader prompt.Reader
 ---@param words prompt.Word[]  its arguments
+---@param has_input boolean?
 ---@return boolean
-local function arguments_read(reader, words)
+local function arguments_read(reader, words, has_input)
   if reader.takes_anything then return true end
   local operands, values, position, has_options = {}, {}, 1, not reader.has_own_syntax
   while words[position] do
@@ -143,27 +157,31 @@ local function arguments_read(reader, words)
       values[name] = text.append(values[name] or {}, { value })
     elseif reader.subcommands then
       local subcommand = reader.subcommands[word.text]
-      return subcommand ~= nil and arguments_read(subcommand, { unpack(words, position + 1) })
+      return subcommand ~= nil and arguments_read(subcommand, { unpack(words, position + 1) }, has_input)
     elseif reader.runs_after == #operands then
-      return command_reads({ unpack(words, position) })
+      -- With assignments but no program, `sudo -i` starts a shell that reads stdin.
+      local command = { unpack(words, position) }
+      return text.any(command, function(one) return not one.is_assignment end) and command_reads(command, has_input)
     else
       table.insert(operands, word.text)
     end
     position = position + 1
   end
-  return not reader.runs_after and (not reader.accepts or reader.accepts(operands, values) and true or false)
+  if reader.runs_after or reader.sends_input and has_input then return false end
+  return not reader.accepts or reader.accepts(operands, values) and true or false
 end
 
 ---@param words prompt.Word[]
+---@param has_input boolean?
 ---@return boolean
-function command_reads(words)
+function command_reads(words, has_input)
   local first = words[1] and words[1].text == "export" and 2 or 1
   while words[first] and is_harmless_assignment(words[first]) do first = first + 1 end
   if not words[first] then return true end
   if words[first].is_pattern or words[1].text == "export" then return false end
   local folder, program = words[first].text:match("^(.-)([^/]*)$")
   local reader = (folder == "" or text.find(SYSTEM_FOLDERS, folder)) and readers[program]
-  return reader and arguments_read(reader, { unpack(words, first + 1) }) or false
+  return reader and arguments_read(reader, { unpack(words, first + 1) }, has_input) or false
 end
 
 --- It prevents mistakes, and is no security boundary: a host may have another program under a listed name.
@@ -171,5 +189,6 @@ end
 ---@return boolean
 return function(line)
   local commands = commands_of(line)
-  return commands ~= nil and not text.any(commands, function(words) return not command_reads(words) end)
+  return commands ~= nil
+    and not text.any(commands, function(command) return not command_reads(command, command.has_input) end)
 end

@@ -8,10 +8,11 @@ local text = native.internal("front/text")
 
 ---@class prompt.Reader
 ---@field takes_anything boolean?  no argument makes it write
----@field short string?  its options as for getopt: ":" follows one that takes a value
+---@field short string?  its options as for getopt: ":" follows one that takes a value, "::" an optional one
 ---@field long string?  its long options; "=" follows one that takes a value
 ---@field has_own_syntax boolean?  its options count as operands
 ---@field takes_patterns boolean?  any number of operands is safe, so wildcards are
+---@field sends_input boolean?  a server may take its stdin for commands
 ---@field accepts (fun(operands: string[], values: prompt.OptionValues): any)?
 ---@field subcommands table<string, prompt.Reader?>?
 ---@field runs_after integer?  after so many operands comes a command that it runs
@@ -49,9 +50,11 @@ local function none(operands) return not operands[1] end
 local function after_delimited(script, delimiter)
   local masked = (script or ""):gsub("\\.", "__")
   local at = masked:find(delimiter, 1, true)
-  -- Inside brackets the delimiter is text.
-  local is_open = at and masked:sub(1, at - 1):gsub("%[:%a+:%]", "_"):gsub("%[^", "["):gsub("%[..-%]", ""):find("%[")
-  return script and at and not is_open and script:sub(at + 1) or nil
+  if not (script and at) then return nil end
+  -- Inside brackets the delimiter is text. So is the bracket of [.].] and [=]=].
+  local before = masked:sub(1, at - 1):gsub("%[:%a+:%]", "_"):gsub("%[^", "[")
+  local may_be_open = before:gsub("%[..-%]", ""):find("%[") or before:find("%[[^%]]*%[[.=]")
+  return not may_be_open and script:sub(at + 1) or nil
 end
 
 --- True for addresses with p, d, q, = and s. The commands and flags w and e write and run.
@@ -65,7 +68,7 @@ local function sed_only_prints(script)
       script = after_delimited(script:sub(2), "/")
     elseif delimiter then
       script = after_delimited(after_delimited(script:sub(3), delimiter), delimiter)
-      script = script and script:match("^[gpiI%d]*%f[;%z](.*)") or script == "" and "" or nil
+      script = script and (script:match("^[gpiI%d]*(;.*)") or script:find("^[gpiI%d]*$") and "")
     elseif script ~= "" then
       script = script:match("^[pdq=](.*)")
     end
@@ -73,14 +76,18 @@ local function sed_only_prints(script)
   return script ~= nil
 end
 
---- True for one SELECT, SHOW or TABLE that calls no function but these: any other one may write.
+--- True for one SELECT, SHOW or TABLE that calls no function but these: any other one may write. A comment could
+--- separate a function from its arguments, and MySQL runs some comments.
 ---@param statement string
 ---@return boolean
 local function sql_only_reads(statement)
   local sql = statement:lower():gsub("\\g%s*$", ""):gsub(";%s*$", "")
-  local rest = sql:gsub("([%w_.]+)%s*%(", function(name) return has("count sum min max avg now in", name) and "" end)
+  if sql:find("%-%-") or sql:find("/%*") or sql:find("#") then return false end
+  local rest = sql:gsub("([%w_.$\128-\255]+)%s*%(", function(name)
+    return has("count sum min max avg now in", name) and ""
+  end)
   return has("select show table", sql:match("^%s*(%a+)")) and not rest:find("[;\\(]")
-    and not text.any(text.words(sql, "[%w_]+"), function(word) return has("into for lock nextval", word) end)
+    and not text.any(text.words(sql, "[%a_]+"), function(word) return has("into for lock nextval", word) end)
 end
 
 ---@param ... string  the options that take a statement
@@ -110,7 +117,7 @@ readers.sed = { short = "nErsuze:", long = "quiet", accepts = function(operands,
 end }
 named("awk gawk mawk", { short = "F:v:", accepts = function(operands)
   local program = operands[1] or ""
-  return not (program:find("system") or program:find("getline") or program:find("@") or program:find("print.*[>|]"))
+  return all({ "system", "getline", "extension", "@", "print.*[>|]" }, function(form) return not program:find(form) end)
 end }, readers)
 readers.find = { has_own_syntax = true, takes_patterns = true, accepts = function(operands)
   return all(operands, function(word)
@@ -127,7 +134,7 @@ named("printf test [", { has_own_syntax = true, accepts = function(operands)
 end }, readers)
 
 -- The host
-readers.date = { short = "uRId:r:", long = "utc date= iso-8601 rfc-3339=", accepts = function(operands)
+readers.date = { short = "uRI::d:r:", long = "utc date= iso-8601 rfc-3339=", accepts = function(operands)
   return all(operands, function(word) return word:find("^%+") end)
 end }
 readers.hostname = { short = "AdfiIs", long = "fqdn short", accepts = none }
@@ -149,10 +156,13 @@ end }
 readers.journalctl = { short = "abefkmnqrx0123456789u:t:p:g:o:S:U:", long = [[all boot dmesg follow lines reverse
   quiet utc system user no-pager no-hostname list-boots disk-usage unit= identifier= priority= grep= output= since=
   until=]] }
-readers.systemctl = { short = "alqt:", long = "all failed full quiet user no-pager no-legend plain type= state=",
+-- Also after a subcommand, --host runs ssh and --image mounts a file.
+local OF_SYSTEMD = { short = "alqn:o:p:P:t:", takes_patterns = true,
+  long = "all failed full quiet user no-pager no-legend plain reverse value lines= output= property= type= state=" }
+readers.systemctl = { short = OF_SYSTEMD.short, long = OF_SYSTEMD.long,
   subcommands = named([[status show cat is-active is-enabled is-failed is-system-running list-units list-unit-files
-    list-timers list-sockets list-jobs list-dependencies]], ANYTHING) }
-named("timedatectl hostnamectl", { subcommands = named("status show timesync-status", ANYTHING) }, readers)
+    list-timers list-sockets list-jobs list-dependencies]], OF_SYSTEMD) }
+named("timedatectl hostnamectl", { subcommands = named("status show timesync-status", OF_SYSTEMD) }, readers)
 
 -- The network
 readers.ss = { short = "nraloempisHO46tuwx", long = "tcp udp listening numeric processes summary" }
@@ -176,22 +186,33 @@ readers.curl = { short = "46fiIkLsSvm:H:o:w:",
       and all(values.o, function(path) return path == "/dev/null" end)
       and all(values.w, function(format) return not format:find("^@") and not format:find("%output", 1, true) end)
   end }
-readers.openssl = { subcommands = named("x509 s_client", { has_own_syntax = true, accepts = function(operands)
+---@param operands string[]
+---@return boolean
+local function openssl_only_prints(operands)
   return all(operands, function(word)
     return not word:find("^%-") or has([[-in -noout -text -dates -enddate -subject -issuer -fingerprint -ext -checkend
       -connect -servername -showcerts -brief -verify_hostname -verify_return_error -CAfile]], word)
   end)
-end }) }
+end
+-- Without a subcommand, OpenSSL 1 reads commands from stdin.
+readers.openssl = { sends_input = true, subcommands = {
+  x509 = { has_own_syntax = true, accepts = openssl_only_prints },
+  s_client = { has_own_syntax = true, accepts = openssl_only_prints, sends_input = true },
+} }
 
 -- Containers and databases
-named("docker podman", { subcommands = named("ps images logs inspect stats top port diff info version", ANYTHING, {
+-- Podman also takes its global options after a subcommand: --cpu-profile writes a file, and --runtime runs a program.
+-- The meaning of a letter depends on the subcommand, so values count as operands.
+local OF_ENGINE = { short = "aflnqstv0123456789", takes_patterns = true, long = [[all details digests filter follow
+  format last latest no-stream no-trunc quiet since size tail timestamps type until verbose]] }
+named("docker podman", { subcommands = named("ps images logs inspect stats top port diff info version", OF_ENGINE, {
   exec = { short = "u:", runs_after = 1 },
-  system = { subcommands = named("df info", ANYTHING) },
-  compose = { short = "f:p:", subcommands = named("ps ls logs top", ANYTHING) },
-  container = { subcommands = named("ls inspect logs", ANYTHING) },
-  image = { subcommands = named("ls inspect history", ANYTHING) },
-  network = { subcommands = named("ls inspect", ANYTHING) },
-  volume = { subcommands = named("ls inspect", ANYTHING) },
+  system = { subcommands = named("df info", OF_ENGINE) },
+  compose = { short = "f:p:", subcommands = named("ps ls logs top", OF_ENGINE) },
+  container = { subcommands = named("ls inspect logs", OF_ENGINE) },
+  image = { subcommands = named("ls inspect history", OF_ENGINE) },
+  network = { subcommands = named("ls inspect", OF_ENGINE) },
+  volume = { subcommands = named("ls inspect", OF_ENGINE) },
 }) }, readers)
 readers.kubectl = { short = "n:", long = "context= namespace=", subcommands = named("get describe logs top events", {
   short = "Afpwn:o:l:c:", long = [[all-namespaces follow previous watch show-labels timestamps context= namespace=
