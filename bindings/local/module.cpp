@@ -148,8 +148,7 @@ void declare_writing(Module& module) {
       "append_file", append_text,
       {{"path", "the file"}, {"content", "the text to add, with its own line end"}, {"options", "mode, parents"}},
       "Append to a file, like >> in a shell; a missing file is created, with the umask unless you give `mode`",
-      Says{"append {content} to {path}"}, kWritesFiles, Touches{"this machine", 1},
-      place::checks_path_and_mode(check_file_path));
+      Says{"append to {path}"}, kWritesFiles, Touches{"this machine", 1}, place::checks_path_and_mode(check_file_path));
   module.change("rename", rename_path,
                 {{"path", "the file, link or directory"},
                  {"new_path", "its whole new path"},

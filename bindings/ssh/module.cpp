@@ -113,9 +113,8 @@ void declare_writing(HandleBuilder<Host>& host) {
   host.change(
       "append_file", append_text,
       {{"path", "the file"}, {"content", "the text to add, with its own line end"}, {"options", "mode, parents"}},
-      "Append to a file, like >> in a shell; a missing file is created",
-      Says{"append {content} to {path}[ as {as_user}]"}, kConnecting, kFiles, kAsUser, Raises{"ssh.no_space"},
-      TouchesPath{1}, place::checks_path_and_mode(check_path));
+      "Append to a file, like >> in a shell; a missing file is created", Says{"append to {path}[ as {as_user}]"},
+      kConnecting, kFiles, kAsUser, Raises{"ssh.no_space"}, TouchesPath{1}, place::checks_path_and_mode(check_path));
   host.change("rename", rename_path,
               {{"path", "the file, link or directory"},
                {"new_path", "its whole new path"},

@@ -41,8 +41,9 @@ const std::vector<FileEffect>& file_effects() {
 
 std::size_t new_content_position(std::string_view function) {
   for (const auto& effect : file_effects()) {
-    if (effect.action == "write" && std::ranges::find(effect.functions, function) != effect.functions.end())
-      return effect.content;
+    // Appended text may have the same secrets as a whole file, so it is hidden in the same way.
+    const bool takes_content = effect.action == "write" || effect.action == "append";
+    if (takes_content && std::ranges::find(effect.functions, function) != effect.functions.end()) return effect.content;
   }
   return 0;
 }

@@ -191,7 +191,24 @@ local function given(content)
   return function() return { text = text }, text and #text <= SHOWN_IN_FULL end
 end
 
---- Lets the other changes of a place invalidate the planned texts of the files that they name.
+--- Plans an append with its lines. The file is not read, so they are masked like those of a private file.
+---@param append fun()
+---@param path any
+---@param content any
+local function planned_append(append, path, content)
+  local changes_before = native.planned_changes()
+  append()
+  local new = given(content)()
+  if native.planned_changes() == changes_before or native.in_sensitive_step() then return end
+  if native.is_unknown(path) or not is_text(new) or new.text == "" then return end
+  local made = file_diff.of(path, "", new.text, true)
+  local lines = made.is_shown and made.text:match("\n@@[^\n]*\n(.*)")
+  native.plan_diff(lines and "content: appended\n" .. lines
+    or "content: no diff, because the text may contain credentials\n")
+end
+
+--- Lets the other changes of a place invalidate the planned texts of the files that they name, and shows what
+--- an append adds.
 ---@param functions table
 ---@param owner string  "local", or the type of the handle
 local function watch_other_changes(functions, owner)
@@ -206,7 +223,9 @@ local function watch_other_changes(functions, owner)
         if not (type(first) == "table" and not native.is_unknown(first) and rawequal(first[4], "ops.ensure")) then
           planned_texts.forget(at, first, {})
         end
-        return change(...)
+        if declared.action ~= "append" then return change(...) end
+        local all, count = { ... }, select("#", ...)
+        planned_append(function() change(unpack(all, 1, count)) end, first, arguments[declared.content])
       end
     end
   end

@@ -77,7 +77,7 @@ for i, part in ipairs(forms.unfinished) do
   row("secret.mask, text " .. i, 1000, repeated(part), secret.mask)
 end
 for i, part in ipairs { "identifiedwith", "identified by ", "identified with x", "password=", "IDENTIFIED/*",
-  "set password ", "password='", "identified \n", "password=\\'", "\"psk='", "\\", '"password":"' } do
+  "set password ", "password='", "identified \n", "password=\\'", "\"psk='", "\\", '"password":"', "password=env:" } do
   row("output filter, text " .. i, 65536, repeated(part), output_filter())
 end
 

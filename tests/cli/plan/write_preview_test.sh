@@ -85,4 +85,32 @@ shows '+word ***'
 plans 'machine.edit("app.conf", function() return TEXT end, { backup = ".bak" })'
 hides 'content:'
 
+# An append shows its masked lines. Neither a saved plan nor the journal has them as an argument.
+plans 'machine.append_file("app.conf", TEXT)'
+shows '+port = 81'
+cat >append.lua <<'LUA'
+local machine = require "local"
+return require("ops.procedure").define { summary = "Add a login", api = 2, uses = { ["local"] = "change" },
+  run = function(ctx)
+    ctx:step("add", { run = function()
+      machine.append_file("logins", "db:5432:*:app:swordfish\n")
+      machine.append_file(".netrc", "swordfish\n")
+      machine.append_file("app.conf", "port = 82\n")
+    end })
+  end }
+LUA
+export OPSHOST_STATE=$PWD/state
+run plan --save append.json append.lua
+shows '+port = 82'
+hides swordfish
+run run --as-planned append.json
+exits 0 "the saved appends"
+same "  the file" db:5432:*:app:swordfish "$(cat logins)"
+same "  nothing stores the password" "" "$(grep -r swordfish state append.json)"
+for call in 'append_file("db", "db:5432:*:app:swordfish")' 'write_file(".netrc", "swordfish")'; do
+  run eval --observe-only "require('local').$call"
+  holds "the refusal has the size" grep -q 'bytes>' "$TMPDIR/stderr"
+  hides swordfish
+done
+
 finish

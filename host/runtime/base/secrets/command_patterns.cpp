@@ -100,12 +100,20 @@ class CommandFinder {
     return lower_case(near.substr(near.find_last_of("\n|") + 1));
   }
 
+  /// A quick test that saves most calls of command_before, which is too slow for each word of a long text.
+  [[nodiscard]] bool is_near(std::size_t end, std::string_view word) const {
+    if (lower_text_.empty()) lower_text_ = lower_case(text_);
+    const auto length = std::min(end, kLongestCommand);
+    return std::string_view(lower_text_).substr(end - length, length).find(word) != kNowhere;
+  }
+
   [[nodiscard]] bool has_before(std::size_t end, std::string_view word) const {
-    return command_before(end).find(word) != kNowhere;
+    return is_near(end, word) && command_before(end).find(word) != kNowhere;
   }
 
   /// True if a word of the command is a program whose name begins so. A folder such as /var/lib/mysql is none.
   [[nodiscard]] bool has_program(std::size_t end, std::string_view name) const {
+    if (!is_near(end, name)) return false;
     const auto command = command_before(end);
     for (auto at = command.find(name); at != kNowhere; at = command.find(name, at + 1)) {
       const auto before = std::string_view(command).substr(0, at);
@@ -119,6 +127,7 @@ class CommandFinder {
 
   /// Like has_program, for a program in any folder, and only within a command of a list such as "a && b".
   [[nodiscard]] bool has_tool(std::size_t end, std::string_view name) const {
+    if (!is_near(end, name.substr(0, name.find(' ')))) return false;
     auto command = command_before(end);
     command.erase(0, command.find_last_of(";&") + 1);
     // Two words of a list of words.
@@ -138,8 +147,7 @@ class CommandFinder {
   /// True within CREATE or ALTER of a user or role of PostgreSQL.
   [[nodiscard]] bool is_about_role(std::size_t end) const {
     constexpr std::array<std::string_view, 4> kStarts{"create user", "alter user", "create role", "alter role"};
-    const auto command = command_before(end);
-    return std::ranges::any_of(kStarts, [&](std::string_view start) { return command.find(start) != kNowhere; });
+    return std::ranges::any_of(kStarts, [&](std::string_view start) { return has_before(end, start); });
   }
 
   /// The word that begins at `at`, without its quotes. `quote`: the quote that was opened before it, or 0.
@@ -298,6 +306,7 @@ class CommandFinder {
   }
 
   std::string_view text_;
+  mutable std::string lower_text_;  ///< empty until is_near needs it
   TextKind kind_;
   std::vector<TextRange>& found_;
 };

@@ -178,6 +178,12 @@ class Finder {
     return TextRange{quoted->begin, quotes_.end_of_value(at, *quoted)};
   }
 
+  /// The end of a value without quotes. `at` never decreases, so a word with many assignments is searched only once.
+  std::size_t next_separator(std::size_t at) {
+    if (separator_ < at) separator_ = text_.find_first_of(std::string_view(" \t\r\n\"'`,;&|)}]\\\0", 16), at);
+    return separator_;
+  }
+
   /// NAME=value, NAME = "value", ["NAME"] = "value", NAME = 123456.
   void assignment(std::size_t equals) {
     std::size_t end = equals;
@@ -192,7 +198,7 @@ class Finder {
     // separator.
     const bool is_expression = kind_ == TextKind::lua && string_end_ == 0;
     if (has_blanks || value > equals + 1 || is_expression) return add(number_at(value));
-    const std::size_t stop = text_.find_first_of(std::string_view(" \t\r\n\"'`,;&|)}]\\\0", 16), value);
+    const std::size_t stop = next_separator(value);
     // A list of steps has a colon after each name: "line f password=: done".
     if (kind_ != TextKind::stored && stop == value + 1 && text_.substr(value).starts_with(": ")) return;
     // The padding of base64, as in "xyzPw==", is no value.
@@ -270,6 +276,7 @@ class Finder {
   EnclosingQuotes quotes_;
   char string_end_ = 0;  ///< 0: not in a string
   bool escaped_ = false;
+  std::size_t separator_ = 0;  ///< the last result of next_separator
   std::vector<TextRange> found_;
 };
 

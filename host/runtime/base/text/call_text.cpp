@@ -1,7 +1,10 @@
 #include "host/runtime/base/text/call_text.hpp"
 
+#include <algorithm>
+
 #include "host/runtime/base/file_effects.hpp"
 #include "host/runtime/base/secrets/account_passwords.hpp"
+#include "host/runtime/base/secrets/credentials.hpp"
 #include "host/runtime/base/secrets/secret_names.hpp"
 
 namespace opshost {
@@ -21,6 +24,14 @@ std::string shown_subject(const std::string& subject) {
 
 constexpr std::size_t kShort = 80;
 
+/// A password file may have no word that says so: its name does, or the fields of a line as in .pgpass and shadow.
+bool may_have_secret(const Value& path, const std::string& content) {
+  constexpr std::ptrdiff_t kColonsOfLogin = 4;
+  const auto* name = path.get_if<std::string>();
+  return mentions_secret(content) || std::ranges::count(content, ':') >= kColonsOfLogin ||
+         (name != nullptr && speaks_of_credentials(std::string_view(*name).substr(name->rfind('/') + 1)));
+}
+
 std::string call_text_of(const std::string& function, const ValueList& given, const std::string& subject,
                          std::size_t max_string) {
   const auto arguments = without_password_input(given);
@@ -29,7 +40,8 @@ std::string call_text_of(const std::string& function, const ValueList& given, co
   for (std::size_t i = 0; i < arguments.size(); ++i) {
     // `redact` does not know the forms that passwords have in files, so such a content is shown by its size.
     const auto* content = i + 1 == content_position ? arguments[i].get_if<std::string>() : nullptr;
-    const bool is_hidden = content != nullptr && content->size() <= max_string && mentions_secret(*content);
+    const bool is_hidden =
+        content != nullptr && content->size() <= max_string && may_have_secret(arguments[0], *content);
     text += (i == 0 ? "" : ", ") + describe(arguments[i], is_hidden ? 0 : max_string);
   }
   // A function's arguments name its subject, a method's do not.
