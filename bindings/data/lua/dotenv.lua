@@ -129,15 +129,31 @@ local function written(value, old)
   return '"' .. value:gsub('["\\]', "\\%0") .. '"'
 end
 
----@param name string
+---@param entry data.DotenvEntry?
 ---@return string|{ expression: string }|nil
-function Dotenv:get(name)
-  local entry = self:find(name)
+function Dotenv:value(entry)
   if not (entry and entry.from) then return nil end
   -- Compose takes the comment after an empty value for that value, and a shell does not.
   local comment = entry.to < entry.from and self.source.text:match("^#[^\r\n]*", entry.from)
   if comment then return { expression = comment } end
   return literal(self:word(entry)) or { expression = self:word(entry) }
+end
+
+---@param name string
+---@return string|{ expression: string }|nil
+function Dotenv:get(name) return self:value(self:find(name)) end
+
+--- A name without `=` assigns nothing, and is left out.
+---@return table[]  ShellAssignment
+function Dotenv:list()
+  local found, line, counted = {}, 1, 1
+  for _, entry in ipairs(self.entries) do
+    line, counted = line + select(2, self.source.text:sub(counted, entry.first - 1):gsub("\n", "")), entry.first
+    if entry.from then
+      table.insert(found, { name = entry.name, value = self:value(entry), exported = entry.is_exported, line = line })
+    end
+  end
+  return found
 end
 
 ---@param from integer

@@ -193,6 +193,12 @@ dotenv.method { "delete", params = { VARIABLE },
   run = function(editor, name) editor:delete(name) end,
 }
 
+dotenv.method { "list", params = {},
+  returns = "ShellAssignment[]",
+  doc = "List the assignments, in the order of the text",
+  run = function(editor) return editor:list() end,
+}
+
 dotenv.method { "text", params = {},
   returns = "string",
   doc = "The current text",

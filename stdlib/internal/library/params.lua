@@ -214,6 +214,22 @@ local function check_no_secret(definition, name, value)
     .. ")")
 end
 
+--- Splits a word such as -c100 or -vc100 of a script's short options, as getopt does.
+---@param definition table
+---@param word string
+---@return string flag
+---@return string? value
+---@return string? rest  further short options
+local function split_flag(definition, word)
+  local flag, value = word:match("^(%-%-[^=]+)=(.*)$")
+  if flag then return flag, value end
+  local letter, rest = word:match("^%-(%a)(.+)$")
+  local param = letter and definition.params[(definition.short or {})[letter]]
+  if param and param.kind ~= "boolean" then return "-" .. letter, rest end
+  if param and rest:find("^%a") then return "-" .. letter, nil, "-" .. rest end
+  return word
+end
+
 --- True if --help or -h is given as a flag, not as a value.
 function params.asks_for_help(definition, words)
   local flags, i = flags_of(definition), 1
@@ -258,9 +274,9 @@ end
 function params.parse(definition, words)
   local flags, list = flags_of(definition)
   local given, positional, has_flags_ended, i = {}, {}, false, 1
+  words = table.move(words, 1, #words, 1, {})
   while i <= #words do
-    local flag, text = words[i]:match("^(%-%-[^=]+)=(.*)$")
-    flag = flag or words[i]
+    local flag, text, rest = split_flag(definition, words[i])
     if definition.positional and (has_flags_ended or not flag:find("^%-[^%d.]")) then
       table.insert(positional, words[i])
     elseif definition.positional and flag == "--" then
@@ -274,6 +290,7 @@ function params.parse(definition, words)
         text = words[i] or fail("usage.parameter", flag .. " needs a value")
       end
       set(given, definition, name, text, flag)
+      if rest then table.insert(words, i + 1, rest) end
     end
     i = i + 1
   end

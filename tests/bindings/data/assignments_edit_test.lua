@@ -405,3 +405,11 @@ test("many changes of a long text", function()
   for i = 1, 2000, 100 do script:set("K" .. i, "w") end
   for i, one in ipairs(script:list()) do t.equal(one.value, i % 100 == 1 and "w" or "v") end
 end)
+
+t.test("a .env file lists its assignments", function()
+  t.equal(data.edit_dotenv('# shop\r\nexport A = 1 # one\r\nB="x\r\ny"\r\nBARE\r\nA=$B\r\n'):list(), {
+    { name = "A", value = "1", exported = true, line = 2 },
+    { name = "B", value = "x\ny", exported = false, line = 3 },
+    { name = "A", value = { expression = "$B" }, exported = false, line = 6 },
+  })
+end)

@@ -21,7 +21,7 @@ local p = ops.options {
     verbose = param.boolean { doc = "say more" },
   },
   positional = { "unit", "hosts" },
-  short = { w = "max_wait" },
+  short = { w = "max_wait", v = "verbose" },
 }
 require("local").append_file("changed", "x")
 print(p.unit, table.concat(p.hosts, ","), p.max_wait, p.verbose)
@@ -33,6 +33,10 @@ prints $'nginx\tweb1,web2\t30\tfalse'
 run run restart.lua -w 1m shop a b,c --verbose
 prints $'shop\ta,b,c\t60\ttrue'
 says_nothing
+run run restart.lua -w100 shop a
+prints $'shop\ta\t100\tfalse'
+run run restart.lua shop -vw1m -- a -w5
+prints $'shop\ta,-w5\t60\ttrue'
 same "a shebang" $'nginx\tweb2\t5\tfalse' "$(./restart.lua --limit web2 nginx --max-wait=5 --inventory=hosts.ini)"
 rm changed
 
@@ -44,7 +48,7 @@ flag            kind                        what
 UNIT            nginx|shop  required        the unit
 HOSTS           hosts       default "@web"
 -w, --max-wait  duration    default "30s"   for its port
---verbose       boolean     default false   say more
+-v, --verbose   boolean     default false   say more
 
 Options of opshost, such as -i, --limit and --observe-only, may follow the name too.'
 for words in "run restart.lua nginx --help" "run restart.lua -h" "describe restart.lua"; do
@@ -70,6 +74,8 @@ wrong 'there is no option "--max-wiat"; did you mean "--max-wait"?' nginx a --ma
 wrong 'opshost plan' nginx a --dry-run
 wrong 'there is no option "--parallel"' nginx a --parallel 2
 wrong '-w needs a value' nginx a -w
+wrong 'there is no option "-x"' nginx a -vx
+wrong 'there is no option "-v5"' nginx a -v5
 wrong 'HOSTS: "@web" selects hosts of an inventory' nginx
 wrong '--memory cannot follow restart.lua' nginx a --memory 1GiB
 run run restart.lua nginx a --observe-only

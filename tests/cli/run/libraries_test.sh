@@ -151,10 +151,10 @@ removed 'os.execute("ls")' os.execute "local.read or local.run, which have a tim
 removed 'io.popen("ls")' io.popen "local.read or local.run, which have a timeout and appear in plans."
 removed 'io.open("x")' io.open "local.read_file and local.write_file, which appear in plans."
 removed 'local open = io.open open("x")' io.open "local.read_file and local.write_file, which appear in plans."
-removed 'io.lines("x")' io.lines "local.read_file, or local.stdin_lines."
+removed 'io.lines("x")' io.lines "local.lines, or local.stdin_lines."
 removed 'io.stderr:write("x")' io.stderr "ops.print_stderr."
 removed 'os.remove("x")' os.remove "local.delete, which appears in plans."
-removed 'os.rename("x", "y")' os.rename 'local.run {"mv", ...}, which appears in plans.'
+removed 'os.rename("x", "y")' os.rename 'local.rename, which appears in plans.'
 removed 'os.tmpname()' os.tmpname "local.temp."
 removed 'string.dump(print)' string.dump "the source text: bytecode is not loaded."
 removed '("x"):dump()' string.dump "the source text: bytecode is not loaded."
