@@ -56,7 +56,7 @@ END
 
 run triage --help
 exits 0 "--help"
-for option in $("$OPSHOST" run triage.site --help | awk '/^  --/ { print $1 }'); do
+for option in $("$OPSHOST" run triage.site --help | awk '/^--/ { print $1 }'); do
   holds "it has the script's $option" grep -q -- "^  $option " "$TMPDIR/stdout"
 done
 finish

@@ -52,8 +52,6 @@ local function add_rpm(lines, found, periods)
     local stamp, action, name, version = line:match("^(%S+) (%a+): (%S+)%-([^-]+%-[^-]+)%.[%w_]+$")
     local time = dates.parse(stamp)
     if time then
-      local sign, hours, minutes = stamp:match("([+-])(%d%d):?(%d%d)$")
-      time = time - (sign and (sign .. "1") * (hours * 3600 + minutes * 60) or 0)
       if action == "Erase" then add(change(time, name)) end
       replaced[name] = action ~= "Erase" and { time = time, version = version:gsub("^%d+:", "") } or nil
     end
