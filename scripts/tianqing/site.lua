@@ -144,7 +144,7 @@ site.times = {
   -- One part of a package, of 2 GiB. Unpacking all of it.
   upload = "1h",
   unpack = "1h",
-  -- The installer takes about an hour, and is never ended. That long a resume waits for it.
+  -- The installer takes about an hour, and is never ended. After this time a run warns, and a resume stops waiting.
   install = "3h",
   -- Between two looks at what the installer has done.
   look = "1m",

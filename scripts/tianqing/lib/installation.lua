@@ -49,7 +49,7 @@ end
 -- Tells how far it is, and which programs show the password, until `over.it_is`. What cannot be read now may be there
 -- at the next look: services restart.
 local function watch(world, about, over)
-  local last, due = nil, 0
+  local last, due, late = nil, 0, ops.now() + ops.seconds(site.times.install)
   while not over.it_is do
     if ops.now() >= due then
       due = ops.now() + ops.seconds(site.times.look)
@@ -58,6 +58,7 @@ local function watch(world, about, over)
         for name in programs:gmatch("[^\n]+") do over.showing[name] = true end
         local rows = workloads.compare(about.before, workloads.read(world.cluster))
         local text = ("%d differences so far"):format(#rows)
+        if ops.now() > late then text = text .. "; the installer has exceeded times.install, but is never ended" end
         if text ~= last then print(text) end
         last = text
       end, { "k8s.*", "ssh.*" })
