@@ -11,6 +11,7 @@ local run = native.internal("process/run")
 local skips = native.internal("operator/questions/skips")
 local step_hooks = native.internal("engine/step_hooks")
 local step_kind = native.internal("step_kind")
+local text = native.internal("front/text")
 local tolerated = native.internal("engine/tolerated")
 
 local section_hooks = {}
@@ -42,22 +43,55 @@ local function is_admitted(key, kind, path, place)
   return decision:record_value(not (is_added and has_later_change()) or late_hooks.ask(key, kind, place, true))
 end
 
----@param key string  in site.lua
+---@class procedure.SectionHook
+---@field key string  in site.lua
+---@field fn function
+---@field group string  its name; a repetition in the same group gets a number
+---@field name string  for the hook's `step`
+
+--- Calls a hook, and then `rest`. A hook with clean-ups ends after `rest`, so that it can hold a state meanwhile.
+---@param hook procedure.SectionHook
 ---@param kind "before"|"after"  `begin` is a "before", and `end` an "after"
----@param fn function
----@param group string  its name; a repetition in the same group gets a number
----@param name string  for the hook's `step`
-local function call(key, kind, fn, group, name)
-  local round = 1
+---@param rest function?
+local function call(hook, kind, rest)
+  local key, group, name, round = hook.key, hook.group, hook.name, 1
   while run.claimed["hook:" .. frames.path(step_kind.round_of(group, round))] do round = round + 1 end
   group = step_kind.round_of(group, round)
   local path = frames.path(group)
   frames.claim("hook", path)
   local place = ("the %s of %s"):format(kind == "before" and "beginning" or "end",
     name == key and not file.is_section_key(key) and "its procedure" or name)
-  if not is_admitted(key, kind, path, place) then return end
   local is_past = kind == "after" and run.mode ~= "plan" and native.group_ended(path)
-  step_hooks.call(group, { is_before = kind == "before", is_past = is_past }, fn, step_hooks.about(name, {}))
+  local how = { is_before = kind == "before", is_past = is_past, step = { frame = native.frame() } }
+  local holds_state = false
+  if is_admitted(key, kind, path, place) then
+    step_hooks.call(group, how, function(...)
+      hook.fn(...)
+      holds_state = rest ~= nil and frames.current().cleanups ~= nil
+      if holds_state then step_hooks.call_in_place(how.step, rest) end
+    end, step_hooks.about(name, {}))
+  end
+  if rest and not holds_state then rest() end
+end
+
+---@param ... any
+---@return { n: integer }
+local function pack(...) return { n = select("#", ...), ... } end
+
+--- Calls the hooks `before`, then `body`, then those that `after` returns.
+---@param before procedure.SectionHook[]
+---@param body function
+---@param after fun(): procedure.SectionHook[]
+---@return any ...  the results of `body`
+local function between(before, body, after)
+  local results
+  local function from(index)
+    if before[index] then return call(before[index], "before", function() from(index + 1) end) end
+    results = pack(body())
+    for _, hook in ipairs(after()) do call(hook, "after") end
+  end
+  from(1)
+  return unpack(results, 1, results.n)
 end
 
 --- True inside a view of the frame that has this field.
@@ -84,19 +118,15 @@ function section_hooks.around_section(id, body)
     if not is_within(mark) then keys[#keys + 1] = one end
   end
   if not next(view) then return body() end
-  local function reach(kind)
-    for _, one in ipairs(keys) do
+  local function hooks_of(kind)
+    return text.map(keys, function(one)
       -- With its key in the name, a hook keeps its group if the site adds another key.
       local group = ("site: %s %s%s"):format(kind, name, one.key == name and "" or (" (%s)"):format(one.key))
-      if one.hooks[kind] then call(one.key, kind, one.hooks[kind], group, name) end
-    end
+      return one.hooks[kind] and { key = one.key, fn = one.hooks[kind], group = group, name = name }
+    end)
   end
-  local function finish(...)
-    reach "after"
-    return ...
-  end
-  reach "before"
-  return finish(frames.with_view(view, body))
+  return between(hooks_of "before", function() return frames.with_view(view, body) end,
+    function() return hooks_of "after" end)
 end
 
 --- Calls the `run` of a procedure with its `begin` and `end`.
@@ -111,17 +141,17 @@ function section_hooks.around_procedure(fn, ...)
     file.fail("%s is shardable, so it has no steps outside of its hosts; use on_start and on_finish in place of "
       .. "`begin` and `end`", run.definition.name)
   end
-  local function reach(key, kind)
-    for _, own in ipairs(functions[key]) do call(key, kind, own, "site: " .. key, key) end
+  local function hooks_of(key)
+    return text.map(functions[key], function(own)
+      return { key = key, fn = own, group = "site: " .. key, name = key }
+    end)
   end
-  local function finish(...)
+  local arguments = pack(...)
+  return between(hooks_of "begin", function() return fn(unpack(arguments, 1, arguments.n)) end, function()
     -- The resume that finishes those hosts gets here again. A replay goes by the journal.
     local lacks_hosts = frame.incomplete and (skips.has_pending or tolerated.hosts[1])
-    if not lacks_hosts or frames.replaying_for_cleanup() then reach("end", "after") end
-    return ...
-  end
-  reach("begin", "before")
-  return finish(fn(...))
+    return (not lacks_hosts or frames.replaying_for_cleanup()) and hooks_of "end" or {}
+  end)
 end
 
 return section_hooks

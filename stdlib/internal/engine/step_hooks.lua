@@ -19,13 +19,15 @@ local step_options = native.internal("engine/step_options")
 local step_result = native.internal("engine/step_result")
 local text = native.internal("front/text")
 
----@class procedure.HookedStep
+---@class procedure.HookedPlace
+---@field frame integer
+---@field failure any  of the original, which is no error of a hook that passes it on
+
+---@class procedure.HookedStep : procedure.HookedPlace
 ---@field name string the last part of its path
 ---@field path string
 ---@field options table
 ---@field hooks table<string, procedure.HookEntry[]>  by the kind of function that they have
----@field frame integer
----@field failure any  of the original, which is no error of a `replace` that passes it on
 ---@field is_check boolean?  its hooks run also if it passes at once
 ---@field is_idle boolean?  this process has found its goal reached
 
@@ -185,7 +187,7 @@ end
 
 --- Calls a function of the site in a group of its own.
 ---@param name string  of the group
----@param how { is_before: boolean, is_past: boolean, step: procedure.HookedStep? }
+---@param how { is_before: boolean, is_past: boolean, step: procedure.HookedPlace? }
 ---@param fn function
 ---@param ... any  its arguments after ctx
 ---@return any
@@ -205,6 +207,26 @@ function step_hooks.call(name, how, fn, ...)
   local is_of_hook = not native.is_stop(result) and not rawequal(result, how.step and how.step.failure)
   if is_of_hook and run.mode == "run" then hook_errors.note(path, result) end
   error(result, 0)
+end
+
+--- Inside a hook, calls fn(...) at the place of its step, so that the steps of `fn` keep their paths. An error of `fn`
+--- is not one of the hook.
+---@param step procedure.HookedPlace
+---@param fn function
+---@param ... any
+---@return any
+function step_hooks.call_in_place(step, fn, ...)
+  local inner = frames.current()
+  -- For a saved plan the step is outside of the hook's group, and follows its end.
+  native.end_part(inner.path)
+  local ok, result = native.pcall(frames.scoped, { frame = step.frame, uses = inner.parent.uses }, frames.with_view,
+    { enclosure = inner.enclosure, handler = inner.handler }, fn, ...)
+  if not ok then
+    step.failure = result
+    error(result, 0)
+  end
+  native.begin_part(inner.path)
+  return result
 end
 
 ---@param step procedure.HookedStep
@@ -237,22 +259,12 @@ local function replaced(step, index, original)
   local outer, path = frames.current(), frames.path(group_name(step, "replace", index))
   local result, is_called
   local function call_original()
-    local inner = frames.current()
-    if is_called or inner.path ~= path or native.step_path() then
+    if is_called or frames.current().path ~= path or native.step_path() then
       file.fail("call the original of %q at most once, and not inside a step, group or ctx:try. In place of "
         .. "ctx:during, use a step and ctx:cleanup", step.name)
     end
     is_called = true
-    -- For a saved plan the step is outside of this group, and follows its end.
-    native.end_part(path)
-    local ok
-    ok, result = native.pcall(frames.scoped, { frame = step.frame }, frames.with_view,
-      { enclosure = inner.enclosure, handler = inner.handler }, replaced, step, index + 1, original)
-    if not ok then
-      step.failure, result = result, nil
-      error(step.failure, 0)
-    end
-    native.begin_part(path)
+    result = step_hooks.call_in_place(step, replaced, step, index + 1, original)
     return result
   end
   -- Collects the paths of the steps inside, as a handler does.

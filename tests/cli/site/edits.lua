@@ -25,7 +25,8 @@ t.test("a pause before a HotDB node starts", function(site)
   given.answers = { ["backup/site: before start the compute node on hotdb2/DBA agrees"] = "no" }
   local changes = site:run({ "hotdb.upgrade.pair", nodes = { "hotdb1", "hotdb2" },
     package = "hotdb-server-2.5.4-20200320-linux.tar.gz", sql = "hotdb_config_2.5.4.sql" }, given).changes
-  t.truthy(changes[#changes].text:find("chown"))
+  t.truthy(position(changes, "chown"))
+  t.equal(position(changes, '"hotdb_server", "start"'), nil)
 end)
 
 t.test("a stop that fails cannot be rolled back, but resumed", function(site)

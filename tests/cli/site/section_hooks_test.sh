@@ -50,6 +50,42 @@ traced "B +a x +b +c y +d E"
 run run p.lua
 traced "B +a x +b +c y +d E B x y E"
 
+# holds_state NAME: a hook that keeps a state until its clean-up runs.
+holds_state() {
+  echo "function(ctx) ctx:cleanup('lift', function() require('local').run({ 'sh', '-c', 'echo /$1 >>trace' }, { repeatable = true }) end)
+    ctx:step('hold', { run = function() mark.add('$1') end, repeatable = true, needs_no_undo = true }) end"
+}
+fresh
+hooks "begin = $(holds_state B), ['end'] = $(does E), ['section 3.5'] = { before = $(holds_state x), after = $(does y) }"
+run plan --save plan.json p.lua
+run run p.lua --as-planned plan.json
+exits 0 "hooks that hold a state"
+prints 12
+traced "B +a x +b +c y /x +d E /B"
+run resume last --rollback
+traced "B +a x +b +c y /x +d E /B -d -c -b -a"
+fresh
+touch fail.{c,d}
+run run p.lua
+traced "B +a x +b /x /B"
+rm fail.c
+run resume last
+traced "B +a x +b /x /B B x +c y /x /B"
+rm fail.d
+run resume last
+exits 0 "each resume holds the states that it needs"
+traced "B +a x +b /x /B B x +c y /x /B B +d E /B"
+fresh
+touch hold.c
+begin run p.lua
+wait_until test -e in.c
+kill -KILL "$background"
+await
+rm hold.c
+run resume last --rollback
+exits 0 "the rollback after a kill ends them, too"
+traced "B +a x +b /x /B -c -b -a"
+
 fresh
 rm site.lua
 touch fail.c
