@@ -84,6 +84,16 @@ run incident outage
 printed "the incident" "the port was taken by a test server"
 printed "the incident" "$ opshost run --incident outage release.lua"
 
+restore shell_session
+same "the events of a shell" "start read change omitted read end" \
+  "$(jq -r 'select(.event).event' ../state/incidents/outage/*.jsonl | xargs)"
+run incident outage
+for text in "the shell of root on web1 began" "$ cat shop.ini" "$ touch mended" "(the same line again, or a private one)"; do
+  printed "the shell session" "$text"
+done
+run incident outage outage.html
+holds "its report has the change" grep -qF "touch mended" outage.html
+
 # Unfinished runs of 0.7.0 -----------------------------------------------------------------------------------------------
 
 restore failed
