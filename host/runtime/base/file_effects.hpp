@@ -20,7 +20,7 @@ struct FileEffect {
 
 const std::vector<FileEffect>& file_effects();
 
-/// The position of the argument with the whole new content of a file; 0: the function has none.
+/// The position of the argument with the new content of a file, or the text to append; 0: the function has none.
 std::size_t new_content_position(std::string_view function);
 
 }  // namespace opshost
