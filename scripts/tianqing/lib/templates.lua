@@ -56,7 +56,7 @@ function M.pick(ctx, fact, search, refusal)
   end)
   if #found == 1 then return found[1] end
   return ctx:choose("template", {
-    text = "There are several templates of first installations. Which has the id of this site's licence?",
+    text = "There are several templates of first installations. Which has the id of this installation's licence?",
     choices = found, assume = found[1],
   })
 end

@@ -12,8 +12,7 @@ local did
 
 -- A node that runs (true) or is switched off (false).
 local function new_node(name, runs, version)
-  local node = { id = name, name = name, kind = "node", title = "compute node", about = settings.programs.node,
-    runs = runs,
+  local node = { name = name, kind = "node", title = "compute node", about = settings.programs.node, runs = runs,
     version = version or OLD }
   function node.path(_, file) return "/hotdb-server/" .. file end
   function node.processes() return node.runs and { { pid = 7, user = "hotdb" } } or {} end
