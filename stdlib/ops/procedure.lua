@@ -636,12 +636,16 @@ method { "point_of_no_return",
   raises = { "procedure.path_used", "procedure.step_in_step", "procedure.refused", "answer.needed" },
   doc = "Refuse a rollback of the run once a later step may have sent a change. The run can still be resumed",
   run = function(name, reason) native.internal("engine/no_return").mark(name, reason) end }
+module.record("RollbackOfferOptions", "A condition for the offer of a rollback", {
+  { "after_kill", "boolean", "offer it after a kill, when the function cannot be called", default = false },
+})
 method { "offer_rollback_if",
-  params = { { "fn", "function", "only reads; returns true if the undos would not refuse now" } },
+  params = { { "fn", "function", "only reads; returns true if the undos would not refuse now" },
+    { "options", "RollbackOfferOptions?", "what holds after a kill" } },
   waits = true,
-  doc = "From here on, offer a rollback after a failure only if the function returns true then. After a kill, none is"
-    .. " offered. For undos that refuse in some states; `resume --rollback` still calls them",
-  run = function(fn) native.internal("operator/rollback_offer").add(fn) end }
+  doc = "From here on, offer a rollback after a failure only if the function returns true then. For undos that refuse"
+    .. " in some states; `resume --rollback` still calls them",
+  run = function(fn, options) native.internal("operator/rollback_offer").add(fn, options) end }
 method { "allow_beside",
   params = { { "procedures", "string[]", "their names" } },
   doc = "From here on, let these procedures use the run's hosts without --if-locked, also while the run waits at a"

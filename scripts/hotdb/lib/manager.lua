@@ -146,13 +146,12 @@ function Manager:config_master_status()
   return { file = row.file, position = number(row.position) }
 end
 
---- The data sources: a list of {data_node, address, name, available, listener}. `address`: "HOST:PORT". `listener`:
---- whether the node is connected with the listener beside it.
+--- The data sources: a list of {data_node, host, port, schema, available, listener}. `listener`: whether the node is
+--- connected with the listener beside it.
 function Manager:datasources()
   local sources = {}
   for i, row in ipairs(rows_of(self, "show @@datasource")) do
-    local address = ("%s:%d"):format(row.host, number(row.port))
-    sources[i] = { data_node = number(row.dn), address = address, name = ("%s/%s"):format(address, row.schema),
+    sources[i] = { data_node = number(row.dn), host = row.host, port = number(row.port), schema = row.schema,
       available = number(row.status) == 1, listener = number(row.listener_status) == 1 }
   end
   -- A node that is offline may not have opened them yet.

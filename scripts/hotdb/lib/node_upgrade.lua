@@ -252,7 +252,7 @@ function M.protect_other_nodes(ctx, upgrade, dump)
     ctx:refuse("nothing was rolled back, because other compute nodes now use the config database, and restoring it "
       .. "would break them. Stop them and roll back again, or abandon this run", working)
   end
-  for _, node in ipairs(upgrade.nodes) do way_back.protect(node, check) end
+  for _, node in ipairs(upgrade.nodes) do way_back.protect_from_fault(ctx, node, check) end
 end
 
 --- The nodes that serve clients with a version, as text: "hotdb1, hotdb2"; nil: none does. `states`: by their names.

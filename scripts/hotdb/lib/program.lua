@@ -11,12 +11,12 @@ local Program = {}
 Program.__index = Program
 
 --- Opens a program, which is a name in `site.programs`, on a `hotdb.lib.machine`. Returns it with `name` (that of the
---- host), `machine`, `kind`, `title`, `folder`, and `id`, which is the same each time that it is opened.
+--- host), `machine`, `kind`, `title` and `folder`.
 function M.open(machine, kind)
   local about = site.programs[kind] or error(("hotdb.site.programs has no %q"):format(tostring(kind)), 0)
   return setmetatable({
     name = machine.name, machine = machine, kind = kind, about = about, title = about.title,
-    folder = site.root .. "/" .. about.folder, id = kind .. " on " .. machine.name,
+    folder = site.root .. "/" .. about.folder,
   }, Program)
 end
 

@@ -57,7 +57,8 @@ function M.of_node(node)
   local data_nodes, count = { [-1] = true }, 0
   state.unavailable = {}
   for _, source in ipairs(manager:datasources()) do
-    if not source.available then table.insert(state.unavailable, source.name) end
+    local name = ("%s:%d/%s"):format(source.host, source.port, source.schema)
+    if not source.available then table.insert(state.unavailable, name) end
     if not data_nodes[source.data_node] then data_nodes[source.data_node], count = true, count + 1 end
   end
   state.data_nodes, state.databases = count, state.status == "ON" and manager:count_databases() or nil

@@ -108,7 +108,7 @@ function M.upgrade(ctx, upgrade, world)
       .. "its licence is enough, is known only when somebody starts it" })
   local function check() return room_checks.serves_nobody(world) end
   for _, node in ipairs(upgrade.pending) do
-    way_back.protect(node, function()
+    way_back.protect_from_fault(ctx, node, function()
       local idle, seen = check()
       if not idle then ctx:refuse("the recovery room serves clients, so nothing is rolled back there", seen) end
       -- As in the run, the last room that could serve stays up.

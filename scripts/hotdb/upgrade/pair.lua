@@ -83,7 +83,7 @@ local function upgrade_backup(ctx, world, upgrade)
       return world.pair:serves(primary, world.address, world.ports[primary.name].service)
     end, stop)
   end
-  way_back.protect(backup, pair_checks.only_before_switch(ctx, world.pair, primary))
+  way_back.protect_from_fault(ctx, backup, pair_checks.only_before_switch(ctx, world.pair, primary))
   -- The old version starts only with config databases that are in sync.
   function after.around_undo(stop)
     while_primary_serves(function() config_checks.while_level(ctx, upgrade.config, stop) end)

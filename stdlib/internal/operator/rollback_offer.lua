@@ -12,12 +12,13 @@ local rollback_offer = {}
 local conditions = {}
 
 ---@param fn function
-function rollback_offer.add(fn)
+---@param options { after_kill: boolean }
+function rollback_offer.add(fn, options)
   frames.refuse_in_read_only("the call", "ctx:offer_rollback_if")
   if run.mode ~= "run" or native.is_plan() then return end
   table.insert(conditions, { fn = fn, frame = frames.current() })
   -- A process that is killed cannot check the conditions.
-  notes.rollback_offer():record { is_offered = false }
+  if not options.after_kill then notes.rollback_offer():record { is_offered = false } end
 end
 
 --- Checks the conditions. Call it before a rollback would be offered.

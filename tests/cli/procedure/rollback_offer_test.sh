@@ -45,6 +45,12 @@ offers "after a kill" 0
 run resume last --rollback
 exits 0 "a rollback that is not offered still works"
 
+upgrade && touch kill-start
+sed -i 's/exists "served" end)/exists "served" end, { after_kill = true })/' p.lua
+{ run run p.lua; } 2>/dev/null
+offers "with after_kill, where a killed run has no report" 2
+run resume last --rollback
+
 upgrade 'on_failure = "rollback",' && touch served
 touch fail-start
 run run p.lua

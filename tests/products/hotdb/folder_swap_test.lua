@@ -17,7 +17,7 @@ local function replace(site, kind, from, to, list)
     if argv[3]:find("cp -", 1, true) then machine.run(argv) end
   end
   local manual = driver.run(site, { "hotdb.steps.folder.configure", {
-    id = kind, kind = kind, name = "db1", title = kind, folder = folder .. "/new",
+    kind = kind, name = "db1", title = kind, folder = folder .. "/new",
     old_folder = function() return folder .. "/old" end, machine = host,
   }, {
     from = from, package = { version = to, name = "p.tar.gz" }, list = list or {}, has_keys = true,

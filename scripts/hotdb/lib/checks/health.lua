@@ -79,7 +79,7 @@ end
 local function has_sources(report, scope, node)
   local lost = {}
   for _, source in ipairs(node:manager(scope.before[node.name].ports.manager):datasources()) do
-    local name, was_available = source.name, true
+    local name, was_available = ("%s:%d/%s"):format(source.host, source.port, source.schema), true
     for _, state in pairs(scope.before) do
       if state.status == "ON" and ops.list.contains(state.unavailable, name) then was_available = false end
     end

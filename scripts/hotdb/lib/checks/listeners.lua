@@ -71,7 +71,7 @@ local function links(nodes)
   return ask(nodes, function(one)
     local connected = {}
     for _, source in ipairs(one:datasources()) do
-      if source.listener then connected[source.address] = true end
+      if source.listener then connected[("%s:%d"):format(source.host, source.port)] = true end
     end
     return connected
   end)
