@@ -41,7 +41,7 @@ same "dumps with the option" 2 "$(on hotdb1 "grep -l '^INSERT INTO [^ ]* (' /var
 on hotdb1 "sed -i '2i umask 027' $home/bin/hotdb_server"
 upgrade=(--target hotdb1 --package "$(package 2.5.4)" --sql "$(sql_file 2.5.4)")
 procedure plan upgrade.node "${upgrade[@]}"
-same "the settings in the plan" "node_stop dump dump_options node_start" \
+same "the settings in the plan" "node_stop dump_options node_start" \
   "$(sed -n 's/^ *uses settings.hotdb.commands.//p' "$TMPDIR/stdout" | xargs)"
 procedure run upgrade.node "${upgrade[@]}"
 exits 3 "a question before the first change"
