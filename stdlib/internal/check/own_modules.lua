@@ -8,13 +8,13 @@ local names = native.internal("names")
 ---@field path string? its file, if `name` is that of a module
 ---@field is_built_in boolean?
 ---@field text string
----@field tokens site.Token[]
+---@field tokens source.Token[]
 ---@field modules table<string, check.File?> the site's own that it requires, and the helpers of built-in libraries
 
 local own_modules = {}
 
 --- The code of `count` tokens, with blanks between them; a string is `"`.
----@param tokens site.Token[]
+---@param tokens source.Token[]
 ---@param first integer
 ---@param count integer
 ---@return string
@@ -27,7 +27,7 @@ local function code(tokens, first, count)
 end
 
 --- The `require` calls with a literal name. `index`: the token of a local variable that gets the module.
----@param tokens site.Token[]
+---@param tokens source.Token[]
 ---@return { module: string, index: integer? }[]
 function own_modules.required(tokens)
   local found = {}
@@ -43,7 +43,7 @@ function own_modules.required(tokens)
 end
 
 --- The number of tokens with this name that are not followed by a field or method.
----@param tokens site.Token[]
+---@param tokens source.Token[]
 ---@param name string
 ---@return integer
 local function bare_uses(tokens, name)
@@ -99,7 +99,7 @@ local function methods()
 end
 
 ---@param file check.File
----@param token site.Token
+---@param token source.Token
 ---@return string
 local function position(file, token)
   local before = file.text:sub(1, token.at - 1)

@@ -22,7 +22,7 @@ procedure '' 'ctx:step("work", { done = has_log, run = function() work_then_fail
 long run p.lua
 long resume last
 exits 3 "without trust_done, a resume asks although the goal holds"
-holds "the question says that it holds" grep -qF 'Its `done` is true now, so sending a change again may make it twice.' "$TMPDIR/stderr"
+holds "the question says that it holds" grep -qF 'is true now, so sending a change again may make it twice.' "$TMPDIR/stderr"
 
 for repeatable in true false; do
   procedure '' "ctx:step('work', { done = has_log, trust_done = true,

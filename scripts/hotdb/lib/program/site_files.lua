@@ -59,8 +59,8 @@ local function package_entries(package)
     end
   end
   for _, file in ipairs(package_file.checksums(package)) do
-    local entry = entries[file.path] or output.unknown("this machine", "tar and sha256sum", file.path)
-    entry.sum = file.sum
+    if not entries[file.path] then output.unknown("this machine", "tar and sha256sum", file.path) end
+    entries[file.path].sum = file.sum
   end
   for _, entry in pairs(entries) do
     if entry.kind == "h" then entry.sum = (entries[package_file.inside(package, entry.target)] or {}).sum end

@@ -127,8 +127,8 @@ local function present_state(access, file)
       options)
   end
   local state, failure = state_of(kind, outcome)
-  local is_of_pod = failure and failure.code == "k8s.file"
-  if is_of_pod and native.internal("front/message_words").lacks_file(failure.message) then return ABSENT end
+  local pod_message = failure and failure.code == "k8s.file" and failure.message
+  if pod_message and native.internal("front/message_words").lacks_file(pod_message) then return ABSENT end
   return not failure and state or nil, failure
 end
 
