@@ -85,8 +85,12 @@ local function has_work(step)
   if run.mode ~= "run" then return false end
   local record, is_replay = native.step_state(step.path), frames.replaying_for_cleanup()
   local is_changed, is_answered = record and record.changed, native.answer(step.path)
-  if is_answered or record and record.settled or is_changed and is_replay then
-    for _, kind in ipairs((is_changed or is_answered or step.is_check) and KINDS or {}) do confirm_skip(step, kind) end
+  local has_ended = is_answered or record and record.settled
+  if has_ended or is_changed and is_replay then
+    local had_work = is_changed or is_answered or step.is_check
+    if had_work then
+      for _, kind in ipairs(KINDS) do confirm_skip(step, kind) end
+    end
     return false
   end
   -- It is too late for all hooks but `after`.
