@@ -78,6 +78,7 @@ return procedure.define {
       ctx:each({ "left", "right" }, {}, function(name)
         local function limit() return the(name):inspect().HostConfig.PidsLimit end
         ctx:step("limit", {
+          trust_done = true,
           done = function() return limit() == 50 end,
           run = function() the(name):update({ pids = 50 }) end,
           -- Asked first: an update may be sent twice, so that after a kill an undo that only sends would do so.
