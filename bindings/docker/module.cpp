@@ -284,7 +284,7 @@ void declare_errors(Module& module) {
                "check the engines named in the message; listing() returns the containers of the others");
   module.error<EngineRefusal>("docker.not_found",
                               "the container, image, network, volume or program does not exist on this engine",
-                              "check the spelling; the message suggests a similar one");
+                              "check the spelling");
   module.error<EngineRefusal>("docker.ambiguous", "several ids start with this text", "give more characters of the id");
   module.error<EngineRefusal>(
       "docker.conflict", "the request conflicts with the current state, or the name is taken",

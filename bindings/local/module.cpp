@@ -182,8 +182,7 @@ void declare_errors(Module& module) {
   module.error<StoppedCommand>("local.timeout", "no answer within `timeout`; a running program was killed",
                                "set a longer `timeout` on the call (or on the step, for a command without its own), or "
                                "find out what the program waits for");
-  module.error<SystemFailure>("local.not_found", "the program, file or directory does not exist",
-                              "check the spelling; the message suggests a similar one");
+  module.error<SystemFailure>("local.not_found", "the program, file or directory does not exist", "check the spelling");
   module.error<SystemFailure>("local.permission", "the operating system does not allow this",
                               "run opshost as a user that has access, or change the permissions");
   module.error<SystemFailure>("local.cwd", "the working directory in `cwd` cannot be entered",

@@ -16,6 +16,7 @@
 #include <utility>
 
 #include "bindings/net/failure.hpp"
+#include "host/runtime/base/unresolved_names.hpp"
 #include "host/runtime/base/value.hpp"
 
 namespace opshost::net {
@@ -199,6 +200,8 @@ std::vector<TcpEndpoint> endpoints_of(const ares_addrinfo& found, std::uint16_t 
 
 [[noreturn]] void throw_no_address(const std::string& host, int status) {
   const auto name = describe(Value(host));
+  // Not if no name server answers: that says nothing about the name.
+  if (status != ARES_ETIMEOUT && status != ARES_ECONNREFUSED) unresolved_names::note(host, false);
   if (status == ARES_ENOTFOUND || status == ARES_ENODATA || status == ARES_EBADNAME) {
     throw Failure(Obstacle::name_unknown,
                   "the name " + name + " has no address: neither /etc/hosts nor the name servers know it");
@@ -225,6 +228,7 @@ Awaitable<std::vector<TcpEndpoint>> resolve(Call& call, std::string host, std::u
   if (question->status() != ARES_SUCCESS || question->found() == nullptr) throw_no_address(host, question->status());
   auto endpoints = endpoints_of(*question->found(), port);
   if (endpoints.empty()) throw_no_address(host, ARES_ENODATA);
+  unresolved_names::note(host, true);
   co_return endpoints;
 }
 

@@ -35,6 +35,9 @@ inline constexpr const char* kUseOpenssh =
 
 const char* stage_name(Stage stage);
 
+/// Error "ssh.lost" with maybe_applied, for a command that was sent. `message` has to say that it may have run.
+Error lost_command(const std::string& name, const std::string& message);
+
 /// Error "ssh.lost": "lab@db1: channel: the connection was lost: WHY".
 Error lost_error(const std::string& name, Stage stage, const std::string& why);
 

@@ -87,8 +87,8 @@ local function choose(ctx, group, earlier, p, more)
     is_covered = earlier.is_covered, refusing = earlier.refusing })
   local roles = result.action
   if not roles then
-    ctx:fail(("%s is stopped, and no server is promoted. End this run with `opshost abandon %s --reason outdated`. "
-      .. "Now %s"):format(earlier.old, procedure.run_id(), decision.sentence(result.refusal)))
+    ctx:fail(("%s is stopped, and no server is promoted. %s. Now %s"):format(earlier.old,
+      procedure.abandon_advice "outdated", decision.sentence(result.refusal)))
   end
   ---@cast roles mysql_ha.FailoverRoles
   roles.writable, roles.leaves_address = earlier.writable, earlier.leaves_address

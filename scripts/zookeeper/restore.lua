@@ -44,8 +44,8 @@ end
 local function restored_quorum(ensemble, survey, epoch)
   if not survey.leader or epoch_of(survey.by_name[survey.leader].zxid) < epoch then return nil end
   return ("restored members have started by themselves, and %s leads them. A rollback would discard their new "
-    .. "writes. End this run with `opshost abandon %s --reason started`; then, for each member that does not "
-    .. "serve, run `%s`"):format(survey.leader, procedure.run_id(), ensemble:command "rebuild --target MEMBER")
+    .. "writes. %s; then, for each member that does not serve, run `%s`")
+    :format(survey.leader, procedure.abandon_advice "started", ensemble:command "rebuild --target MEMBER")
 end
 
 --- What the restore would discard of a serving quorum; nil: there is none.
@@ -133,8 +133,8 @@ local function guard_rollback(ctx, ensemble, members, replaced, epoch, body)
       -- After a start, a server begins a new log, and names it after the first transaction.
       if logs[1] and epoch_of(logs[#logs].zxid) >= epoch then
         return false, ("restored members have run by themselves, and %s has new writes in %s. A rollback would "
-          .. "discard them. End this run with `opshost abandon %s --reason started`; then run `%s`"):format(
-          member.name, logs[#logs].path, procedure.run_id(), ensemble:command "recover")
+          .. "discard them. %s; then run `%s`"):format(member.name, logs[#logs].path,
+          procedure.abandon_advice "started", ensemble:command "recover")
       end
     end
     return true, "no member serves it or has written to it"

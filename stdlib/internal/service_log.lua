@@ -38,10 +38,11 @@ function service_log.on_failure(unit, verb, fn)
   local code = native.is_error(result) and result.code:match("%.(%l+)$")
   local hints = code and type(result.detail) == "table" and (result.detail.internal or {}).hints or {}
   if (code == "exit" or code == "timeout") and not hints.has_service_log then
+    local internal = { hints = { has_service_log = true }, without_log = result.message }
     result.message = ("%s\nThe service %s did not %s%s%s"):format(result.message, unit.name, verb,
       code == "timeout" and " in time" or "", service_log.tail(unit))
     result.detail = result.detail or {}
-    result.detail.internal = { hints = { has_service_log = true } }
+    result.detail.internal = internal
   end
   error(result, 0)
 end

@@ -32,23 +32,24 @@ return procedure.define {
 
 for _, entry in ipairs {
   { "refused", "the target is not in a state that the step can work on; nothing was changed",
-    "remove the cause in the message, then plan, run or resume again" },
+    "remove the cause in the message, then plan, run or {resume} again" },
   { "failed", "a command of a ready step failed on the target",
-    'repair the cause in the message, then resume; for missing permissions, connect with as_user = "root"' },
+    'repair the cause in the message, then {resume}; for missing permissions, connect with as_user = "root"' },
   { "invalid", "the `validate` command rejected the new content; the file is unchanged",
-    "correct the content or its template, then resume" },
+    "correct the content or its template, then {resume}" },
   { "archive", "the archive is damaged or unsafe; nothing was unpacked",
-    "build or download the archive again, then resume" },
+    "build or download the archive again, then {resume}" },
   { "checksum", "a download has another SHA-256 than the step expects; the target is unchanged",
-    "compare `sha256` with the checksum that the publisher gives, and check the URL; then plan, run or resume again" },
-  { "no_space", "the file system of the path or of its backup is full", "free some space on the target, then resume" },
+    "compare `sha256` with the checksum that the publisher gives, and check the URL; then plan, run or {resume} again" },
+  { "no_space", "the file system of the path or of its backup is full",
+    "free some space on the target, then {resume}" },
   { "changed", "somebody else has changed what the step manages; it was left as it is",
-    "review that change, then resume. A rollback keeps it with `--obstacles keep`, or saves and replaces it with"
+    "review that change, then {resume}. A rollback keeps it with `--obstacles keep`, or saves and replaces it with"
     .. " `--obstacles restore`" },
   { "no_target", "a rollback would restore a link whose target no longer exists",
     "put that target back and roll back again; `--obstacles keep` undoes everything but the link and its target" },
   { "no_backup", "the backup that an undo needs was deleted, or belongs to another user",
-    "resume as the user who made the change, or restore the previous state by hand and resume. Without the backup,"
+    "{resume} as the user who made the change, or restore the previous state by hand and resume. Without the backup,"
     .. " opshost cannot verify a secret or a directory's content: continue with `--obstacles keep`" },
 } do
   module.error("ensure." .. entry[1], entry[2], entry[3])

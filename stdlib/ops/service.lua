@@ -20,9 +20,9 @@ A start, restart or reload fails if the service is dead afterwards. With systemd
 
 module.error("service.not_found", "the machine has no such service", "correct the name: systemctl list-units")
 module.error("service.failed", "the service has died right after its start, restart or reload",
-  "correct the cause that its log names, then resume or roll back")
+  "correct the cause that its log names, then {resume} or roll back")
 module.error("service.stale_unit", "the unit file has changed, and systemd cannot be made to read it",
-  "run `systemctl daemon-reload` on the machine, then resume")
+  "run `systemctl daemon-reload` on the machine, then {resume}")
 module.error("service.no_manager", "the machine has neither systemctl nor service",
   "use the commands of its own service manager")
 

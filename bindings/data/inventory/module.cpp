@@ -40,10 +40,9 @@ void declare_errors(Module& module) {
                               "a group lists a host twice; never raised, the host counts once",
                               "nothing to do; if a variable has two values, the last one counts");
   module.error<DocumentPlace>("inventory.unknown_host", "the inventory has no host with this name",
-                              "check the spelling; the message suggests a similar one if there is one");
-  module.error<DocumentPlace>(
-      "inventory.unknown_group", "the inventory has no group with this name",
-      "check the spelling, or define the group; the message suggests a similar one if there is one");
+                              "check the spelling");
+  module.error<DocumentPlace>("inventory.unknown_group", "the inventory has no group with this name",
+                              "check the spelling, or define the group");
   module.error<DocumentPlace>("inventory.value", "a connection detail has an invalid value",
                               "write a value of the kind that the message expects");
   module.observe(

@@ -95,7 +95,7 @@ for _, entry in ipairs {
   { "unauthorized", "the server does not accept the credentials",
     "log in again, or update the credentials of the context's user" },
   { "forbidden", "the user is not allowed to do this", "use another user, or give this one the role that it needs" },
-  { "not_found", "the object does not exist", "check the spelling; the message suggests a similar one" },
+  { "not_found", "the object does not exist", "check the spelling" },
   { "exists", "an object of that name exists already", "use `apply` to change it, or another name" },
   { "conflict", "the object was changed by another client, or a field belongs to another field manager",
     "read the object again, and repeat the change if it still applies" },

@@ -305,12 +305,9 @@ Awaitable<std::optional<CommandResult>> run_in_kept_shell(Call& call, std::share
   }
   if (is_new) connection->keeps_no_shell = true;
   if (options.only_reads) co_return std::nullopt;
-  throw Error("ssh.lost",
-              connection->name() +
-                  ": command: its shell ended without an exit code: the command may have run, and may still run" +
-                  what_it_wrote(result.output, result.errors))
-      .on(connection->name())
-      .maybe_applied();
+  throw lost_command(connection->name(),
+                     "its shell ended without an exit code: the command may have run, and may still run" +
+                         what_it_wrote(result.output, result.errors));
 }
 
 Awaitable<CommandResult> run_line_once(Call& call, std::shared_ptr<Connection> connection, const Command& command,

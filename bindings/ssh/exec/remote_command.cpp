@@ -280,11 +280,9 @@ CommandResult RemoteCommand::finish() {
   const Session& session = channel_.session();
   // Before sudo's refusal, which says that nothing has run, so that the command may be sent again.
   if (session.closed_untold(channel_.raw())) {
-    throw Error("ssh.lost", connection_.name() +
-                                ": command: the server closed the channel without an exit code: the command may have "
-                                "run, and may still run")
-        .on(connection_.name())
-        .maybe_applied();
+    throw lost_command(
+        connection_.name(),
+        "the server closed the channel without an exit code: the command may have run, and may still run");
   }
   if (sudo_) throw sudo_->ended();
   if (!output_.noise.is_over()) {
@@ -333,10 +331,8 @@ bool RemoteCommand::found_no_directory() const {
 }
 
 Error RemoteCommand::lost(const std::string& why) const {
-  return Error("ssh.lost", connection_.name() + ": command: the connection was lost: " + why +
-                               "; the command had been sent: it may have run, and may still run")
-      .on(connection_.name())
-      .maybe_applied();
+  return lost_command(connection_.name(), "the connection was lost: " + why +
+                                              "; the command had been sent: it may have run, and may still run");
 }
 
 }  // namespace opshost::ssh

@@ -9,6 +9,7 @@
 #include "host/cli/session.hpp"
 #include "host/runtime/base/build_info.hpp"
 #include "host/runtime/base/exit_codes.hpp"
+#include "host/runtime/base/unresolved_names.hpp"
 #include "host/runtime/lua/error_object.hpp"
 #include "host/runtime/lua/protect.hpp"
 #include "host/runtime/lua/sandbox/globals.hpp"
@@ -130,6 +131,7 @@ void add_front_natives(lua_State* state, Runtime& runtime) {
     natives.observe("declared_names", declared_names, {}, "Of the loaded modules, their functions and their types");
     natives.observe("procedure_summary", procedure_summary, {{"name"}}, "Of a library's procedure; nil: it is none");
     natives.observe("program_for_runs", program_words, {}, "How a printed command begins: \"opshost\"");
+    natives.observe("is_unresolved", unresolved_names::has, {{"name"}}, "True if its last lookup has failed");
     natives.observe("say", say, {{"text"}}, "Write to stderr, without secrets and control characters");
     for (const auto declare : {declare_copy_natives, declare_file_access, declare_formatting, declare_plan_table,
                                declare_prompt_natives, declare_run_tables, declare_source_analysis})

@@ -14,7 +14,6 @@
 #include "host/runtime/natives/declared.hpp"
 #include "host/runtime/plan/checkouts.hpp"
 #include "host/runtime/plan/downloads.hpp"
-#include "host/runtime/plan/failed_read.hpp"
 #include "host/runtime/plan/made_diffs.hpp"
 #include "host/runtime/plan/signed_form.hpp"
 
@@ -73,7 +72,7 @@ Value planned_change(const Plan::Change& change) {
 }
 
 Value planned_entry(const Plan& plan, const Plan::Line& line) {
-  constexpr std::array kRemarkKinds{"note", "done", "to do", "question", "manual"};
+  constexpr std::array kRemarkKinds{"note", "done", "to do", "question", "manual", "setting", "failed read"};
   if (line.kind == Plan::Line::Kind::change) return planned_change(plan.changes()[line.index]);
   if (line.kind == Plan::Line::Kind::read) {
     const auto& read = plan.stale_reads()[line.index];
@@ -88,16 +87,11 @@ Value planned_entry(const Plan& plan, const Plan::Line& line) {
     return present_fields({{"kind", "unknown"}, {"path", unknown.path}, {"text", unknown.because}, {"at", unknown.at}});
   }
   const auto& remark = plan.remarks()[line.index];
-  if (const auto read = gate::failed_read_of(remark)) {
-    return present_fields({{"kind", "failed read"},
-                           {"path", remark.path},
-                           {"text", remark.text},
-                           {"failure", read->error},
-                           {"may_be_cured", read->may_be_cured}});
-  }
   return present_fields({{"kind", kRemarkKinds.at(static_cast<std::size_t>(remark.kind))},
                          {"path", remark.path},
                          {"text", remark.text},
+                         {"failure", remark.error},
+                         {"may_be_cured", remark.may_be_cured},
                          {"behind", remark.behind},
                          {"is_stale", remark.behind != 0}});
 }

@@ -2,6 +2,7 @@
 
 #include "host/cli/run/message_words.hpp"
 #include "host/runtime/base/shown_detail.hpp"
+#include "host/runtime/declare/declared_advice.hpp"
 #include "host/runtime/journal/run_journal.hpp"
 #include "host/runtime/lua/sandbox/globals.hpp"
 
@@ -37,19 +38,15 @@ std::string advice_about_exit(const Error& error) {
   return wrote("stdout") || wrote("stderr") ? "" : "look up the exit code in the program's manual" + or_accept;
 }
 
-/// The declared advice, without what is not true of this error.
-std::string fitting(const std::string& advice, const Error& error) {
+/// The declared advice, unless it is not true of this error or this run.
+std::string fitting(const ErrorInfo& declared, const Error& error, journal::RunJournal* run) {
   if (auto other = advice_about_exit(error); !other.empty()) return other;
-  if (message_words::suggests_name(error.message())) return advice;
-  if (error.code() == "usage.unknown_method") return "find it with: opshost help";
-  return message_words::without_suggestion(advice);
-}
-
-/// After a rollback that has sent nothing, a plain resume would go forward.
-std::string in_direction_of(journal::RunJournal* run, std::string advice) {
-  if (run == nullptr || run->history().last_process().mode != "rollback" || run->history().is_bound_to_rollback())
-    return advice;
-  return message_words::for_rollback(std::move(advice));
+  if (run == nullptr || !advises_resume(declared)) return advice_of(declared);
+  const auto& history = run->history();
+  if (history.rolled_back()) return {};
+  // After a rollback that has sent nothing, a plain resume would go forward.
+  const bool needs_option = history.last_process().mode == "rollback" && !history.is_bound_to_rollback();
+  return advice_of(declared) + (needs_option ? "; to continue the rollback, add --rollback" : "");
 }
 
 /// Advice for a removed library function. Lua's message has only the name of the field, because missing fields of
@@ -92,8 +89,6 @@ const Value* hints_of(const Error& error) { return internal_field(error, "hints"
 std::string advice_for(const Error& error, Runtime& runtime) {
   // If all items of a fan-out failed with the same error, its advice helps more.
   if (error.code() == "group.failed" && error.cause() != nullptr) return advice_for(*error.cause(), runtime);
-  // The message already contains the advice. A library has no other way to say so.
-  if (message_words::advises_abandon(error.message())) return {};
   for (auto advice : {advice_about_method(error.message(), runtime), advice_about_removed(error.message()),
                       advice_about_nil(error.message())}) {
     if (!advice.empty()) return advice;
@@ -103,8 +98,7 @@ std::string advice_for(const Error& error, Runtime& runtime) {
   runtime.modules().find("ops");  // declares the errors that every script can raise
   for (const auto* module : runtime.modules().declared()) {
     for (const auto& declared : module->errors) {
-      if (declared.code == error.code())
-        return in_direction_of(runtime.vm().context().run, fitting(declared.advice, error));
+      if (declared.code == error.code()) return fitting(declared, error, runtime.vm().context().run);
     }
   }
   return {};

@@ -46,7 +46,6 @@ GroupJoin::~GroupJoin() {
 void GroupJoin::stop(StopReason reason) {
   if (stopped_ == StopReason::none) {
     stopped_ = reason;
-    stopped_with_ = group_.running();
   }
   group_.join_until_ = 0;
   group_.stop(reason);
@@ -70,12 +69,13 @@ void GroupJoin::deadline_moved() {
 }
 
 std::string GroupJoin::what() const {
-  const auto fibers = stopped_ == StopReason::none ? group_.running() : stopped_with_;
+  const auto fibers = group_.running();
   return "a group with " + std::to_string(fibers) + (fibers == 1 ? " running fiber" : " running fibers");
 }
 
 int GroupJoin::push_outcome(lua_State* state) {
-  if (stopped_ != StopReason::none) return lua::push_stopped(state, *fiber, stopped_, what(), {});
+  // The caller knows the items, and adds them to the message.
+  if (stopped_ != StopReason::none) return lua::push_stopped(state, *fiber, stopped_, {}, {});
   lua_pushboolean(state, 1);
   return 1;
 }

@@ -60,7 +60,6 @@ class GroupJoin final : public Waiter, public PersonWait {
  private:
   Group& group_;
   StopReason stopped_ = StopReason::none;
-  std::size_t stopped_with_ = 0;  ///< number of running fibers at the stop
 };
 
 /// Parks a fiber for a time.

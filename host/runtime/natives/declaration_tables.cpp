@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "host/runtime/declare/declared_advice.hpp"
 #include "host/runtime/declare/module_list.hpp"
 #include "host/runtime/natives/natives.hpp"
 
@@ -82,7 +83,7 @@ struct DeclarationWriter {
     table(4).set("name", param.name).set("doc", param.doc).set("type", param.type);
   }
   void push(const ErrorInfo& error) const {
-    table(4).set("code", error.code).set("meaning", error.meaning).set("advice", error.advice);
+    table(4).set("code", error.code).set("meaning", error.meaning).set("advice", advice_of(error));
     set("detail", error.detail);
   }
   void push(const HandleInfo& handle) const { table(4).set("type", handle.type).set("methods", handle.methods); }

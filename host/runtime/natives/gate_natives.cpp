@@ -57,6 +57,7 @@ void plan_unknown(const std::string& path, const RawValue& stop) {
 
 gate::Plan::RemarkKind remark_kind(const std::string& name) {
   if (name == "done") return gate::Plan::RemarkKind::done;
+  if (name == "setting") return gate::Plan::RemarkKind::setting;
   return name == "to do" ? gate::Plan::RemarkKind::to_do : gate::Plan::RemarkKind::other;
 }
 
@@ -184,8 +185,8 @@ void declare_gate_natives(Module& natives) {
                   "List an unknown that ends this step, group or item, but not the whole plan");
   natives.observe(
       "plan_remark", plan_remark, {{"path"}, {"text"}, {"behind"}, {"kind"}},
-      "Add a line to the plan. The number of the change `behind` ends its text. `kind`: \"done\" or \"to do\", "
-      "about a step");
+      "Add a line to the plan. The number of the change `behind` ends its text. `kind`: \"done\", \"to do\" "
+      "or \"setting\", about a step");
   natives.observe("plan_question", plan_question, {{"question"}, {"remark"}}, "Add a question and its line");
   natives.observe("plan_step", plan_step, {{"path"}, {"name"}, {"groups"}, {"can_be_undone"}},
                   "Describe a step, with the paths of the groups around it, outermost first");

@@ -31,7 +31,7 @@ void declare_ops(Module& module) {
   module.error("closed", "the handle was closed by this script", "open it again, or close it later");
   module.error("cancelled", "another fiber of the group failed, or the group ended",
                "read the first error of the group");
-  module.error("interrupted", "Ctrl-C, SIGTERM or SIGHUP", "resume a procedure, or run a plain script again");
+  module.error("interrupted", "Ctrl-C, SIGTERM or SIGHUP", "{resume} a procedure, or run a plain script again");
   module.error("deadline.exceeded", "an enclosing ops.deadline, or the run's own limit, was reached",
                "set a longer deadline, or check what it waited for");
   module.error("plan.unknown", "a plan needed a value that only the run will have",
@@ -39,9 +39,9 @@ void declare_ops(Module& module) {
   module.error("usage.argument", "an argument has the wrong type or an unknown field",
                "check the arguments against the help page of the function");
   module.error("usage.unknown_name", "a module or record has no such name",
-               "use the name the message suggests, or find it with: opshost help");
+               "check the spelling, or find the name with: opshost help");
   module.error("usage.unknown_method", "a handle has no such method",
-               "use the name the message suggests, or find it with: opshost help");
+               "check the spelling, or find the name with: opshost help");
   module.error("usage.read_only", "a script assigned to a field of a module or library",
                "keep your own functions in a local table");
   module.error("script.error", "the script raised an error, or has a mistake",
@@ -53,7 +53,7 @@ void declare_ops(Module& module) {
                "correct them, or run it unchanged with --unchecked before its name");
   module.error("script.memory", "the script needs more memory than it may use", "raise the limit with --memory");
   module.error("script.no_module", "require found no such module",
-               "use the name the message suggests, or find it with: opshost help");
+               "check the spelling, or find the name with: opshost help");
   module.error("script.not_readable", "the file cannot be run",
                "correct its name, type or permissions, as the message says");
   module.error("script.require_loop", "modules have a circular dependency",
@@ -70,7 +70,7 @@ void declare_ops(Module& module) {
   module.error("gate.outside_step", "a procedure changed something outside of a step",
                "put the change into a step's run");
   module.error("gate.after_unrepeatable", "a change follows an unrepeatable one in a step with whole = true",
-               "split the step, or remove that option; for a run that has begun, resume with --edited");
+               "split the step, or remove that option; for a run that has begun, {resume} with --edited");
   module.error("gate.not_repeatable", "a clean-up made a change that is not repeatable",
                "set repeatable = true if sending it twice ends in the same state, or use another change");
   module.error("gate.not_planned", "under --as-planned, a change that is not in the saved plan was not sent",

@@ -8,10 +8,6 @@ namespace opshost::gate {
 
 namespace {
 
-constexpr std::string_view kFailsNow = "a read fails now: ";
-constexpr std::string_view kMayBeCured = "; an earlier change on its target may cure that";
-constexpr std::string_view kIsNotCured = "; no earlier change is on its target, so the run probably fails here";
-
 /// The machine or cluster of a subject. A loopback address or a socket is on the ssh host through which it is reached.
 std::string machine_of(std::string_view subject) {
   constexpr std::string_view kVia = " via ";
@@ -26,14 +22,6 @@ std::string machine_of(std::string_view subject) {
 
 }  // namespace
 
-std::optional<FailedRead> failed_read_of(const Plan::Remark& remark) {
-  const auto& text = remark.text;
-  const bool may_be_cured = text.ends_with(kMayBeCured);
-  const auto verdict = may_be_cured ? kMayBeCured : kIsNotCured;
-  if (!text.starts_with(kFailsNow) || !text.ends_with(verdict)) return std::nullopt;
-  return FailedRead{text.substr(kFailsNow.size(), text.size() - kFailsNow.size() - verdict.size()), may_be_cured};
-}
-
 void note_failed_read(Plan& plan, const FunctionInfo& function, const journal::Intent& intent,
                       const std::string& error) {
   const auto place = place_of(function, intent.subject, intent.path);
@@ -41,9 +29,7 @@ void note_failed_read(Plan& plan, const FunctionInfo& function, const journal::I
   const bool may_be_cured = std::ranges::any_of(plan.changes(), [&](const Plan::Change& change) {
     return machine_of(change.subject) == machine && concerns(change.place, place);
   });
-  auto text = std::string(kFailsNow) + error + std::string(may_be_cured ? kMayBeCured : kIsNotCured);
-  const auto is_same = [&](const Plan::Remark& remark) { return remark.text == text && remark.path == intent.step; };
-  if (std::ranges::none_of(plan.remarks(), is_same)) plan.add_remark(intent.step, std::move(text));
+  plan.add_failed_read(intent.step, error, may_be_cured);
 }
 
 }  // namespace opshost::gate

@@ -11,7 +11,6 @@
 #include "host/runtime/gate/scope.hpp"
 #include "host/runtime/gate/shown_call.hpp"
 #include "host/runtime/plan/downloads.hpp"
-#include "host/runtime/plan/failed_read.hpp"
 #include "host/runtime/plan/texts_of_run.hpp"
 
 namespace opshost::gate {
@@ -127,6 +126,17 @@ void Plan::add_remark(std::string path, std::string text, std::size_t behind, Re
   remarks_.push_back({std::move(path), std::move(text), changes_.size(), behind, kind});
 }
 
+void Plan::add_failed_read(const std::string& path, const std::string& error, bool may_be_cured) {
+  auto text = "a read fails now: " + error +
+              (may_be_cured ? "; an earlier change on its target may cure that"
+                            : "; no earlier change is on its target, so the run probably fails here");
+  const auto is_same = [&](const Remark& remark) { return remark.text == text && remark.path == path; };
+  if (std::ranges::any_of(remarks_, is_same)) return;
+  add_remark(path, std::move(text), 0, RemarkKind::failed_read);
+  remarks_.back().error = error;
+  remarks_.back().may_be_cured = may_be_cured;
+}
+
 void Plan::add_question(Question question, std::string remark) {
   add_remark(question.path, std::move(remark), 0,
              question.kind == "manual" ? RemarkKind::by_hand : RemarkKind::question);
@@ -212,11 +222,11 @@ class Plan::Text {
   }
   void add(const Remark& remark) {
     // The remarks of guards would come between a setting and its call.
-    if (remark.text.starts_with("uses settings.")) {
+    if (remark.kind == RemarkKind::setting) {
       settings_[remark.path] = remark.text;
       return;
     }
-    if (failed_read_of(remark)) {
+    if (remark.kind == RemarkKind::failed_read) {
       const auto indent = begin(remark.path);
       text_ += indented(remark.text, indent);
       return;

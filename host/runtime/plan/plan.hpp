@@ -54,10 +54,12 @@ class Plan {
   };
   enum class RemarkKind : std::uint8_t {
     other,
-    done,      ///< a step that needs no change
-    to_do,     ///< a step that is not done now, but may be after the change `behind`
-    question,  ///< `questions` has more
-    by_hand,   ///< a task for a person
+    done,         ///< a step that needs no change
+    to_do,        ///< a step that is not done now, but may be after the change `behind`
+    question,     ///< `questions` has more
+    by_hand,      ///< a task for a person
+    setting,      ///< names the setting that holds the step's next command
+    failed_read,  ///< see failed_read.hpp
   };
   /// A line beside the changes: a step that is done already, a question, an assumed value.
   struct Remark {
@@ -66,6 +68,8 @@ class Plan {
     std::size_t after;       ///< number of changes before it
     std::size_t behind = 0;  ///< the change whose number ends the text; 0: none
     RemarkKind kind = RemarkKind::other;
+    std::string error{};        ///< of a failed read
+    bool may_be_cured = false;  ///< a failed read, by an earlier change on its target
   };
   struct Question {
     std::string path;
@@ -103,6 +107,8 @@ class Plan {
   /// Sets the diff of the last change.
   void show_diff(std::string diff) { changes_.back().diff = std::move(diff); }
   void add_remark(std::string path, std::string text, std::size_t behind = 0, RemarkKind kind = RemarkKind::other);
+  /// Adds the remark, unless the plan has it already.
+  void add_failed_read(const std::string& path, const std::string& error, bool may_be_cured);
   /// Adds the question, and its remark.
   void add_question(Question question, std::string remark);
   void add_step(std::string path, Step step) { steps_[std::move(path)] = std::move(step); }

@@ -230,8 +230,8 @@ end
 ---@param reason string
 ---@return string
 function promotion.way_out(group, reason)
-  return ("%s. End this run with `opshost abandon %s --reason outdated`; then `%s` names the next command")
-    :format(reason, procedure.run_id(), group:command "status")
+  return ("%s. %s; then `%s` names the next command")
+    :format(reason, procedure.abandon_advice "outdated", group:command "status")
 end
 
 --- Reads the roles again, just before a server gets writes. Another server may have become writable since the decision,

@@ -171,8 +171,8 @@ local function serve_all(numbers, mode_of, stops_others)
     raw_error(stop, 0)
   end, {})
   if ended then return end
-  if native.is_stop(failure) then
-    failure.message = native.internal("front/message_words").with_group_as(failure.message, "the shards")
+  if native.is_stop(failure) and (failure.code == "interrupted" or failure.code == "deadline.exceeded") then
+    failure.message = failure.message .. " while waiting for the shards"
   end
   raw_error(failure, 0)
 end

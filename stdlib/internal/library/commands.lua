@@ -34,9 +34,7 @@ local function use(library, name)
     registry.fail(library, "the setting %q must be a text or a list of texts, got %s", name, native.describe(command))
   end
   local step = native.is_plan() and native.step_path()
-  if step then
-    native.internal("plan_remarks").add({ kind = "setting" }, step, ("uses settings.%s.%s"):format(library.name, name))
-  end
+  if step then native.plan_remark(step, ("uses settings.%s.%s"):format(library.name, name), nil, "setting") end
   return command
 end
 

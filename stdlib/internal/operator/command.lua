@@ -164,9 +164,10 @@ end
 function command.plain(verb, run) return command.line { verb = verb, run = run } end
 
 ---@param run string
+---@param reason string?
 ---@return history.Command
-function command.abandon(run)
-  return command.with({ action = "abandon", verb = "abandon", run = run }, "--reason", "TEXT")
+function command.abandon(run, reason)
+  return command.with({ action = "abandon", verb = "abandon", run = run }, "--reason", reason or "TEXT")
 end
 
 ---@param run string

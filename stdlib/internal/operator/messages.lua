@@ -2,8 +2,8 @@
 -- journals and JSON omit.
 local native = ...
 
-local message_words = native.internal("front/message_words")
 local plain_calls = native.internal("front/plain_calls")
+local stored_messages = native.internal("journal/stored_messages")
 local text = native.internal("front/text")
 
 local messages = {}
@@ -22,6 +22,9 @@ function messages.internal(one) return type(one.detail) == "table" and one.detai
 ---@class history.Hints
 ---@field advice string?  replaces the declared one; "": the message has it
 ---@field says_nothing_done true?  the message says that nothing was changed or undone
+---@field says_maybe_applied true?  the message says that the change may have been made
+---@field says_to_abandon true?  the message has the command that abandons the run
+---@field unresolved_host string?  a target of the run whose name has no address
 ---@field has_service_log true?  the message says which service has failed
 ---@field ended_blocks string[]?  the message says that somebody has ended them
 
@@ -29,14 +32,24 @@ function messages.internal(one) return type(one.detail) == "table" and one.detai
 ---@return history.Hints
 function messages.hints(one) return rawget(one, "hints") or messages.internal(one).hints or {} end
 
+---@param one table  an error
+---@param hints history.Hints
+function messages.add_hints(one, hints)
+  if type(one.detail) ~= "table" then one.detail = { internal = { rest = one.detail } } end
+  local internal, all = messages.internal(one), messages.hints(one)
+  for name, value in pairs(hints) do all[name] = value end
+  one.detail.internal, internal.hints = internal, all
+end
+
 --- The hints of an error whose message has those of these errors. It has an advice of its own.
 ---@param errors table[]
 ---@return history.Hints?
 function messages.joined_hints(errors)
   local all = {}
   for _, hints in ipairs(text.map(errors, messages.hints)) do
-    all.says_nothing_done = all.says_nothing_done or hints.says_nothing_done
-    all.has_service_log = all.has_service_log or hints.has_service_log
+    for _, name in ipairs { "says_nothing_done", "says_to_abandon", "unresolved_host", "has_service_log" } do
+      all[name] = all[name] or hints[name]
+    end
     if hints.ended_blocks then all.ended_blocks = text.append(all.ended_blocks or {}, hints.ended_blocks) end
   end
   return next(all) and all
@@ -80,7 +93,7 @@ function messages.both(first, second, cause)
     is_single = first.code ~= "group.failed" or #items == 1 and items[1].code ~= "group.failed",
     second = text.join(": ", rollback, messages.said_by(second, is_of_host(second))) }
   local hints = messages.joined_hints { first, second } or {}
-  hints.advice = messages.hints(second).advice
+  hints.advice, hints.says_maybe_applied = messages.hints(second).advice, messages.hints(second).says_maybe_applied
   detail.internal = { both = parts, question = messages.internal(second).question, hints = next(hints) and hints,
     rest = not next(detail) and second.detail or nil }
   local both = native.new_error(second.code,
@@ -111,16 +124,14 @@ end
 ---@return string[]
 function messages.error_lines(one)
   local message, output, op = one.message, {}, one.op or ""
-  if messages.is_of_command(one.code) then message, output = message_words.split_output(one) end
+  if messages.is_of_command(one.code) then message, output = stored_messages.split_output(one) end
   -- These messages name the host, the command or the statement, and the call may be one inside a ready step.
   local is_named = one.code:find("^ssh%.") and is_of_host(one) or messages.is_of_statement(one)
     or messages.is_of_command(one.code) and (op:find("[:.]run$") or op:find("[:.]read$"))
-  if one.code == "interrupted" or one.code == "deadline.exceeded" then
-    message = plain_calls(message_words.with_group_as(message))
-  end
+  if one.code == "interrupted" or one.code == "deadline.exceeded" then message = plain_calls(message) end
   message = text.join(": ", not is_named and op, message)
   if one.target and not has(message, one.target) then message = ("%s (on %s)"):format(message, one.target) end
-  if one.maybe_applied and not message_words.says_maybe_applied(message) then
+  if one.maybe_applied and not messages.hints(one).says_maybe_applied then
     message = message .. "; it may have been applied"
   end
   -- At the end of a diff or of a command, the code would look like a part of it.

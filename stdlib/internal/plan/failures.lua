@@ -1,8 +1,8 @@
 -- The reads and checks that fail now, although the plan continues: an earlier change may alter their result.
 local native = ...
 
-local message_words = native.internal("front/message_words")
 local text = native.internal("front/text")
+local unknown_labels = native.internal("plan/unknown_labels")
 
 local failures = {}
 
@@ -20,7 +20,7 @@ function failures.take(model, path, name, entry)
   end
   if entry.kind ~= "unchecked" then return false end
   local message = entry.is_stale and model.notes.failures[entry.reason]
-  if message or select(2, message_words.failed_read(entry.reason)) then
+  if message or select(2, unknown_labels.failed_read(entry.reason)) then
     model.failing[path] = true
     if model.checks[path] then model.checks[path].detail = "(cannot be checked now)" end
   end

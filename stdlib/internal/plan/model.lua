@@ -4,10 +4,10 @@ local native = ...
 local command_input = native.internal("plan/command_input")
 local diff_lines = native.internal("plan/diff_lines")
 local file_effects = native.internal("file_effects")
-local message_words = native.internal("front/message_words")
 local remarks = native.internal("plan/remarks")
 local step_kind = native.internal("step_kind")
 local text = native.internal("front/text")
+local unknown_labels = native.internal("plan/unknown_labels")
 
 ---@class plan.Line
 ---@field mark string  + creates, ~ modifies, - removes, > acts, ! needs a person, * is a note, ? is not known,
@@ -227,7 +227,7 @@ end
 ---@return boolean
 function Builder:is_uncertain(line, change, note)
   local said = change.text .. " " .. (change.subject or "") .. " " .. (line.step.is_ready and "" or change.call)
-  if message_words.has_unknown(said) or self.failing[line.path] then return true end
+  if unknown_labels.has_unknown(said) or self.failing[line.path] then return true end
   local causes = text.append(text.append({}, self.causes[line.path] or {}), self.common_causes)
   local has_reads = causes[1] or change.unless_so or note.is_uncertain
   return has_reads and self.influence:may_alter(line, change, causes) or false
@@ -324,7 +324,8 @@ return function(plan, notes, hosts, is_kept)
       self.listed[entry.path] = true
     end
     local is_shown = not entry.is_stale and not (entry.kind == "change" and (plan.steps[entry.path] or {}).title)
-    for _, number in ipairs(message_words.cited_changes(is_shown and entry.text or "")) do self.cited[number] = true end
+    local cited = unknown_labels.cited_changes(is_shown and entry.text or "")
+    for _, number in ipairs(cited) do self.cited[number] = true end
   end
   local next_event = 1
   for position = 0, #plan.entries do

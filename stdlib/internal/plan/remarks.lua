@@ -2,8 +2,8 @@
 local native = ...
 
 local failures = native.internal("plan/failures")
-local message_words = native.internal("front/message_words")
 local text = native.internal("front/text")
+local unknown_labels = native.internal("plan/unknown_labels")
 
 local remarks = {}
 
@@ -114,7 +114,7 @@ function remarks.add(model, entry)
     model.has_failing_part = true
     model.shown_errors[said] = true
   elseif entry.kind == "unknown" then
-    local read = message_words.failed_read(said)
+    local read = unknown_labels.failed_read(said)
     local reason = read and ("the result of %s is not known before the run: an earlier step may create or change what"
       .. " it reads"):format(read) or said:match("[^\n]*")
     add("?", text.join(": ", name, "not planned from here, because " .. reason), said:match("\n(.*)"))

@@ -320,9 +320,7 @@ local function work(definition, p, request)
   return after(definition, p, raw_pcall(run_script, definition, p))
 end
 
---- request: {mode = "run" | "plan" | "resume" | "cleanup" | "rollback" | "plan rollback" | "preflight" | "help",
----   name =, arguments = | params =, options =}; "help" only checks whether the arguments ask for help.
-function main.run(procedure, request)
+local function perform(procedure, request)
   local definition = definitions.of(procedure, request.name)
   if request.mode == "help" then return params.asks_for_help(definition, request.arguments) end
   run.definition = definition
@@ -390,6 +388,15 @@ function main.run(procedure, request)
   if run.resuming then native.internal("resume/leftovers").tell() end
   if not ok then raw_error(result, 0) end
   return result
+end
+
+--- request: {mode = "run" | "plan" | "resume" | "cleanup" | "rollback" | "plan rollback" | "preflight" | "help",
+---   name =, arguments = | params =, options =}; "help" only checks whether the arguments ask for help.
+function main.run(procedure, request)
+  local ok, result = raw_pcall(perform, procedure, request)
+  if ok then return result end
+  if native.is_error(result) and not native.is_stop(result) then native.internal("procedure/failure_hints")(result) end
+  raw_error(result, 0)
 end
 
 main.describe = definitions.describe

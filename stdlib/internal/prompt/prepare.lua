@@ -26,7 +26,8 @@ local function track_variables(variables)
     local ok, value = raw_pcall(read, name)
     if ok then return value end
     -- Other errors name a function that scripts do not have, or a similar one.
-    if not native.is_error(value) or not value.message:find("here a `local` ends", 1, true) then raw_error(value, 0) end
+    local is_new_name = native.is_error(value) and native.internal("operator/messages").internal(value).is_new_name
+    if not is_new_name then raw_error(value, 0) end
     local names = {}
     for known in pairs(is_known) do names[#names + 1] = known end
     table.sort(names)

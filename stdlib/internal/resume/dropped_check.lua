@@ -3,6 +3,7 @@
 local native = ...
 
 local Turns = native.internal("turns")
+local abandon_advice = native.internal("operator/abandon_advice")
 local answers = native.internal("operator/questions/answers")
 local command = native.internal("operator/command")
 local dropped = native.internal("resume/dropped_steps")
@@ -65,8 +66,8 @@ local function ask(steps, frame)
     .. "\nIf you have renamed such a step, restore its name: under a new name it runs again."
   if frame.forbid_skips then
     return native.new_error("procedure.refused", ("%s\nThe procedure allows no skips: %s. Restore the steps, and resume"
-      .. " with --edited. Or finish the work by hand. End this run with `%s` afterwards")
-      :format(message, frame.forbid_skips, command.line(command.abandon(native.run_folder().id))))
+      .. " with --edited. Or finish the work by hand. %s afterwards")
+      :format(message, frame.forbid_skips, abandon_advice.sentence(native.run_folder().id)))
   end
   -- One answer covers the step of that name on all hosts.
   local keys = text.unique(text.map(steps, function(step) return step.name .. " (dropped)" end))

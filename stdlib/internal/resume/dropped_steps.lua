@@ -135,8 +135,8 @@ function dropped.advice()
       .. " undo what the journal can undo, run `%s`")
       :format(command.line(command.with(command.rollback(id), "--edited", true)))
   end
-  return ("Use the files with which the run began, or undo the changes by hand. End this run with `%s` afterwards")
-    :format(command.line(command.abandon(id)))
+  return ("Use the files with which the run began, or undo the changes by hand. %s afterwards")
+    :format(native.internal("operator/abandon_advice").sentence(id))
 end
 
 --- True if the script has reached a step that came after this one. Only the steps of one process show an order.

@@ -177,7 +177,7 @@ run eval 'require("local").raed({"ls"})'
 exits 1 "an unknown function"
 says <<'END'
 opshost: eval:1: local has no "raed"; did you mean "read"? [usage.unknown_name]
-What to do: use the name the message suggests, or find it with: opshost help.
+What to do: check the spelling, or find the name with: opshost help.
 END
 
 run eval 'os.exit(300)'

@@ -78,7 +78,7 @@ What to do: correct the line that the message names.
 opshost: repl:1: attempt to call field 'execute' (a nil value)
 What to do: scripts have no os.execute; use local.read or local.run, which have a timeout and appear in plans.
 opshost: repl:1: local has no "raed"; did you mean "read"? [usage.unknown_name]
-What to do: use the name the message suggests, or find it with: opshost help.
+What to do: check the spelling, or find the name with: opshost help.
 END
 
 run repl <<'END'

@@ -82,7 +82,7 @@ run eval 'require "a\0b"'
 exits 1 "the name of a module"
 says <<'END'
 opshost: eval:1: there is no module "a\x00b"; `opshost help` lists the bindings, `opshost scripts` the script libraries [script.no_module]
-What to do: use the name the message suggests, or find it with: opshost help.
+What to do: check the spelling, or find the name with: opshost help.
 END
 
 run eval 'dofile "echo.lua\0b"'

@@ -32,7 +32,7 @@ run eval --inventory site.ini --limit 'bd1' "$show"
 exits 2 "a host that is not there"
 says <<'END'
 opshost: Inventory:names: there is no host "bd1"; did you mean "db1"? [inventory.unknown_host]
-What to do: check the spelling; the message suggests a similar one if there is one.
+What to do: check the spelling.
 END
 run eval --inventory stie.ini "$show"
 exits 2 "an inventory that is not there"

@@ -105,7 +105,7 @@ run eval 'require "locla"'
 exits 1 "a misspelt module"
 says <<'END'
 opshost: eval:1: there is no module "locla"; did you mean "local"?; `opshost help` lists the bindings, `opshost scripts` the script libraries [script.no_module]
-What to do: use the name the message suggests, or find it with: opshost help.
+What to do: check the spelling, or find the name with: opshost help.
 END
 
 run eval 'require(5)'

@@ -9,6 +9,7 @@
 #include "bindings/ssh/transport/wire.hpp"
 #include "host/runtime/base/text/output_text.hpp"
 #include "host/runtime/base/text/text.hpp"
+#include "host/runtime/base/unresolved_names.hpp"
 #include "host/runtime/declare/value_of.hpp"
 
 namespace opshost::ssh {
@@ -40,6 +41,7 @@ std::string offered_key(std::string_view text) {
 /// `why`: the text of getaddrinfo.
 std::string lookup_failure(const std::string& host, const std::string& why) {
   const std::string name = describe(Value(host));
+  if (!why.starts_with("Temporary failure")) unresolved_names::note(host, false);
   if (why == "Name or service not known") {
     return "the name " + name + " has no address: neither /etc/hosts nor the name servers know it";
   }

@@ -52,10 +52,11 @@ int raise(lua_State* state) {
 }
 
 /// `remedy` ends the message, and replaces the declared advice unless it is empty.
-Error undeclared_error(const std::string& text, const std::string& remedy) {
+/// `is_new_name`: it is not similar to one that scripts have.
+Error undeclared_error(const std::string& text, const std::string& remedy, bool is_new_name = false) {
   Error error("script.undeclared", text + remedy);
-  const ValueMap hints{{"advice", ""}};
-  if (!remedy.empty()) error.set_detail(ValueMap{{"internal", ValueMap{{"hints", hints}}}});
+  const ValueMap internal{{"hints", ValueMap{{"advice", ""}}}, {"is_new_name", is_new_name}};
+  if (!remedy.empty()) error.set_detail(ValueMap{{"internal", internal}});
   return error;
 }
 
@@ -66,7 +67,7 @@ void push_undeclared(lua_State* state, const std::string& text, const std::strin
   lua_rawget(state, LUA_REGISTRYINDEX);
   for (lua_pushnil(state); lua_next(state, -2) != 0; lua_pop(state, 1)) names.push_back(name_at(state, -2));
   const auto near = did_you_mean(name_at(state, 2), names);
-  push_error(state, undeclared_error(text, near.empty() ? otherwise : near));
+  push_error(state, undeclared_error(text, near.empty() ? otherwise : near, near.empty()));
 }
 
 /// At the prompt a module can be used without `require`, so that a name from completion works.

@@ -151,9 +151,10 @@ function Watch:send(send)
   end, { "ssh.exit", "ssh.timeout" })
   if not failure then return end
   local found = last_error(self)
-  if found and (found.is_error or failure.message:find("\nThe service ", 1, true)) then
+  local without_log = ((failure.detail or {}).internal or {}).without_log
+  if found and (found.is_error or without_log) then
     -- This replaces the journal's last lines, which ops.service has added, and which include earlier starts.
-    failure.message = ("%s\nThe service on %s did not start. %s"):format(failure.message:gsub("\nThe service .*", ""),
+    failure.message = ("%s\nThe service on %s did not start. %s"):format(without_log or failure.message,
       self.name, quoted(found))
     failure.detail = failure.detail or {}
     failure.detail.internal = { hints = { has_service_log = true } }

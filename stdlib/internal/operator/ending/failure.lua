@@ -5,6 +5,8 @@ local last_output = native.internal("operator/last_output")
 local message_words = native.internal("front/message_words")
 local messages = native.internal("operator/messages")
 local plain_calls = native.internal("front/plain_calls")
+local stored_error = native.internal("journal/stored_error")
+local stored_messages = native.internal("journal/stored_messages")
 local text = native.internal("front/text")
 
 ---@class ending.Error
@@ -159,7 +161,7 @@ end
 ---@return string[]
 local function further_output(run, step, said)
   local last = run.change[step.changes[#step.changes]]
-  if not last or message_words.has_output(said) then return {} end
+  if not last or stored_messages.has_output(said) then return {} end
   local source = { error = last.error or { detail = last.result }, description = last.description }
   -- A question quotes the command, which may have the words of its output.
   local lines = last_output(source, (said:gsub("`.-`", "")))
@@ -256,7 +258,9 @@ local function describe_both(run, facts)
   local code, first = parts.code, native.redact(parts.first)
   local undo = run.step[facts.step] and run.step[facts.step].is_undo and run.step[facts.step]
   local step, one = run.step[facts.first_step or not undo and facts.step], { code = code, message = first }
-  if parts.is_single and step and step.error and has(first, step.error.message) then one = step.error end
+  if parts.is_single and step and step.error and has(first, step.error.message) then
+    one = stored_error.restore(step.error)
+  end
   local lines = error_lines(one)
   lines[1] = "opshost: " .. text.join(": ", facts.at, lines[1])
   if step then add_step(lines, run, step, facts, {}) end

@@ -5,7 +5,6 @@ local native = ...
 local command = native.internal("operator/command")
 local failures = native.internal("operator/ending/failure")
 local hosts = native.internal("operator/ending/hosts")
-local message_words = native.internal("front/message_words")
 local messages = native.internal("operator/messages")
 local next_commands = native.internal("operator/next_commands")
 local Run = native.internal("journal/run")
@@ -43,7 +42,7 @@ local text = native.internal("front/text")
 local MOST_NAMED = 10
 local IRREVERSIBLE, NOT_RESTORED = "Undone, but irreversible:", "Not restored:"
 
---- Advice by error code where the declared one is for plain scripts. false: the next commands say it all.
+--- How to resume, by error code, where the declared advice is for plain scripts. false: the next commands say it all.
 local ADVICE = {
   ["answer.needed"] = false, ["group.failed"] = false, ["interrupted"] = false, ["procedure.failed"] = false,
   ["procedure.goal"] = false, ["procedure.paused"] = false, ["procedure.refused"] = false,
@@ -191,13 +190,13 @@ end
 local function advice_line(run, failure)
   local one = failure.error.code == "group.failed" and failure.error.cause or failure.error
   local advice = ADVICE[one.code]
+  if advice and run.rolled_back then return nil end
   if advice == nil then advice = one.advice end
   if not advice or one.code == "gate.not_planned" and run.unfinished then return nil end
   -- These are for plain scripts.
   if EXITS[one.code] and not messages.hints(one).has_service_log then return nil end
   if one.code == "script.error" and advice == native.advice_for(native.new_error(one.code, "")) then return nil end
-  local is_said = one.message:lower():find(advice:lower(), 1, true)
-  if is_said or run.rolled_back and message_words.advises_resume(advice) then return nil end
+  if one.message:lower():find(advice:lower(), 1, true) then return nil end
   return "What to do: " .. advice .. "."
 end
 
@@ -291,7 +290,7 @@ end
 ---@param has_hosts boolean
 ---@return nil
 local function add_ending(lines, run, facts, failure, has_hosts)
-  local targets, message = run.start.targets or {}, facts.error and facts.error.message or ""
+  local targets, hints = run.start.targets or {}, messages.hints(facts.error or {})
   local named = "The run " .. run.id .. ((has_hosts or not targets[1]) and ""
     or #targets > 20 and (" on %d hosts"):format(#targets) or " on " .. table.concat(targets, ", "))
   local commands, abandon = useful_commands(run, facts, failure), command.line(command.abandon(run.id))
@@ -302,7 +301,7 @@ local function add_ending(lines, run, facts, failure, has_hosts)
       run.owed[1] and " Run its pending clean-ups: " .. command.plain("cleanup", run.id) or ""))
   end
   local is_untouched = facts.tried_rollback and not facts.rolling_back
-  if is_untouched and not messages.hints(facts.error or {}).says_nothing_done then add("Nothing was undone.") end
+  if is_untouched and not hints.says_nothing_done then add("Nothing was undone.") end
   if failure and failure.answers then return add_answers(lines, run, facts, named, failure.answers, commands) end
   local confirmation = failure and failure.error.code == "answer.needed" and confirming_line(facts, failure.error)
   if confirmation then return add(confirmation) end
@@ -319,7 +318,7 @@ local function add_ending(lines, run, facts, failure, has_hosts)
   if not run.owed[1] and messages.internal(facts.error or {}).needs_new_run then
     return add(named .. " is not finished. End it with: " .. abandon)
   end
-  if not run.owed[1] and message_words.advises_abandon(message) then return add(named .. " is not finished.") end
+  if not run.owed[1] and hints.says_to_abandon then return add(named .. " is not finished.") end
   add_commands(lines, run, facts, named .. " is not finished.", commands)
   local skipped = facts.ended_as == "partial" and text.map(run.pending, function(work) return work.host end) or {}
   if skipped[1] then add("If a skipped host is gone for good: " .. abandon) end
@@ -329,9 +328,7 @@ local function add_ending(lines, run, facts, failure, has_hosts)
   if held and held.plan and not facts.rolling_back and (facts.error or {}).code ~= "gate.not_planned" then
     add(("A resume must still match the plan %s; `plan --resume` can save a new one."):format(held.plan.name))
   end
-  local unknown = text.map(targets, function(host)
-    return message_words.cannot_resolve(message, host) and native.describe(host)
-  end)[1]
+  local unknown = hints.unresolved_host and native.describe(hints.unresolved_host)
   if unknown then add(("A resume keeps the hosts. If %s is misspelt, abandon the run: %s"):format(unknown, abandon)) end
 end
 

@@ -113,7 +113,7 @@ test("a fan-out that is stopped tells how far it got", function()
     db4 = function() ops.each({ "inner" }, {}, function() machine.run { "sleep", "1000" } end) end,
     db5 = function() error("reached", 0) end,
   }
-  t.raises("deadline.exceeded", "the deadline of 1s was reached while waiting for a group with 3 running fibers"
+  t.raises("deadline.exceeded", "the deadline of 1s was reached"
     .. "\n  done (1): db1\n  may have been applied (2): db2, db4\n  stopped (1): db3\n  not begun (1): db5", function()
     ops.deadline("1s", function()
       ops.each({ "db1", "db2", "db3", "db4", "db5" }, { parallel = 3 }, function(name) work[name]() end)
