@@ -1,10 +1,10 @@
 -- opshost run --inventory FILE ark.deployment.after_reboot --target HOST: makes the containers of a physical host
 -- reachable after its reboot, and says what else is broken there. Docker starts containers in any order, also before
 -- there is a network for them.
-local boot_steps = require "ark.lib.deployment.boot_steps"
 local closing = require "ark.lib.checks.closing"
 local component = require "ark.lib.recovery.component"
 local diagnosis = require "ark.lib.recovery.diagnosis"
+local docker_steps = require "ark.steps.docker"
 local planned = require "shared.planned"
 local procedure = require "ops.procedure"
 local report = require "ark.lib.report"
@@ -41,7 +41,7 @@ local function run(ctx, p)
   if has_network then
     ctx:section("deployment 7.2", function()
       -- So that the next boot needs nothing of this.
-      boot_steps.keep_module(ctx, world.machine)
+      docker_steps.keep_module(ctx, world.machine)
     end)
   else
     ctx:log(("no container on %s has an address of its own: the hosts' network needs nothing after a reboot"):format(

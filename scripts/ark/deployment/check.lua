@@ -4,7 +4,7 @@
 local csv = require "shared.csv"
 local data = require "data"
 local findings = require "ark.lib.deployment.findings"
-local fixes = require "ark.lib.deployment.fixes"
+local fixes = require "ark.steps.deployment.fixes"
 local inventory = require "ops.inventory"
 local ipv4 = require "ark.lib.deployment.ipv4"
 local ops = require "ops"

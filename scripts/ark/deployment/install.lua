@@ -1,21 +1,21 @@
 -- opshost run --inventory FILE ark.deployment.install --target HOST --folder /home/admin/ark: installs Ark on bare
 -- hosts, in the five steps of the guide. HOST is the client host. It has ark.properties and the archive of the task in
 -- its folder of Ark, and the packages of images in the registry's folder. Each step can be run alone and again.
-local base_steps = require "ark.lib.deployment.base_steps"
+local base_steps = require "ark.steps.deployment.base"
 local customer_database = require "ark.lib.deployment.customer_database"
-local engine_steps = require "ark.lib.deployment.engine_steps"
+local engine_steps = require "ark.steps.deployment.engines"
 local existing = require "ark.lib.deployment.existing"
-local host_steps = require "ark.lib.deployment.host_steps"
+local host_steps = require "ark.steps.deployment.hosts"
 local installation = require "ark.lib.deployment.installation"
 local lists = require "ark.lib.lists"
-local middleware_steps = require "ark.lib.deployment.middleware_steps"
-local network_check = require "ark.lib.deployment.network_check"
+local middleware_steps = require "ark.steps.deployment.middleware"
+local network_check = require "ark.steps.deployment.network"
 local ops = require "ops"
 local procedure = require "ops.procedure"
 local readiness = require "ark.lib.deployment.readiness"
-local run_script_files = require "ark.lib.deployment.run_script_files"
-local trust_steps = require "ark.lib.deployment.trust_steps"
-local vendor_installer = require "ark.lib.deployment.vendor_installer"
+local run_script_files = require "ark.steps.deployment.run_scripts"
+local trust_steps = require "ark.steps.deployment.trust"
+local vendor_installer = require "ark.steps.deployment.vendor_installer"
 local param = procedure.param
 
 local function all_scripts(world) return lists.with(world.base, unpack(world.scripts)) end

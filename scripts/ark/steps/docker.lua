@@ -1,7 +1,9 @@
 -- Maintenance guide 3.1 and deployment guide 7.2: starts Docker, and restores the containers' network. A container that
 -- starts before its network gets no address.
 local addresses = require "ark.lib.addresses"
+local boot_modules = require "ark.lib.deployment.boot_modules"
 local container_steps = require "ark.lib.container_steps"
+local deployment = require "ark.deployment.site"
 local library = require "ark.library"
 local network = require "ark.lib.network"
 local run_scripts = require "ark.lib.run_scripts"
@@ -26,6 +28,25 @@ function M.load_module(ctx, machine, needed)
         { as_user = site.docker.as_user, repeatable = true })
     end,
   }).changed
+end
+
+--- Loads the kernel module at every boot.
+---@param ctx any
+---@param machine any
+function M.keep_module(ctx, machine)
+  local path, module = deployment.modules_at_boot, site.network_module
+  local options = { as_user = site.docker.as_user }
+  ctx:step(("load %s at boot"):format(module), {
+    trust_done = true,
+    done = function()
+      if not machine.ssh:exists(path) then return false, path .. " does not exist" end
+      return boot_modules.has(machine.ssh:read_file(path), module), path
+    end,
+    run = function()
+      if not machine.ssh:exists(path) then return machine.ssh:write_file(path, module .. "\n", options) end
+      return machine.ssh:edit(path, function(text) return boot_modules.with(text, module) end, options)
+    end,
+  })
 end
 
 --- Starts Docker. `with_socket`: also start its socket, which was active before.

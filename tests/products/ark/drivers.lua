@@ -37,7 +37,7 @@ function drivers.remake_and_ask(ctx, world, container, on_restore)
 end
 
 function drivers.join_and_ask(ctx, ...)
-  require("ark.lib.deployment.metadata_steps").run(ctx, ...)
+  require("ark.steps.deployment.control_databases").run(ctx, ...)
   ctx:confirm("finish", { text = "Finish?" })
 end
 
@@ -48,7 +48,7 @@ end
 
 function drivers.fix_hosts(ctx, is_named, ...)
   local hosts = require("ops.inventory").hosts()
-  return require("ark.lib.deployment.fixes").run(ctx, { hosts = hosts, is_named = is_named }, ...)
+  return require("ark.steps.deployment.fixes").run(ctx, { hosts = hosts, is_named = is_named }, ...)
 end
 
 --- Not by ctx:call: the procedure's own `uses` does not allow the driver's commands.

@@ -4,7 +4,6 @@ local mysql = require "mysql"
 local ops = require "ops"
 local requirements = require "ark.lib.deployment.requirements"
 local secret = require "ops.secret"
-local settings = require "ark.deployment.site"
 local survey = require "ark.lib.deployment.survey"
 local version = require "ops.version"
 
@@ -23,7 +22,8 @@ function M.open(client, values, address)
       password = secret.hide(values["metadata password"]) } }
 end
 
-local function name_of(database) return ("%s at %s:%d"):format(database.user, database.address, database.port) end
+--- The login and the address, for messages.
+function M.name_of(database) return ("%s at %s:%d"):format(database.user, database.address, database.port) end
 
 --- Logs in, and refuses a server that the platform cannot use. Returns what `survey.ask_database` has seen; nil: the
 --- requirement is among the `accepted` ones.
@@ -34,7 +34,7 @@ function M.check(ctx, database, accepted)
     local state, problem = requirements.list[REQUIREMENT].look { others = { database = seen } }
     if state == "ok" and not seen.is_read_only then return seen end
     return ctx:refuse(("the customer's database (%s) is not ready: %s. Correct the server or ark.properties, or accept "
-      .. "it with --accept %d"):format(name_of(database), problem or "it is read-only", REQUIREMENT))
+      .. "it with --accept %d"):format(M.name_of(database), problem or "it is read-only", REQUIREMENT))
   end)
 end
 
@@ -47,7 +47,8 @@ end
 
 local FILLED = "SELECT DISTINCT LOWER(table_schema) AS name FROM information_schema.tables"
 
-local function has_tables(database, schemas)
+--- Whether each of the schemas has tables, and what was seen.
+function M.has_tables(database, schemas)
   local rows, failure = ops.try(function() return database.server:query(FILLED) end, { "mysql.*" })
   if failure then return false, failure.message end
   local is_filled, empty = {}, {}
@@ -56,19 +57,6 @@ local function has_tables(database, schemas)
     if not is_filled[name:lower()] then empty[#empty + 1] = name end
   end
   return #empty == 0, #empty == 0 and "all have tables" or "no table in " .. table.concat(empty, ", ")
-end
-
---- Has a person or the site's hook initialise the database of Aliware 3.0, until each of the schemas has tables.
-function M.initialise(ctx, database, schemas)
-  if not database or not database.needs_schemas then return end
-  ctx:manual("initialise the customer's database", {
-    text = ("Load the SQL files of the package into the customer's database (%s), so that these databases have their "
-      .. "tables: %s."):format(name_of(database), table.concat(schemas, ", ")),
-    done = function() return has_tables(database, schemas) end,
-    host = false, hook = "ark.metadb.initialise",
-    args = { address = database.address, port = database.port, user = database.user, schemas = schemas },
-    timeout = settings.times.schemas,
-  })
 end
 
 return M

@@ -1,7 +1,6 @@
 -- The hosts that the containers of a task have from an earlier installation.
 local container_class = require "ark.lib.container_class"
 local recovery_settings = require "ark.recovery.settings"
-local run_script_files = require "ark.lib.deployment.run_script_files"
 local site = require "ark.site"
 
 local M = {}
@@ -67,11 +66,23 @@ local function problem_of(world, script, existing, kept)
     world.scripts_folder, table.concat(hosts, " and for "))
 end
 
+--- The scripts that are kept in a folder: a list of {host, name}.
+function M.kept_scripts(client, folder)
+  local list = {}
+  if not client.ssh:exists(folder, ROOT) then return list end
+  local listed = client.ssh:read({ "find", folder, "-type", "f", "-printf", "%P\\n" }, ROOT).stdout
+  for line in listed:gmatch("[^\n]+") do
+    local host, name = line:match("^([^/]+)/([^/]+)%.sh$")
+    if host then list[#list + 1] = { host = host, name = name } end
+  end
+  return list
+end
+
 --- {name = host}: where the containers of `world.scripts` are, or else where an earlier run has put their run scripts,
 --- so that a lost container comes back beside its data. Refuses where that is not certain.
 function M.read(ctx, world)
   local kept, is_installed = {}, {}
-  for _, one in ipairs(run_script_files.list(world.client, world.scripts_folder)) do
+  for _, one in ipairs(M.kept_scripts(world.client, world.scripts_folder)) do
     if world.of[one.host] then
       add(kept, one.name, one.host)
       is_installed[one.host] = true

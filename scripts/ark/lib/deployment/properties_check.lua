@@ -13,9 +13,7 @@ local function find(place, path)
     if place.exists(path .. "/" .. name) then paths[#paths + 1] = path .. "/" .. name end
   end
   if #paths == 0 then paths[1] = path end
-  local files = {}
-  for i, one in ipairs(paths) do files[i] = { path = one, bytes = place.read_file(one) } end
-  return files
+  return ops.list.map(paths, function(one) return { path = one, bytes = place.read_file(one) } end)
 end
 
 local function line_of(note) return (note.line and "line " .. note.line .. ": " or "") .. note.text end

@@ -1,7 +1,7 @@
 -- The requirements of the guide (3.2) for hosts that get the platform: what opshost cannot correct is said before the
 -- first change, the rest is corrected.
 local findings = require "ark.lib.deployment.findings"
-local fixes = require "ark.lib.deployment.fixes"
+local fixes = require "ark.steps.deployment.fixes"
 local ops = require "ops"
 local requirements = require "ark.lib.deployment.requirements"
 local survey = require "ark.lib.deployment.survey"

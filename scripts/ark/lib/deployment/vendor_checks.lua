@@ -9,7 +9,7 @@ local settings = require "ark.deployment.site"
 local site = require "ark.site"
 local survey = require "ark.lib.survey"
 local task = require "ark.lib.deployment.task"
-local trust_steps = require "ark.lib.deployment.trust_steps"
+local trust_steps = require "ark.steps.deployment.trust"
 
 local M = {}
 

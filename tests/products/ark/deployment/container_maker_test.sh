@@ -15,7 +15,7 @@ trap 'kill $engine' EXIT
 wait_until test -s port
 
 cat >make.lua <<'LUA'
-local docker, maker, run_scripts = require "docker", require "ark.lib.deployment.container_maker", require "ark.lib.run_scripts"
+local docker, maker, run_scripts = require "docker", require "ark.steps.deployment.containers", require "ark.lib.run_scripts"
 return require("ops.procedure").define { summary = "x", uses = { docker = "change" }, run = function(ctx)
   local machine = { handles = {}, engine = docker.connect("tcp://127.0.0.1:" .. os.getenv "PORT", { tls = false }),
     container_state = function() return "gone" end }

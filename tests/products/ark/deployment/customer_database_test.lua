@@ -40,7 +40,7 @@ end)
 test("a person is asked until each schema has tables", function(site)
   local rows = { { name = "other" }, { name = "edas" } }
   local database = database_of { query = function() return rows end }
-  local call = { "ark.lib.deployment.customer_database.initialise", database, { "EDAS", "dauth" } }
+  local call = { "ark.steps.deployment.middleware.initialise", database, { "EDAS", "dauth" } }
   local failure = driver.run(site, call,
     { questions = { { "initialise the customer's database", "done" } }, fails = "procedure.goal" })
   t.equal(failure.message,

@@ -27,7 +27,7 @@ test("a container with a script's name and another image is refused, at the begi
   t.equal(check(site, "/zk zk:1 10.0.1.3\n", "procedure.refused"), OTHER_IMAGE)
   for _, status in ipairs { "running", "exited" } do
     local machine = fake.machine { name = "h1", containers = { { name = "zk", status = status, image = "zk:1" } } }
-    local call = { "ark.lib.deployment.container_maker.run", machine, ZK }
+    local call = { "ark.steps.deployment.containers.run", machine, ZK }
     t.equal(driver.run(site, call, { fails = "procedure.refused" }).message, OTHER_IMAGE)
     t.equal(machine.did, {})
   end

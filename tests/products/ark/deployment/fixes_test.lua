@@ -1,7 +1,7 @@
 -- What ark.deployment.check --fix asks before it changes hosts, and what it tells if some could not be changed.
 local driver = require "products.driver"
 local findings = require "ark.lib.deployment.findings"
-local fixes = require "ark.lib.deployment.fixes"
+local fixes = require "ark.steps.deployment.fixes"
 local t = require "ops.test"
 local test = t.test
 

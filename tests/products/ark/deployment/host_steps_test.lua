@@ -10,7 +10,7 @@ t.test("a host without a time service fails the installation, and is told what t
   machine.files["/etc/hosts"] = "10.0.0.1 h1\n"
   local world = { hosts = { { name = "h1" } }, of = { h1 = machine }, ntp = "10.0.0.9",
     names = { { address = "10.0.0.1", name = "h1" } } }
-  local run = driver.run(site, { "ark.lib.deployment.host_steps.run", world }, { fails = "procedure.failed" })
+  local run = driver.run(site, { "ark.steps.deployment.hosts.run", world }, { fails = "procedure.failed" })
   t.equal(run.message, "h1 has none of the `time_services` of ark.deployment; install chrony there, then resume")
   t.equal(machine.did, {})
 end)

@@ -9,7 +9,7 @@ t.test("a container with an address of its own has to reach its gateway", functi
     scripts = { { name = "a", host = "h1", spec = {} }, { name = "b", host = "h1", spec = { ip = "10.0.1.9" } } },
     of = { h1 = fake.machine { name = "h1", containers = { { name = "b", status = "running", answers = answers } } } } }
   answers["ping -c 1 -W 2 10.0.1.1"] = { exit_code = 1, stdout = "", stderr = "" }
-  local call = { "ark.lib.deployment.network_check.run_for_task", world }
+  local call = { "ark.steps.deployment.network.run_for_task", world }
   local failure = driver.run(site, call, { fails = "procedure.goal" })
   t.equal(failure.message,
     'the step "h1/look at the network" waited; last seen: b does not reach its gateway 10.0.1.1')

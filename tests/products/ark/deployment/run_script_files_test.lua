@@ -1,7 +1,7 @@
 -- The run scripts on the client host: one for each container, in the folder of its host. No text of theirs is lost.
 local driver = require "products.driver"
 local machine = require "local"
-local run_script_files = require "ark.lib.deployment.run_script_files"
+local earlier_places = require "ark.lib.deployment.earlier_places"
 local t = require "testing"
 local test = t.test
 
@@ -15,7 +15,7 @@ local CLIENT = { ssh = { read = function(...) return run(...) end, run = run,
   exists = function(_, path) return machine.exists(path) end } }
 
 local function keep(site, task, scripts)
-  return driver.run(site, { "ark.lib.deployment.run_script_files.keep", CLIENT, HERE .. "/" .. task, scripts },
+  return driver.run(site, { "ark.steps.deployment.run_scripts.keep", CLIENT, HERE .. "/" .. task, scripts },
     { replace = { ["ark.recovery.settings"] = { work_folder = HERE } } }).said
 end
 
@@ -33,7 +33,9 @@ test("the script of a container that has moved is set aside at its former host",
   t.equal(keep(site, "moved", scripts),
     { "already keep the run scripts", "already set aside run scripts of former hosts" })
   local kept = {}
-  for i, one in ipairs(run_script_files.list(CLIENT, HERE .. "/moved")) do kept[i] = one.host .. "/" .. one.name end
+  for i, one in ipairs(earlier_places.kept_scripts(CLIENT, HERE .. "/moved")) do
+    kept[i] = one.host .. "/" .. one.name
+  end
   table.sort(kept)
   t.equal(kept, { "h1/other", "h1/swarm", "h2/swarm", "h2/zk" })
   t.equal(files "replaced/moved", "./h1/zk.sh: ./h1/zk.sh:zk\n")

@@ -1,5 +1,6 @@
 -- Run scripts on the client host. Recoveries make lost containers anew from them. They have passwords, so only root
 -- reads them, and their text is in no journal.
+local earlier_places = require "ark.lib.deployment.earlier_places"
 local recovery_settings = require "ark.recovery.settings"
 local secret = require "ops.secret"
 local site = require "ark.site"
@@ -54,18 +55,6 @@ local function input_of(scripts)
   return table.concat(parts)
 end
 
---- The scripts that are kept in a folder: a list of {host, name}.
-function M.list(client, folder)
-  local root, list = { as_user = site.docker.as_user }, {}
-  if not client.ssh:exists(folder, root) then return list end
-  local listed = client.ssh:read({ "find", folder, "-type", "f", "-printf", "%P\\n" }, root).stdout
-  for line in listed:gmatch("[^\n]+") do
-    local host, name = line:match("^([^/]+)/([^/]+)%.sh$")
-    if host then list[#list + 1] = { host = host, name = name } end
-  end
-  return list
-end
-
 -- The paths of scripts that are kept for a host that their container has left. Those of the base have the same name on
 -- each host.
 local function left_behind(client, folder, scripts)
@@ -73,7 +62,7 @@ local function left_behind(client, folder, scripts)
   for _, script in ipairs(scripts) do
     if script.class ~= "base" then host_of[script.name] = script.host end
   end
-  for _, kept in ipairs(M.list(client, folder)) do
+  for _, kept in ipairs(earlier_places.kept_scripts(client, folder)) do
     if host_of[kept.name] and host_of[kept.name] ~= kept.host then
       paths[#paths + 1] = ("%s/%s.sh"):format(kept.host, kept.name)
     end

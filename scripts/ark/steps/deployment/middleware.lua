@@ -1,11 +1,11 @@
 -- Step 5 of the deployment guide: the containers of a task, in the parts that its version has, databases first.
-local acceptance = require "ark.lib.deployment.acceptance"
+local acceptance = require "ark.steps.deployment.acceptance"
 local container_steps = require "ark.lib.container_steps"
 local customer_database = require "ark.lib.deployment.customer_database"
 local library = require "ark.library"
-local maker = require "ark.lib.deployment.container_maker"
-local metadata_steps = require "ark.lib.deployment.metadata_steps"
-local network_check = require "ark.lib.deployment.network_check"
+local maker = require "ark.steps.deployment.containers"
+local metadata_steps = require "ark.steps.deployment.control_databases"
+local network_check = require "ark.steps.deployment.network"
 local ops = require "ops"
 local settings = require "ark.deployment.site"
 local site = require "ark.site"
@@ -74,6 +74,19 @@ local function run_part(ctx, world, part)
   end)
 end
 
+--- Has a person or the site's hook initialise the database of Aliware 3.0, until each of the schemas has tables.
+function M.initialise(ctx, database, schemas)
+  if not database or not database.needs_schemas then return end
+  ctx:manual("initialise the customer's database", {
+    text = ("Load the SQL files of the package into the customer's database (%s), so that these databases have their "
+      .. "tables: %s."):format(customer_database.name_of(database), table.concat(schemas, ", ")),
+    done = function() return customer_database.has_tables(database, schemas) end,
+    host = false, hook = "ark.metadb.initialise",
+    args = { address = database.address, port = database.port, user = database.user, schemas = schemas },
+    timeout = settings.times.schemas,
+  })
+end
+
 --- Fetches the images, and runs all containers of the task. `world.release`: the version of Aliware.
 function M.run(ctx, world)
   ctx:group("images", function()
@@ -81,7 +94,7 @@ function M.run(ctx, world)
       maker.fetch_images(ctx, world.of[host.name], of_host(world.scripts, host))
     end)
   end)
-  customer_database.initialise(ctx, world.database, world.schemas)
+  M.initialise(ctx, world.database, world.schemas)
   for _, part in ipairs(M.parts(world.scripts, world.release)) do
     ctx:group(part.name, function() run_part(ctx, world, part) end)
   end

@@ -1,6 +1,6 @@
 -- Guides the operator through the five menu steps of Ark's own installer (deployment guide 5 and 6), with checks before
 -- and after each. Its prompts are not documented, so each step is manual, or a hook of the site.
-local acceptance = require "ark.lib.deployment.acceptance"
+local acceptance = require "ark.steps.deployment.acceptance"
 local assumptions = require "ark.lib.assumptions"
 local inventory = require "ops.inventory"
 local library = require "ark.library"

@@ -171,10 +171,7 @@ function M.run(ctx, sorted, world, rows, password)
       if is_chosen[fix.number] then fix.run(ctx, opened, about[host.name].seen) end
     end
   end)
-  local failures = {}
-  for i, result in ipairs(results.failed) do
-    failures[i] = ("%s: %s"):format(result.item.name, result.error.message)
-  end
+  local failures = lists.collect(results.failed, function(one) return one.item.name .. ": " .. one.error.message end)
   if #failures > 0 then
     ctx:fail(("%d of %d hosts could not be corrected:\n  %s"):format(#failures, #work, table.concat(failures, "\n  ")))
   end

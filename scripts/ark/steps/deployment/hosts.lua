@@ -1,4 +1,4 @@
--- Step 2 of the deployment guide: settings of the hosts, besides those that `ark.lib.deployment.fixes` corrects.
+-- Step 2 of the deployment guide: settings of the hosts, besides those that `ark.steps.deployment.fixes` corrects.
 local base_scripts = require "ark.lib.deployment.base_scripts"
 local hosts_file = require "ark.lib.deployment.hosts_file"
 local service = require "ops.service"

@@ -65,8 +65,7 @@ function M.run(ctx, world)
     if not free[index] then ctx:refuse("the containers use all addresses, so none is free for the network test") end
     return ping(ctx, world, machine, free[index])
   end)
-  local failures = {}
-  for i, result in ipairs(results.failed) do failures[i] = ("%s: %s"):format(result.item.name, result.error.message) end
+  local failures = lists.collect(results.failed, function(one) return one.item.name .. ": " .. one.error.message end)
   if #failures > 0 then
     ctx:fail(("the network of the containers does not work on %d of %d hosts:\n  %s"):format(#failures, #world.hosts,
       table.concat(failures, "\n  ")))

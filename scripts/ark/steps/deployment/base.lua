@@ -2,10 +2,9 @@
 -- of all other containers.
 local answers = require "ark.lib.answers"
 local base_scripts = require "ark.lib.deployment.base_scripts"
-local boot_steps = require "ark.lib.deployment.boot_steps"
 local docker_steps = require "ark.steps.docker"
 local library = require "ark.library"
-local maker = require "ark.lib.deployment.container_maker"
+local maker = require "ark.steps.deployment.containers"
 local ops = require "ops"
 local settings = require "ark.deployment.site"
 local site = require "ark.site"
@@ -106,7 +105,7 @@ function M.run(ctx, world)
     maker.fetch_images(ctx, machine, scripts)
     if world.network then
       docker_steps.load_module(ctx, machine, true)
-      boot_steps.keep_module(ctx, machine)
+      docker_steps.keep_module(ctx, machine)
     end
     for _, script in ipairs(scripts) do maker.run(ctx, machine, script) end
     if world.network then make_network(ctx, world, machine) end
