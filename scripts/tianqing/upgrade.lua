@@ -241,7 +241,15 @@ local function verify(ctx, world, found, from)
   end, { timeout = site.times.rollout, every = "5s" })
   ctx:wait("the console answers", function() return upgraded.look_at_page(world) end,
     { timeout = site.times.start, every = "5s" })
-  upgraded.ask_for_version(ctx, world, found.before)
+  -- The guide does not say that the tags of images have the product's version. Without it only a person can tell.
+  local changed = #found.before > 0 and ctx:fact("images name no version", function()
+    return upgraded.changed_without_version(world, found.before)
+  end, { assume = false })
+  if changed then
+    ctx:manual("version in the console", { answer = versions.target, recheck = false,
+      text = ("%s workloads have a new image, but no image names version %s. Check the version in the console."):format(
+        changed, versions.target) })
+  end
   health.await(ctx, world, { machines = found.machines, workloads = found.before, may_be_gone = true })
   ctx:confirm("console", { text = "Log in to the console. Does everything work there?" })
 end

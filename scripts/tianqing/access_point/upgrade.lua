@@ -140,7 +140,18 @@ local function make_template(ctx, world, new, current)
         { sensitive = true, repeatable = true, as_user = world.first.root })
     end,
   })
-  access_point.ask_for_cdn(ctx, world, copy)
+  -- The guide shows the setting only in a picture, so a template may have it in a form that is not known here.
+  local is_known = ctx:fact("darwincdn was found", function()
+    local text = world.first:text(copy)
+    -- A plan has no new template yet.
+    return text == nil or access_point.has_cdn(text)
+  end)
+  if is_known then return copy end
+  ctx:manual("darwincdn", {
+    text = ("No darwincdn was found in the section web of %s on %s. Find it there, and set it to %s."):format(copy,
+      world.first.name, access_point.CDN),
+    host = world.first.name, answer = "checked", recheck = false,
+  })
   return copy
 end
 

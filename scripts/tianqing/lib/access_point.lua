@@ -7,7 +7,7 @@ local templates = require "tianqing.lib.templates"
 local M = {}
 
 -- Where the cache of updates is, in the section of the console.
-local CDN = "proxy-pp:8083"
+M.CDN = "proxy-pp:8083"
 
 -- The paths of the entries with this key in a YAML text: lists of names and positions. With `section`, only scalars
 -- inside the entry with that key, or inside a map with that `name`.
@@ -44,28 +44,13 @@ end
 function M.with_cdn(text)
   local document = data.edit_yaml(text)
   for _, place in ipairs(places_of(text, "darwincdn", "web")) do
-    if document:get(place) ~= CDN then document:set(place, CDN) end
+    if document:get(place) ~= M.CDN then document:set(place, M.CDN) end
   end
   return document:text()
 end
 
 --- Whether `with_cdn` finds the setting.
 function M.has_cdn(text) return #places_of(text, "darwincdn", "web") > 0 end
-
---- The guide shows the setting only in a picture, so a template may have it in a form that is not known here.
-function M.ask_for_cdn(ctx, world, path)
-  local is_known = ctx:fact("darwincdn was found", function()
-    local text = world.first:text(path)
-    -- A plan has no new template yet.
-    return text == nil or M.has_cdn(text)
-  end)
-  if is_known then return end
-  ctx:manual("darwincdn", {
-    text = ("No darwincdn was found in the section web of %s on %s. Find it there, and set it to %s."):format(path,
-      world.first.name, CDN),
-    host = world.first.name, answer = "checked", recheck = false,
-  })
-end
 
 --- The template of the first installation, whose name has the id of the licence.
 function M.old_template(ctx, world)

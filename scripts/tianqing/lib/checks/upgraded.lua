@@ -63,18 +63,10 @@ function M.look_at_workloads(world, before, from)
     .. "tianqing.site, and resume"
 end
 
---- The guide does not say that the tags of images have the product's version. Without it only a person can tell.
-function M.ask_for_version(ctx, world, before)
-  local doubt = #before > 0 and ctx:fact("images name no version", function()
-    local now = workloads.read(world.cluster)
-    return not has_new_version(now) and ("%d of %d"):format(count_changed(before, now), #before)
-  end, { assume = false })
-  if not doubt then return end
-  ctx:manual("version in the console", {
-    text = ("%s workloads have a new image, but no image names version %s. Check the version in the console."):format(
-      doubt, versions.target),
-    answer = versions.target, recheck = false,
-  })
+--- "3 of 5": the workloads with a new image, if no image names the new version; else false.
+function M.changed_without_version(world, before)
+  local now = workloads.read(world.cluster)
+  return not has_new_version(now) and ("%d of %d"):format(count_changed(before, now), #before)
 end
 
 --- Whether the page of the console answers, seen from the first application server.
