@@ -47,9 +47,20 @@ local values = native.internal("source/values")
 local list = native.globals.require("data").list
 local NEGATIONS = { ["=="] = " ~= ", ["~="] = " == " }
 
----@param value string
+--- The name of an unknown part, such as <item.key>, would make the rest of its line a secret. So a name without a
+--- literal is set aside meanwhile.
+---@param marked string
 ---@return string
-local function masked(value) return classifier.mask(value, {}) end
+local function masked(marked)
+  local aside = {}
+  local numbered = marked:gsub("\1([%a_][%w_.:()]*)\2", function(name)
+    table.insert(aside, "<" .. name .. ">")
+    return "\1@" .. #aside .. "\2"
+  end)
+  return (classifier.mask(values.shown(numbered), {}):gsub("<@(%d+)>", function(number)
+    return aside[tonumber(number)]
+  end))
+end
 
 --- The source of a condition, or of its opposite.
 ---@param node source.Node
@@ -103,7 +114,7 @@ end
 local function commands_of(commands, known)
   local found, seen = {}, {}
   for _, command in ipairs(commands or {}) do
-    local key = command.text .. "\0" .. (command.position or "")
+    local key = values.shown(command.text) .. "\0" .. (command.position or "")
     local conditions = text.map(headings(command.context, known), function(one) return one.text end)
     if not seen[key] then
       seen[key] = { text = masked(command.text), settings = list(command.settings), position = command.position,
@@ -148,14 +159,14 @@ local function read(procedure, name)
   local steps = text.map(reader.steps, function(step)
     local within, section = headings(step.context, known), nil
     for _, heading in ipairs(within) do section = heading.section or section end
-    return { kind = step.kind, name = masked(table.concat(text.map(step.names, values.shown), " or ")),
+    return { kind = step.kind, name = masked(table.concat(step.names, " or ")),
       keys = list(text.map(step.keys, masked)), section = section, within = within, position = step.position,
       text = step.text and masked(step.text), run = commands_of(step.run, known), undo = commands_of(step.undo, known),
       is_of_block = step.is_of_block }
   end)
   local function field(key)
     local value = values.index(reader.definition, key)
-    return type(value) == "string" and masked(values.shown(value)) or nil
+    return type(value) == "string" and masked(value) or nil
   end
   return { procedure = name, summary = field "summary", source = field "source", edits = edits_of(reader),
     steps = list(steps) }

@@ -119,6 +119,16 @@ natives["string.format"] = function(_, arguments)
   end) }
 end
 
+--- The replacements of a gsub as texts; nil: not all of their keys are known.
+---@param object source.Value
+---@return table<string, string>?
+local function replacements_of(object)
+  if values.kind(object) ~= "table" or object.extra or object.meta then return nil end
+  local texts = {}
+  for key, value in pairs(object.fields) do texts[key] = value ~= NIL and values.text(value) or nil end
+  return texts
+end
+
 -- These are really called, if the text and the pattern are known.
 for _, name in ipairs { "find", "gsub", "lower", "match", "sub", "upper" } do
   natives["string." .. name] = function(_, arguments)
@@ -128,6 +138,7 @@ for _, name in ipairs { "find", "gsub", "lower", "match", "sub", "upper" } do
       local is_replacement = name == "gsub" and index == 3
         and (type(argument) == "string" or values.kind(argument) == "unknown")
       if is_replacement then given[index] = values.text(argument) end
+      if name == "gsub" and index == 3 then given[index] = given[index] or replacements_of(argument) end
       if given[index] == nil then return nil end
     end
     local results = { pcall(string[name], unpack(given)) }
@@ -135,6 +146,17 @@ for _, name in ipairs { "find", "gsub", "lower", "match", "sub", "upper" } do
     if type(results[1]) == "string" then results[1] = (tostring(arguments[1]):match("\3.-\4") or "") .. results[1] end
     return results[1] == nil and { NIL } or results
   end
+end
+
+-- Only a command of the settings is split. The unknown parts of other texts may have any number of fields.
+natives["ops.text.fields"] = function(self, arguments)
+  local line = at(arguments, 1)
+  local mark = type(line) == "string" and not arguments[2] and line:match("^\3.-\4")
+  if not mark then return nil end
+  local words = self:new_table()
+  local protected = line:sub(#mark + 1):gsub("\1.-\2", function(name) return (name:gsub(" ", "\5")) end)
+  for word in protected:gmatch("%S+") do table.insert(words.fields, mark .. word:gsub("\5", " ")) end
+  return { words }
 end
 
 --- The label of a loop over an argument.

@@ -98,6 +98,15 @@ for name in control_database business_database; do
   printed "ark.recovery.slave_parallel_workers; "
 done
 
+echo "== commands with placeholders, and names that sound like secrets"
+run scripts runbook ark.deployment.install
+printed "run: docker network create -d macvlan --subnet=<"
+printed "setting ark.deployment.network_test"
+lacks '***'
+run scripts runbook hotdb.upgrade.pair
+printed "question: <item.file>: <item.key> on <"
+lacks "<the setting commands.online_start>"
+
 echo "== a site's settings and copies"
 site 'settings = { ark = { commands = { database_stop = { "ourstop", "--password=hunter2-Secret" } } } }'
 run scripts export . ark.maintenance.stop

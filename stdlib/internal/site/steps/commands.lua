@@ -10,7 +10,7 @@ local values = native.internal("source/values")
 local NIL, at = values.NIL, Evaluation.at
 
 ---@class site.Command
----@field text string
+---@field text string  with the marks of source/values.lua
 ---@field settings string[]  that it comes from
 ---@field position string  where it is written
 ---@field context source.Context
@@ -134,7 +134,7 @@ end
 ---@param context source.Context
 ---@return site.Command
 function commands.new(marked, node, context)
-  return { text = values.shown(marked), settings = text.unique(text.words(marked, "\3(.-)\4")),
+  return { text = marked, settings = text.unique(text.words(marked, "\3(.-)\4")),
     position = tree.position(node), context = context }
 end
 

@@ -56,6 +56,9 @@ end
 ---@param name string  the function of library/commands.lua
 ---@return source.Value
 local function command_method(library, name)
+  local function named_only(setting)
+    return values.text(values.unknown("the setting " .. values.shown(values.text(setting))))
+  end
   local function filled(setting, given)
     local placeholders = {}
     for key, value in pairs(values.kind(given) == "table" and given.fields or {}) do
@@ -64,7 +67,7 @@ local function command_method(library, name)
     end
     local ok, command = native.pcall(native.internal("library/commands")[name], library, values.constant(setting),
       placeholders)
-    if not ok then return values.text(values.unknown("the setting " .. values.shown(values.text(setting)))) end
+    if not ok then return nil end
     local path = library.name .. "." .. values.constant(setting)
     local mark = "\3" .. path .. "\4"
     if type(command) == "string" then return mark .. command end
@@ -73,14 +76,19 @@ local function command_method(library, name)
   end
   return { kind = "native", name = name, run = function(self, arguments)
     if not self.wants_commands then return nil end
-    return { values.map(settings_like(library, at(arguments, 2)), function(setting)
+    local settings = settings_like(library, at(arguments, 2))
+    local found = values.map(settings, function(setting)
       local command = filled(setting, at(arguments, 3))
+      -- A name that is put together from choices has combinations that no run makes.
+      if not command and values.constant(setting) then return nil end
+      command = command or named_only(setting)
       if values.kind(command) == "table" then command.region = self.context.region end
       if self.commands and command.setting and not command.fields[1] then
         self.commands.empty_settings = text.append(self.commands.empty_settings or {}, { command.setting })
       end
       return command
-    end) }
+    end)
+    return { found == NIL and named_only(settings) or found }
   end }
 end
 
