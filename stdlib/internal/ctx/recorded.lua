@@ -83,7 +83,9 @@ local WORDS = { yes = "holds now", no = "does not hold now", kind = "unmet" }
 
 --- Raises a refusal whose message ends with what to do. A plan leaves no run to resume, so the declared advice does not
 --- fit there.
-local function refuse_with(code, message, next_of_run)
+local function refuse_with(code, message, remedy, next_of_run)
+  if native.internal("operator/abandon_advice").is_in(message) then fail(code, message) end
+  message = message .. ". " .. remedy
   if not planned.lists_changes() then fail(code, message .. ", then " .. next_of_run) end
   local detail = { internal = { hints = { advice = "" } } }
   raw_error(native.new_error(code, message .. ", then plan again", { detail = detail }), 0)
@@ -91,7 +93,7 @@ end
 
 local function fail_precondition(path, seen)
   refuse_with("procedure.require", 'the precondition "' .. path .. '" does not hold' .. seen_text(seen)
-    .. "; nothing that depends on it was started. Find out why before you correct it", "resume or run again")
+    .. "; nothing that depends on it was started", "Find out why before you correct it", "resume or run again")
 end
 
 recorded.fail_precondition, recorded.boolean_answer = fail_precondition, boolean_answer
@@ -146,7 +148,8 @@ function recorded.guard(name, fn, body, options)
   local function ask() return boolean_answer("the guard", name, fn()) end
   local function refuse(change, seen)
     refuse_with("procedure.guard", 'the guard "' .. path .. '" does not allow ' .. change .. seen_text(seen)
-      .. "; nothing was sent. Make its condition true", run.mode == "rollback" and "resume with --rollback" or "resume")
+      .. "; nothing was sent", "Make its condition true",
+      run.mode == "rollback" and "resume with --rollback" or "resume")
   end
   local function check(change)
     native.internal("engine/replay/calls").note_turn()

@@ -18,11 +18,11 @@ function abandon_advice.sentence(run, reason)
 end
 
 --- A check gives only a text as its reason, so the sentence itself marks the error that has it.
----@param failure table
+---@param message string
 ---@return boolean
-function abandon_advice.is_in(failure)
+function abandon_advice.is_in(message)
   for sentence in pairs(made) do
-    if failure.message:find(sentence, 1, true) then return true end
+    if message:find(sentence, 1, true) then return true end
   end
   return false
 end

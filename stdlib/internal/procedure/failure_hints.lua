@@ -11,7 +11,7 @@ return function(failure)
   local unresolved = text.map(text.keys(run.targets), function(host) return native.is_unresolved(host) and host end)[1]
   if unresolved then messages.add_hints(failure, { unresolved_host = unresolved }) end
   -- The advice of a fan-out is that of its cause.
-  while failure and abandon_advice.is_in(failure) do
+  while failure and abandon_advice.is_in(failure.message) do
     messages.add_hints(failure, { says_to_abandon = true, advice = "" })
     failure = failure.cause
   end
