@@ -47,20 +47,9 @@ local values = native.internal("source/values")
 local list = native.globals.require("data").list
 local NEGATIONS = { ["=="] = " ~= ", ["~="] = " == " }
 
---- The name of an unknown part, such as <item.key>, would make the rest of its line a secret. So a name without a
---- literal is set aside meanwhile.
 ---@param marked string
 ---@return string
-local function masked(marked)
-  local aside = {}
-  local numbered = marked:gsub("\1([%a_][%w_.:()]*)\2", function(name)
-    table.insert(aside, "<" .. name .. ">")
-    return "\1@" .. #aside .. "\2"
-  end)
-  return (classifier.mask(values.shown(numbered), {}):gsub("<@(%d+)>", function(number)
-    return aside[tonumber(number)]
-  end))
-end
+local function masked(marked) return values.shown(native.internal("source/masked")(marked)) end
 
 --- The source of a condition, or of its opposite.
 ---@param node source.Node

@@ -148,14 +148,12 @@ for _, name in ipairs { "find", "gsub", "lower", "match", "sub", "upper" } do
   end
 end
 
--- Only a command of the settings is split. The unknown parts of other texts may have any number of fields.
+-- A command of the settings stays one text, because its secrets are found by their neighbours.
 natives["ops.text.fields"] = function(self, arguments)
   local line = at(arguments, 1)
-  local mark = type(line) == "string" and not arguments[2] and line:match("^\3.-\4")
-  if not mark then return nil end
+  if type(line) ~= "string" or arguments[2] or not line:find("^\3") then return nil end
   local words = self:new_table()
-  local protected = line:sub(#mark + 1):gsub("\1.-\2", function(name) return (name:gsub(" ", "\5")) end)
-  for word in protected:gmatch("%S+") do table.insert(words.fields, mark .. word:gsub("\5", " ")) end
+  words.extra, words.line = { { value = unknown(), repeats = true } }, line
   return { words }
 end
 

@@ -3,7 +3,7 @@
 --   nil        values.NIL, so that lists of values have no holes
 --   unknown    any value; people see its `name`, or else the expression `node`
 --   choice     one of its elements
---   table      `fields`; `extra` has values whose keys are unknown
+--   table      `fields`; `extra` has values whose keys are unknown; `line` is the text whose words they are
 --   number     of a setting: `value`, `setting`
 --   function   of the source: `node`, `scope`
 --   native     a function, module or value of Lua or opshost: `name`, and `run` if it has no entry in `natives`

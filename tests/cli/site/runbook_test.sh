@@ -107,6 +107,26 @@ run scripts runbook hotdb.upgrade.pair
 printed "question: <item.file>: <item.key> on <"
 lacks "<the setting commands.online_start>"
 
+site "settings = { ark = { deployment = { network_test = [[tool --password 'Hunter2aa1' IMAGE]] } } }"
+run scripts --scripts . runbook ark.deployment.install
+printed "run: tool --password"
+lacks Hunter2
+cat >literals.lua <<'LUA'
+local machine, procedure = require "local", require "ops.procedure"
+return procedure.define { summary = "x", uses = { ["local"] = "change" },
+  params = { password_option = procedure.param.string { doc = "x" } },
+  run = function(ctx, p)
+    ctx:step("send", { run = function()
+      machine.run { "mysql", "-e", "CREATE USER app IDENTIFIED BY 'Hunter2ab5'" }
+      machine.run { "one", "--" .. p.password_option .. "=Hunter2aa1" }
+      machine.run { "two", p.password_option, "Hunter2aa5" }
+    end })
+  end }
+LUA
+run scripts runbook literals.lua
+printed "CREATE USER app"
+lacks Hunter2
+
 echo "== a site's settings and copies"
 site 'settings = { ark = { commands = { database_stop = { "ourstop", "--password=hunter2-Secret" } } } }'
 run scripts export . ark.maintenance.stop

@@ -85,6 +85,8 @@ local function word(value)
     return #operand > 3 and values.text(value) or "{" .. table.concat(text.map(operand, word), "|") .. "}"
   end
   local marked = values.text(operand)
+  -- Once its quotes are escaped, a password between them is no longer recognised.
+  if marked:find("'", 1, true) then marked = native.internal("source/masked")(marked) end
   local known = marked:gsub("[\1\3].-[\2\4]", "")
   local is_plain = not known:find("[^%w_@%%+=:,./-]") and values.shown(marked) ~= ""
   local quoted = is_plain and marked or "'" .. marked:gsub("'", [['\'']]) .. "'"
@@ -172,6 +174,7 @@ function commands.of_call(callee, arguments, call, context)
   end
   local alternatives = values.alternatives(values.operand(at(arguments, first)))
   return text.map(alternatives, function(command)
+    command = values.kind(command) == "table" and command.line or command
     local is_list = values.kind(command) == "table"
     local line = is_list and table.concat(elements(command, word), " ") or type(command) == "string" and command
       or commands.call_text(name, { command }, { node = node }, 1)
