@@ -305,7 +305,7 @@ module.fn { "abandon_advice",
     .. " offers no resume",
   example = [[
 print("db2 is the primary now. " .. require("ops.procedure").abandon_advice "outdated")]],
-  run = function(reason) return native.internal("operator/abandon_advice").sentence(run.id or "RUN", reason) end,
+  run = function(reason) return native.internal("operator/abandon_advice").sentence(reason) end,
 }
 module.record("LastOptions", "Which runs count", { { "target", "string", "only runs on this host" } })
 module.fn { "last",

@@ -2,29 +2,23 @@
 local native = ...
 
 local command = native.internal("operator/command")
+local run = native.internal("process/run")
 
 local abandon_advice = {}
 
----@type table<string, true>  the sentences that this process has made
-local made = {}
+local LEAD = "End this run with `"
 
----@param run string
 ---@param reason string?  nil: the operator fills it in
 ---@return string
-function abandon_advice.sentence(run, reason)
-  local sentence = ("End this run with `%s`"):format(command.line(command.abandon(run, reason)))
-  made[sentence] = true
-  return sentence
+function abandon_advice.sentence(reason)
+  return LEAD .. command.line(command.abandon(run.id or "RUN", reason)) .. "`"
 end
 
---- A check gives only a text as its reason, so the sentence itself marks the error that has it.
+--- A check gives only a text as its reason, and a fact may keep it for a resume. So the sentence marks its error.
 ---@param message string
 ---@return boolean
 function abandon_advice.is_in(message)
-  for sentence in pairs(made) do
-    if message:find(sentence, 1, true) then return true end
-  end
-  return false
+  return message:find(LEAD .. command.plain("abandon", run.id or "RUN"), 1, true) ~= nil
 end
 
 return abandon_advice

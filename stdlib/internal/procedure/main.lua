@@ -394,9 +394,8 @@ end
 ---   name =, arguments = | params =, options =}; "help" only checks whether the arguments ask for help.
 function main.run(procedure, request)
   local ok, result = raw_pcall(perform, procedure, request)
-  if ok then return result end
-  if native.is_error(result) and not native.is_stop(result) then native.internal("procedure/failure_hints")(result) end
-  raw_error(result, 0)
+  if not ok then raw_error(native.internal("procedure/failure_hints")(result), 0) end
+  return result
 end
 
 main.describe = definitions.describe

@@ -67,7 +67,7 @@ local function ask(steps, frame)
   if frame.forbid_skips then
     return native.new_error("procedure.refused", ("%s\nThe procedure allows no skips: %s. Restore the steps, and resume"
       .. " with --edited. Or finish the work by hand. %s afterwards")
-      :format(message, frame.forbid_skips, abandon_advice.sentence(native.run_folder().id)))
+      :format(message, frame.forbid_skips, abandon_advice.sentence()))
   end
   -- One answer covers the step of that name on all hosts.
   local keys = text.unique(text.map(steps, function(step) return step.name .. " (dropped)" end))

@@ -136,7 +136,7 @@ function dropped.advice()
       :format(command.line(command.with(command.rollback(id), "--edited", true)))
   end
   return ("Use the files with which the run began, or undo the changes by hand. %s afterwards")
-    :format(native.internal("operator/abandon_advice").sentence(id))
+    :format(native.internal("operator/abandon_advice").sentence())
 end
 
 --- True if the script has reached a step that came after this one. Only the steps of one process show an order.

@@ -5,7 +5,6 @@ local last_output = native.internal("operator/last_output")
 local message_words = native.internal("front/message_words")
 local messages = native.internal("operator/messages")
 local plain_calls = native.internal("front/plain_calls")
-local stored_error = native.internal("journal/stored_error")
 local stored_messages = native.internal("journal/stored_messages")
 local text = native.internal("front/text")
 
@@ -17,6 +16,7 @@ local text = native.internal("front/text")
 ---@field maybe_applied boolean?
 ---@field detail table?
 ---@field advice string?
+---@field hints history.Hints?  of a record
 ---@field cause ending.Error?
 ---@field is_question boolean?  it has no code, because that follows with the answers
 
@@ -259,7 +259,8 @@ local function describe_both(run, facts)
   local undo = run.step[facts.step] and run.step[facts.step].is_undo and run.step[facts.step]
   local step, one = run.step[facts.first_step or not undo and facts.step], { code = code, message = first }
   if parts.is_single and step and step.error and has(first, step.error.message) then
-    one = stored_error.restore(step.error)
+    one = step.error
+    one.hints = stored_messages.hints(one.code, one.message)
   end
   local lines = error_lines(one)
   lines[1] = "opshost: " .. text.join(": ", facts.at, lines[1])
