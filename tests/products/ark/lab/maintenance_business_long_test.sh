@@ -33,7 +33,9 @@ done | grep -c 0)"
 same "the old primary is a replica with the new row" $'1\n1' \
   "$(sql ark1 ${pair}_1 'SELECT @@read_only; SELECT COUNT(*) FROM lab.note WHERE id = 79')"
 sql ark2 ${pair}_2 "DELETE FROM lab.note WHERE id = 79; SET GLOBAL read_only = 1"
-sql ark1 ${pair}_1 "SET GLOBAL read_only = 0"
+# A recovery asks for the last primary if the replica's latest log has changes of its own.
+sql ark2 ${pair}_2 "FLUSH LOCAL BINARY LOGS"
+sql ark1 ${pair}_1 "SET GLOBAL read_only = 0; CREATE TABLE lab.written (id INT); DROP TABLE lab.written"
 
 procedure run stop ark1 --writable-side outage
 exits 0 "another stop"

@@ -118,14 +118,10 @@ same "its partner is read-only" 1 "$(sql ark1 dbpaas-metadb_minidbpaas_1 'SELECT
 engine ark3 exec "$partner" myadm start >/dev/null
 sql ark3 dbpaas-metadb_minidbpaas_2 "START SLAVE"
 resume
-stops_with "the other side of a database became writable" 5 "$(held \
-  "databases/hitsdb-mysql_minidbpaas RW/only one side of hitsdb-mysql_minidbpaas is writable" \
-  'Container:run({"my", "3306", "-e", "SET GLOBAL read_only = 0"}, {repeatable = true})' \
-  "$(container hitsdb-mysql_minidbpaas_1)" \
-  "ark2/$(container hitsdb-mysql_minidbpaas_2) is writable: two primaries would diverge")"
+exits 0 "the other side of a database became writable"
+same "it stays the primary" 0 "$(sql ark2 hitsdb-mysql_minidbpaas_2 'SELECT @@read_only')"
 same "its partner is read-only" 1 "$(sql ark1 hitsdb-mysql_minidbpaas_1 'SELECT @@read_only')"
 sql ark2 hitsdb-mysql_minidbpaas_2 "SET GLOBAL read_only = 1"
-resume
-exits 0 "repaired, it goes on"
+sql ark1 hitsdb-mysql_minidbpaas_1 "SET GLOBAL read_only = 0"
 same "the site" "$(cat before.txt)" "$(lasting_facts ark3)"
 finish
