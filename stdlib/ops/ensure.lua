@@ -40,7 +40,8 @@ for _, entry in ipairs {
   { "archive", "the archive is damaged or unsafe; nothing was unpacked",
     "build or download the archive again, then {resume}" },
   { "checksum", "a download has another SHA-256 than the step expects; the target is unchanged",
-    "compare `sha256` with the checksum that the publisher gives, and check the URL; then plan, run or {resume} again" },
+    "compare `sha256` with the checksum that the publisher gives, and check the URL; then plan, run or"
+    .. " {resume} again" },
   { "no_space", "the file system of the path or of its backup is full",
     "free some space on the target, then {resume}" },
   { "changed", "somebody else has changed what the step manages; it was left as it is",

@@ -49,7 +49,7 @@ local NEGATIONS = { ["=="] = " ~= ", ["~="] = " == " }
 
 ---@param marked string
 ---@return string
-local function masked(marked) return values.shown(native.internal("source/masked")(marked)) end
+local function masked(marked) return values.shown(native.internal("site/steps/masked")(marked)) end
 
 --- The source of a condition, or of its opposite.
 ---@param node source.Node

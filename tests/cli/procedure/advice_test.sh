@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # The advice and the next commands of a failure fit its run, whatever the words of the message are.
+# shellcheck disable=SC2016  # the backticks are those of messages
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/support/procedure.sh"

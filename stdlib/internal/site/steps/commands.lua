@@ -86,7 +86,7 @@ local function word(value)
   end
   local marked = values.text(operand)
   -- Once its quotes are escaped, a password between them is no longer recognised.
-  if marked:find("'", 1, true) then marked = native.internal("source/masked")(marked) end
+  if marked:find("'", 1, true) then marked = native.internal("site/steps/masked")(marked) end
   local known = marked:gsub("[\1\3].-[\2\4]", "")
   local is_plain = not known:find("[^%w_@%%+=:,./-]") and values.shown(marked) ~= ""
   local quoted = is_plain and marked or "'" .. marked:gsub("'", [['\'']]) .. "'"

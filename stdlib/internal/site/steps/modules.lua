@@ -76,8 +76,8 @@ local function command_method(library, name)
   end
   return { kind = "native", name = name, run = function(self, arguments)
     if not self.wants_commands then return nil end
-    local settings = settings_like(library, at(arguments, 2))
-    local found = values.map(settings, function(setting)
+    local names = settings_like(library, at(arguments, 2))
+    local found = values.map(names, function(setting)
       local command = filled(setting, at(arguments, 3))
       -- A name that is put together from choices has combinations that no run makes.
       if not command and values.constant(setting) then return nil end
@@ -88,7 +88,7 @@ local function command_method(library, name)
       end
       return command
     end)
-    return { found == NIL and named_only(settings) or found }
+    return { found == NIL and named_only(names) or found }
   end }
 end
 
