@@ -34,7 +34,7 @@ rm fail.silence calls
 procedure run upgrade "${upgrade[@]}"
 exits 3 "the upgrade waits for the first clients"
 waiting=$(last_run)
-same "the monitor's calls" "silence" "$(xargs <calls)"
+same "no silence while it waits" "silence lift" "$(xargs <calls)"
 procedure run limit --requests 500
 exits 0 "the emergency limit"
 same "the limit" 500 "$(on app1 'ETCDCTL_API=3 etcdctl get --print-value-only da.skylar.rate_limit.max_request_per_unit')"
@@ -42,5 +42,5 @@ procedure run stop
 exits 5 "a stop of the site"
 long resume "$waiting" --yes --answer "some clients=they work"
 exits 0 "the end of the upgrade"
-same "the monitor's calls and the installations" "silence lift 1" "$(xargs <calls) $(installations)"
+same "the monitor's calls and the installations" "silence lift silence lift 1" "$(xargs <calls) $(installations)"
 finish
