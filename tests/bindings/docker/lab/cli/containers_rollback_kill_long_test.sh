@@ -9,8 +9,9 @@ failed_world() {
   world "$1"
   in_world "$1" "${begin[@]}" --dir "$worlds/$1/dir" --fails || true
 }
-# If the engine has deleted the container of a killed undo, that undo no longer reaches its unfinished change.
-echo '{"undo: maintenance/make new (unfinished)": "continue"}' >"$answers"
+# The journal stores no handle, so this undo looks for its container again, and asks if the engine has deleted it.
+jq -n '{"undo: maintenance/make new (unfinished)@1": "continue", "undo: maintenance/make new (reads)@1": "continue"}' \
+  >"$answers"
 # Each such run has an id of its own.
 roll_back() { exec "$OPSHOST" resume --rollback --answers "$answers" --in-doubt retry last; }
 export -f roll_back
