@@ -16,6 +16,7 @@ ssh.connect(login):put(os.getenv "LAB_DATASTORE_PACKAGES", "/root/packages", { r
 ssh.connect(login):run({ "sh", "-ec", [[
   cd /; DEBIAN_FRONTEND=noninteractive dpkg --force-unsafe-io --skip-same-version -i /root/packages/*/*.deb
   rm -r /root/packages
+  [ -d /var/lib/postgresql/15/main ] || pg_createcluster 15 main -- --no-sync
   pg_conftool 15 main set max_connections 23; pg_conftool 15 main set fsync off
   pg_conftool 15 main set archive_mode on; pg_conftool 15 main set archive_command /bin/true
   systemctl restart postgresql@15-main
@@ -204,4 +205,11 @@ t.test("a login without access gets a note for each server, and no gap", functio
   t.truthy(text:find("PostgreSQL runs here, and was not checked: only root and postgres", 1, true), text)
   t.truthy(text:find("Redis runs here, and was not checked: NOAUTH", 1, true), text)
   t.equal({ result.healthy, result.complete }, { true, true })
+end)
+
+-- Other tests use this machine, and install the same packages.
+t.test("no server is left", function()
+  sh [[systemctl stop triage-replica redis-server postgresql@15-standby postgresql@15-main
+    pg_dropcluster 15 standby; pg_dropcluster 15 main; sed -i /^requirepass/d /etc/redis/redis.conf]]
+  t.equal(sh "pg_lsclusters --no-header; ss -Hltn 'sport = 6379 or sport = 6380'", "")
 end)
