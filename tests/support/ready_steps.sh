@@ -32,7 +32,10 @@ afresh() {
   reset
 }
 latest_run() { find "$OPSHOST_STATE/runs" -mindepth 1 -maxdepth 1 -printf '%f\n' | sort | tail -n 1; }
-changes_sent() { grep -c '"k":"intent"' "$OPSHOST_STATE/runs/$(latest_run)/journal.jsonl" || true; }
+intents() { grep '"k":"intent"' "$OPSHOST_STATE/runs/$(latest_run)/journal.jsonl" || true; }
+changes_sent() { intents | wc -l; }
+# Counts changes, without those that a plan shows with a condition.
+count_certain() { grep -vc -e '"unless_so"' -e '"systemctl","daemon-reload"'; }
 mentions() { holds "it says: $1" grep -qF -- "$1" "$TMPDIR/stderr"; }
 shows() { holds "it shows: $1" grep -qF -- "$1" "$TMPDIR/stdout"; }
 
@@ -46,10 +49,10 @@ keeps_promises() {
   exits 10 "a plan"
   cp "$TMPDIR/stdout" page
   same "the state after the plan" "$before" "$(picture)"
-  planned=$(grep '"function"' plan.json | grep -vc '"unless_so"')
+  planned=$(grep '"function"' plan.json | count_certain)
   long run --as-planned plan.json p.lua
   exits 0 "the run follows the plan"
-  same "the number of changes" "$planned" "$(changes_sent)"
+  same "the number of changes" "$planned" "$(intents | count_certain)"
   first=$(latest_run) after=$(picture)
   "$1"
   run plan p.lua

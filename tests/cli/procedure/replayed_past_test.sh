@@ -45,6 +45,18 @@ for content in "password=hunter2hunter2" "$(seq 200000)"; do
   continues "a secret or long result is read again" "a b size-$((${#content} + 1))"
 done
 
+procedure_2 'ctx:step("s", function() if machine.read_file("conf") ~= "" then sh "a"; sh "b" end end)'
+echo password=hunter2hunter2 >conf
+fails_at b
+: >conf
+asks "returns something else now" --in-doubt retry
+answers continue
+exits 3 "the new read leads past the finished change"
+same "offers to use the read that is lost" 0 "$(all_commands | grep -c '=keep' || true)"
+answers skip-rest
+exits 0 "the rest was done by hand"
+logged "a"
+
 for damage in "truncate -s -3" "sed -i s/unlabelled/unlabellex/"; do
   procedure_2 "$reads"
   echo unlabelled >conf

@@ -44,6 +44,7 @@ local calls = {}
 ---@field number integer?  of the call
 ---@field position procedure.Position?  of the attempt that has met it
 ---@field follows_replay boolean?  the function has got a recorded read
+---@field has_lost_read boolean?  a read of which only a digest is stored has another result now
 
 ---@class procedure.Watch  one run of a function
 ---@field path string

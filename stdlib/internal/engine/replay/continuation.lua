@@ -183,7 +183,8 @@ local function question_about(step, log, obstacle)
   elseif obstacle.follows_replay and not step.keeps_reads then
     offer("continue", "read everything again; the finished changes still hold")
   elseif not position.replays or position.log.finished < log.expected - 1 then
-    if call and call.after_read and has_reads(step, log, #log.calls) and not step.keeps_reads then
+    local may_keep = not step.keeps_reads and not step.has_lost_read
+    if may_keep and call and call.after_read and has_reads(step, log, #log.calls) then
       offer("keep", "the finished changes still hold: continue with what the step read before them")
     end
   end
@@ -273,6 +274,7 @@ local function decide_again(step, obstacle)
     position.resends = "if applied"
     return position
   end
+  step.has_lost_read = step.has_lost_read or obstacle.has_lost_read
   local answer = ask(step, log, question_about(step, log, obstacle))
   step.restarts, step.keeps_reads = answer == "restart", step.keeps_reads or answer == "keep"
   if answer == "skip-rest" or answer == "restart" then return answer == "skip-rest" and "skipped" or nil end

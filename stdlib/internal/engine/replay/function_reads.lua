@@ -154,7 +154,7 @@ local function read_past(watch, name, key, fn, ...)
       raw_error(outcome[2], 0)
     end
     watch:stop { text = ("%s before a finished change returns something else now, and its first result is not stored,"
-      .. " because it is long, secret or a handle"):format(name) }
+      .. " because it is long, secret or a handle"):format(name), has_lost_read = true }
   end
   return outcome
 end

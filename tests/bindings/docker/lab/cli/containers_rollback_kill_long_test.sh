@@ -10,8 +10,7 @@ failed_world() {
   in_world "$1" "${begin[@]}" --dir "$worlds/$1/dir" --fails || true
 }
 # The journal stores no handle, so this undo looks for its container again, and asks if the engine has deleted it.
-jq -n '{"undo: maintenance/make new (unfinished)@1": "continue", "undo: maintenance/make new (reads)@1": "continue"}' \
-  >"$answers"
+echo '{"undo: maintenance/make new@1": "restart"}' >"$answers"
 # Each such run has an id of its own.
 roll_back() { exec "$OPSHOST" resume --rollback --answers "$answers" --in-doubt retry last; }
 export -f roll_back
