@@ -151,7 +151,7 @@ local function threads(state)
 end
 
 sql("REPLICA", "SET sql_log_bin = 0; DROP USER IF EXISTS states_reader@localhost; CREATE USER states_reader@localhost; "
-  .. "GRANT SELECT, EVENT, " .. (is_mariadb and "SLAVE MONITOR" or "REPLICATION CLIENT")
+  .. "GRANT SELECT, EVENT, TRIGGER, " .. (is_mariadb and "SLAVE MONITOR" or "REPLICATION CLIENT")
   .. " ON *.* TO states_reader@localhost")
 
 for _, state in ipairs(STATES) do

@@ -16,7 +16,7 @@ local function file_reads(directory, ...)
 end
 
 call("local", machine, file_reads(".", { "temp" }, { "port_answers", "127.0.0.1", 9 }, { "read_stdin" },
-  { "stdin_lines" }))
+  { "stdin_lines" }, { "lines", "file" }))
 local of_http = call("http", http, { { "get", url, direct }, { "head", url, direct }, { "get_json", url, direct },
   { "chunks", url, direct }, { "answers", url, direct }, { "query", url, { proxy = "none", json = { a = 1 } } } })
 call("http", http, { { "retry_after", of_http.get } })
