@@ -77,6 +77,16 @@ for answer in "resend migrate after" "continue after"; do
   logged "${answer#* }"
 done
 
+procedure_2 'ctx:step("s", function() if machine.read_file("conf") ~= "" then sh "migrate" end; sh "after" end)'
+echo password=hunter2hunter2 >conf
+fails_at migrate
+: >conf
+asks '"after"' --in-doubt retry
+same "offers to resend with a read that is lost" 0 "$(all_commands | grep -c '=resend' || true)"
+answers continue
+exits 0 "the new read is followed"
+logged "after"
+
 procedure_2 'ctx:step("s", function()
   local temp = machine.temp()
   machine.run { "touch", temp .. "/dump" }; sh("load", { env = { FROM = temp } })

@@ -76,6 +76,7 @@ local calls = {}
 ---@field read_count integer
 ---@field added_read string?
 ---@field has_live_read boolean?
+---@field has_lost_read boolean?
 ---@field has_replayed_read boolean?
 ---@field has_replayed_error boolean?  of a read or a change
 local Watch = {}
@@ -405,6 +406,7 @@ function calls.watch(step, position, fn, ...)
   step.obstacle = departures.at_end(watch, ok, value)
   if step.obstacle then
     step.obstacle.position, step.obstacle.follows_replay = position, watch.has_replayed_read
+    step.obstacle.has_lost_read = watch.has_lost_read
     watch:stop(step.obstacle)
   end
   -- Reading the value as data shows whether it contains a partial result.

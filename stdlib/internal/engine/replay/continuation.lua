@@ -170,7 +170,7 @@ local function question_about(step, log, obstacle)
     question.choices[#question.choices + 1], question.meanings[word] = word, meaning
   end
   if obstacle.kind == "unfinished" then
-    if has_reads(step, log, obstacle.number) then
+    if has_reads(step, log, obstacle.number) and not obstacle.has_lost_read then
       offer("resend", "send the unfinished change as recorded, and continue with what the step read then")
       question.in_tests = (call.changes[1] or {}).repeatable and "resend" or nil
     end

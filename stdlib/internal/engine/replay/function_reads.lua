@@ -153,10 +153,22 @@ local function read_past(watch, name, key, fn, ...)
       watch.has_new_input = true
       raw_error(outcome[2], 0)
     end
+    watch.has_lost_read = true
     watch:stop { text = ("%s before a finished change returns something else now, and its first result is not stored,"
-      .. " because it is long, secret or a handle"):format(name), has_lost_read = true }
+      .. " because it is long, secret or a handle"):format(name) }
   end
   return outcome
+end
+
+--- True if this read before the unfinished change had another result, of which only the digest is stored.
+---@param watch procedure.Watch
+---@param key string?
+---@param outcome procedure.Outcome
+---@return boolean?
+local function is_lost(watch, key, outcome)
+  local inputs = watch.position.replays and not native.is_read_only() and next_inputs(watch)
+  local recorded = inputs and inputs:take(key)
+  return recorded and recorded.digest and reads.digest_of(outcome) ~= recorded.digest or nil
 end
 
 ---@param watch procedure.Watch
@@ -172,6 +184,7 @@ local function read_present(watch, name, key, fn, ...)
   if next(watch.temps) then function_reads.check_temps(watch, { ... }) end
   watch.has_new_input, watch.has_live_read = true, true
   local outcome = pack(frames.catch(fn, ...))
+  watch.has_lost_read = watch.has_lost_read or is_lost(watch, key, outcome)
   local recorded = watch.fresh and not native.is_read_only()
     and watch.fresh:before_own_write(name, key, { ... }, outcome)
   if recorded then return replayed(watch, { name = name, key = key, fn = fn, arguments = pack(...) }, recorded) end
