@@ -7,7 +7,8 @@ source "$OPSHOST_SOURCE/tests/support/cli.sh"
 
 procedure=$OPSHOST_SOURCE/tests/bindings/k8s/lab/cli/procedures/every_change.lua
 answers=$PWD/answers.json
-echo '{}' >"$answers"
+# The journal stores no handle, so this step looks for its object again, and asks if it is gone.
+echo '{"tidy up (unfinished)@1": "continue"}' >"$answers"
 source "$OPSHOST_SOURCE/tests/support/kill_points.sh"
 export KUBECONFIG=$LAB_K8S_KUBECONFIG
 kubectl() { "$LAB_K8S_KUBECTL" --cache-dir "$TMPDIR/kubectl" "$@"; }

@@ -80,7 +80,7 @@ is_served() {
     timeout 7 "$LAB_HA_SQL" "$writer" 'REPLACE INTO app.t (id) VALUES (99)'
 }
 
-# Runs a printed command. If it asks for a fence, the person kills that server.
+# Runs a printed command. The person lets it start stopped appliers. If it asks for a fence, they kill that server.
 carry_out() {
   local words question
   read -ra words <<<"$1"
@@ -88,6 +88,9 @@ carry_out() {
   [[ $1 != *--accept-loss* ]] || has_accepted_loss=yes
   ha "${words[2]#mysql_ha.}" "${words[@]:3}" --yes
   echo '{}' >answers.json
+  while ((status == 3)) && question=$(grep -oP 'the question "\Kstart db.' "$TMPDIR/stderr"); do
+    long resume last --yes --answer "$question=start it"
+  done
   while ((status == 3)) && [[ $(cat "$TMPDIR/stdout" "$TMPDIR/stderr") =~ .*Power\ off\ (db.) ]]; do
     grep -qs off "silent.${BASH_REMATCH[1]}" || signal "${BASH_REMATCH[1]}" KILL || true
     question=$(grep -ohP 'the question "\K[^"]+' "$TMPDIR/stdout" "$TMPDIR/stderr" | tail -n 1)
