@@ -32,8 +32,11 @@ return procedure.define {
       host = "127.9.0.1", port = $LAB_SSH_PORT, user = "$LAB_SSH_KEY_USER", config = "none",
       key = "$here/key", known_hosts = "$here/known_hosts",
     }
-    ctx:step("leave the note", { run = function() host:run({ "sh", "-c", 'echo "\$0" >note', p.text }) end })
-    print("the host has: " .. host:read_file("note"):gsub("\n", ""))
+    local function leave(text)
+      host:run({ "sh", "-c", 'echo "\$0" >note', text })
+      print("the host has: " .. host:read_file("note"):gsub("\n", ""))
+    end
+    ctx:step("leave the note", { run = function() leave(p.text) end, undo = function() leave("nothing") end })
   end,
 }
 LUA

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # opshost: one version
-# Each package in an empty system of its kind: it is installed, runs a procedure over ssh, and is removed. Journals stay.
+# Each package in an empty system of its kind: it is installed, runs a script, runs and rolls back a procedure over ssh, and
+# is removed. Journals stay.
 set -euo pipefail
 source "$OPSHOST_SOURCE/tests/support/cli.sh"
 source "$OPSHOST_SOURCE/tests/support/packages.sh"
@@ -9,15 +10,24 @@ source "$OPSHOST_SOURCE/tests/support/packages.sh"
 [[ -n ${IN_NAMESPACE:-} ]] || IN_NAMESPACE=1 exec unshare --mount --propagation private bash "$0"
 deb=$(package _amd64.deb) && rpm=$(package .x86_64.rpm) && archive=$(package -linux-amd64.tar.gz) || exit 77
 
-# works NAME COMMAND...: a procedure over ssh, by the opshost that COMMAND runs; its files are in $PWD/root/lab.
-works() {
-  note_procedure root/lab
+installed() {
   status=0
-  env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin "${@:2}" run /lab/note.lua --text "$1" \
-    >"$TMPDIR/stdout" 2>"$TMPDIR/stderr" || status=$?
+  env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin "$@" >"$TMPDIR/stdout" 2>"$TMPDIR/stderr" || status=$?
+}
+# works NAME COMMAND...: COMMAND is an installed opshost; its files are in $PWD/root/lab.
+works() {
+  echo 'print(require("ops").args[1])' >root/lab/echo.lua
+  installed "${@:2}" run /lab/echo.lua "$1"
+  exits 0 "$1: a script"
+  prints "$1"
+  note_procedure root/lab
+  installed "${@:2}" run /lab/note.lua --text "$1"
   exits 0 "$1: a procedure over ssh"
   prints "the host has: $1"
   holds "$1: with its journal" test -s root/var/lib/opshost/runs/*/journal.jsonl
+  installed "${@:2}" resume last --rollback --yes
+  exits 0 "$1: its rollback"
+  prints "the host has: nothing"
 }
 # removed NAME: nothing of the package is left, and what it did is.
 removed() {
