@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(opshost VERSION 0.8.0 LANGUAGES CXX ASM DESCRIPTION "Runs Lua runbooks against clusters")
 
 if(CMAKE_SOURCE_DIR STREQUAL CMAKE_BINARY_DIR)

@@ -7,8 +7,9 @@ ARG BASE=docker.io/library/debian:13-slim
 FROM ${BASE} AS toolchain
 WORKDIR /src
 COPY packages.txt ./
-COPY tools/install-packages tools/
-RUN tools/install-packages packages.txt:build packages.txt:image
+COPY tools/install-packages tools/install-toolchain tools/
+COPY --from=docker.io/mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/
+RUN tools/install-packages packages.txt:build packages.txt:image && tools/install-toolchain
 
 FROM toolchain AS test
 RUN tools/install-packages packages.txt:test packages.txt:try-mysql \

@@ -9,7 +9,7 @@
 #   make test-long  as root: the rest, with sanitizers, whole sites and other versions; SHARD=2 runs the second shard
 #   make lint       all linters; clang-tidy reads only changed files, flake8 and the Lua type check only new ones
 #   make ci-full    all that, and clang with ThreadSanitizer, clang-tidy, fuzzing, the static build, whole matrices
-#   make format     formats the C++ files with clang-format-19
+#   make format     formats the C++ files with clang-format-22
 #   make docs       the manual as a site with a search: open build/docs/index.html; it needs no server or network
 #   make generate   docs/reference, from the declarations
 #   make bench      opshost beside what it replaces           make static    one file that runs anywhere
@@ -109,7 +109,7 @@ lint: packages-lint
 	tools/lint-all
 
 format: packages-lint
-	git ls-files -zco --exclude-standard -- '*.cpp' '*.hpp' | xargs -0 clang-format-19 -i
+	git ls-files -zco --exclude-standard -- '*.cpp' '*.hpp' | xargs -0 clang-format-22 -i
 
 docs: packages-docs
 	@tools/site/build

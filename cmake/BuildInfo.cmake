@@ -23,7 +23,7 @@ endif()
 function(opshost_library_versions result)
   file(STRINGS "${CMAKE_SOURCE_DIR}/packages.txt" lines REGEX "^[a-z0-9.+-]+-dev( |$)")
   list(TRANSFORM lines REPLACE " .*" "")
-  list(REMOVE_ITEM lines doctest-dev libclang-rt-19-dev libgpg-error-dev)  # not linked into opshost
+  list(REMOVE_ITEM lines doctest-dev libclang-rt-22-dev libgpg-error-dev)  # not linked into opshost
   execute_process(COMMAND dpkg-query -W -f "\${Package} \${Version};" ${lines} OUTPUT_VARIABLE found ERROR_QUIET)
   string(REGEX REPLACE ";$" "" found "${found}")
   set(${result} "${found}" PARENT_SCOPE)

@@ -1,5 +1,17 @@
 # Compiler options for all our targets.
-set(CMAKE_CXX_STANDARD 20)
+set(oldest_GNU 16)
+set(oldest_Clang 22)
+if(CMAKE_CROSSCOMPILING)
+  set(oldest_GNU 14)  # Debian 13's cross compiler, which builds the release for arm64
+endif()
+if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS "${oldest_${CMAKE_CXX_COMPILER_ID}}")
+  message(FATAL_ERROR "opshost needs GCC ${oldest_GNU} or clang ${oldest_Clang}, and ${CMAKE_CXX_COMPILER} has version "
+    "${CMAKE_CXX_COMPILER_VERSION}. Put a newer one first in PATH, and delete ${CMAKE_BINARY_DIR}.")
+endif()
+
+set(CMAKE_CXX_STANDARD 23)
+# No source is a module, and the scan would run the preprocessor once more for each.
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
@@ -12,7 +24,7 @@ set(CMAKE_CXX_FLAGS_SANITIZE "-O1 -g1")
 set(OPSHOST_HOT_SOURCES "^host/runtime/(base|declare|fiber|json|lua)/")
 function(opshost_optimise_fully source)
   if(CMAKE_BUILD_TYPE STREQUAL Release)
-    # g++ 12 accepts a precompiled header of a lower optimisation level, and can then crash.
+    # g++ accepts a precompiled header of a lower optimisation level, and can then crash.
     set_source_files_properties("${source}" PROPERTIES SKIP_PRECOMPILE_HEADERS ON
       COMPILE_OPTIONS "-O2;$<$<CXX_COMPILER_ID:GNU>:-finline-functions-called-once>")
   endif()
@@ -70,8 +82,11 @@ if(OPSHOST_SANITIZE)
 endif()
 
 if(CMAKE_CXX_COMPILER_ID MATCHES Clang)
-  # clang 19 reports what libstdc++ 12 itself uses in std::stable_sort. g++ reports the deprecated functions that we use.
-  add_compile_options(-Wno-deprecated-declarations)
+  # By itself, clang takes the standard library of Debian's GCC, which is too old.
+  execute_process(COMMAND g++ -print-libgcc-file-name OUTPUT_VARIABLE libgcc COMMAND_ERROR_IS_FATAL ANY)
+  cmake_path(GET libgcc PARENT_PATH gcc_folder)
+  add_compile_options($<$<COMPILE_LANGUAGE:CXX>:--gcc-install-dir=${gcc_folder}>)
+  add_link_options(--gcc-install-dir=${gcc_folder})
 endif()
 
 if(OPSHOST_STATIC)

@@ -1,7 +1,7 @@
 -- opshost run tools/sbom.lua BUILD_FOLDER PROGRAM: writes BUILD_FOLDER/opshost.cdx.json, the parts list (SBOM) of a
 -- static build, as CycloneDX. Run it in the Debian root of the build. All of it is read there: which files are in
 -- opshost from the linker's map and from ninja's list of headers, whose they are and which version from dpkg, licences
--- from the packages' copyright files. PROGRAM is an opshost of the same commit that runs on this machine.
+-- from the packages' copyright files. GCC's are from conda's records. PROGRAM is an opshost of the same commit that runs on this machine.
 local data, machine, ops = require "data", require "local", require "ops"
 
 local folder = ops.args[1]
@@ -25,7 +25,7 @@ end
 local function headers()
   local found = {}
   for line in lines(output { "ninja", "-C", folder, "-t", "deps" }) do
-    found[line:match "^%s+(/usr/%S+)" or ""] = true
+    found[line:match "^%s+(/usr/%S+)" or line:match "^%s+(/opt/%S+)" or ""] = true
   end
   found[""] = nil
   return found
@@ -38,12 +38,23 @@ local function sorted_names(set)
   return names
 end
 
+-- The records of conda's packages, by the real paths of their files.
+local conda_owners, conda_records = {}, {}
+local gcc = output({ "g++", "-print-libgcc-file-name" }):match "^(/.-)/bin/%.%./"
+for _, entry in ipairs(gcc and machine.list(gcc .. "/conda-meta", { match = "*.json" }) or {}) do
+  local record = data.from_json(machine.read_file(entry.path))
+  conda_records[record.name] = record
+  for _, file in ipairs(record.files) do conda_owners[gcc .. "/" .. file] = record.name end
+end
+
 -- The packages that these files are from, as a set: "libssl-dev:amd64".
 local function packages_of(files)
   local paths, packages = { "realpath", "--" }, {}
   for _, file in ipairs(sorted_names(files)) do paths[#paths + 1] = file end
   local search = { "dpkg-query", "--search", "--" }
-  for path in lines(output(paths)) do search[#search + 1] = path end
+  for path in lines(output(paths)) do
+    if conda_owners[path] then packages[conda_owners[path]] = true else search[#search + 1] = path end
+  end
   for line in lines(output(search)) do packages[line:match "^([^, ]+)[:,] "] = true end
   return packages
 end
@@ -58,7 +69,18 @@ local function encoded(text) return (text:gsub("[^%w.:~@-]", function(c) return 
 
 local release = machine.read_file("/etc/os-release"):match 'VERSION_ID="?([^"\n]+)'
 
-local function component(package, part)
+local function conda_component(record)
+  return {
+    name = record.name,
+    version = record.version,
+    purl = ("pkg:conda/%s@%s?build=%s&channel=conda-forge&subdir=%s"):format(
+      encoded(record.name), encoded(record.version), encoded(record.build), record.subdir),
+    supplier = { name = "conda-forge" },
+    licenses = { { expression = record.license } },
+  }
+end
+
+local function debian_component(package)
   local name = package:match "^[^:]+"
   local format = "${Architecture}\n${Version}\n${source:Package}\n${source:Version}\n${Maintainer}\n${Homepage}\n"
   local found = {}
@@ -71,15 +93,12 @@ local function component(package, part)
     encoded(name), encoded(version), arch, release, encoded(source))
   local named = licence(name)
   return {
-    type = "library",
-    ["bom-ref"] = purl,
     name = name,
     version = version,
     purl = purl,
     supplier = { name = maintainer },
     licenses = named and { { license = { name = named } } } or nil,
     externalReferences = homepage ~= "" and { { type = "website", url = homepage } } or nil,
-    properties = { { name = "opshost:part", value = part } },
   }
 end
 
@@ -93,8 +112,9 @@ for name in pairs(linked) do parts[name] = "linked" end
 
 local components, refs = {}, {}
 for i, name in ipairs(sorted_names(parts)) do
-  components[i] = component(name, parts[name])
-  refs[i] = components[i].purl
+  local one = conda_records[name] and conda_component(conda_records[name]) or debian_component(name)
+  one.type, one["bom-ref"], one.properties = "library", one.purl, { { name = "opshost:part", value = parts[name] } }
+  components[i], refs[i] = one, one.purl
 end
 
 local version, commit = output({ ops.args[2], "version" }):match "^opshost (%S+) ?%(?([^)\n]*)"

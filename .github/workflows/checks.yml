@@ -21,10 +21,11 @@ jobs:
         with:
           fetch-depth: 0 # some checks compare with released commits
       - run: git config --global safe.directory "$PWD"
-      - uses: mamba-org/setup-micromamba@v2 # for test servers and the Lua language server
+      - uses: mamba-org/setup-micromamba@v2 # for GCC, CMake, test servers and the Lua language server
         with:
           init-shell: none
           micromamba-binary-path: /usr/local/bin/micromamba
+      - run: tools/install-toolchain
       - run: bash .ci/run
         env:
           LINT_SINCE: ${{ github.event.pull_request.base.sha }} # empty for a push

@@ -32,8 +32,9 @@ jobs:
         with:
           fetch-depth: 0 # some tests run the scripts of released commits
       - run: git config --global safe.directory "$PWD"
-      - uses: mamba-org/setup-micromamba@v2 # for test servers and the Lua language server
+      - uses: mamba-org/setup-micromamba@v2 # for GCC, CMake, test servers and the Lua language server
         with:
           init-shell: none
           micromamba-binary-path: /usr/local/bin/micromamba
+      - run: tools/install-toolchain
       - run: make test-long SHARD=${{ matrix.shard }}

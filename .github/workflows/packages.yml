@@ -17,6 +17,11 @@ jobs:
         with:
           fetch-depth: 0 # the tag decides the version, and some tests run the scripts of released commits
       - run: git config --global safe.directory "$PWD"
+      - uses: mamba-org/setup-micromamba@v2 # for GCC and CMake
+        with:
+          init-shell: none
+          micromamba-binary-path: /usr/local/bin/micromamba
+      - run: tools/install-toolchain
       - run: mkdir -p build && tools/release-notes "$GITHUB_REF_NAME" >build/notes.md
       # One job for both: the build for ARM needs the other executable, and SHA256SUMS lists all files.
       - run: make package ARCH=amd64

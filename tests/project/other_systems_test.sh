@@ -28,7 +28,7 @@ system() {
   for program in sh dirname getconf realpath find install rm; do ln -s "$(command -v "$program")" bin/; done
   answers id "$3"
   answers uname Linux
-  have bash unshare chroot perl tar xz "${@:4}"
+  have bash unshare chroot perl tar xz micromamba "${@:4}"
   for tool in build static package install-packages try-mysql demo test test-lab test-portable; do stand_in "tree/tools/$tool"; done
   # shellcheck disable=SC2016  # for those scripts
   stand_in tree/tools/try '[ "$1" = --check ] || echo "uses ${OPSHOST:-the release build}"'
@@ -128,6 +128,10 @@ make_there install
 refuses "Rocky without EPEL" "That needs: debootstrap wget ar gpgv $here/keyring.gpg"
 holds "it names EPEL" grep -q "dnf install epel-release" "$TMPDIR/stderr"
 have_debootstrap
+rm bin/micromamba
+make_there install
+refuses "no micromamba" "micromamba fetches GCC and CMake"
+have micromamba
 make_there package
 refuses "its packages" "That needs: dpkg-deb rpmbuild"
 stand_in tree/tools/try "echo 'no Perl' >&2; exit 1"

@@ -23,7 +23,7 @@ about = parts["metadata"]["component"]
 is_this = about["hashes"][0]["content"] == hashlib.sha256(open(sys.argv[2], "rb").read()).hexdigest()
 print("the file is", "this one" if is_this else "another")
 versions = {part["name"]: part["version"] for part in parts["components"]}
-expected = {"libc6-dev", "libssl-dev", "libssh2-1-dev", "libluajit-5.1-dev", "rapidjson-dev"}
+expected = {"libc6-dev", "libssl-dev", "libssh2-1-dev", "libluajit-5.1-dev", "rapidjson-dev", "libstdcxx-devel_linux-64"}
 print("what is named:", "yes" if expected <= set(versions) else versions)
 packages = open(sys.argv[3]).read().split("\nrunning with these")[0]
 named = dict(line.split() for line in packages.splitlines() if line.startswith("  "))

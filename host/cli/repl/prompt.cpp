@@ -127,7 +127,8 @@ void ReplPrompt::open_editor() {
           .enter = [this](std::string text, bool is_pasted) { return entered(std::move(text), is_pasted); },
           .paint =
               [this](std::string_view text) {
-                return mode_.empty() ? painted(text) : std::vector<StyledText>{{.text = std::string(text)}};
+                if (mode_.empty()) return painted(text);
+                return std::vector<StyledText>{{.text = std::string(text)}};
               }});
   for (const auto& entry : history_.earlier()) editor_->remember(entry);
 }

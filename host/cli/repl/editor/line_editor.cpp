@@ -296,9 +296,11 @@ void LineEditor::come_back() {
 
 LineView::Picture LineEditor::picture(const EditedText& edited) const {
   const std::string text = to_utf8(edited.text);
+  std::vector<StyledText> styled{{.text = text}};
+  if (hooks_.paint) styled = hooks_.paint(text);
   return {.prompt = {{.text = prompt_, .style = prompt_style_}},
           .continuation = continuation_of(prompt_),
-          .text = hooks_.paint ? hooks_.paint(text) : std::vector<StyledText>{{.text = text}},
+          .text = std::move(styled),
           .cursor = to_utf8(std::wstring_view(edited.text).substr(0, edited.cursor)).size(),
           .note = note_};
 }
