@@ -115,7 +115,7 @@ class StdoutFile::Part {
 void check_stdout_file(const std::optional<std::string>& path, const AcceptedCodes& accept, bool has_terminal) {
   if (!path) return;
   const auto refuse = [](const std::string& why) { throw Error("usage.argument", "stdout_file " + why); };
-  if (path->empty() || path->ends_with('/') || path->find('\0') != std::string::npos) {
+  if (path->empty() || path->ends_with('/') || path->contains('\0')) {
     refuse("is " + describe(Value(*path)) + ", which is not the path of a file");
   }
   refuse_tilde(*path, kLocalHomeAdvice);

@@ -29,9 +29,7 @@ std::string with_cut(std::string_view text, std::size_t begin, std::size_t end, 
   return changed.append(text.substr(0, begin)).append(by).append(text.substr(end));
 }
 
-std::string_view line_break_of(std::string_view text) {
-  return text.find("\r\n") == std::string_view::npos ? "\n" : "\r\n";
-}
+std::string_view line_break_of(std::string_view text) { return text.contains("\r\n") ? "\r\n" : "\n"; }
 
 std::string with_line(std::string_view text, std::string_view line, std::string_view line_break) {
   const bool ends_with_break = text.empty() || text.ends_with('\n');

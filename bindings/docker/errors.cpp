@@ -34,7 +34,7 @@ std::string hint_for(const Error& failure) {
 }
 
 std::string code_for(unsigned status, std::string_view message) {
-  const auto says = [&](std::string_view words) { return message.find(words) != std::string_view::npos; };
+  const auto says = [&](std::string_view words) { return message.contains(words); };
   if (says("multiple IDs found with provided prefix") || says("Multiple IDs found")) return "docker.ambiguous";
   // An engine reports a call that does not fit the container's state as an internal error (500).
   if (status == 500 && says("is not paused")) return "docker.conflict";

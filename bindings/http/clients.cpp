@@ -105,7 +105,7 @@ std::optional<Url> proxy_for(const Url& url, const RequestOptions& options) {
       return std::nullopt;
     named = url.secure ? environment({"https_proxy", "HTTPS_PROXY"}) : environment({"http_proxy"});
     if (named.empty()) return std::nullopt;
-    if (named.find("://") == std::string::npos) named.insert(0, "http://");
+    if (!named.contains("://")) named.insert(0, "http://");
   }
   if (named == "none") return std::nullopt;
   auto proxy = parse_url(named);

@@ -56,7 +56,7 @@ bool has_expired(std::string_view attributes, std::chrono::system_clock::time_po
 void take_cookie(Cookies& cookies, std::string_view header, std::chrono::system_clock::time_point now) {
   const auto [pair, attributes] = cut_at(header, ';');
   const auto [name, value] = cut_at(pair, '=');
-  if (name.empty() || pair.find('=') == std::string_view::npos) return;
+  if (name.empty() || !pair.contains('=')) return;
   if (has_expired(attributes, now)) {
     cookies.erase(std::string(name));
   } else {
@@ -67,7 +67,7 @@ void take_cookie(Cookies& cookies, std::string_view header, std::chrono::system_
 std::string cookie_header(const Cookies& cookies) {
   std::string header;
   for (const auto& [name, value] : cookies) {
-    if (name.empty() || name.find_first_of("=;") != std::string::npos || value.find(';') != std::string::npos) {
+    if (name.empty() || name.find_first_of("=;") != std::string::npos || value.contains(';')) {
       throw Error("usage.argument", "the cookie " + describe(Value(std::string(cut_at(name, '=').first))) +
                                         " cannot be sent: a name must not be empty or contain = or ;, and a value "
                                         "must not contain ;");

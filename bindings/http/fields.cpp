@@ -69,7 +69,7 @@ net::SecretText with_query(const net::SecretText& url, const Value& query) {
   const auto encoded = encode_fields(query, "query");
   if (encoded.empty()) return url;
   auto text = net::reveal(url).substr(0, net::reveal(url).find('#'));
-  if (text.find('?') == std::string::npos) {
+  if (!text.contains('?')) {
     text += '?';
   } else if (!text.ends_with('?') && !text.ends_with('&')) {
     text += '&';

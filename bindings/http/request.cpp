@@ -39,11 +39,6 @@ constexpr std::array<std::string_view, 9> kHarmlessHeaders{
     "accept",        "accept-encoding", "accept-language", "cache-control", "if-modified-since",
     "if-none-match", "pragma",          "range",           "user-agent"};
 
-template <std::size_t Size>
-bool is_among(const std::array<std::string_view, Size>& names, const std::string& name) {
-  return std::find(names.begin(), names.end(), name) != names.end();
-}
-
 bool has_json(const RequestOptions& options) { return !options.json.is_null(); }
 
 Cookies cookies_of(const RequestOptions& options) {
@@ -69,7 +64,7 @@ void check(const RequestOptions& options) {
   for (const auto& [name, value] : options.headers) {
     if (options.cookies && lower_case(name) == "cookie")
       throw Error("usage.argument", "cookies and the header Cookie exclude each other");
-    if (!is_among(kOwnHeaders, lower_case(name))) continue;
+    if (!std::ranges::contains(kOwnHeaders, lower_case(name))) continue;
     throw Error("usage.argument",
                 "the header " + describe(Value(name)) + " controls the transfer, so opshost sets it: leave it out");
   }
@@ -81,8 +76,8 @@ bool is_archive(const Url& url, const net::HttpHead& head) {
   const std::string* header = head.header("Content-Type");
   const auto type = header == nullptr ? std::string() : lower_case(*header);
   const auto path = url.target.substr(0, url.target.find('?'));
-  const bool has_name = (path.ends_with(".gz") || path.ends_with(".tgz")) && type.find("json") == std::string::npos;
-  return has_name || type.find("gzip") != std::string::npos;
+  const bool has_name = (path.ends_with(".gz") || path.ends_with(".tgz")) && !type.contains("json");
+  return has_name || type.contains("gzip");
 }
 
 void refuse_ignored(const Url& url, const RequestOptions& options) {
@@ -120,7 +115,7 @@ net::HttpHeaders headers_of(const RequestOptions& options, const Url& url, bool 
   net::HttpHeaders headers;
   for (const auto& [name, value] : options.headers) {
     // Headers for one server are not sent to another one it redirects to.
-    if (!is_trusted && !is_among(kHarmlessHeaders, lower_case(name))) continue;
+    if (!is_trusted && !std::ranges::contains(kHarmlessHeaders, lower_case(name))) continue;
     headers.emplace_back(name, net::reveal(value));
   }
   if (is_trusted && !cookies.empty()) headers.emplace_back("Cookie", cookie_header(cookies));
@@ -273,7 +268,7 @@ class Exchange {
   /// Why a request other than GET and HEAD is not sent to `next`; empty if it is.
   [[nodiscard]] std::string obstacle(const Url& next) const {
     if (url_.secure && !next.secure) return "a redirect from https to plain http is not followed";
-    if (next.text() == url_.text() || std::ranges::find(earlier_, next.text()) != earlier_.end())
+    if (next.text() == url_.text() || std::ranges::contains(earlier_, next.text()))
       return "the request was sent there already";
     if (!is_trusted(next)) return "to send the request there too, give follow_to = { \"" + next.origin() + "\" }";
     return options_.follow.value_or(!options_.follow_to.empty()) ? ""

@@ -26,7 +26,7 @@ std::string without_password(const std::string& text) {
   throw Error("usage.argument", "the address " + describe(Value(without_password(text))) + " " + why);
 }
 
-std::string bracketed(const std::string& host) { return host.find(':') == std::string::npos ? host : "[" + host + "]"; }
+std::string bracketed(const std::string& host) { return host.contains(':') ? "[" + host + "]" : host; }
 
 int hex_value(char digit) {
   if (digit >= '0' && digit <= '9') return digit - '0';

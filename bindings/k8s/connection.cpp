@@ -19,7 +19,7 @@ constexpr std::uint64_t kAnswerLimit = 256ULL << 20U;
 constexpr std::uint64_t kRefusalLimit = 4ULL << 20U;
 
 std::string address_of(const Server& server) {
-  const bool bare_v6 = server.host.find(':') != std::string::npos;
+  const bool bare_v6 = server.host.contains(':');
   return (bare_v6 ? "[" + server.host + "]" : server.host) + ":" + std::to_string(server.port);
 }
 

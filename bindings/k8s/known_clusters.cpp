@@ -27,7 +27,7 @@ std::optional<KnownCluster> known_cluster(const std::string& name, const std::op
     const auto space = line.find(' ');
     if (space != std::string::npos && line.substr(space + 1) == name) return KnownCluster{line.substr(0, space), path};
   }
-  if (!id || name.find('\n') != std::string::npos) return std::nullopt;
+  if (!id || name.contains('\n')) return std::nullopt;
   const Descriptor added(journal::open_state_file(path, O_WRONLY | O_APPEND));
   const int failure = added ? write_file(added.get(), *id + " " + name + "\n") : errno;
   if (failure != 0)

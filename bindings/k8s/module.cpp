@@ -111,9 +111,7 @@ std::optional<std::vector<std::string>> known(const std::string& name, const std
 }
 
 void drop(ValueMap& fields, std::initializer_list<std::string_view> names) {
-  std::erase_if(fields, [&names](const auto& field) {
-    return std::find(names.begin(), names.end(), field.first) != names.end();
-  });
+  std::erase_if(fields, [&names](const auto& field) { return std::ranges::contains(names, field.first); });
 }
 
 ValueMap* map_in(ValueMap& fields, std::string_view name) {

@@ -37,7 +37,7 @@ Awaitable<Metadata> look_at(Call& call, PodAddress pod) {
 
 /// The node says it in words that depend on its container engine.
 net::ErrorCode end_for(std::string_view problem) {
-  const bool is_refused = problem.find("refused") != std::string_view::npos;
+  const bool is_refused = problem.contains("refused");
   return is_refused ? asio::error::connection_refused : asio::error::connection_reset;
 }
 

@@ -61,8 +61,7 @@ bool never_began(std::string_view words) {
   constexpr std::array<std::string_view, 8> kSigns{
       "OCI runtime exec failed", "executable file not found", "Exec setup failed",        "failed to create exec",
       "container not running",   "container is in",           "failed to find container", "container not found"};
-  return std::any_of(kSigns.begin(), kSigns.end(),
-                     [words](std::string_view sign) { return words.find(sign) != std::string_view::npos; });
+  return std::any_of(kSigns.begin(), kSigns.end(), [words](std::string_view sign) { return words.contains(sign); });
 }
 
 /// Servers before 1.30 cannot end the stdin of a program, so `head` does. A second `head` reads what the program has
@@ -258,7 +257,7 @@ class Run {
     if (result.errors.empty() && place::looks_like_refusal_to_start(*code, beginning)) {
       // Our program may have run `docker exec` and passed on that refusal. A node tells no pid that would show it, so
       // the change is in doubt unless the refusal names our program.
-      const bool names_program = beginning.find('"' + command_.argv.front() + '"') != std::string::npos;
+      const bool names_program = beginning.contains('"' + command_.argv.front() + '"');
       throw cannot_start(beginning).maybe_applied(!names_program);
     }
     result.exit_code = *code;

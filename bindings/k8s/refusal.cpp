@@ -53,7 +53,7 @@ bool is_for_another(const StatusDocument& said) {
                      [](const Cause& cause) { return cause.field == "metadata.uid"; });
 }
 
-bool says(const StatusDocument& said, std::string_view words) { return said.message.find(words) != std::string::npos; }
+bool says(const StatusDocument& said, std::string_view words) { return said.message.contains(words); }
 
 /// Servers report some mistakes of a request as failures of their own (500).
 std::string code_of_failure(const StatusDocument& said) {
@@ -108,7 +108,7 @@ bool is_before_storage(const StatusDocument& said) { return says(said, "failed c
 Error refusal(std::int64_t status, std::string_view body, const RefusedRequest& request, const std::string& cluster) {
   auto said = read_status(body);
   // Of other kinds the quoted object would push the reason, such as a misspelled field, out of the shown text.
-  if (request.text.find("/secrets") != std::string::npos || says(said, "patch: Invalid value: \"")) {
+  if (request.text.contains("/secrets") || says(said, "patch: Invalid value: \"")) {
     hide_quoted_object(said.message);
     for (auto& cause : said.details.causes) hide_quoted_object(cause.message);
   }

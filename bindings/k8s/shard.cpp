@@ -170,8 +170,7 @@ class Serving {
   /// `opshost shard serve` has ended before the shard.
   [[nodiscard]] Error ended(std::string_view status) const {
     const auto said = text_field(parse_json(status).value_or(Value()), "message");
-    const bool is_own_error =
-        complaints_.starts_with("opshost: ") && complaints_.find("[fleet.lost]") == std::string::npos;
+    const bool is_own_error = complaints_.starts_with("opshost: ") && !complaints_.contains("[fleet.lost]");
     if (is_own_error)
       return Error(has_spoken_ ? "fleet.pod" : "fleet.image", one_line(complaints_, 500)).maybe_applied();
     return Error("fleet.lost", one_line(said.empty() ? "its program has ended" : said, 300)).maybe_applied();

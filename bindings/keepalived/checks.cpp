@@ -72,15 +72,14 @@ class StatementCheck {
 
   /// Only the first statement of a line counts.
   void check_words(const Statement& statement, Block around) const {
-    const bool is_alone = std::find(kAlone.begin(), kAlone.end(), statement.keyword()) != kAlone.end();
+    const bool is_alone = std::ranges::contains(kAlone, statement.keyword());
     for (std::size_t i = is_alone ? 1 : 2; i < statement.words.size(); ++i) {
       if (around == Block::top || !is_known(around, statement.word(i))) continue;
       return findings_.add(statement, "second_statement", Severity::warning,
                            "\"" + statement.word(i) + "\" is not read, because it follows \"" + statement.keyword() +
                                "\"; give it a line of its own");
     }
-    if (statement.words.size() < 3 ||
-        std::find(kOneWord.begin(), kOneWord.end(), statement.keyword()) == kOneWord.end()) {
+    if (statement.words.size() < 3 || !std::ranges::contains(kOneWord, statement.keyword())) {
       return;
     }
     findings_.add(statement, "ignored_words", Severity::warning,

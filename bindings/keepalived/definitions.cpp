@@ -37,7 +37,7 @@ std::optional<Reference> reference_at(std::string_view text, std::size_t at) {
   std::size_t end = name_end(text, begin);
   const auto name = text.substr(begin, end - begin);
   if (!has_braces) {
-    const bool ends = end == text.size() || std::string_view(" \t,)").find(text[end]) != std::string_view::npos;
+    const bool ends = end == text.size() || std::string_view(" \t,)").contains(text[end]);
     return ends ? std::optional(Reference{.name = name, .end = end}) : std::nullopt;
   }
   while (end < text.size() && (text[end] == ' ' || text[end] == '\t' || is_name_character(text[end]))) ++end;

@@ -131,7 +131,7 @@ std::string value_text(const NewValue& value) {
 /// Names may be replaced, so the words that are read then are not those of the value.
 bool has_names(const NewValue& value) {
   const auto* text = std::get_if<std::string>(&value);
-  return text != nullptr && text->find('$') != std::string::npos;
+  return text != nullptr && text->contains('$');
 }
 
 /// "there is no "vrrp_instance VI_9"; there are: VI_1, VI_2"

@@ -78,7 +78,7 @@ bool read_include(std::string_view line, IncludeLine& include) {
   constexpr std::string_view kChecks = "rmwba";
   if (!line.starts_with(kKeyword)) return false;
   line.remove_prefix(kKeyword.size());
-  if (!line.empty() && kChecks.find(line.front()) != std::string_view::npos) {
+  if (!line.empty() && kChecks.contains(line.front())) {
     include.check = line.front();
     line.remove_prefix(1);
   }

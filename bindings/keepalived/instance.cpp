@@ -141,7 +141,7 @@ void read_address_options(const Findings& findings, const Statement& statement, 
                                                    "autojoin", "no_track", "use_vmac"};
   for (std::size_t i = 1; i < statement.words.size(); ++i) {
     const std::string& option = statement.word(i);
-    if (std::find(kWithValue.begin(), kWithValue.end(), option) != kWithValue.end()) {
+    if (std::ranges::contains(kWithValue, option)) {
       const std::string& value = statement.word(++i);
       if (value.empty()) {
         findings.add(statement, "missing_value", Severity::error,
@@ -149,7 +149,7 @@ void read_address_options(const Findings& findings, const Statement& statement, 
       }
       if (option == "dev") address.interface = value;
       if (option == "label") address.label = value;
-    } else if (std::find(kFlags.begin(), kFlags.end(), option) == kFlags.end()) {
+    } else if (!std::ranges::contains(kFlags, option)) {
       findings.add(statement, "ignored_words", Severity::warning,
                    describe(Value(option)) + " is ignored; " +
                        (address_family(option) != 0 ? "write each address on a line of its own" : "delete it"));

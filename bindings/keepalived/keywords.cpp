@@ -12,8 +12,7 @@ namespace {
 using WordList = std::string_view;
 
 bool has_word(WordList list, std::string_view word) {
-  return !word.empty() && word.find(' ') == std::string_view::npos &&
-         list.find(' ' + std::string(word) + ' ') != std::string_view::npos;
+  return !word.empty() && !word.contains(' ') && list.contains(' ' + std::string(word) + ' ');
 }
 
 constexpr WordList kTopKeywords =

@@ -8,7 +8,7 @@ namespace {
 
 constexpr std::string_view kSpaces = " \t\f\n\r\v";
 
-bool is_space(char c) { return kSpaces.find(c) != std::string_view::npos; }
+bool is_space(char c) { return kSpaces.contains(c); }
 
 /// -1: no hexadecimal digit.
 int hex_digit(char c) {

@@ -21,9 +21,8 @@ constexpr std::string_view kSequence = "~SEQ";  // as long as ~LST
 std::size_t find_keyword(std::string_view line, std::string_view keyword) {
   for (std::size_t at = 0; (at = line.find(keyword, at)) != std::string_view::npos; at += keyword.size()) {
     const std::size_t end = at + keyword.size();
-    const bool begins =
-        at == 0 || (kWordEnds.find(line[at - 1]) != std::string_view::npos) || begins_comment(line[at - 1]);
-    const bool ends = end == line.size() || kWordEnds.find(line[end]) != std::string_view::npos;
+    const bool begins = at == 0 || (kWordEnds.contains(line[at - 1])) || begins_comment(line[at - 1]);
+    const bool ends = end == line.size() || kWordEnds.contains(line[end]);
     if (begins && ends) return end;
   }
   return kNowhere;

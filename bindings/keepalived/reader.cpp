@@ -43,7 +43,7 @@ std::string name_of_block(const Statement& statement) {
 /// "<<<<<<< HEAD", "=======", ">>>>>>> branch"
 bool is_conflict_mark(std::string_view word) {
   constexpr std::size_t kLength = 7;
-  return word.size() >= kLength && std::string_view("<=>|").find(word.front()) != std::string_view::npos &&
+  return word.size() >= kLength && std::string_view("<=>|").contains(word.front()) &&
          word.find_first_not_of(word.front()) >= kLength;
 }
 
@@ -105,7 +105,7 @@ void Reader::read_line(std::size_t begin, std::size_t end) {
     collecting_.clear();
     return;
   }
-  if (whole.find('\0') != std::string_view::npos) {
+  if (whole.contains('\0')) {
     return report("zero_byte", Severity::error, "keepalived skips the line, because it has a zero byte; delete it");
   }
   if (line_.has_open_quote) throw syntax(number_, "a quote (\") is not closed; add the second one");
@@ -123,7 +123,7 @@ void Reader::read_line(std::size_t begin, std::size_t end) {
 
 void Reader::report_comment(const Line& line) {
   if (line.comment == kNowhere || line.comment == line.begin) return;
-  const bool is_password = text_.substr(line.begin, line.end - line.begin).find("auth_pass") != std::string_view::npos;
+  const bool is_password = text_.substr(line.begin, line.end - line.begin).contains("auth_pass");
   if (line.has_escaped_sign) {
     report("escaped_sign", Severity::warning,
            "a comment begins at \\# or \\!; only keepalived 2.0.9 to 2.1.5 read the character literally; put the word "

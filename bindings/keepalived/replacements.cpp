@@ -80,7 +80,7 @@ bool Reader::take_sequence(const Part& part) {
 }
 
 bool Reader::take_expansion(const Part& part) {
-  if (part.is_final || part.text.front() == '~' || part.text.find('$') == std::string_view::npos) return false;
+  if (part.is_final || part.text.front() == '~' || !part.text.contains('$')) return false;
   const auto expansion = definitions_.expand(part.text);
   if (!expansion) return false;
   spend(expansion->replacements * kCostOfReplacement);

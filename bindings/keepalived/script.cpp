@@ -59,7 +59,7 @@ std::optional<Duration> read_script_time(const Findings& findings, const Stateme
   double seconds = 0;
   const auto read = std::from_chars(text.data(), text.data() + text.size(), seconds, std::chars_format::fixed);
   const bool is_number = read.ec == std::errc() && read.ptr == text.data() + text.size();
-  if (is_number && text.find('.') != std::string::npos && seconds * kMilliseconds >= 1 && seconds <= kMostSeconds) {
+  if (is_number && text.contains('.') && seconds * kMilliseconds >= 1 && seconds <= kMostSeconds) {
     findings.add(statement, "wrong_value", Severity::warning,
                  "\"" + statement.keyword() + "\" is " + text +
                      ", and keepalived before 2.3.2 has whole seconds only; write a whole number",

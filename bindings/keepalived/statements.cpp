@@ -47,8 +47,7 @@ Words statement_words(std::string_view text) {
   const std::size_t begin = std::min(text.find_first_not_of(" \t"), text.size());
   const std::size_t end = std::min(text.find_first_of(" \t\"", begin), text.size());
   const auto keyword = text.substr(begin, end - begin);
-  const bool is_command =
-      std::find(kCommandKeywords.begin(), kCommandKeywords.end(), keyword) != kCommandKeywords.end();
+  const bool is_command = std::ranges::contains(kCommandKeywords, keyword);
   return is_command ? command_words(text) : plain_words(text);
 }
 

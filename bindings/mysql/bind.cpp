@@ -117,6 +117,6 @@ unsigned whole_seconds(Duration duration) {
   return static_cast<unsigned>(std::clamp<std::int64_t>(seconds, 1, kYear));
 }
 
-std::string bracketed(const std::string& host) { return host.find(':') == std::string::npos ? host : "[" + host + "]"; }
+std::string bracketed(const std::string& host) { return host.contains(':') ? "[" + host + "]" : host; }
 
 }  // namespace opshost::mysql

@@ -125,7 +125,7 @@ void check_row(const InsertRow& row, std::size_t number) {
 }
 
 std::string quoted_part(const std::string& name) {
-  if (name.empty() || name.find('\0') != std::string::npos) {
+  if (name.empty() || name.contains('\0')) {
     throw Error("usage.argument", describe(Value(name)) + " is not a valid name of a table or column");
   }
   std::string quoted = "`";

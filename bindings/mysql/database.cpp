@@ -18,7 +18,7 @@ bool runs_program(const std::string& statement) {
     syntax::Lexer lexer(statement);
     const std::string verb = syntax::upper(lexer.next().text);
     if (verb == "BEGIN") return syntax::upper(lexer.next().text) == "NOT";
-    return std::ranges::find(kVerbs, verb) != kVerbs.end();
+    return std::ranges::contains(kVerbs, verb);
   } catch (const syntax::SqlFault&) {
     return false;  // the server reports the syntax error
   }

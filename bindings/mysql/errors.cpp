@@ -63,7 +63,7 @@ constexpr std::array kKnown = {
 bool is_worth_repeating(std::string_view code) {
   constexpr std::array<std::string_view, 5> kCodes = {"mysql.too_many_connections", "mysql.lock_timeout",
                                                       "mysql.deadlock", "mysql.lost", "mysql.unreachable"};
-  return std::ranges::find(kCodes, code) != kCodes.end();
+  return std::ranges::contains(kCodes, code);
 }
 
 ServerFailure failure_of(const sql::SQLException& failure, std::string statement, const char* stage) {
@@ -102,7 +102,7 @@ const char* code_of(int number, std::string_view message) {
   if (known == kKnown.end()) return "mysql.statement";
   // The quoted part is a value of the statement and may contain any text.
   const std::string_view words = number == 1366 ? message.substr(0, message.find('\'')) : message;
-  return words.find(known->word) == std::string_view::npos ? "mysql.statement" : known->code;
+  return words.contains(known->word) ? known->code : "mysql.statement";
 }
 
 bool is_lost(int number, std::string_view message) {
@@ -111,8 +111,8 @@ bool is_lost(int number, std::string_view message) {
   constexpr std::array kNumbers = {1053, 1079, 1152, 1158, 1159, 1160, 1161, 1184,
                                    1927, 2006, 2013, 2026, 2027, 2055, 3168};
   // In MySQL 4031 means that it closed an idle connection. In MariaDB it is about triggers.
-  if (number == 4031) return message.find("wait_timeout") != std::string_view::npos;
-  return std::ranges::find(kNumbers, number) != kNumbers.end();
+  if (number == 4031) return message.contains("wait_timeout");
+  return std::ranges::contains(kNumbers, number);
 }
 
 bool is_lost(const sql::SQLException& failure) { return is_lost(failure.getErrorCode(), failure.what()); }
@@ -129,8 +129,7 @@ Error connect_error(const sql::SQLException& failure, const std::string& target,
   const Value detail = value_of(failure_of(failure, "", "connect"));
   const std::string said = words_of(failure) + meaning_of_errno(failure.what(), out_of_time) + numbered(failure);
   if (number == 2026) {
-    const bool is_old = said.find("legacy renegotiation") != std::string::npos ||
-                        said.find("unsupported protocol") != std::string::npos;
+    const bool is_old = said.contains("legacy renegotiation") || said.contains("unsupported protocol");
     const std::string advice = is_old ? "; the server's TLS is too old (opshost needs TLS 1.2): upgrade the server, or "
                                         "connect through SSH with `via` instead of `tls`"
                                       : "";
@@ -171,7 +170,7 @@ Error too_large_error(std::size_t size, std::size_t limit, const std::string& ta
 
 bool is_unsupported(const sql::SQLException& failure) {
   constexpr std::array kNumbers = {1064, 1193, 1235, 1295};
-  return std::ranges::find(kNumbers, failure.getErrorCode()) != kNumbers.end();
+  return std::ranges::contains(kNumbers, failure.getErrorCode());
 }
 
 Error unsupported_error(const sql::SQLException& failure, const std::string& target, const std::string& lacks,

@@ -107,8 +107,7 @@ ValueList values_to_bind(std::string& statement, std::optional<ValueList> values
   for (std::size_t i = 0; i < values->size(); ++i) check_bindable((*values)[i], i + 1, 0);
   // Only the server knows which versioned comments are code.
   const bool may_lack_values = static_cast<std::size_t>(std::ranges::count(statement, '?')) > values->size() &&
-                               statement.find("/*!") == std::string::npos &&
-                               statement.find("/*M!") == std::string::npos;
+                               !statement.contains("/*!") && !statement.contains("/*M!");
   const auto marks = may_lack_values ? question_marks_of(statement) : std::nullopt;
   if (marks && marks->size() > values->size()) throw wrong_count_error(marks->size(), values->size());
   return std::move(*values);

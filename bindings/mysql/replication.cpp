@@ -151,8 +151,8 @@ ReplicationFailure parse_replication_failure(std::int64_t number, const std::str
     failure.statement = message.substr(begin, end > begin ? end - begin : std::string::npos);
   }
   if (number == 1062) parse_duplicate(message, failure);
-  failure.in_worker = message.find("Coordinator stopped because") != std::string::npos ||
-                      message.find("replication_applier_status_by_worker") != std::string::npos;
+  failure.in_worker =
+      message.contains("Coordinator stopped because") || message.contains("replication_applier_status_by_worker");
   return failure;
 }
 

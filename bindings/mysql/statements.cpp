@@ -28,7 +28,7 @@ class KnownQueries {
   }
   void add(const std::string& statement) {
     // What a statement with a backslash does depends on the mode of its session.
-    if (statement.size() > kLongest || statement.find('\\') != std::string::npos) return;
+    if (statement.size() > kLongest || statement.contains('\\')) return;
     if (statements_.size() == kMost) statements_.clear();
     statements_.insert(statement);
   }
@@ -80,7 +80,7 @@ void require_query(const std::string& statement, syntax::Backslash backslash) {
 
 Awaitable<Fetched> open_query(Call& call, Lease lease, std::string statement, ValueList values) {
   // Only the session tells where strings with a backslash end.
-  if (statement.find('\\') != std::string::npos) require_query(statement, lease->backslash());
+  if (statement.contains('\\')) require_query(statement, lease->backslash());
   FirstRows first;
   if (values.empty() && lease->may_query_on_loop(statement)) {
     const detail::Interruption interruption(call, lease.link());

@@ -86,7 +86,7 @@ Awaitable<TransactionResult> Transaction::execute(Call& call, std::string statem
   }
   Lease lease = use();
   // Only the session tells where strings with a backslash end.
-  if (statement.find('\\') != std::string::npos) refuse_implicit_commit(statement, lease->backslash());
+  if (statement.contains('\\')) refuse_implicit_commit(statement, lease->backslash());
   statements_.push_back(record_of(statement, list));
   TransactionResult done;
   done.result = co_await execute_on(call, std::move(lease), std::move(statement), std::move(list), options);

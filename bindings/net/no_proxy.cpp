@@ -23,7 +23,7 @@ std::string_view without_brackets(std::string_view text) {
   return text.starts_with('[') && text.ends_with(']') ? text.substr(1, text.size() - 2) : text;
 }
 
-bool is_ipv6_text(std::string_view text) { return text.find(':') != std::string_view::npos; }
+bool is_ipv6_text(std::string_view text) { return text.contains(':'); }
 
 std::optional<AddressBytes> address_bytes(std::string_view text) {
   const std::string full = (is_ipv6_text(text) ? "" : "::ffff:") + std::string(without_brackets(text));

@@ -154,9 +154,8 @@ struct PrivateEndpoint::State : std::enable_shared_from_this<State> {
       client->close();
       co_return;
     }
-    // Not a temporary: g++ 12 would destroy it twice.
-    std::function<void(const Error&)> failed = [self](const Error& error) { self->broke_off(error); };
-    co_await relay(self->call, std::move(client), std::move(server), std::move(failed));
+    co_await relay(self->call, std::move(client), std::move(server),
+                   [self](const Error& error) { self->broke_off(error); });
   }
 
   /// The client library tells of all other ends itself.

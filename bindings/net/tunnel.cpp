@@ -12,7 +12,7 @@ namespace opshost::net {
 namespace {
 
 std::string address_text(const std::string& host, std::uint16_t port) {
-  return (host.find(':') == std::string::npos ? host : "[" + host + "]") + ":" + std::to_string(port);
+  return (host.contains(':') ? "[" + host + "]" : host) + ":" + std::to_string(port);
 }
 
 [[noreturn]] void refuse(const Proxy& proxy, const std::string& wanted, const std::string& why) {

@@ -23,10 +23,10 @@ net::Failure silent_failure(const std::string& via, const std::string& host, std
 
 net::Failure tcp_failure(const std::string& via, const std::string& host, std::uint16_t port, const std::string& why) {
   const std::string where = place_of(via, host, port);
-  if (why.find("connect failed") != std::string::npos) {
+  if (why.contains("connect failed")) {
     return {net::Obstacle::refused, where + ": it cannot connect there: nothing listens, or no route"};
   }
-  if (why.find("prohibited") != std::string::npos) {
+  if (why.contains("prohibited")) {
     return {net::Obstacle::permission, where + ": its sshd does not allow forwarding (AllowTcpForwarding)"};
   }
   return {net::Obstacle::other, where + ": " + why};

@@ -185,7 +185,7 @@ struct Totals {
 /// An extra column with the name as given, if known_hosts has another name for the host.
 std::string asked_name(const Value& scan) {
   const std::string asked = text_field(scan, "asked");
-  return text_field(scan, "known_as").find(asked) != std::string::npos ? std::string() : "  " + asked;
+  return text_field(scan, "known_as").contains(asked) ? std::string() : "  " + asked;
 }
 
 void tell_key(const Value& scan, const Value& key, bool store, Totals& totals) {

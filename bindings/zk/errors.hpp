@@ -9,8 +9,6 @@ namespace opshost::zk {
 
 /// Names a request in messages: "set \"/app/config\"".
 struct Asked {
-  // Needs a constructor: g++ 12 destroys an aggregate twice if it is created among the arguments of a coroutine.
-  Asked(const char* verb, std::string path) : verb(verb), path(std::move(path)) {}
   const char* verb;  ///< "get", "create"
   std::string path;  ///< as the script spells it
 };

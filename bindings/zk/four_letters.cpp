@@ -67,7 +67,7 @@ Awaitable<std::string> ask_word(Call& call, std::string server, std::string word
                 target + " closed the connection without an answer to \"" + word + "\": it does not know that word")
         .on(target);
   }
-  if (answer.find("is not in the whitelist") != std::string::npos) {
+  if (answer.contains("is not in the whitelist")) {
     throw Error("zk.word_refused",
                 target + " does not answer \"" + word + "\": add it to 4lw.commands.whitelist of its configuration")
         .on(target);

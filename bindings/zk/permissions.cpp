@@ -53,7 +53,7 @@ std::string permission_letters(int permissions) {
 
 bool is_readable_by_all(const Acl& acl) {
   return std::ranges::any_of(entries_of(acl), [](const AclEntry& entry) {
-    return entry.scheme == "world" && entry.permissions.find('r') != std::string::npos;
+    return entry.scheme == "world" && entry.permissions.contains('r');
   });
 }
 

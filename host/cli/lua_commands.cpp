@@ -126,8 +126,7 @@ Command read_command(lua_State* state, int index, const Modules& modules, const 
   lua_getfield(state, index, "options");
   consume_list(state, [&](int option) { command.options.push_back(read_option(state, option, line)); });
   // A wrong project file must not keep an operator from reading a run.
-  if (std::ranges::find(command.options, "--project", &Option::name) == command.options.end())
-    line->session->project = kNoProject;
+  if (!std::ranges::contains(command.options, "--project", &Option::name)) line->session->project = kNoProject;
   command.run = [name = command.name, line, modules, &commands](const std::vector<std::string>& arguments) {
     return run_lua_command(name, *line, arguments, modules, commands);
   };

@@ -21,7 +21,7 @@ inline std::vector<std::string> choices_of(std::string_view option) {
 /// Returns the word. Throws Error("usage.option") if the option does not take it.
 inline std::string checked_choice(const std::string& option, const std::string& word) {
   const auto choices = choices_of(option);
-  if (std::find(choices.begin(), choices.end(), word) != choices.end()) return word;
+  if (std::ranges::contains(choices, word)) return word;
   std::string listed;
   for (const auto& choice : choices)
     listed += (listed.empty() ? "" : choice == choices.back() ? " or " : ", ") + choice;

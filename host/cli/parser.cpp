@@ -96,7 +96,7 @@ std::vector<Option> shown_options(std::vector<Option> options) {
   if (options.size() <= kLongestPlainList || std::ranges::any_of(options, has_heading)) return options;
   std::vector<Option> grouped;
   for (const auto& group : option_groups()) {
-    if (std::ranges::find(options, group.names.front(), &Option::name) == options.end()) continue;
+    if (!std::ranges::contains(options, group.names.front(), &Option::name)) continue;
     auto members = take_named(options, group.names);
     members.front().heading = group.heading;
     grouped.insert(grouped.end(), members.begin(), members.end());
@@ -116,7 +116,7 @@ const Command* find(const std::vector<Command>& commands, const std::string& nam
 std::string_view instead_of(const Command& command, const std::string& option) {
   const auto instead = habit_of_option(option);
   const bool is_dry_run = instead == habit_of_option("--dry-run");
-  if (is_dry_run && std::ranges::find(command.options, "--plan", &Option::name) != command.options.end())
+  if (is_dry_run && std::ranges::contains(command.options, "--plan", &Option::name))
     return "`--plan` shows what it would do, and does nothing";
   if (!instead.starts_with("`--")) {
     const bool is_login = command.name == "hosts" && (option == "-u" || option == "-K" || option == "-k");

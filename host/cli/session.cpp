@@ -91,7 +91,7 @@ Value error_document(const Outcome& outcome, const std::string& advice) {
 std::string causes_text(const Error& error, bool may_repeat) {
   std::string text;
   for (const auto* cause = error.cause().get(); cause != nullptr; cause = cause->cause().get()) {
-    if (!may_repeat && error.message().find(cause->message()) != std::string::npos) continue;
+    if (!may_repeat && error.message().contains(cause->message())) continue;
     text += "  because: " + lua::one_line(*cause, {}) + "\n";
   }
   return text;
@@ -352,7 +352,7 @@ void report_text(const Outcome& outcome, SessionOptions options, Runtime& runtim
 lua::ScriptSource find_script_source(const std::string& name, lua::Vm& vm) {
   if (name == "-") return lua::read_script_from_stdin();
   std::error_code ignored;
-  if (std::filesystem::exists(name, ignored) || name.ends_with(".lua") || name.find('/') != std::string::npos) {
+  if (std::filesystem::exists(name, ignored) || name.ends_with(".lua") || name.contains('/')) {
     auto source = lua::read_script_file(name);
     const auto folder = std::filesystem::path(name).parent_path().string();
     vm.set_script_folder(lua::script_root(folder.empty() ? "." : folder));

@@ -40,7 +40,7 @@ namespace {
 void split_position(Outcome& outcome) {
   const auto& message = outcome.error.message();
   const auto length = lua::position_length(message);
-  if (length == 0 || outcome.traceback.find("  " + message.substr(0, length)) == std::string::npos) return;
+  if (length == 0 || !outcome.traceback.contains("  " + message.substr(0, length))) return;
   outcome.at = message.substr(0, length);
   outcome.error = Error("script.error", message.substr(length + 2));
 }

@@ -16,18 +16,13 @@ constexpr std::array<std::string_view, 11> kSetters{"declare", "typeset", "local
 constexpr std::array<std::string_view, 12> kSpecial{":",   ".",     "eval",  "exec", "export", "readonly",
                                                     "set", "shift", "times", "trap", "unset",  "return"};
 
-template <std::size_t Count>
-bool is_among(const std::array<std::string_view, Count>& words, std::string_view word) {
-  return std::find(words.begin(), words.end(), word) != words.end();
-}
-
 /// The names in front of "=" in a quoted word, which may be a text for `eval`.
 std::vector<std::string_view> assigned_names(std::string_view text) {
   std::vector<std::string_view> names;
   for (std::size_t i = 0; i < text.size();) {
     const std::size_t length = name_length(text.substr(i));
     const auto behind = text.substr(i + length);
-    const bool is_begin = i == 0 || std::string_view(" \t\n\"';&|({`").find(text[i - 1]) != std::string_view::npos;
+    const bool is_begin = i == 0 || std::string_view(" \t\n\"';&|({`").contains(text[i - 1]);
     if (length > 0 && is_begin && (behind.starts_with('=') || behind.starts_with("+="))) {
       names.push_back(text.substr(i, length));
     }
@@ -82,7 +77,7 @@ void ScriptReader::count_part() {
 void ScriptReader::take_part(char c) {
   if (is_pattern_next()) {
     take_pattern();
-  } else if (std::string_view(";&|()").find(c) != std::string_view::npos) {
+  } else if (std::string_view(";&|()").contains(c)) {
     take_operator(c);
   } else if ((c == '<' || c == '>') && words_.peek(1) != '(') {
     take_redirection();
@@ -227,7 +222,7 @@ void ScriptReader::end_command(Connection next) {
 void ScriptReader::take_word() {
   const std::size_t begin = at();
   if ((!command_.is_begun || command_.is_compound) && take_keyword(words_.peek_word())) return;
-  const bool is_setter = is_among(kSetters, command_.name);
+  const bool is_setter = std::ranges::contains(kSetters, command_.name);
   const bool may_assign = command_.name.empty() || command_.name == "export" || is_setter;
   if (may_assign && take_assignment()) return;
   words_.skip_word();
@@ -249,7 +244,7 @@ void ScriptReader::take_word() {
 void ScriptReader::note_argument(std::string_view word) {
   const std::string_view command = command_.name;
   const bool is_name = name_length(word) == word.size();
-  const bool is_setter = command == "export" || is_among(kSetters, command);
+  const bool is_setter = command == "export" || std::ranges::contains(kSetters, command);
   if (command == "let") {
     for (const std::string_view name : names_set_by_arithmetic(word)) note(name, place_by(command));
   } else if (is_setter && (!is_name || command == "eval")) {
@@ -260,7 +255,8 @@ void ScriptReader::note_argument(std::string_view word) {
     const bool is_target = std::exchange(command_.expects_name, word == "-v" && is_option);
     if (is_target && is_name) note(word, place_by(command));
     if (is_option && word != "-v") note(word.substr(2), place_by(command));
-  } else if ((command == "command" || command == "builtin") && (word == "export" || is_among(kSetters, word))) {
+  } else if ((command == "command" || command == "builtin") &&
+             (word == "export" || std::ranges::contains(kSetters, word))) {
     command_.name = word;
     command_.is_wrapped = true;
   } else if (is_name && is_setter && command != "export") {
@@ -274,14 +270,14 @@ bool ScriptReader::take_assignment() {
   const bool is_added = words_.peek(length) == '+' && words_.peek(length + 1) == '=';
   const bool is_element = words_.peek(length) == '[';
   if (length == 0 || (words_.peek(length) != '=' && !is_added && !is_element)) return false;
-  const bool is_by_command = command_.is_wrapped || is_among(kSetters, command_.name);
+  const bool is_by_command = command_.is_wrapped || std::ranges::contains(kSetters, command_.name);
   Place place = is_by_command ? place_by(command_.name) : Place();
   words_.move_to(begin + length + (is_added ? 2 : is_element ? 0 : 1));
   const std::size_t value = at();
   const bool is_array = words_.peek() == '(';
   is_array ? words_.skip_group() : words_.skip_word();
   // The position stays at the end of the word: reading it again would double the time with each level of $( ).
-  if (is_element && text_from(value).find("]=") == std::string_view::npos) return false;
+  if (is_element && !text_from(value).contains("]=")) return false;
   if (command_.name.empty() && open_.empty()) place = place_before_semicolon();
   if (is_element || is_array) place = {.text = "is an array"};
   if (is_added) place = {.text = "is appended to with +="};
@@ -311,7 +307,7 @@ Place ScriptReader::place_before_semicolon() const {
 void ScriptReader::leave_to_command(std::string_view command) {
   auto& all = script_.assignments;
   const auto first = all.begin() + static_cast<std::ptrdiff_t>(command_.first);
-  if (!is_among(kSpecial, command)) {
+  if (!std::ranges::contains(kSpecial, command)) {
     const auto is_assignment = [](const Assignment& one) { return one.value_begin > one.begin + one.name.size(); };
     const bool may_be_value =
         open_.empty() && connection_ == Connection::none && (!text_.starts_with("#!") || command.starts_with('-'));

@@ -55,7 +55,7 @@ bool ScriptReader::take_keyword(std::string_view word) {
       std::find_if(kCompounds.begin(), kCompounds.end(), [&](const Ends& one) { return one.begin == word; });
   const bool is_end =
       std::any_of(kCompounds.begin(), kCompounds.end(), [&](const Ends& one) { return one.end == word; });
-  const bool is_prefix = std::find(kPrefixes.begin(), kPrefixes.end(), word) != kPrefixes.end();
+  const bool is_prefix = std::ranges::contains(kPrefixes, word);
   if (compound == kCompounds.end() && !is_end && !is_prefix && word != "function" && word != "[[") return false;
   words_.move_to(begin + word.size());
   if (is_end) {

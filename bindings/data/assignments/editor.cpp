@@ -57,7 +57,7 @@ std::string written(const ShellValue& value, std::string_view old_word) {
     return computed->expression;
   }
   const auto& text = std::get<std::string>(value);
-  if (text.find('\0') == std::string::npos) return quoted(text, old_word);
+  if (!text.contains('\0')) return quoted(text, old_word);
   throw Error("data.unwritable",
               "the text " + describe(Value(text), 40) + " has a NUL byte, which a shell variable cannot hold");
 }
@@ -159,7 +159,7 @@ Editor::Editor(std::string text, std::string file) : file_(std::move(file)) {
                          "the text begins with a byte order mark, which the shell reads as part of the first word; "
                          "save it without one");
   }
-  if (text.find('\r') != std::string::npos && text.find('\n') == std::string::npos) {
+  if (text.contains('\r') && !text.contains('\n')) {
     throw document_error("data.syntax", file_, {},
                          "the lines end with carriage returns alone, as on old Macs, so the shell reads only one line; "
                          "save the text with Unix line endings (LF)");
@@ -282,7 +282,7 @@ std::vector<ShellAssignment> Editor::list(const AssignmentListOptions& options) 
 
 void Editor::replace_if_right(std::string text, const std::vector<std::string>& expected, std::size_t offset) {
   // With a carriage return in a value and no line break, the text would be taken for one of an old Mac.
-  if (text.find('\r') != std::string::npos && text.find('\n') == std::string::npos) text += '\n';
+  if (text.contains('\r') && !text.contains('\n')) text += '\n';
   std::unique_ptr<const Reading> changed;
   try {
     changed = std::make_unique<const Reading>(std::move(text), file_);

@@ -12,7 +12,7 @@ constexpr std::string_view kWordEnds = " \t\n;&|<>()";
 /// A malicious text could end the stack otherwise.
 constexpr std::size_t kDeepest = 60;
 
-bool is_one_of(std::string_view characters, char c) { return characters.find(c) != std::string_view::npos; }
+bool is_one_of(std::string_view characters, char c) { return characters.contains(c); }
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
 bool is_name_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_'; }
 
@@ -324,7 +324,7 @@ std::string quoted(const std::string& value, std::string_view old_word) {
       value.begin(), value.end(), [](char c) { return is_name_letter(c) || is_digit(c) || is_one_of("./:@%+,-", c); });
   if (is_plain && !was_quoted) return value;
   const bool fits_double_quotes = value.find_first_of("$`\"\\!") == std::string::npos && !old_word.starts_with('\'');
-  const bool fits_single_quotes = value.find('\'') == std::string::npos;
+  const bool fits_single_quotes = !value.contains('\'');
   if (fits_single_quotes && !fits_double_quotes) return '\'' + value + '\'';
   // systemd reads 'a'\''b' otherwise than shells do. "!" is a command only where a person types.
   std::string written = "\"";

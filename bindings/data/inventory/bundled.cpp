@@ -16,7 +16,7 @@ namespace opshost::data::inventory {
 namespace {
 
 bool is_one_of(std::string_view name, std::initializer_list<std::string_view> names) {
-  return std::ranges::find(names, name) != names.end();
+  return std::ranges::contains(names, name);
 }
 
 /// Variables that say where a server is, and who logs in.
@@ -68,7 +68,7 @@ bool tells_of_place(std::string_view name) {
 /// A variable `key` may also be a site's own, with a key in place of a path.
 bool is_path_of_key(const Variable& variable) {
   const auto* text = variable.value.get_if<std::string>();
-  if (text == nullptr || text->find('\n') != std::string::npos) return false;
+  if (text == nullptr || text->contains('\n')) return false;
   if (is_one_of(variable.name, {"ansible_private_key_file", "ansible_ssh_private_key_file"})) return true;
   std::error_code absent;
   return variable.name == "key" && (text->starts_with("~/") || std::filesystem::exists(*text, absent));
@@ -95,7 +95,7 @@ bool is_harmless(const Variable& variable) {
   if (value.is_null() || value.get_if<bool>() != nullptr || is_path_of_key(variable)) return true;
   if (value.get_if<std::int64_t>() != nullptr) return tells_of_place(variable.name);
   const auto* text = value.get_if<std::string>();
-  if (text == nullptr || text->find('\n') != std::string::npos) return false;
+  if (text == nullptr || text->contains('\n')) return false;
   // Not "command:", whose words may be the secret.
   if (is_secret_reference(*text))
     return !text->starts_with("command:") && text->find_first_of("?=@") == std::string::npos;
@@ -155,7 +155,7 @@ class Bundler {
   }
 
   Value value_for(const Variable& variable) {
-    const bool is_named = std::ranges::find(named_, variable.name) != named_.end();
+    const bool is_named = std::ranges::contains(named_, variable.name);
     if (is_named) met_.insert(variable.name);
     const bool is_secret = has_encrypted(variable.value) || has_plain_secret(variable.name, variable.value) ||
                            shows_secret(variable.value);

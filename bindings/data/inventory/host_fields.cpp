@@ -63,7 +63,7 @@ void take_ssh_option(InventoryHost& host, const SshOption& option) {
   const char* end = option.value.data() + option.value.size();
   if (option.name == "port" && std::from_chars(option.value.data(), end, port).ptr == end && port != 0) {
     host.port = port;
-  } else if (option.name == "user" && option.value.find('%') == std::string::npos) {
+  } else if (option.name == "user" && !option.value.contains('%')) {
     host.user = option.value;
   } else {
     // Appended to those of our own variable, so that ours take precedence.
@@ -143,7 +143,7 @@ std::optional<std::string> Resolver::text_of(const InventoryHost& host, const Va
   if (given == nullptr && number == nullptr) fail(host, *variable, "a text");
   const std::string text = given != nullptr ? *given : std::to_string(*number);
   // Trap: in [GROUP:vars] Ansible reads an unquoted text up to the end of the line, comment included.
-  if (text.find(" #") != std::string::npos || text.find("\t#") != std::string::npos) {
+  if (text.contains(" #") || text.contains("\t#")) {
     fail(host, *variable, "no comment after it: put the value in quotes, or the comment on its own line");
   }
   if (const std::size_t blank = find_false_blank(text); blank != std::string::npos) {

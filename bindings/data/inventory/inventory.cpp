@@ -109,9 +109,8 @@ void Inventory::add_files(const std::vector<VariableFile>& files) {
 }
 
 void Inventory::note_content(std::string_view text, bool is_vault) {
-  needs_filling_ = needs_filling_ || is_vault || is_template(text) ||
-                   text.find("$ANSIBLE_VAULT") != std::string::npos ||
-                   text.find("__ansible_unsafe") != std::string::npos;
+  needs_filling_ = needs_filling_ || is_vault || is_template(text) || text.contains("$ANSIBLE_VAULT") ||
+                   text.contains("__ansible_unsafe");
 }
 
 Value Inventory::written(const std::string& host) const {

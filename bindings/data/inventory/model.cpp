@@ -85,7 +85,7 @@ std::optional<Value> Model::merged(const Value& earlier, const Value& later) con
 
 bool Model::defines(std::string_view name) const {
   const auto has_it = [name](const auto& owner) {
-    return std::ranges::find(owner.variables, name, &Variable::name) != owner.variables.end();
+    return std::ranges::contains(owner.variables, name, &Variable::name);
   };
   const auto is_in_files = [&has_it](const auto& entry) { return has_it(entry.second); };
   return std::ranges::any_of(groups_, has_it) || std::ranges::any_of(hosts_, has_it) ||
@@ -141,7 +141,7 @@ void Model::define_group(std::size_t group, std::size_t offset) {
 
 void Model::add_child(std::size_t parent, std::size_t child) {
   auto& children = groups_[parent].children;
-  if (std::find(children.begin(), children.end(), child) != children.end()) return;
+  if (std::ranges::contains(children, child)) return;
   children.push_back(child);
   if (groups_[child].is_defined) groups_[parent].linked.push_back(child);
   groups_[child].parents.push_back(parent);
@@ -213,7 +213,7 @@ std::vector<std::size_t> Model::add_hosts(std::size_t group, std::string_view pa
     const std::size_t number = host(name, offset);
     numbers.push_back(number);
     auto& groups = hosts_[number].groups;
-    if (std::find(groups.begin(), groups.end(), group) != groups.end()) continue;
+    if (std::ranges::contains(groups, group)) continue;
     groups.push_back(group);
     groups_[group].hosts.push_back(number);
   }

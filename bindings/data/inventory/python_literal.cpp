@@ -82,7 +82,7 @@ class LiteralReader {
   static std::optional<Value> number(std::string_view word) {
     const bool is_negative = word.starts_with('-');
     if (is_negative || word.starts_with('+')) word.remove_prefix(1);
-    if (word.empty() || word.back() == '_' || word.front() == '_' || word.find("__") != std::string_view::npos) {
+    if (word.empty() || word.back() == '_' || word.front() == '_' || word.contains("__")) {
       return std::nullopt;
     }
     std::string digits(word);

@@ -92,7 +92,7 @@ void note_nulls(InventoryHost& host) {
 }  // namespace
 
 void Resolver::add_with_parents(std::size_t group, std::vector<std::size_t>& around) const {
-  if (std::find(around.begin(), around.end(), group) != around.end()) return;
+  if (std::ranges::contains(around, group)) return;
   around.push_back(group);
   for (const std::size_t parent : model_.groups()[group].parents) add_with_parents(parent, around);
 }
@@ -126,7 +126,7 @@ const Resolver::Inherited& Resolver::inherited(const Host& host) {
   for (const std::size_t group : around) {
     if (group != 0) add_files(model_.files_of_group(all[group].name), common);
   }
-  const bool has_ungrouped = std::find(common.groups.begin(), common.groups.end(), "ungrouped") != common.groups.end();
+  const bool has_ungrouped = std::ranges::contains(common.groups, "ungrouped");
   if (!has_ungrouped && is_ungrouped(model_, host)) add_files(model_.files_of_group("ungrouped"), common);
   std::stable_sort(common.variables.begin() + before_groups, common.variables.end(),
                    [](const Variable* one, const Variable* other) { return one->layer < other->layer; });
@@ -357,7 +357,7 @@ void Resolver::take_via(InventoryHost& host, const Variable& variable, std::size
                     ", which is not a host in this inventory" + did_you_mean(*name, model_.host_names()));
   }
   if (next == number) return;
-  if (std::find(way.begin(), way.end(), next) != way.end()) {
+  if (std::ranges::contains(way, next)) {
     model_.fail("inventory.circle", variable.offset,
                 "the route to " + in_quotes(host.name) + " goes through " + in_quotes(*name) + " twice");
   }

@@ -53,7 +53,7 @@ std::string with_closed_templates(std::string_view text) {
     const std::size_t end = std::min(text.find("}}", begin), text.size());
     closed += text.substr(at, begin - at);
     for (const char c : text.substr(begin, end - begin)) {
-      if (std::string_view(" \t\"'\\").find(c) == std::string_view::npos) closed += c;
+      if (!std::string_view(" \t\"'\\").contains(c)) closed += c;
     }
     at = end;
     if (begin == text.size()) break;
@@ -87,7 +87,7 @@ class ArgumentReader {
       if (flag != kWithWord.end()) return with_word(*flag, word.substr(i + 1));
       if (word[i] == '4') add("AddressFamily", "inet");
       if (word[i] == '6') add("AddressFamily", "inet6");
-      if (kWithoutWord.find(word[i]) == std::string_view::npos) {
+      if (!kWithoutWord.contains(word[i])) {
         result_.problem = "ssh has no option -" + std::string(1, word[i]);
       }
     }
@@ -149,12 +149,10 @@ SshArguments read_ssh_arguments(std::string_view arguments) {
 std::string SshOption::text() const {
   // A command is the rest of the line, quotes included.
   const bool has_quotes = name != "proxycommand" && !is_of_environment(name) &&
-                          value.find_first_of(" \t") != std::string::npos && value.find('"') == std::string::npos;
+                          value.find_first_of(" \t") != std::string::npos && !value.contains('"');
   return written + "=" + (has_quotes ? '"' + value + '"' : value);
 }
 
-bool is_template(std::string_view text) {
-  return text.find("{{") != std::string_view::npos || text.find("{%") != std::string_view::npos;
-}
+bool is_template(std::string_view text) { return text.contains("{{") || text.contains("{%"); }
 
 }  // namespace opshost::data::inventory

@@ -16,7 +16,7 @@ constexpr const char* kEncrypted = "__ansible_vault";
 constexpr const char* kDecrypted = "__vault_value";
 
 bool is_any(std::string_view text, std::initializer_list<std::string_view> words) {
-  return std::find(words.begin(), words.end(), text) != words.end();
+  return std::ranges::contains(words, text);
 }
 
 /// True for an exponent without a sign, or after digits without a point.
@@ -24,7 +24,7 @@ bool has_bare_exponent(std::string_view number) {
   const std::size_t exponent = number.find_first_of("eE");
   if (exponent == std::string_view::npos) return false;
   const auto sign = number.substr(exponent + 1, 1);
-  return (sign != "+" && sign != "-") || number.substr(0, exponent).find('.') == std::string_view::npos;
+  return (sign != "+" && sign != "-") || !number.substr(0, exponent).contains('.');
 }
 
 /// Like Ansible's YAML 1.1 reader: yes, no, on and off are booleans too.
@@ -63,8 +63,7 @@ std::optional<std::int64_t> old_integer(const std::string& text) {
     const std::size_t begin = colon + 1;
     colon = text.find(':', begin);
     const std::string part = text.substr(begin, colon - begin);
-    const auto seconds =
-        part.size() <= 2 && part.find('_') == std::string::npos ? digits_value(part, 10) : std::nullopt;
+    const auto seconds = part.size() <= 2 && !part.contains('_') ? digits_value(part, 10) : std::nullopt;
     if (!seconds || *seconds >= 60 || *number > kLargestMinutes) return std::nullopt;
     number = (*number * 60) + *seconds;
   }

@@ -57,7 +57,7 @@ std::optional<Section> last_section(std::string_view text, const std::vector<Ent
   for (const Entry& entry : std::views::reverse(entries)) {
     const auto line = trimmed(text.substr(entry.begin, entry.end - entry.begin));
     const auto header = trimmed(line.substr(0, line.find_first_of("#;")));
-    if (header.starts_with('[') && header.ends_with(']') && header.find('=') == std::string_view::npos) {
+    if (header.starts_with('[') && header.ends_with(']') && !header.contains('=')) {
       return Section{entry.begin,
                      "the section " + describe(Value(std::string(header))) + " of an INI file; use data.edit_ini"};
     }

@@ -15,7 +15,7 @@ constexpr std::string_view kBlanks = " \t\f";
 constexpr std::string_view kBreaks = "\r\n";
 constexpr std::size_t kHexDigits = 4;
 
-bool is_in(std::string_view characters, char c) { return characters.find(c) != std::string_view::npos; }
+bool is_in(std::string_view characters, char c) { return characters.contains(c); }
 
 /// Joins the UTF-16 units that \uXXXX writes to characters.
 class Utf16Text {

@@ -88,10 +88,10 @@ Value read_toml(std::string_view text, const std::string& file) {
   } catch (const toml::parse_error& error) {
     std::string problem(error.description());
     const TextPlace place = toml_place(error.source());
-    if (problem.find("TOML_MAX_NESTED_VALUES") != std::string::npos) throw toml_too_deep(file, place);
+    if (problem.contains("TOML_MAX_NESTED_VALUES")) throw toml_too_deep(file, place);
     constexpr std::string_view kPrefix = "Error while parsing";
     if (problem.starts_with(kPrefix)) problem.replace(0, kPrefix.size(), "invalid");
-    const bool is_duplicate = problem.find("cannot redefine") != std::string::npos;
+    const bool is_duplicate = problem.contains("cannot redefine");
     throw document_error(is_duplicate ? "data.duplicate_key" : "data.syntax", file, place, problem);
   }
 }

@@ -143,8 +143,7 @@ void check_writable(const std::string& value) {
   };
   if (!is_utf8(value)) refuse("is not UTF-8");
   const auto is_control = [](char c) { return c >= 0 && c < ' ' && c != '\t' && c != '\n' && c != '\r'; };
-  const bool has_non_character =
-      value.find("\xEF\xBF\xBE") != std::string::npos || value.find("\xEF\xBF\xBF") != std::string::npos;
+  const bool has_non_character = value.contains("\xEF\xBF\xBE") || value.contains("\xEF\xBF\xBF");
   if (has_non_character || std::any_of(value.begin(), value.end(), is_control)) {
     refuse("has a control character, which XML cannot write");
   }
@@ -162,8 +161,8 @@ std::string with_text(const Source& source, const Element& element, const std::s
                                             "by hand");
   }
   const auto old = text.substr(element.text_begin, element.text_end - element.text_begin);
-  const bool stays_cdata = is_cdata(old) && value.find(kCdataEnd) == std::string::npos &&
-                           value.find('\r') == std::string::npos && (is_ascii_text(value) || is_in_utf8(source));
+  const bool stays_cdata = is_cdata(old) && !value.contains(kCdataEnd) && !value.contains('\r') &&
+                           (is_ascii_text(value) || is_in_utf8(source));
   if (!stays_cdata) return with_cut(text, element.text_begin, element.text_end, text_of(source, value));
   std::string lines;
   const auto line_break = line_break_of(text);

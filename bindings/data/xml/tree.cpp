@@ -46,7 +46,7 @@ std::size_t find_foreign_entity(std::string_view text, const Entities& declared)
     const auto rest = text.substr(at + 1);
     if (rest.starts_with('#')) continue;
     const auto name = rest.substr(0, rest.find(';'));
-    if (std::ranges::find(kOwn, name) == kOwn.end() && !declared.contains(name)) return at;
+    if (!std::ranges::contains(kOwn, name) && !declared.contains(name)) return at;
   }
   return std::string_view::npos;
 }
@@ -74,7 +74,7 @@ void check_counts(const Source& source) {
     if (before == '=' && (c == '"' || c == '\'') && ++attributes > kMostParts) {
       throw too_many(source, at, kMostParts, "attributes");
     }
-    if (before != '=' || kXmlBlanks.find(c) == std::string_view::npos) before = c;
+    if (before != '=' || !kXmlBlanks.contains(c)) before = c;
   }
 }
 

@@ -29,8 +29,7 @@ void check_line(const Source& source, std::size_t begin, std::string_view line, 
   for (std::size_t at = 0; at < line.size(); ++at) {
     const char c = line[at];
     if (c == '"' || c == '\'') {
-      if (at == 0 || std::string_view(" \t[{,:").find(line[at - 1]) != std::string_view::npos)
-        at = closing_quote(line, at);
+      if (at == 0 || std::string_view(" \t[{,:").contains(line[at - 1])) at = closing_quote(line, at);
     } else if (c == ']' || c == '}') {
       open -= std::min<std::size_t>(open, 1);
       open_in_text -= std::min<std::size_t>(open_in_text, 1);

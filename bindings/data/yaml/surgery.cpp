@@ -174,7 +174,7 @@ class Surgeon {
     if (!has_block_text(node)) return end;
     // The blank lines at the end of a "|+" block are content.
     if (node.text.ends_with("\n\n")) return line_end(line_start(text_.rfind('\n', end - 1)));
-    while (end > node.begin && std::string_view(" \r\n").find(text_[end - 1]) != std::string_view::npos) --end;
+    while (end > node.begin && std::string_view(" \r\n").contains(text_[end - 1])) --end;
     return end;
   }
 
@@ -205,7 +205,7 @@ class Surgeon {
 
   [[nodiscard]] std::size_t dash_behind(std::size_t at) const {
     while (at < text_.size() && text_[at] != '-') {
-      const bool is_between = std::string_view(" \r\n#").find(text_[at]) != std::string_view::npos;
+      const bool is_between = std::string_view(" \r\n#").contains(text_[at]);
       if (!is_between) refuse("there is no \"-\" where the list's element should be");
       at = text_[at] == '#' ? next_line(at) : at + 1;
     }
@@ -267,7 +267,7 @@ class Surgeon {
     const std::size_t next = spot.name != nullptr ? spot.owner->entries[spot.position + 1].first->begin
                                                   : dash_of(*spot.owner->elements[spot.position + 1]);
     const auto between = text_.substr(std::min(end, next), next - std::min(end, next));
-    if (between.find('#') == std::string_view::npos) return edited(begin, next);
+    if (!between.contains('#')) return edited(begin, next);
     return edited(line_start(begin) + before.find_last_not_of(' ') + 1, end);
   }
 
@@ -289,7 +289,7 @@ class Surgeon {
     const auto* map = value.get_if<ValueMap>();
     const auto* text = value.get_if<std::string>();
     return (list == nullptr || list->empty()) && (map == nullptr || map->empty()) &&
-           (text == nullptr || text->find('\n') == std::string::npos);
+           (text == nullptr || !text->contains('\n'));
   }
 
   /// Keeps the quotes that a text had.
@@ -297,9 +297,9 @@ class Surgeon {
     const auto* text = value.get_if<std::string>();
     if (text == nullptr || old.kind != NodeKind::scalar) return scalar_text(value, in_flow);
     std::string json = escaped_text(*text);
-    const bool needs_escapes = json.find('\\') != std::string::npos || !is_utf8(*text);
+    const bool needs_escapes = json.contains('\\') || !is_utf8(*text);
     if (old.style == Style::double_quoted && !needs_escapes) return json;
-    if (old.style == Style::single_quoted && !needs_escapes && text->find('\'') == std::string::npos) {
+    if (old.style == Style::single_quoted && !needs_escapes && !text->contains('\'')) {
       return "'" + *text + "'";
     }
     return scalar_text(value, in_flow);
@@ -316,7 +316,7 @@ class Surgeon {
   const Node& root_;
   std::string_view text_;
   std::optional<JsonStyle> json_ = json_style(tree_, root_);
-  bool has_carriage_returns_ = text_.find("\r\n") != std::string_view::npos;
+  bool has_carriage_returns_ = text_.contains("\r\n");
 };
 
 }  // namespace

@@ -134,7 +134,7 @@ class Parser {
   /// After a directive only directives, comments and blank lines may follow, then "---".
   [[nodiscard]] bool is_directive(std::size_t begin) const {
     auto rest = tree_.text_.substr(begin);
-    while (!rest.empty() && std::string_view("%#\r\n").find(rest.front()) != std::string_view::npos) {
+    while (!rest.empty() && std::string_view("%#\r\n").contains(rest.front())) {
       rest.remove_prefix(std::min(rest.find('\n'), rest.size() - 1) + 1);
     }
     return rest.starts_with("---");
@@ -215,7 +215,7 @@ class Parser {
       const std::size_t length = decode_utf8(text.substr(at))->length;
       const auto before = text.substr(0, at);
       const auto behind = text.substr(at + length);
-      const bool is_behind_name = before.ends_with(':') && before.find(' ') == std::string_view::npos;
+      const bool is_behind_name = before.ends_with(':') && !before.contains(' ');
       if (!before.empty() && !behind.empty() && !is_behind_name && behind.front() != '#') continue;
       tree_.fail(
           "data.syntax", node,
@@ -376,7 +376,7 @@ std::vector<Comment> Tree::comments() const {
   for (std::size_t at = text_.find('#'); at < text_.size(); at = text_.find('#', at + 1)) {
     while (scalar != scalars.end() && scalar->second <= at) ++scalar;
     const bool is_text = scalar != scalars.end() && scalar->first <= at;
-    const bool begins_word = at == 0 || std::string_view(" \t\r\n").find(text_[at - 1]) != std::string_view::npos;
+    const bool begins_word = at == 0 || std::string_view(" \t\r\n").contains(text_[at - 1]);
     if (is_text || !begins_word) continue;
     std::size_t end = std::min(text_.find('\n', at), text_.size());
     if (text_[end - 1] == '\r') --end;

@@ -22,7 +22,7 @@ constexpr std::size_t kMostValues = 1'000'000;
 constexpr std::size_t kMostBytes = std::size_t{64} << 20U;
 
 bool is_any(std::string_view text, std::initializer_list<std::string_view> words) {
-  return std::find(words.begin(), words.end(), text) != words.end();
+  return std::ranges::contains(words, text);
 }
 
 bool all_digits(std::string_view text, std::string_view digits) {

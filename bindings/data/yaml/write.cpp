@@ -26,7 +26,7 @@ std::string number_text(double number) {
   std::string text(digits.data(), written.ptr);
   // YAML 1.1 readers take "1e-05" for a text.
   const std::size_t exponent = text.find('e');
-  if (exponent != std::string::npos && text.find('.') == std::string::npos) text.insert(exponent, ".0");
+  if (exponent != std::string::npos && !text.contains('.')) text.insert(exponent, ".0");
   return text;
 }
 
@@ -34,7 +34,7 @@ std::string number_text(double number) {
 bool is_word_of_yaml_1_1(std::string_view text) {
   static constexpr std::array<std::string_view, 8> kWords{"y", "n", "yes", "no", "on", "off", "true", "false"};
   const std::string lower = lower_case(text);
-  return std::find(kWords.begin(), kWords.end(), lower) != kWords.end() || lower == "null" || lower == "~";
+  return std::ranges::contains(kWords, lower) || lower == "null" || lower == "~";
 }
 
 bool is_all_printable(std::string_view text) {
@@ -62,12 +62,11 @@ bool is_date(std::string_view text) {
 bool is_plain(std::string_view text, bool in_flow) {
   if (text.empty() || is_word_of_yaml_1_1(text) || !is_all_printable(text)) return false;
   constexpr std::string_view kIndicators = "-?:,[]{}#&*!|>'\"%@`=<~";
-  if (kIndicators.find(text.front()) != std::string_view::npos || text.front() == ' ' || text.back() == ' ' ||
-      text.back() == ':') {
+  if (kIndicators.contains(text.front()) || text.front() == ' ' || text.back() == ' ' || text.back() == ':') {
     return false;
   }
   if (text.starts_with("...")) return false;  // the end of a document
-  if (text.find(": ") != std::string_view::npos || text.find(" #") != std::string_view::npos) return false;
+  if (text.contains(": ") || text.contains(" #")) return false;
   // PyYAML ends a text at "?" there.
   if (in_flow && text.find_first_of(",[]{}?") != std::string_view::npos) return false;
   // True only if it would be read back as text, not as a number, boolean or null.
@@ -88,14 +87,14 @@ std::string quoted(const std::string& text, bool in_flow) {
                 "the text " + describe(Value(text), 40) + " is not valid UTF-8, which YAML requires");
   }
   if (is_plain(text, in_flow)) return text;
-  const bool is_simple = is_all_printable(text) && text.find('\\') == std::string::npos;
-  if (is_simple && text.find('\'') == std::string::npos) return "'" + text + "'";
+  const bool is_simple = is_all_printable(text) && !text.contains('\\');
+  if (is_simple && !text.contains('\'')) return "'" + text + "'";
   return escaped_text(text);
 }
 
 /// True if a literal block can show this multi-line text unchanged.
 bool fits_literal_block(std::string_view text) {
-  if (text.find('\n') == std::string_view::npos || text.front() == ' ' || text.front() == '\n') return false;
+  if (!text.contains('\n') || text.front() == ' ' || text.front() == '\n') return false;
   while (!text.empty()) {
     const std::size_t end = std::min(text.find('\n'), text.size());
     const auto line = text.substr(0, end);

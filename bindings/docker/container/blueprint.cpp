@@ -294,9 +294,9 @@ std::optional<MovedVolume> moved_volume(const Value& inspected, const ValueMap& 
     mounted.push_back(clean_path(text_at(mount, {"Destination"})));
   for (const auto& path : after) {
     const bool is_tmpfs = at(inspected, {"HostConfig", "Tmpfs", path.c_str()}) != nullptr;
-    if (is_tmpfs || std::ranges::count(mounted, path) > 0) continue;
+    if (is_tmpfs || std::ranges::contains(mounted, path)) continue;
     for (const auto& old_path : mounted) {
-      const bool is_given_up = std::ranges::count(before, old_path) > 0 && std::ranges::count(after, old_path) == 0;
+      const bool is_given_up = std::ranges::contains(before, old_path) && !std::ranges::contains(after, old_path);
       if (is_given_up || path.starts_with(old_path + "/")) return MovedVolume{.path = path, .old_path = old_path};
     }
   }

@@ -54,7 +54,7 @@ ValueMap config_of(const CreateOptions& options, int version) {
   config.emplace_back("HostConfig", host_config_of(options, version));
   if (options.ip) {
     if (!options.network) throw Error("usage.argument", "ip is given without its network");
-    const char* family = options.ip->find(':') == std::string::npos ? "IPv4Address" : "IPv6Address";
+    const char* family = options.ip->contains(':') ? "IPv6Address" : "IPv4Address";
     const ValueMap endpoint = {{"IPAMConfig", ValueMap{{family, *options.ip}}}};
     config.emplace_back("NetworkingConfig", ValueMap{{"EndpointsConfig", ValueMap{{*options.network, endpoint}}}});
   }
@@ -89,7 +89,7 @@ Awaitable<std::string> create_from(Call& call, std::shared_ptr<Connection> engin
   } catch (const Error& error) {
     failed = error;
   }
-  const bool no_image = failed->code() == "docker.not_found" && failed->message().find("image") != std::string::npos;
+  const bool no_image = failed->code() == "docker.not_found" && failed->message().contains("image");
   const Value* image = body.field("Image");
   const auto* image_name = image != nullptr ? image->get_if<std::string>() : nullptr;
   if (no_image && image_name != nullptr) failed = co_await image_not_found(call, engine, *image_name, *failed);

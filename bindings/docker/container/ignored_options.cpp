@@ -48,7 +48,7 @@ std::string missing_field(const Any& given, const ValueMap& stored) {
   for (const auto& [name, value] : *fields) {
     // The engine ignores the case of names.
     const std::string lower = lower_case(name);
-    if (is_zero(value) || std::ranges::count(kUnreported, lower) > 0) continue;
+    if (is_zero(value) || std::ranges::contains(kUnreported, lower)) continue;
     if (std::ranges::none_of(stored, [&](const auto& entry) { return lower_case(entry.first) == lower; })) return name;
   }
   return {};
@@ -111,7 +111,7 @@ Awaitable<void> refuse_unknown_fields(Call& call, Connection& engine, std::strin
     if (field.empty()) co_return;
     // Podman applies fields that it does not report.
     const auto product = co_await engine.get(call, "/version");
-    if (product.find("Podman Engine") != std::string::npos) co_return;
+    if (product.contains("Podman Engine")) co_return;
     net::HttpRequest deletion{.method = "DELETE", .target = path + "?v=1", .observes = false};
     co_await engine.ask(call, std::move(deletion));
   } catch (const Error& error) {

@@ -60,8 +60,7 @@ OPSHOST_RECORD(Named, "Who an inspected container is", (id, ""), (name, ""))
 /// API versions before 1.23 report the state only as a text.
 std::string state_of(const Listed& listed) {
   if (!listed.state.empty()) return listed.state;
-  if (listed.status.starts_with("Up"))
-    return listed.status.find("(Paused)") == std::string::npos ? "running" : "paused";
+  if (listed.status.starts_with("Up")) return listed.status.contains("(Paused)") ? "paused" : "running";
   if (listed.status.starts_with("Restarting")) return "restarting";
   return listed.status.starts_with("Created") ? "created" : listed.status.starts_with("Dead") ? "dead" : "exited";
 }
@@ -77,7 +76,7 @@ bool is_in_network(const Listed& listed, const std::string& network) {
 void add_addresses(ContainerSummary& summary, const ListedAddress& listed) {
   auto& all = summary.all_addresses;
   const auto add = [&all](const std::string& address) {
-    if (!address.empty() && std::find(all.begin(), all.end(), address) == all.end()) all.push_back(address);
+    if (!address.empty() && !std::ranges::contains(all, address)) all.push_back(address);
   };
   add(listed.ip_address);
   add(listed.global_ipv6_address);
@@ -93,7 +92,7 @@ ContainerSummary summary_of(Listed&& listed) {
   for (std::string& name : listed.names) {
     if (name.starts_with('/')) name.erase(0, 1);
     // Links are listed as "other/alias".
-    if (summary.name.empty() && name.find('/') == std::string::npos) summary.name = name;
+    if (summary.name.empty() && !name.contains('/')) summary.name = name;
   }
   if (summary.name.empty()) summary.name = listed.names.empty() ? short_id(summary.id) : listed.names.front();
   summary.names = std::move(listed.names);
@@ -154,7 +153,7 @@ Awaitable<Error> container_not_found(Call& call, std::shared_ptr<Connection> eng
     // The suggestion is optional: an error while looking for it is ignored.
   }
   // A handle stays with the id of its container.
-  const bool is_replaced = std::ranges::find(names, name) != names.end();
+  const bool is_replaced = std::ranges::contains(names, name);
   const std::string message = is_replaced ? "the container " + describe(Value(name)) +
                                                 " was replaced by another one of that name; call `container` again"
                                           : "no container " + describe(Value(name)) + did_you_mean(name, names);

@@ -93,7 +93,7 @@ class Recreation {
     if (const Value* swappiness = at(inspected, {"HostConfig", "MemorySwappiness"});
         swappiness != nullptr && *swappiness == Value(0)) {
       const auto product = co_await engine().get(call_, "/version");
-      if (product.find("Podman Engine") != std::string::npos) drop_swappiness(blueprint_.config);
+      if (product.contains("Podman Engine")) drop_swappiness(blueprint_.config);
     }
     const std::string image_id = text_at(inspected, {"Image"});
     const std::string image_name = text_at(inspected, {"Config", "Image"});

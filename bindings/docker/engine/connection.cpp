@@ -41,7 +41,7 @@ std::string path_of(const std::string& target) { return target.substr(0, target.
 
 std::string host_header(const Endpoint& endpoint) {
   if (!endpoint.path.empty()) return "docker";
-  const bool bare_v6 = endpoint.host.find(':') != std::string::npos;
+  const bool bare_v6 = endpoint.host.contains(':');
   return (bare_v6 ? "[" + endpoint.host + "]" : endpoint.host) + ":" + std::to_string(endpoint.port);
 }
 

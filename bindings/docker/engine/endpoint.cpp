@@ -48,7 +48,7 @@ void read_address(Endpoint& endpoint, std::string_view address) {
     endpoint.host = address.substr(0, colon);
     if (colon != std::string_view::npos) port = address.substr(colon + 1);
   }
-  if (endpoint.host.empty() || endpoint.host.find('/') != std::string::npos) {
+  if (endpoint.host.empty() || endpoint.host.contains('/')) {
     refuse("the endpoint " + shown(endpoint.text) + " names no host: write tcp://HOST:PORT");
   }
   if (port.empty()) return;
@@ -105,7 +105,7 @@ std::string as_command_reads(std::string_view text) {
   while (text.ends_with(' ')) text.remove_suffix(1);
   if (text.starts_with('/')) return "unix://" + std::string(text);
   if (text == "unix://") return std::string(kDefaultEndpoint);
-  if (text.find("://") != std::string_view::npos && !text.starts_with("tcp://")) return std::string(text);
+  if (text.contains("://") && !text.starts_with("tcp://")) return std::string(text);
   std::string address(text.starts_with("tcp://") ? text.substr(6) : text);
   const auto path = address.find('/');
   if (path != std::string::npos) return "tcp://" + address;

@@ -15,7 +15,7 @@ std::vector<std::string> texts_of_filter(const std::string& name, const FilterVa
   const auto* one = std::get_if<std::string>(&values);
   auto all = one != nullptr ? std::vector<std::string>{*one} : std::get<std::vector<std::string>>(values);
   if (all.empty()) throw Error("usage.argument", "`" + name + "` is an empty list; omit it to select everything");
-  if (std::ranges::count(all, "") > 0)
+  if (std::ranges::contains(all, ""))
     throw Error("usage.argument", "`" + name + "` is an empty text; omit it to select everything");
   return all;
 }

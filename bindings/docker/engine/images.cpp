@@ -45,7 +45,7 @@ OPSHOST_RECORD(Progress, "A line of progress", (stream, ""), (error, ""), (error
 
 constexpr int kQuietInJsonSince = 1025;
 
-bool is_name(const std::string& tag) { return tag.find("<none>") == std::string::npos; }
+bool is_name(const std::string& tag) { return !tag.contains("<none>"); }
 
 /// Splits "lab/busybox:1" into repository and tag. The port of a registry is not a tag.
 std::pair<std::string, std::string> parts_of(const std::string& name) {

@@ -77,7 +77,7 @@ Awaitable<json::Document> Network::inspect(Call& call) {
 Awaitable<void> Network::connect(Call& call, std::string container, NetworkConnectOptions options) {
   ValueMap endpoint;
   if (options.ip) {
-    const char* family = options.ip->find(':') == std::string::npos ? "IPv4Address" : "IPv6Address";
+    const char* family = options.ip->contains(':') ? "IPv6Address" : "IPv4Address";
     endpoint.emplace_back("IPAMConfig", ValueMap{{family, *options.ip}});
   }
   if (!options.aliases.empty()) {
@@ -104,7 +104,7 @@ Awaitable<void> Network::act(Call& call, std::string action, Value body, std::st
     failed = error;
   }
   if (failed->code() != "docker.not_found") throw *failed;
-  const bool no_container = failed->message().find("o such container") != std::string::npos;
+  const bool no_container = failed->message().contains("o such container");
   if (no_container) {
     failed = co_await container_not_found(call, engine_, container, *failed);
   } else {

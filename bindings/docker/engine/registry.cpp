@@ -25,12 +25,11 @@ std::map<std::string, StoredLogin>& stored_logins() {
 
 bool is_name_character(char c) {
   const char lower = lower_case(c);
-  return (lower >= 'a' && lower <= 'z') || (c >= '0' && c <= '9') ||
-         std::string_view("._-/:@[]+").find(c) != std::string_view::npos;
+  return (lower >= 'a' && lower <= 'z') || (c >= '0' && c <= '9') || std::string_view("._-/:@[]+").contains(c);
 }
 
 bool has_any(const std::string& text, std::initializer_list<const char*> phrases) {
-  return std::ranges::any_of(phrases, [&](const char* phrase) { return text.find(phrase) != std::string::npos; });
+  return std::ranges::any_of(phrases, [&](const char* phrase) { return text.contains(phrase); });
 }
 
 }  // namespace
@@ -45,8 +44,7 @@ ImageReference reference_of(const std::string& name) {
   }
   if (at_sign != std::string::npos) image.version = name.substr(at_sign + 1);
   if (image.repository.empty() || image.version.empty() || (at_sign != std::string::npos && !image.has_digest()) ||
-      name.starts_with("sha256:") || name.find("//") != std::string::npos ||
-      !std::ranges::all_of(name, is_name_character)) {
+      name.starts_with("sha256:") || name.contains("//") || !std::ranges::all_of(name, is_name_character)) {
     throw Error(
         "usage.argument",
         describe(Value(name), 300) + " is not the name of an image; write [REGISTRY/]REPOSITORY[:TAG][@sha256:DIGEST]");

@@ -13,7 +13,7 @@ struct ImageReference {
   std::string repository{};  ///< as written, with its registry
   std::string version{};     ///< the digest if there is one, else the tag
 
-  [[nodiscard]] bool has_digest() const { return version.find(':') != std::string::npos; }
+  [[nodiscard]] bool has_digest() const { return version.contains(':'); }
   [[nodiscard]] std::string text() const { return repository + (has_digest() ? "@" : ":") + version; }
 };
 

@@ -42,7 +42,7 @@ Awaitable<std::vector<VolumeSummary>> list_volumes(Call& call, std::shared_ptr<C
         .on(engine->name());
   }
   std::erase_if(listed.volumes, [&options](const VolumeSummary& volume) {
-    return volume.name.find(options.name.value_or("")) == std::string::npos ||
+    return !volume.name.contains(options.name.value_or("")) ||
            volume.driver != options.driver.value_or(volume.driver) || !has_labels(volume.labels, options.label);
   });
   std::ranges::sort(listed.volumes, {}, &VolumeSummary::name);

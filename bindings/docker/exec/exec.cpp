@@ -39,7 +39,7 @@ constexpr Duration kLongestPause = 100ms;
 /// input.
 constexpr std::string_view kEndOfInput = "\x04\x04";
 
-bool has_nul(std::string_view text) { return text.find('\0') != std::string_view::npos; }
+bool has_nul(std::string_view text) { return text.contains('\0'); }
 
 std::string new_mark() {
   std::random_device random;
@@ -54,7 +54,7 @@ std::string new_mark() {
 
 /// The error code for the engine's reason why it did not start a program.
 const char* code_of_refusal(std::string_view reason) {
-  const auto says = [reason](std::string_view words) { return reason.find(words) != std::string_view::npos; };
+  const auto says = [reason](std::string_view words) { return reason.contains(words); };
   if (says("executable file not found") || says("no such file or directory")) return "docker.not_found";
   if (says("cannot exec in a stopped") || says("cannot exec a container that has stopped")) return "docker.not_running";
   return "docker.invalid";
@@ -369,7 +369,7 @@ void check_command(const Command& command, const RunOptions& options) {
   }
   if (options.cwd && !is_utf8(*options.cwd)) refuse("cwd is not UTF-8, and Docker would change it");
   for (const auto& [name, value] : options.env) {
-    if (name.empty() || name.find('=') != std::string::npos || has_nul(name)) {
+    if (name.empty() || name.contains('=') || has_nul(name)) {
       refuse("env: " + describe(Value(name)) + " is not a valid variable name");
     }
     if (has_nul(net::reveal(value))) refuse("env." + name + " has a NUL byte, which cannot be passed to a program");

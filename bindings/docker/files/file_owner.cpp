@@ -74,7 +74,7 @@ Awaitable<UserMap> user_map_of(Call& call, Container& container) {
   const auto info = parsed(engine.name(), [&] { return json::read<EngineInfo>(text); });
   const auto root = root_of_remapped(info.docker_root_dir);
   const auto& told = info.security_options;
-  const bool remapped = std::find(told.begin(), told.end(), "name=userns") != told.end();
+  const bool remapped = std::ranges::contains(told, "name=userns");
   if (!remapped && (version >= kTellsRemappingSince || !root)) co_return UserMap{};
   if (!root) {
     throw Error("docker.owner",

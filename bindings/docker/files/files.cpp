@@ -210,7 +210,7 @@ Awaitable<void> put_entry(Call& call, Container& container, std::string folder, 
   } catch (const Error& error) {
     failed = error;
   }
-  if (failed->code() == "docker.server" && failed->message().find("device or resource busy") != std::string::npos) {
+  if (failed->code() == "docker.server" && failed->message().contains("device or resource busy")) {
     const std::string path = (folder == "/" ? "" : folder) + "/" + name;
     throw Error("docker.conflict", shown_path(path) + " in container " + container.name() +
                                        " is a mount point, so the engine cannot replace it, and nothing was "
@@ -300,8 +300,7 @@ Awaitable<std::optional<std::string>> read_inside(Call& call, Container& contain
 void check_path(const std::string& path) {
   if (!path.starts_with('/'))
     throw Error("usage.argument", "path is " + describe(Value(path)) + "; a path in a container begins with /");
-  if (path.find('\0') != std::string::npos)
-    throw Error("usage.argument", "path has a NUL byte, which no path can have");
+  if (path.contains('\0')) throw Error("usage.argument", "path has a NUL byte, which no path can have");
 }
 
 Awaitable<std::optional<std::string>> link_target(Call& call, Container& container, std::string path) {
@@ -330,7 +329,7 @@ Awaitable<std::string> Container::read_file(Call& call, std::string path, ReadFi
     if (!binds.is_paused) inside = co_await read_inside(call, *this, path, options);
     if (inside) co_return std::move(*inside);
     // Files in a mounted directory are the same for both, unless that whole directory was replaced, which is rare.
-    if (std::ranges::count(binds.destinations, found.path) > 0) {
+    if (std::ranges::contains(binds.destinations, found.path)) {
       log(Level::warn, shown_path(path) + " in container " + name_ +
                            " is read at its source on the host, because `cat` in the container cannot read it. If it "
                            "was replaced there, the container has the old file until it is restarted");

@@ -24,7 +24,7 @@ void name_as_given(FileInfo& info, const std::string& path) {
 
 std::string download_target(const std::string& path) {
   using std::filesystem::file_type;
-  if (path.empty() || path.find('\0') != std::string::npos) return "unusable";
+  if (path.empty() || path.contains('\0')) return "unusable";
   std::error_code ignored;
   const auto target = std::filesystem::absolute(follow_links(path).value_or(path), ignored);
   if (TempPlaces::of_this_process().has(target.string())) return "temporary";
@@ -69,7 +69,7 @@ Awaitable<std::string> actual_checksum(Call& call, std::string path, ChecksumOpt
 
 Awaitable<CommandResult> read_actual_paths(Call& call, Command command, RunOptions options) {
   for (auto& word : command.argv) {
-    const bool is_program_name = &word == command.argv.data() && word.find('/') == std::string::npos;
+    const bool is_program_name = &word == command.argv.data() && !word.contains('/');
     if (!is_program_name) word = gate::downloads::with_actual_paths(word, options.cwd.value_or(""));
   }
   return run_process(call, std::move(command), std::move(options));

@@ -93,7 +93,7 @@ Error refused(const std::string& path, const std::string& why) {
 void refuse_precious(const std::string& path) {
   constexpr std::array<std::string_view, 6> kHouses{"/", "/usr", "/var", "/home", "/boot", "/lib"};
   const std::string real = canonical(path);
-  if (real == "/" || std::ranges::find(kHouses, parent_of(real)) != kHouses.end()) {
+  if (real == "/" || std::ranges::contains(kHouses, parent_of(real))) {
     throw refused(real, "it contains the system or a home directory; delete single paths inside it");
   }
   std::error_code is_gone;
@@ -224,8 +224,7 @@ Awaitable<bool> delete_path(Call& call, std::string path, DeleteOptions options)
 
 Awaitable<std::string> make_temp(Call& call, TempOptions options) {
   if (options.parent) check_path(*options.parent);
-  const bool bad_prefix =
-      options.prefix.find('/') != std::string::npos || options.prefix.find('\0') != std::string::npos;
+  const bool bad_prefix = options.prefix.contains('/') || options.prefix.contains('\0');
   if (bad_prefix) {
     throw Error("usage.argument",
                 "prefix " + describe(Value(options.prefix)) + " cannot begin a name: it has a \"/\" or a NUL byte");

@@ -74,7 +74,7 @@ void StopFlag::check() const {
 
 void check_path(const std::string& path) {
   if (path.empty()) throw Error("usage.argument", "the path is empty");
-  if (path.find('\0') != std::string::npos) {
+  if (path.contains('\0')) {
     throw Error("usage.argument", "the path " + describe(Value(path)) + " has a NUL byte, which no file name can have");
   }
   place::refuse_tilde(path, place::kLocalHomeAdvice);

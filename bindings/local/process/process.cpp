@@ -28,7 +28,7 @@ constexpr std::string_view kDefaultPath = "/usr/local/sbin:/usr/local/bin:/usr/s
 
 [[noreturn]] void refuse_argument(const std::string& what) { throw Error("usage.argument", what); }
 
-bool has_nul(std::string_view text) { return text.find('\0') != std::string_view::npos; }
+bool has_nul(std::string_view text) { return text.contains('\0'); }
 
 std::map<std::string, std::string> environment_for(const RunOptions& options, const std::optional<Account>& account) {
   std::map<std::string, std::string> variables;
@@ -49,7 +49,7 @@ std::map<std::string, std::string> environment_for(const RunOptions& options, co
 
 /// The files that execvp would try.
 std::vector<std::string> candidates_for(const std::string& program, std::string_view path) {
-  if (program.find('/') != std::string::npos) return {program};
+  if (program.contains('/')) return {program};
   std::vector<std::string> candidates;
   for (bool more = true; more;) {
     const std::size_t colon = path.find(':');
@@ -225,7 +225,7 @@ void check_command(const Command& command, const RunOptions& options) {
     }
   }
   for (const auto& [name, value] : options.env) {
-    if (name.empty() || name.find('=') != std::string::npos || has_nul(name)) {
+    if (name.empty() || name.contains('=') || has_nul(name)) {
       refuse_argument("env: " + describe(Value(name)) + " is not a valid variable name");
     }
     if (has_nul(net::reveal(value)))

@@ -87,7 +87,7 @@ Error not_found(const SpawnRequest& request) {
         " does not: install it or change the file's #! line" +
         (interpreter.ends_with('\r') ? " (it ends in a carriage return: the file has Windows line ends)" : ""));
   }
-  if (program.find('/') != std::string::npos) {
+  if (program.contains('/')) {
     const std::string file = in_cwd(request, program);
     return failed("no program " + quoted_path(file) + why_missing(file));
   }

@@ -77,7 +77,7 @@ std::string value_of_option(std::string_view text) {
 
 bool is_read_by_every_client(std::string_view section) {
   constexpr std::array<std::string_view, 3> kSections = {"CLIENT", "CLIENT-SERVER", "CLIENT-MARIADB"};
-  return std::ranges::find(kSections, syntax::upper(section)) != kSections.end();
+  return std::ranges::contains(kSections, syntax::upper(section));
 }
 
 bool is_read_by_mysql_alone(std::string_view section) {

@@ -37,7 +37,7 @@ std::optional<std::string> mode_of(const Options& options, const std::string& pa
   std::string mode = syntax::upper(*given);
   constexpr std::array<std::string_view, 4> kModes = {"DISABLED", "REQUIRED", "VERIFY_CA", "VERIFY_IDENTITY"};
   if (mode == "PREFERRED") return std::nullopt;
-  if (std::ranges::find(kModes, mode) == kModes.end()) {
+  if (!std::ranges::contains(kModes, mode)) {
     fail_in_file(path, "has ssl-mode = " + *given +
                            ", which is none of DISABLED, PREFERRED, REQUIRED, VERIFY_CA, VERIFY_IDENTITY");
   }

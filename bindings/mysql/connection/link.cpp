@@ -21,7 +21,7 @@ namespace opshost::mysql {
 namespace {
 
 Error with_password_advice(const Error& error) {
-  if (error.message().find("(using password: NO)") == std::string::npos) return error;
+  if (!error.message().contains("(using password: NO)")) return error;
   return Error(error.code(), error.message() +
                                  "; give `password`, or an option file such as ~/.my.cnf as `defaults_file` (in an "
                                  "inventory: mysql_password, mysql_defaults_file)")
@@ -320,7 +320,7 @@ bool answers_with_count(const std::string& statement, syntax::Backslash backslas
   const auto about = syntax::classify(statement, backslash);
   const bool plain =
       about.verb == "INSERT" || about.verb == "UPDATE" || about.verb == "DELETE" || about.verb == "REPLACE";
-  return plain && syntax::upper(statement).find("RETURNING") == std::string::npos;
+  return plain && !syntax::upper(statement).contains("RETURNING");
 }
 
 }  // namespace

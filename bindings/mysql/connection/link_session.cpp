@@ -16,8 +16,7 @@ std::string collation_by_server(sql::Statement& statement) {
   std::string collation;
   while (answer->next()) {
     collation = answer->getString(1).asStdString();
-    const bool is_named =
-        syntax::upper(answer->getString(2).asStdString()).find(syntax::upper(requested)) != std::string::npos;
+    const bool is_named = syntax::upper(answer->getString(2).asStdString()).contains(syntax::upper(requested));
     if (collation == requested && !is_named) collation.clear();
   }
   return collation;

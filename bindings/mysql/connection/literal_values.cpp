@@ -67,7 +67,7 @@ std::string identifier_of(MYSQL& connection, const Value& value, std::size_t num
   // In other character sets, a backtick can be the second byte of a character.
   const bool allows_utf8 = std::string_view(mysql_character_set_name(&connection)).starts_with("utf8");
   const auto is_ascii = [](char byte) { return static_cast<unsigned char>(byte) < 0x80U; };
-  if (name == nullptr || name->empty() || name->find('\0') != std::string::npos ||
+  if (name == nullptr || name->empty() || name->contains('\0') ||
       !(allows_utf8 ? is_utf8(*name) : std::ranges::all_of(*name, is_ascii))) {
     throw Error("usage.argument", "value " + std::to_string(number) +
                                       " is not the name of a database, table or routine; " + "give a string in " +

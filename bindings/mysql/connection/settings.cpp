@@ -152,7 +152,7 @@ void take_route(Settings& settings, const ConnectOptions& options) {
 }
 
 void check_text(const char* name, const std::string& text) {
-  if (text.find('\0') != std::string::npos) refuse(std::string("`") + name + "` has a NUL byte");
+  if (text.contains('\0')) refuse(std::string("`") + name + "` has a NUL byte");
 }
 
 }  // namespace

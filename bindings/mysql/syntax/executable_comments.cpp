@@ -76,7 +76,7 @@ StatementReading reading_by(const ServerKind& server, std::string_view statement
   for (const ExecutableComment& comment : comments) {
     if (executes(server, comment)) continue;
     reading.text[comment.offset + comment.opening.find('!')] = ' ';
-    if (std::ranges::find(reading.skips, comment.opening) == reading.skips.end()) {
+    if (!std::ranges::contains(reading.skips, comment.opening)) {
       reading.skips.push_back(comment.opening);
     }
   }
@@ -96,7 +96,7 @@ std::vector<StatementReading> readings_of(std::string_view statement, Backslash 
   }
   const auto add = [&](const ServerKind& server) {
     StatementReading reading = reading_by(server, statement, comments);
-    if (std::ranges::find(readings, reading.text, &StatementReading::text) == readings.end()) {
+    if (!std::ranges::contains(readings, reading.text, &StatementReading::text)) {
       readings.push_back(std::move(reading));
     }
   };

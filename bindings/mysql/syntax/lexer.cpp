@@ -39,7 +39,7 @@ bool is_readable(std::string_view text, Backslash backslash) {
 }
 
 std::string fault_of_mode(std::string_view text, Backslash backslash) {
-  if (text.find('\\') == std::string_view::npos || backslash == Backslash::unknown) return {};
+  if (!text.contains('\\') || backslash == Backslash::unknown) return {};
   const bool escapes = backslash == Backslash::escapes;
   if (!is_readable(text, escapes ? Backslash::is_text : Backslash::escapes)) return {};
   return escapes ? ": a backslash escapes the quote after it, unless sql_mode has NO_BACKSLASH_ESCAPES"

@@ -113,7 +113,7 @@ class BodyReader {
   [[nodiscard]] bool at_compound() const {
     constexpr std::array kBefore =
         std::to_array<std::string_view>({";", ":", ")", "BEGIN", "DO", "ELSE", "LOOP", "REPEAT", "ROW", "THEN"});
-    if (std::ranges::find(kBefore, previous_) == kBefore.end()) return false;
+    if (!std::ranges::contains(kBefore, previous_)) return false;
     if (reader_.at("FOR")) return previous_ != ")";  // FOR UPDATE
     if (reader_.at("REPEAT")) return !reader_.at_symbol('(', 1);
     return reader_.at_any({"LOOP", "WHILE"}) || (reader_.at("IF") && !at_call());

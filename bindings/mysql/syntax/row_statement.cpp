@@ -53,7 +53,7 @@ class ExpressionReader {
 
   void add_call() {
     std::string name(reader_.next().text);
-    if (qualifier_.empty() && std::ranges::find(kBeforeParenthesis, upper(name)) != kBeforeParenthesis.end()) return;
+    if (qualifier_.empty() && std::ranges::contains(kBeforeParenthesis, upper(name))) return;
     name = qualifier_ + name;
     std::erase(name, '`');
     const bool known = std::ranges::any_of(change_.actions, [&](const SchemaAction& action) {

@@ -15,7 +15,7 @@ namespace {
 using Changes = std::vector<SchemaChange>;
 
 bool is_verb_of(std::string_view verb, std::initializer_list<std::string_view> verbs) {
-  return std::ranges::find(verbs, verb) != verbs.end();
+  return std::ranges::contains(verbs, verb);
 }
 
 void read_by_verb(TokenReader& reader, SchemaChange change, Changes& changes) {
@@ -57,7 +57,7 @@ void read_all_ways(const ScriptStatement& statement, Changes& changes) {
   std::vector<Changes> known;
   for (const StatementReading& reading : readings_of(statement.text, statement.backslash)) {
     Changes found = changes_of(reading.text, statement);
-    if (found.empty() || std::ranges::find(known, found) != known.end()) continue;
+    if (found.empty() || std::ranges::contains(known, found)) continue;
     known.push_back(found);
     for (SchemaChange& change : found) {
       change.skips = reading.skips;

@@ -217,7 +217,7 @@ class SchemaReader {
       const std::string verb = action.name->substr(0, action.name->find(' '));
       if (action.kind == ActionKind::other) return verb == "DISCARD" || verb == "IMPORT";
       constexpr std::array kLosing = {"CONVERT", "DISCARD", "DROP", "EXCHANGE", "IMPORT", "TRUNCATE"};
-      return std::ranges::find(kLosing, verb) != kLosing.end();
+      return std::ranges::contains(kLosing, verb);
     });
   }
 

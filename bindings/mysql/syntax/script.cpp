@@ -110,7 +110,7 @@ class Splitter {
   bool take_use(std::size_t begin) {
     const std::size_t end = std::min(text_.find('\n', begin), text_.size());
     std::string_view line = text_.substr(begin, end - begin);
-    if (line.find(delimiter_) != std::string_view::npos) return false;
+    if (line.contains(delimiter_)) return false;
     line = line.substr(0, line.find_last_not_of(" \t\r") + 1);
     if (line.find_first_of(" \t") == std::string_view::npos) return false;
     statements_.push_back({line, line_of(begin), mode_.backslash()});
@@ -130,7 +130,7 @@ class Splitter {
       rest = rest.substr(0, rest.find_first_of(" \t\r"));
     }
     if (rest.empty()) fail(from, "DELIMITER without a delimiter");
-    if (rest.find('\\') != std::string_view::npos) fail(from, "a delimiter must not contain a backslash");
+    if (rest.contains('\\')) fail(from, "a delimiter must not contain a backslash");
     delimiter_ = std::string(rest);
     lexer_.move_to(end);
   }

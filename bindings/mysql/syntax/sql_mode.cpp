@@ -30,12 +30,12 @@ Backslash of_number(std::string_view digits) {
   return (mode >> 20U & 1U) != 0 ? Backslash::is_text : Backslash::escapes;
 }
 
-bool names_mode(const Token& token) { return upper(token.text).find("NO_BACKSLASH_ESCAPES") != std::string::npos; }
+bool names_mode(const Token& token) { return upper(token.text).contains("NO_BACKSLASH_ESCAPES"); }
 
 }  // namespace
 
 void SqlMode::follow(std::string_view statement) {
-  if (!is_set(statement) || upper(statement).find(kName) == std::string::npos) return;
+  if (!is_set(statement) || !upper(statement).contains(kName)) return;
   std::vector<Token> tokens;
   Lexer lexer(statement, ExecutableComments::are_code, backslash_);
   for (Token token = lexer.next(); token.kind != TokenKind::end; token = lexer.next()) tokens.push_back(token);

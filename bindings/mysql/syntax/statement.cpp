@@ -77,12 +77,12 @@ constexpr std::array kVerbs = {
 /// Verbs that may follow WITH.
 bool follows_with(std::string_view word) {
   constexpr std::array kWords = {"SELECT", "UPDATE", "DELETE", "INSERT", "REPLACE", "TABLE", "VALUES"};
-  return std::ranges::find(kWords, word) != kWords.end();
+  return std::ranges::contains(kWords, word);
 }
 
 bool may_only_read(std::string_view verb) {
   constexpr std::array kWords = {"SELECT", "SHOW", "DESCRIBE", "DESC", "EXPLAIN"};
-  return std::ranges::find(kWords, verb) != kWords.end();
+  return std::ranges::contains(kWords, verb);
 }
 
 std::string shown(const Token& token) {
@@ -247,7 +247,7 @@ class Reading {
       return second == "PASSWORD" || second == "DEFAULT" || second == "STATEMENT" || sets_autocommit();
     if (about.verb == "ANALYZE") return !runs_with_analyze(second);
     constexpr std::array kHarmless = {"BINLOG", "DEALLOCATE", "EXECUTE", "HANDLER", "KILL", "PREPARE", "PURGE", "USE"};
-    return std::ranges::find(kHarmless, about.verb) == kHarmless.end();
+    return !std::ranges::contains(kHarmless, about.verb);
   }
 
   static bool runs_with_analyze(std::string_view word) {
@@ -259,7 +259,7 @@ class Reading {
   [[nodiscard]] bool sets_autocommit() const {
     return std::ranges::any_of(tokens_, [](const Token& token) {
       const bool system = token.kind != TokenKind::variable || token.text.starts_with("@@");
-      return system && token.kind != TokenKind::string && upper(token.text).find("AUTOCOMMIT") != std::string::npos;
+      return system && token.kind != TokenKind::string && upper(token.text).contains("AUTOCOMMIT");
     });
   }
 
@@ -311,7 +311,7 @@ class Reading {
                                    "TIME_ZONE",
                                    "TIMESTAMP",
                                    "UNIQUE_CHECKS"};
-    return std::ranges::find(kNames, name) != kNames.end();
+    return std::ranges::contains(kNames, name);
   }
 
   std::vector<Token> tokens_;
@@ -326,8 +326,8 @@ Classified read_one_way(std::string_view text, ExecutableComments comments, Back
 }
 
 Backslash likely_backslash(std::string_view text) {
-  const bool only_as_text = text.find('\\') != std::string_view::npos && !is_readable(text, Backslash::escapes) &&
-                            is_readable(text, Backslash::is_text);
+  const bool only_as_text =
+      text.contains('\\') && !is_readable(text, Backslash::escapes) && is_readable(text, Backslash::is_text);
   return only_as_text ? Backslash::is_text : Backslash::escapes;
 }
 
@@ -336,7 +336,7 @@ Backslash likely_backslash(std::string_view text) {
 Classified classify(std::string_view text, Backslash backslash) {
   if (backslash == Backslash::unknown) backslash = likely_backslash(text);
   Classified as_code = read_one_way(text, ExecutableComments::are_code, backslash);
-  if (text.find("/*") == std::string_view::npos) return as_code;
+  if (!text.contains("/*")) return as_code;
   const Classified as_comments = read_one_way(text, ExecutableComments::are_comments, backslash);
   // The whole statement may be such a comment: mysqldump writes "/*!40101 SET NAMES utf8 */".
   if (as_code.only_reads && !as_comments.only_reads) {

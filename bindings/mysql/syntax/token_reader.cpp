@@ -138,7 +138,7 @@ std::string TokenReader::name() {
     ++position_;
     return plain(token.text);
   }
-  if (token.kind != TokenKind::word || std::ranges::find(kNoNames, upper(token.text)) != kNoNames.end()) fail();
+  if (token.kind != TokenKind::word || std::ranges::contains(kNoNames, upper(token.text))) fail();
   ++position_;
   return std::string(token.text);
 }

@@ -11,8 +11,7 @@ namespace {
 bool is_token(std::string_view text) {
   constexpr std::string_view kSpecials = "!#$%&'*+-.^_`|~";
   return !text.empty() && std::all_of(text.begin(), text.end(), [&](unsigned char byte) {
-    return (byte < 0x80 && std::isalnum(byte) != 0) ||
-           kSpecials.find(static_cast<char>(byte)) != std::string_view::npos;
+    return (byte < 0x80 && std::isalnum(byte) != 0) || kSpecials.contains(static_cast<char>(byte));
   });
 }
 
@@ -69,8 +68,7 @@ std::string percent_encoded(std::string_view text) {
   std::string encoded;
   for (const char character : text) {
     const auto byte = static_cast<unsigned char>(character);
-    if ((byte < 0x80 && std::isalnum(byte) != 0) ||
-        std::string_view("-._~").find(character) != std::string_view::npos) {
+    if ((byte < 0x80 && std::isalnum(byte) != 0) || std::string_view("-._~").contains(character)) {
       encoded += character;
     } else {
       encoded += {'%', kDigits[byte >> 4U], kDigits[byte & 15U]};

@@ -154,7 +154,7 @@ class Login {
       }
     } catch (const Error& error) {
       // Reaching MaxAuthTries here is no news: everything was refused before.
-      if (error.code() != "ssh.lost" || session_.last_words().find("uthentication fail") == std::string::npos) throw;
+      if (error.code() != "ssh.lost" || !session_.last_words().contains("uthentication fail")) throw;
     }
     co_return Outcome::refused;
   }
@@ -225,31 +225,27 @@ class Login {
 
   void note_unusable(const std::string& why) {
     std::vector<std::string>& all = progress_.plan.unusable_keys;
-    if (std::ranges::find(all, why) == all.end()) all.push_back(why);
+    if (!std::ranges::contains(all, why)) all.push_back(why);
   }
 
   /// `algorithm`: index into rsa_algorithms_.
   Awaitable<Outcome> with_key(const Key& key, std::size_t algorithm) {
     const std::string plain = plain_key(key.public_key);
-    if (std::ranges::find(used_keys_, plain) != used_keys_.end()) co_return Outcome::refused;
+    if (std::ranges::contains(used_keys_, plain)) co_return Outcome::refused;
     KeyRequest request(session_, progress_.plan.user, key.public_key, rsa_algorithms_.at(algorithm));
     trying_ = algorithm == 0 ? key.what : "";
     const auto attempt = [&request]() -> long { return request.attempt(); };
     long answer = co_await session_.repeat(attempt, &call_.stop());
     bool may_help = answer != KeyRequest::kWantsSignature;  // another algorithm
     if (answer == KeyRequest::kWantsSignature) {
-      // Named variables, because g++ 12 loses temporaries in calls that are awaited.
-      std::string data = request.data();
-      std::string name = request.algorithm();
       try {
-        std::string signature = co_await key.sign(std::move(data), std::move(name));
-        request.sign(std::move(signature));
+        request.sign(co_await key.sign(request.data(), request.algorithm()));
       } catch (const Error& error) {
         if (call_.stop().stopped()) throw;
         request.give_up();
         if (algorithm == 0) trying_ += ", for which " + error.message();
         // Do not ask an agent again whose owner has declined.
-        may_help = error.message().find("cannot sign with") != std::string::npos;
+        may_help = error.message().contains("cannot sign with");
       }
       answer = co_await session_.repeat(attempt, &call_.stop());
     }

@@ -149,7 +149,7 @@ CertifiedKey check_host_certificate(std::string_view certificate, const Plan& pl
   if (key.empty() || !reader.good() || !reader.rest().empty()) return {"", "", "its certificate is damaged"};
 
   const auto refused = [&authority](std::string why) { return CertifiedKey{"", authority, std::move(why)}; };
-  if (std::ranges::find(plan.authorities, authority) == plan.authorities.end()) {
+  if (!std::ranges::contains(plan.authorities, authority)) {
     return refused("its certificate is signed by " + fingerprint(authority) +
                    ", which is not a @cert-authority for it");
   }

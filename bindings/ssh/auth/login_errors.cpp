@@ -6,11 +6,11 @@ namespace opshost::ssh {
 Error ended_login_error(const Progress& progress, const std::string& said, const std::string& tried) {
   std::string message = "the server ended the login: \"" + said + "\"";
   if (!tried.empty()) message += "; it refused " + tried;
-  if (said.find("Too many authentication failures") != std::string::npos) {
+  if (said.contains("Too many authentication failures")) {
     message += "; give the right `key`, or agent = false, so that fewer are tried (MaxAuthTries there)";
   }
   // Other final messages ("Server is shutting down") say nothing about the login.
-  const bool refused = said.find("uthentication fail") != std::string::npos;
+  const bool refused = said.contains("uthentication fail");
   return refused ? progress.failure("ssh.auth", message) : progress.failure("ssh.unreachable", message).retryable();
 }
 
@@ -23,6 +23,6 @@ std::string refusal_text(const std::string& accepted, const std::string& tried, 
   return message + "; it takes " + methods;
 }
 
-bool asks_for_password(const std::string& question) { return question.find("Password") != std::string::npos; }
+bool asks_for_password(const std::string& question) { return question.contains("Password"); }
 
 }  // namespace opshost::ssh

@@ -83,7 +83,7 @@ std::string decrypt(std::string_view cipher_name, std::string_view kdf, std::str
 
 }  // namespace
 
-bool is_openssh_key(std::string_view text) { return text.find(kBegin) != std::string_view::npos; }
+bool is_openssh_key(std::string_view text) { return text.contains(kBegin); }
 
 std::string public_half_of_openssh_key(std::string_view text) {
   const std::string bytes = body_of(text);

@@ -23,10 +23,10 @@ void set_proxy(Plan& plan, const ClientConfig& config) {
                             {'r', plan.user}};
   const auto is_text = [](unsigned char letter) {
     return letter > 0x7f || std::isalnum(letter) != 0 ||
-           std::string_view("._-:@+%/").find(static_cast<char>(letter)) != std::string_view::npos;
+           std::string_view("._-:@+%/").contains(static_cast<char>(letter));
   };
   for (const auto& [letter, name] : tokens) {
-    const bool is_used = command.find(std::string{'%', letter}) != std::string::npos;
+    const bool is_used = command.contains(std::string{'%', letter});
     if (!is_used || (!name.starts_with('-') && std::ranges::all_of(name, is_text))) continue;
     throw Error("ssh.config", place + ": ProxyCommand would get " + describe(Value(name)) + " as %" + letter +
                                   ", which a shell or the program would interpret: use a name of letters, digits "

@@ -31,7 +31,7 @@ std::string public_key_of_private(std::string_view text) {
   }
 }
 
-bool is_certificate_type(std::string_view type) { return type.find("-cert-v") != std::string_view::npos; }
+bool is_certificate_type(std::string_view type) { return type.contains("-cert-v"); }
 
 bool is_fido_type(std::string_view type) { return type.starts_with("sk-") || type.starts_with("webauthn-sk-"); }
 

@@ -24,10 +24,6 @@ KeyStatus status_of(const Plan& plan, const HostKey& shown) {
   return status;
 }
 
-bool is_among(const std::vector<std::string>& types, const std::string& type) {
-  return std::find(types.begin(), types.end(), type) != types.end();
-}
-
 /// A new key is trustworthy only beside a known key that the host has shown. If no known key was shown, or one was
 /// replaced, the new keys are marked as changed. Key types that could not be requested do not count.
 void doubt_new_keys(const Plan& plan, const std::vector<std::string>& asked, HostKeys& scan) {
@@ -39,8 +35,9 @@ void doubt_new_keys(const Plan& plan, const std::vector<std::string>& asked, Hos
   std::vector<std::string> unchecked;
   for (const KnownKey& key : plan.known_keys) {
     if (key.revoked || key.without_port) continue;
-    was_known = was_known || is_among(asked, key.type);
-    if (!is_among(asked, key.type) && !is_among(unchecked, key.type)) unchecked.push_back(key.type);
+    was_known = was_known || std::ranges::contains(asked, key.type);
+    if (!std::ranges::contains(asked, key.type) && !std::ranges::contains(unchecked, key.type))
+      unchecked.push_back(key.type);
   }
   if (!was_known) scan.unchecked = std::move(unchecked);
   if (!has(KeyStatus::changed) && (!was_known || has(KeyStatus::known))) return;

@@ -109,7 +109,7 @@ CanonicalRules canonical_rules(const ConfigRequest& request, const ConfigReader&
   rules.behind_a_proxy_too = wanted == "always";
   rules.wanted = rules.behind_a_proxy_too || values.flag("canonicalizehostname", false);
   const auto& settled = request.settled;
-  const bool has_other_way = std::find(settled.begin(), settled.end(), "proxyjump") != settled.end();
+  const bool has_other_way = std::ranges::contains(settled, "proxyjump");
   rules.has_proxy = has_other_way || values.line("proxyjump") || values.line("proxycommand");
   const auto list = [&reader](const char* keyword) {
     const ConfigSetting* setting = reader.first(keyword);
@@ -160,9 +160,9 @@ void set_methods(ClientConfig& config, const Values& values) {
     rest.remove_prefix(std::min(name.size() + 1, rest.size()));
     if (asks || name != "keyboard-interactive") methods.emplace_back(name);
   }
-  config.prefers_questions = std::ranges::find(methods, "keyboard-interactive") != methods.end();
+  config.prefers_questions = std::ranges::contains(methods, "keyboard-interactive");
   for (const char* method : {"publickey", "keyboard-interactive", "password"}) {
-    if (std::ranges::find(methods, method) == methods.end()) methods.emplace_back(method);
+    if (!std::ranges::contains(methods, method)) methods.emplace_back(method);
   }
 }
 
@@ -254,7 +254,7 @@ ClientConfig read_client_config(const ConfigRequest& request, const ThisMachine&
   config.identities_only = values.flag("identitiesonly", false);
   const std::string methods = "," + values.word("preferredauthentications").value_or("publickey") + ",";
   const auto keys = lower_case(values.word("pubkeyauthentication").value_or("yes"));
-  config.public_keys = keys != "no" && keys != "false" && methods.find(",publickey,") != std::string::npos;
+  config.public_keys = keys != "no" && keys != "false" && methods.contains(",publickey,");
   set_methods(config, values);
   config.proxy_passes_descriptor = values.is_on("proxyusefdpass");
   config.has_control_path = values.line("controlpath").has_value();

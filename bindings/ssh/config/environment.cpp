@@ -39,12 +39,12 @@ std::vector<SentVariable> sent_variables(const ConfigReader& reader) {
   const auto add = [&variables](std::string_view text, const std::string& place) {
     const std::string name(text.substr(0, text.find('=')));
     // TERM belongs to the request for a terminal, so servers do not accept it.
-    if (name == "TERM" || std::ranges::find(variables, name, &SentVariable::name) != variables.end()) return;
+    if (name == "TERM" || std::ranges::contains(variables, name, &SentVariable::name)) return;
     variables.push_back({name, std::string(text.substr(name.size() + 1)), place});
   };
   if (const ConfigSetting* setting = reader.first("setenv")) {
     for (const std::string& word : setting->words) {
-      if (word.find('=') == std::string::npos) {
+      if (!word.contains('=')) {
         throw config_refusal(setting->place, "SetEnv takes NAME=VALUE; put quotes around a value that has blanks");
       }
       add(word, setting->place);

@@ -30,7 +30,7 @@ std::optional<Network> network_of(std::string_view text) {
   // The scope of an address ("fe80::1%eth0") does not belong to the network.
   const std::string address(text.substr(0, std::min(slash, text.find('%'))));
   Network network;
-  network.family = address.find(':') == std::string::npos ? AF_INET : AF_INET6;
+  network.family = address.contains(':') ? AF_INET6 : AF_INET;
   if (inet_pton(network.family, address.c_str(), network.bytes.data()) != 1) return std::nullopt;
   const std::size_t most = network.family == AF_INET ? 32 : 128;
   network.bits = most;

@@ -196,7 +196,7 @@ void ConfigReader::refuse_misspelt(const std::string& keyword, const std::string
 /// True if later lines cannot change this keyword any more.
 bool ConfigReader::is_decided(const std::string& keyword) const {
   const auto& settled = request_.settled;
-  if (std::find(settled.begin(), settled.end(), keyword) != settled.end()) return true;
+  if (std::ranges::contains(settled, keyword)) return true;
   if ((keyword == "user" && request_.user) || (keyword == "port" && request_.port)) return true;
   // The first of ProxyJump and ProxyCommand wins, except that after `ProxyJump none` the other one still counts.
   const ConfigSetting* jump = first("proxyjump");

@@ -92,8 +92,8 @@ bool is_plain_host(std::string_view name) {
 }
 
 bool is_plain_user(std::string_view name) {
-  return !name.starts_with('-') && !has_control(name) && !has_any(name, "'`\";&<>|(){}") &&
-         name.find(" -") == std::string_view::npos && !name.ends_with('\\');
+  return !name.starts_with('-') && !has_control(name) && !has_any(name, "'`\";&<>|(){}") && !name.contains(" -") &&
+         !name.ends_with('\\');
 }
 
 }  // namespace opshost::ssh

@@ -70,7 +70,7 @@ class OtherSsh {
       const std::string word = words_[at_];
       for (std::size_t i = 1; i < word.size(); ++i) {
         // Skip options that affect neither target, user nor trust.
-        if (std::string_view("AaCkNnqTtvXxY").find(word[i]) != std::string_view::npos) continue;
+        if (std::string_view("AaCkNnqTtvXxY").contains(word[i])) continue;
         std::string value = word.substr(i + 1);
         if (value.empty() && at_ + 1 < words_.size()) value = words_[++at_];
         if (!take_option(word[i], value)) return false;

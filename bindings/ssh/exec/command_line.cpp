@@ -22,7 +22,7 @@ bool is_variable_name(std::string_view name) {
          });
 }
 
-bool has_nul(std::string_view text) { return text.find('\0') != std::string_view::npos; }
+bool has_nul(std::string_view text) { return text.contains('\0'); }
 
 [[noreturn]] void refuse(const std::string& what) { throw Error("usage.argument", what); }
 
@@ -78,7 +78,7 @@ std::string for_login_shell(const std::string& script) {
   // No quoting of a line break works in all shells. So each line is an argument, and "$*" joins them with the last
   // character of the default IFS.
   std::string line = "exec /bin/sh -c";
-  if (script.find('\n') != std::string::npos) line += R"( 'IFS=${IFS#??}; set -- "$*"; unset IFS; eval "$1"' /bin/sh)";
+  if (script.contains('\n')) line += R"( 'IFS=${IFS#??}; set -- "$*"; unset IFS; eval "$1"' /bin/sh)";
   for (std::size_t at = 0; at <= script.size();) {
     const std::size_t end = std::min(script.find('\n', at), script.size());
     line += " " + word_for_any_shell(std::string_view(script).substr(at, end - at));

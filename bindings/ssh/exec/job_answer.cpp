@@ -115,7 +115,7 @@ std::vector<std::string> begin_arguments(const Command& command, const RunOption
     }
     const auto reads_secrets = script_for_secret_variables(options);
     // The shell would take such a program name for a variable assignment.
-    if (!reads_secrets.empty() || command.argv.front().find('=') != std::string::npos) {
+    if (!reads_secrets.empty() || command.argv.front().contains('=')) {
       arguments.insert(arguments.end(), {"/bin/sh", "-c", reads_secrets + "exec \"$@\"", "sh"});
     }
   }

@@ -23,7 +23,7 @@ std::string printf_format(std::string_view bytes) {
   for (const char letter : bytes) {
     const auto code = static_cast<unsigned char>(letter);
     const bool is_printable = letter == '\n' || (code >= ' ' && code <= '~');
-    if (is_printable && std::string_view("'\\%-").find(letter) == std::string_view::npos) {
+    if (is_printable && !std::string_view("'\\%-").contains(letter)) {
       format += letter;
       continue;
     }

@@ -94,7 +94,7 @@ bool SudoDialog::take_prompt() {
   }
   // "Password: ", "Password for ana@EXAMPLE.ORG: ", "doas (ana@db1) password: "
   const std::string_view line = trimmed(std::string_view(said_).substr(said_.rfind('\n') + 1));
-  if (!awaits_prompt_ || !line.ends_with(':') || line.find("assword") == std::string_view::npos) return false;
+  if (!awaits_prompt_ || !line.ends_with(':') || !line.contains("assword")) return false;
   said_.clear();
   return true;
 }
@@ -121,7 +121,7 @@ std::optional<std::string> SudoDialog::take(std::string_view bytes, const Channe
 Error SudoDialog::ended() const {
   const std::string said(trimmed(said_));
   const std::string what = program() + " ended: " + one_line(said.empty() ? "it printed nothing" : said, kMostSaid);
-  const auto has = [&said](const char* word) { return said.find(word) != std::string::npos; };
+  const auto has = [&said](const char* word) { return said.contains(word); };
   if (how_.sudo.empty()) {
     if (gave_password_ && (has("Authentication fail") || has("incorrect password")))
       return refusal(program() + kRejected + (how_.doas.empty() ? "; it needs the password of " + user_ : ""));

@@ -118,11 +118,7 @@ Awaitable<CommandResult> run_untracked(Call& call, std::shared_ptr<Connection> c
   Value reason(std::move(why));
   const std::string key(kUntrackedNote);
   co_await call.note_durably(key, std::move(reason));
-  // A named variable, because g++ 12 destroys temporaries in awaited calls twice.
-  AsJob none;
-  auto result =
-      co_await run_command(call, std::move(connection), std::move(command), std::move(options), std::move(none));
-  co_return result;
+  co_return co_await run_command(call, std::move(connection), std::move(command), std::move(options), AsJob{});
 }
 
 }  // namespace

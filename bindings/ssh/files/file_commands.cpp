@@ -58,7 +58,7 @@ Awaitable<std::string> sha256_of_start(Call& call, std::shared_ptr<Connection> c
 }
 
 void check_temp_options(const TempOptions& options) {
-  if (options.prefix.find('/') != std::string::npos || options.prefix.find('\0') != std::string::npos) {
+  if (options.prefix.contains('/') || options.prefix.contains('\0')) {
     throw Error("usage.argument", "prefix is " + describe(Value(options.prefix)) +
                                       "; it must be the beginning of a file name, without a directory");
   }

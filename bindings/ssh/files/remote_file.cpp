@@ -158,7 +158,7 @@ std::string temporary_prefix(const std::string& name) {
 }
 
 void check_path(const std::string& path) {
-  if (path.empty() || path.find('\0') != std::string::npos) {
+  if (path.empty() || path.contains('\0')) {
     throw Error("usage.argument", "path is " + describe(Value(path)) + ", which is not a valid path");
   }
   place::refuse_tilde(path, "a relative path starts at the login's home");

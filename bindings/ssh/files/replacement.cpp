@@ -159,8 +159,8 @@ Awaitable<bool> Replacement::is_mount_point(Call& call) {
   for (const char letter : target_) entry += letter == ' ' ? "\\040" : std::string(1, letter);
   try {
     const std::string mounts = co_await read_file(call, connection_, std::move(table), std::move(how));
-    co_return mounts.find(entry + " r") != std::string::npos;  // "rw" or "ro" follows the mount point
-  } catch (const Error&) {                                     // the caller has an error to report anyway
+    co_return mounts.contains(entry + " r");  // "rw" or "ro" follows the mount point
+  } catch (const Error&) {                    // the caller has an error to report anyway
     co_return false;
   }
 }

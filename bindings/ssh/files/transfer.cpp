@@ -86,7 +86,7 @@ Awaitable<void> delete_leftovers(Call& call, std::shared_ptr<Connection> connect
 /// OpenSSH runs a forced command instead. Other SFTP servers refuse the request (RemoteCommand::begin).
 bool is_refusal_of_commands(const Error& error) {
   return error.code() == "ssh.shell" ||
-         (error.code() == "ssh.channel" && error.message().find(": command: the server refuses") != std::string::npos);
+         (error.code() == "ssh.channel" && error.message().contains(": command: the server refuses"));
 }
 
 /// Compares the checksums of both sides; throws if they differ. `copy`: where the content of `path` is now. `received`:

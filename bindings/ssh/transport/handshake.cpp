@@ -113,7 +113,7 @@ Error handshake_error(const Progress& progress, const Session& session, long ans
     std::string list;
     for (const std::string& type : types) list += (list.empty() ? "" : ", ") + type;
     std::string message = "known_hosts has its key of type " + list + ", and the host does not offer that key";
-    if (!has_rsa_sha2() && list.find("ssh-rsa") != std::string::npos) {
+    if (!has_rsa_sha2() && list.contains("ssh-rsa")) {
       message += " (" + library_name() + " checks RSA keys only with SHA-1)";
     }
     return progress.failure("ssh.protocol", message + "; let `opshost hosts scan` add its other keys");

@@ -35,8 +35,7 @@ std::string host_key_preference(const std::vector<std::string>& known_types) {
   };
   std::string preference;
   for (const Algorithm& algorithm : kAlgorithms) {
-    const bool wanted = known_types.empty() ||
-                        std::find(known_types.begin(), known_types.end(), algorithm.key_type) != known_types.end();
+    const bool wanted = known_types.empty() || std::ranges::contains(known_types, algorithm.key_type);
     const bool possible = has_rsa_sha2() || !std::string_view(algorithm.name).starts_with("rsa-sha2");
     if (wanted && possible) preference += (preference.empty() ? "" : ",") + std::string(algorithm.name);
   }

@@ -99,7 +99,7 @@ class Reaper final : public asio::execution_context::service {
 };
 
 std::string program_path(const std::string& name) {
-  if (name.find('/') != std::string::npos) {
+  if (name.contains('/')) {
     if (access(name.c_str(), X_OK) == 0) return name;
     throw Error("ssh.config", name + " cannot be run: " + errno_text(errno));
   }

@@ -19,7 +19,7 @@ namespace {
 std::string for_socat(const std::string& path) {
   std::string text;
   for (const char letter : path) {
-    if (std::string_view(":,!\"'\\(){}[]").find(letter) != std::string_view::npos) text += '\\';
+    if (std::string_view(":,!\"'\\(){}[]").contains(letter)) text += '\\';
     text += letter;
   }
   return text;
@@ -98,7 +98,7 @@ Awaitable<void> skip_login_noise(Call& call, Channel& channel, std::string mark)
 Awaitable<std::string> first_word(Call& call, Channel& channel, std::string mark, std::optional<SudoDialog> sudo) {
   LoginNoise noise(std::move(mark));
   std::string said;
-  while (said.find('\n') == std::string::npos) {
+  while (!said.contains('\n')) {
     std::array<char, 512> buffer{};
     const auto attempt = [&]() -> long {
       const auto answer = libssh2_channel_read_stderr(channel.raw(), buffer.data(), buffer.size());

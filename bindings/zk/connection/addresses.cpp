@@ -50,7 +50,7 @@ bool Addresses::has_other_than(const Addresses& known) const {
   const std::string all = "," + known.text + ",";
   for (std::size_t begin = 0; begin < text.size();) {
     const auto end = std::min(text.find(',', begin), text.size());
-    if (all.find("," + text.substr(begin, end - begin) + ",") == std::string::npos) return true;
+    if (!all.contains("," + text.substr(begin, end - begin) + ",")) return true;
     begin = end + 1;
   }
   return false;

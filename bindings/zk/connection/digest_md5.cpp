@@ -34,7 +34,7 @@ std::optional<Directives> directives_of(std::string_view text) {
       }
       if (at++ == text.size()) return std::nullopt;
     } else {
-      while (at < text.size() && kBetween.find(text[at]) == std::string_view::npos) value += text[at++];
+      while (at < text.size() && !kBetween.contains(text[at])) value += text[at++];
     }
     found.emplace(name, std::move(value));
   }
@@ -76,7 +76,7 @@ bool offers_plain_authentication(const Directives& challenge) {
   if (offered == challenge.end()) return true;
   std::string list = "," + offered->second + ",";
   std::erase(list, ' ');
-  return list.find(",auth,") != std::string::npos;
+  return list.contains(",auth,");
 }
 
 }  // namespace

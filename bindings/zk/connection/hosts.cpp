@@ -41,7 +41,7 @@ HostPort parse_bracketed(std::string_view text) {
 }
 
 HostPort parse_server(std::string_view text) {
-  if (text.find('/') != std::string_view::npos) refuse_hosts(text, "contains a path; use chroot = \"/...\" for that");
+  if (text.contains('/')) refuse_hosts(text, "contains a path; use chroot = \"/...\" for that");
   if (text.starts_with('[')) return parse_bracketed(text);
   const auto colon = text.find(':');
   if (colon == std::string_view::npos) return {.host = std::string(text)};
@@ -64,7 +64,7 @@ void parse_list(std::string_view text, std::vector<HostPort>& servers) {
 }  // namespace
 
 std::string text_of(const HostPort& server) {
-  const bool is_ipv6 = server.host.find(':') != std::string::npos;
+  const bool is_ipv6 = server.host.contains(':');
   return (is_ipv6 ? "[" + server.host + "]" : server.host) + ":" + std::to_string(server.port);
 }
 

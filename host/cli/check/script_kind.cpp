@@ -6,7 +6,7 @@ ScriptKind kind_of(std::string_view text) {
   const auto at = text.starts_with("return") ? 0 : text.rfind("\nreturn");
   if (at == std::string_view::npos) return ScriptKind::script;
   const auto line = text.substr(at, text.find('\n', at + 1) - at);
-  const auto has = [line](std::string_view part) { return line.find(part) != std::string_view::npos; };
+  const auto has = [line](std::string_view part) { return line.contains(part); };
   const bool defines_other = has("ensure.define") || has("library.define") || has("ops.ensure") || has("ops.library");
   return has(".define") && !defines_other ? ScriptKind::procedure : ScriptKind::library;
 }

@@ -16,7 +16,7 @@ namespace {
 bool is_safe(char letter) {
   constexpr std::string_view kMarks = "._-:@,/+=%";
   return (letter >= 'a' && letter <= 'z') || (letter >= 'A' && letter <= 'Z') || (letter >= '0' && letter <= '9') ||
-         kMarks.find(letter) != std::string_view::npos;
+         kMarks.contains(letter);
 }
 
 /// Offers values of a kind, as `arguments` and options of commands name them.

@@ -58,7 +58,7 @@ std::optional<std::string> text_if_given(const Value& record, std::string_view n
 void check_edits_are_agreed(const std::vector<std::string>& edited, const Value& assignment) {
   const auto agreed = texts_of(assignment, "edited");
   for (const auto& file : edited) {
-    if (is_set(assignment, "any_edit") || std::ranges::find(agreed, file) != agreed.end()) continue;
+    if (is_set(assignment, "any_edit") || std::ranges::contains(agreed, file)) continue;
     throw Error("procedure.edited",
                 file + " was edited since the run began; check the differences, then resume with --edited");
   }

@@ -34,7 +34,7 @@ std::string folder_below_root(const Value& document) {
 std::vector<std::string> words_here(const Value& command) {
   auto words = text_list_field(command, "words");
   const auto paths = text_list_field(command, "paths");
-  const auto is_path = [&paths](const std::string& flag) { return std::ranges::find(paths, flag) != paths.end(); };
+  const auto is_path = [&paths](const std::string& flag) { return std::ranges::contains(paths, flag); };
   for (std::size_t i = 0; i < words.size(); ++i) {
     if (i == 0 || is_path(words[i - 1]) || is_path(words[i].substr(0, words[i].find('='))))
       words[i] = gate::checkouts::here(words[i]);

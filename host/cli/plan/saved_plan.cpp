@@ -48,7 +48,7 @@ void take_saved_plan(std::vector<std::string>& words, RunOptions& options, const
   const auto value = has_value ? word : std::next(word);
   // A procedure's own parameter may have this name. A plain script must not run free because the file is missing or is
   // no plan.
-  const bool may_be_procedure = script_text.find(".define") != std::string::npos;
+  const bool may_be_procedure = script_text.contains(".define");
   if (value == words.end()) {
     if (may_be_procedure) return;
     throw Error("usage.option", "--as-planned needs a value: --as-planned FILE");

@@ -47,8 +47,7 @@ void mark_caught(Part& part) {
 /// `reported` has the error of an item after the item's name (`prefix`), or at its start if a person has aborted.
 void drop_errors(Part& part, std::string_view reported, std::string prefix) {
   if (part.kind == Part::Kind::item) prefix = "  " + part.name + ": ";
-  if (reported.starts_with(part.error) || reported.find(prefix + part.error) != std::string_view::npos)
-    part.error.clear();
+  if (reported.starts_with(part.error) || reported.contains(prefix + part.error)) part.error.clear();
   for (const auto& inner : part.parts) drop_errors(*inner, reported, prefix);
 }
 
@@ -283,7 +282,7 @@ Part* RunTree::step_at(const std::string& path) const {
 std::string RunTree::owner_of(const Part& part) const {
   const Part* outermost = nullptr;
   for (const auto* around = &part; around != nullptr; around = around->parent) {
-    const bool is_target = std::find(targets_.begin(), targets_.end(), around->name) != targets_.end();
+    const bool is_target = std::ranges::contains(targets_, around->name);
     if (around->host || is_target) return around->name;
     if (around->kind == Part::Kind::item) outermost = around;
   }

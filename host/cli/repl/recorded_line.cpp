@@ -77,8 +77,8 @@ std::string with_masked_prose(std::string_view text) {
     const auto word = text.substr(begin, end - begin);
     const auto lower = lower_case(word);
     const auto name = trimmed(lower, "-:\"'(");
-    const bool is_link = std::ranges::find(kLinks, lower) != kLinks.end();
-    const bool is_name = is_secret_name(name) || std::ranges::find(kShortNames, name) != kShortNames.end();
+    const bool is_link = std::ranges::contains(kLinks, lower);
+    const bool is_name = is_secret_name(name) || std::ranges::contains(kShortNames, name);
     masked += expects_value && !is_link && !word.empty() ? "***" : without_credentials(word);
     expects_value = is_name || (has_name && (is_link || word.ends_with(':')));
     has_name = is_name || (has_name && !word.ends_with('.') && !word.ends_with(';'));
@@ -116,9 +116,9 @@ std::string text_for_record(std::string_view text) {
   for (std::size_t at = 0; at < plain.size();) {
     const auto end = std::min(plain.find('\n', at), plain.size());
     const auto line = std::string_view(plain).substr(at, end - at);
-    const bool is_border = line.find("PRIVATE KEY-----") != std::string_view::npos;
+    const bool is_border = line.contains("PRIVATE KEY-----");
     kept += is_in_key && !is_border ? "***" : with_masked_words(line);
-    if (is_border) is_in_key = line.find("-----END") == std::string_view::npos;
+    if (is_border) is_in_key = !line.contains("-----END");
     if (end < plain.size()) kept += '\n';
     at = end + 1;
   }
@@ -149,7 +149,7 @@ void add_incident_options(std::vector<Command>& commands, std::span<char*> argv)
   constexpr std::array<std::string_view, 9> kRecorded{"run",  "plan", "resume", "cleanup", "abandon",
                                                       "eval", "repl", "sql",    "hosts"};
   for (auto& command : commands) {
-    if (std::ranges::find(kRecorded, command.name) == kRecorded.end()) continue;
+    if (!std::ranges::contains(kRecorded, command.name)) continue;
     command.options.push_back({.name = "--incident",
                                .value_name = "NAME",
                                .doc = "add this, with its output, to the record of an incident",

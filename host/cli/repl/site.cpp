@@ -22,7 +22,7 @@ std::string name_of_file(const std::string& file) {
   const auto path = std::filesystem::absolute(file, ignored).lexically_normal();
   const auto name = path.stem().string();
   const auto folder = path.parent_path().filename().string();
-  const bool is_usual = std::find(kUsual.begin(), kUsual.end(), name) != kUsual.end();
+  const bool is_usual = std::ranges::contains(kUsual, name);
   return printable(is_usual && !folder.empty() ? folder : name);
 }
 

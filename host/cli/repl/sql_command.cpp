@@ -76,7 +76,7 @@ Command sql_command(const Modules& modules) {
   constexpr std::array<std::string_view, 7> kShared{
       "--inventory", "--sudo", "--limit", "--project", "--log", "--observe-only", "--vault-password-file"};
   for (auto& option : session_options(session)) {
-    if (std::ranges::find(kShared, option.name) != kShared.end()) command.options.push_back(std::move(option));
+    if (std::ranges::contains(kShared, option.name)) command.options.push_back(std::move(option));
   }
   for (auto& option : mask_options()) command.options.push_back(std::move(option));
   command.run = [session, options, modules](const std::vector<std::string>& arguments) {

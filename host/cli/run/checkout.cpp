@@ -220,7 +220,7 @@ std::string absolute_path(const std::string& path) {
 }
 
 bool Checkout::may_use(const std::string& path) const {
-  return !bound || (!path.empty() && path.find('\0') == std::string::npos && is_below(absolute_path(path), *bound));
+  return !bound || (!path.empty() && !path.contains('\0') && is_below(absolute_path(path), *bound));
 }
 
 std::string Checkout::here(std::string path) const {

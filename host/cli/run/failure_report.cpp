@@ -38,7 +38,7 @@ bool failed_with(const History& history, const Step& step, const Error& error) {
   const auto without_output = message->find(journal::kOutputNotRecorded);
   const auto recorded = message->substr(0, without_output);
   return full == recorded || (without_output != std::string::npos && full.starts_with(recorded)) ||
-         (history.last_process().tried_rollback && full.find(recorded) != std::string::npos);
+         (history.last_process().tried_rollback && full.contains(recorded));
 }
 
 /// The step whose error ended the run. If the run was stopped, or failed in several places: the current step, or the

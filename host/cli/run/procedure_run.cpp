@@ -220,7 +220,7 @@ std::vector<Option> run_options_showing(const std::vector<std::string>& shown,
                                         const std::shared_ptr<RunOptions>& options) {
   auto all = run_options(options);
   for (auto& option : all) {
-    if (std::find(shown.begin(), shown.end(), option.name) == shown.end()) option.doc.clear();
+    if (!std::ranges::contains(shown, option.name)) option.doc.clear();
   }
   return all;
 }
@@ -293,7 +293,7 @@ void take_options(std::vector<std::string>& words, const std::vector<Option>& kn
     // Younger options and short names do not take away a value either.
     const bool is_younger =
         option != known.end() && (option->behind == Behind::unless_flag || !words[i].starts_with("--"));
-    const bool is_value = is_younger && i > 0 && std::ranges::find(with_value, words[i - 1]) != with_value.end();
+    const bool is_value = is_younger && i > 0 && std::ranges::contains(with_value, words[i - 1]);
     if (option == known.end() || is_value) {
       left.push_back(words[i]);
     } else if (option->value_name.empty()) {

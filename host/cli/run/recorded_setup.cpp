@@ -24,7 +24,7 @@ namespace {
 using Paths = std::vector<std::string>;
 
 void add_once(Paths& paths, std::string path) {
-  if (std::ranges::find(paths, path) == paths.end()) paths.push_back(std::move(path));
+  if (!std::ranges::contains(paths, path)) paths.push_back(std::move(path));
 }
 
 ValueList list_in(const Value* value) {

@@ -159,7 +159,7 @@ void confirm_rollback(journal::RunJournal& run, const RunOptions& options, Runti
   }
   if (text.empty()) return;
   // The menu of a question has already named those steps (stdlib/internal/operator/questions/menu.lua).
-  const bool is_confirmed = options.yes || std::ranges::count(options.answers, "no undo=yes") > 0;
+  const bool is_confirmed = options.yes || std::ranges::contains(options.answers, "no undo=yes");
   const auto answer = is_confirmed ? std::nullopt : confirm(text + "\nUndo its changes?");
   if (!answer) return say(text + " Rolling it back.\n");
   if (!*answer)

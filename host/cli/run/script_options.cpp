@@ -34,11 +34,6 @@ constexpr auto kOfSession =
 constexpr auto kPromiseNoChange = std::to_array<std::string_view>(
     {"--help", "-h", "--observe-only", "--dry-run", "--dryrun", "--check", "-C", "--noop", "--what-if"});
 
-template <class Names>
-bool is_among(const Names& names, std::string_view name) {
-  return std::ranges::find(names, name) != names.end();
-}
-
 std::string option_in(const std::string& word) { return word.substr(0, word.find('=')); }
 
 /// The refusal of an option that a plain script would ignore; nullopt: none was given.
@@ -69,7 +64,7 @@ std::optional<Error> unread_words(const std::string& name, const std::vector<std
 }  // namespace
 
 bool may_follow_script(const Option& option) {
-  return is_among(kForScripts, option.name) || is_among(kFollowedLate, option.name);
+  return std::ranges::contains(kForScripts, option.name) || std::ranges::contains(kFollowedLate, option.name);
 }
 
 ScriptOptions::ScriptOptions(std::string name, const lua::ScriptSource& script, std::vector<std::string>& words,
@@ -81,7 +76,7 @@ ScriptOptions::~ScriptOptions() { unfollowed_option() = {}; }
 void ScriptOptions::take(const std::vector<Option>& ours) {
   auto followed = ours;
   for (auto& option : followed) {
-    if (option.behind != Behind::never || is_among(kFollowedLate, option.name)) continue;
+    if (option.behind != Behind::never || std::ranges::contains(kFollowedLate, option.name)) continue;
     option.set = [this, name = option.name](const std::string&) {
       const auto why = declares_options_ ? name + " cannot follow " + name_
                                          : name_ + " takes no arguments, so it would ignore " + name;
@@ -106,7 +101,8 @@ void ScriptOptions::take(const std::vector<Option>& ours) {
 void ScriptOptions::take_beside_declared(std::vector<Option> ours, const ArgumentUse& use) {
   declares_options_ = true;
   std::erase_if(ours, [&use](const Option& option) {
-    return use.flags.contains(option.name) || !(may_follow_script(option) || is_among(kOfSession, option.name));
+    return use.flags.contains(option.name) ||
+           !(may_follow_script(option) || std::ranges::contains(kOfSession, option.name));
   });
   take(ours);
   ValueMap is_of_opshost;
@@ -137,7 +133,7 @@ void ScriptOptions::refuse_changes(const Error& why) {
 void ScriptOptions::guard_against(const std::string& word, bool is_plain) {
   const auto option = option_in(word);
   const std::string if_own = ". If it is the script's own option, write -- directly after the name";
-  if (is_among(kPromiseNoChange, option)) {
+  if (std::ranges::contains(kPromiseNoChange, option)) {
     const auto instead = habit_of_option("--dry-run");
     return refuse_changes(
         Error("gate.observe_only",
@@ -162,7 +158,7 @@ std::optional<int> ScriptOptions::follow(const std::vector<Option>& ours, const 
   // The words of `opshost hosts` are a command for the hosts.
   if (name_ == "shared.hosts") return std::nullopt;
   // Reading the modules of the script takes time.
-  const bool may_declare = script_.text.find(".options") != std::string::npos;
+  const bool may_declare = script_.text.contains(".options");
   if (words_.empty() && !may_declare && !option_for_procedures(name_, options)) return std::nullopt;
   const auto use = argument_use_of(script_.text, runtime_.vm());
   if (use.declares_options) {
@@ -174,7 +170,7 @@ std::optional<int> ScriptOptions::follow(const std::vector<Option>& ours, const 
   const bool takes_options = is_plain && !use.may_read;
   if (takes_options) take(ours);
   const std::vector<std::string> before_dashes(words_.begin(), std::ranges::find(words_, "--"));
-  if (takes_options && (is_among(before_dashes, "--help") || is_among(before_dashes, "-h"))) {
+  if (takes_options && (std::ranges::contains(before_dashes, "--help") || std::ranges::contains(before_dashes, "-h"))) {
     const auto summary = printable(summary_of(script_.text));
     standard_output().write((summary.empty() ? "" : summary + "\n\n") + printable(name_) +
                             " is a plain script that takes no arguments. `opshost run --help` shows the options.\n");

@@ -19,8 +19,7 @@ constexpr std::array<std::string_view, 15> kReservedWords{"if",   "then",  "elif
 
 bool is_plain(char c) {
   constexpr std::string_view kPlainMarks = "_@%+:,./-=";
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-         kPlainMarks.find(c) != std::string_view::npos;
+  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || kPlainMarks.contains(c);
 }
 
 std::string single_quoted(std::string_view word) {
@@ -37,8 +36,7 @@ std::string single_quoted(std::string_view word) {
 
 /// Quotes the first word also if it looks like an assignment (NAME=value) or a reserved word (`if`).
 std::string program_text(std::string_view word) {
-  const bool special = word.find('=') != std::string_view::npos ||
-                       std::find(kReservedWords.begin(), kReservedWords.end(), word) != kReservedWords.end();
+  const bool special = word.contains('=') || std::ranges::contains(kReservedWords, word);
   return special ? single_quoted(word) : shell_word(word);
 }
 

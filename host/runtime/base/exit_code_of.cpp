@@ -18,7 +18,7 @@ bool is_refusal(std::string_view code) {
       "procedure.require",  "procedure.unvisited",     "procedure.unfinished", "procedure.target_busy",
       "procedure.run_busy", "procedure.nothing_to_do", "journal.newer",        "journal.copy_taken",
       "procedure.paused",   "procedure.no_return"};
-  return code.ends_with(".refused") || std::find(kRefusals.begin(), kRefusals.end(), code) != kRefusals.end();
+  return code.ends_with(".refused") || std::ranges::contains(kRefusals, code);
 }
 
 std::optional<ExitCode> code_with_meaning(std::string_view code) {
@@ -36,7 +36,7 @@ bool is_definition_error(std::string_view code) {
       "procedure.definition",   "procedure.outside",        "procedure.name",        "procedure.path_used",
       "procedure.step_in_step", "procedure.step_in_look",   "procedure.not_boolean", "procedure.not_data",
       "procedure.no_value",     "procedure.value_too_long", "journal.not_writable"};
-  return std::find(kErrors.begin(), kErrors.end(), code) != kErrors.end();
+  return std::ranges::contains(kErrors, code);
 }
 
 bool is_script_error(std::string_view code) {

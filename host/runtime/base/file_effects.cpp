@@ -43,7 +43,7 @@ std::size_t new_content_position(std::string_view function) {
   for (const auto& effect : file_effects()) {
     // Appended text may have the same secrets as a whole file, so it is hidden in the same way.
     const bool takes_content = effect.action == "write" || effect.action == "append";
-    if (takes_content && std::ranges::find(effect.functions, function) != effect.functions.end()) return effect.content;
+    if (takes_content && std::ranges::contains(effect.functions, function)) return effect.content;
   }
   return 0;
 }

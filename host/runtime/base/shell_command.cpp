@@ -53,7 +53,7 @@ set -T; trap "$opshost_call || opshost_fail" RETURN; trap "{ $opshost_call; } 2>
 )sh";
 
 bool has_any(const std::string& line, std::initializer_list<std::string_view> parts) {
-  return std::ranges::any_of(parts, [&line](std::string_view part) { return line.find(part) != std::string::npos; });
+  return std::ranges::any_of(parts, [&line](std::string_view part) { return line.contains(part); });
 }
 
 /// The line without its quoted and escaped text, except for double quotes that contain a command.

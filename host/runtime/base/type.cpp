@@ -31,7 +31,7 @@ std::map<Kind, Type> make_plain_types() {
   return types;
 }
 
-bool is_union(const Type& type) { return type.name.find('|') != std::string::npos && !type.name.ends_with(')'); }
+bool is_union(const Type& type) { return type.name.contains('|') && !type.name.ends_with(')'); }
 
 /// Adds parentheses: a list of "string?" is "(string?)[]", not an optional list.
 std::string as_operand(const Type& element) {

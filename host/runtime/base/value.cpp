@@ -35,7 +35,7 @@ bool is_lua_name(std::string_view name) {
   const auto is_letter = [](char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_'; };
   const auto is_tail = [&](char c) { return is_letter(c) || (c >= '0' && c <= '9'); };
   if (name.empty() || !is_letter(name.front()) || !std::all_of(name.begin(), name.end(), is_tail)) return false;
-  return std::find(kLuaKeywords.begin(), kLuaKeywords.end(), name) == kLuaKeywords.end();
+  return !std::ranges::contains(kLuaKeywords, name);
 }
 
 std::string number_text(double number) {

@@ -354,10 +354,9 @@ bool mentions_unknown(lua_State* state, const ValueList& arguments) {
       return std::ranges::any_of(*map, mentions, &ValueMap::value_type::second);
     const auto* opaque = value.get_if<Opaque>();
     const auto* text = opaque != nullptr && !opaque->secret ? &opaque->shown : value.get_if<std::string>();
-    if (text == nullptr || text->find('<') == std::string::npos) return false;
+    if (text == nullptr || !text->contains('<')) return false;
     if (!labels) labels = unknown_labels(state);
-    return std::ranges::any_of(
-        *labels, [text](const auto& label) { return text->find("<" + label + ">") != std::string::npos; });
+    return std::ranges::any_of(*labels, [text](const auto& label) { return text->contains("<" + label + ">"); });
   };
   return std::ranges::any_of(arguments, mentions);
 }

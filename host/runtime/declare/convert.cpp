@@ -309,7 +309,7 @@ void complain_unknown_field(lua_State* state, int key_index, const Type& record,
   }
   const std::string name = key_text(state, key_index);
   mismatch.problem = "unknown field " + describe(Value(name)) + did_you_mean(name, names);
-  if (names.size() <= 12 && mismatch.problem.find("did you mean") == std::string::npos) {
+  if (names.size() <= 12 && !mismatch.problem.contains("did you mean")) {
     std::string list;
     for (const auto& known : names) list += (list.empty() ? "" : ", ") + known;
     mismatch.problem += "; " + record.name + " has " + list;

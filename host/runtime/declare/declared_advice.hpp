@@ -9,7 +9,7 @@ namespace opshost {
 
 inline constexpr std::string_view kResumeInAdvice = "{resume}";
 
-inline bool advises_resume(const ErrorInfo& error) { return error.advice.find(kResumeInAdvice) != std::string::npos; }
+inline bool advises_resume(const ErrorInfo& error) { return error.advice.contains(kResumeInAdvice); }
 
 inline std::string advice_of(const ErrorInfo& error) {
   auto text = error.advice;

@@ -108,7 +108,7 @@ void Module::add_lua_method(HandleClass& handle_class, std::shared_ptr<const Fun
   mention(method->result);
   for (const auto& param : method->params) mention(param.type);
   auto& names = handle_class.lua_method_names;
-  if (std::find(names.begin(), names.end(), method->name) == names.end()) names.push_back(method->name);
+  if (!std::ranges::contains(names, method->name)) names.push_back(method->name);
   info_of(handle_class).methods.push_back(std::move(method));
 }
 
@@ -139,7 +139,7 @@ void Module::mention(const Type* type) {
   if (type->element != nullptr) mention(type->element);
   for (const auto* alternative : type->alternatives) mention(alternative);
   if (type->kind != Kind::record && type->kind != Kind::enumeration) return;
-  if (std::find(info_.types.begin(), info_.types.end(), type) != info_.types.end()) return;
+  if (std::ranges::contains(info_.types, type)) return;
   info_.types.push_back(type);
   for (const auto& field : type->fields) mention(field.type);
 }

@@ -135,7 +135,7 @@ bool push_choice(lua_State* state, int index, const Type& type, Mismatch& mismat
   if (lua_type(state, index) == LUA_TSTRING) {
     std::size_t length = 0;
     const char* text = lua_tolstring(state, index, &length);
-    if (std::find(type.choices.begin(), type.choices.end(), std::string_view(text, length)) != type.choices.end()) {
+    if (std::ranges::contains(type.choices, std::string_view(text, length))) {
       lua_pushvalue(state, index);
       return true;
     }

@@ -106,9 +106,7 @@ Awaitable<void> Operation::drive(std::shared_ptr<Operation> self) {
   self->complete();
 }
 
-bool Operation::is_wait() const {
-  return std::find(info_.raises.begin(), info_.raises.end(), "wait.timeout") != info_.raises.end();
-}
+bool Operation::is_wait() const { return std::ranges::contains(info_.raises, "wait.timeout"); }
 
 bool Operation::is_caught(const std::string& code) const {
   return scope_ && std::any_of(scope_->caught.begin(), scope_->caught.end(), [&code](const std::string& pattern) {

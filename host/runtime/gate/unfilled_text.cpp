@@ -19,9 +19,9 @@ std::map<std::string, std::optional<std::string>, std::less<>>& known_templates(
 }
 
 void check_templates(std::string_view text) {
-  if (text.find("{{") == std::string_view::npos && text.find("{%") == std::string_view::npos) return;
+  if (!text.contains("{{") && !text.contains("{%")) return;
   for (const auto& [unfilled, origin] : known_templates()) {
-    if (!origin || text.find(unfilled) == std::string_view::npos) continue;
+    if (!origin || !text.contains(unfilled)) continue;
     throw Error("inventory.template",
                 "the change contains " + describe(Value(unfilled)) + " from " + *origin +
                     ", a template that only Ansible fills in; nothing was sent. Write the value into the inventory. To "
@@ -31,7 +31,7 @@ void check_templates(std::string_view text) {
 
 void check_value(const Value& value) {
   if (const auto* text = value.get_if<std::string>()) {
-    if (text->find(kPlaceholder) != std::string::npos) {
+    if (text->contains(kPlaceholder)) {
       throw Error("secret.placeholder",
                   "the change contains the placeholder <***> of a secret instead of its value; nothing was sent. "
                   "string.format and tostring do not reveal a secret: use ops.secret.format");

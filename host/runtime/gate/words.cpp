@@ -346,8 +346,8 @@ bool is_named(const std::vector<Part>& parts, const std::string& name) {
 /// True for an option that says how opshost makes the call, or that no plan can show.
 bool is_of_call(const std::string& name, const Type& type) {
   constexpr std::array<std::string_view, 5> kOfCall{"accept", "grace", "max_output", "repeatable", "timeout"};
-  return std::find(kOfCall.begin(), kOfCall.end(), name) != kOfCall.end() || type.kind == Kind::secret ||
-         type.kind == Kind::callback || type.kind == Kind::function;
+  return std::ranges::contains(kOfCall, name) || type.kind == Kind::secret || type.kind == Kind::callback ||
+         type.kind == Kind::function;
 }
 
 bool have_all(const Saying& saying, const std::vector<Part>& parts) {

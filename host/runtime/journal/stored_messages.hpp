@@ -6,7 +6,7 @@ namespace opshost::journal::stored_messages {
 
 /// For the error of a stopped command. Records of 0.7.0 and before lack the field `was_killed`.
 inline bool says_killed(std::string_view message) {
-  const auto has = [message](std::string_view words) { return message.find(words) != std::string_view::npos; };
+  const auto has = [message](std::string_view words) { return message.contains(words); };
   return (has(" was killed") || has(" and killed")) && !has("could not be killed");
 }
 

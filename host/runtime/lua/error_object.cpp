@@ -272,7 +272,7 @@ std::string one_line(const Error& error, const std::string& at) {
   if (!at.empty()) text += at + ": ";
   if (!error.op().empty()) text += error.op() + ": ";
   text += error.message();
-  if (!error.target().empty() && text.find(error.target()) == std::string::npos) text += " (on " + error.target() + ")";
+  if (!error.target().empty() && !text.contains(error.target())) text += " (on " + error.target() + ")";
   if (error.is_maybe_applied()) text += "; it may have been applied";
   if (error.code() != "script.error") text += " [" + error.code() + "]";
   return text;

@@ -5,6 +5,7 @@
 
 #include <atomic>
 #include <cerrno>
+#include <utility>
 
 #include "host/runtime/lua/error_object.hpp"
 #include "host/runtime/lua/line_hook.hpp"
@@ -115,7 +116,7 @@ bool interrupt_pending() noexcept {
 void raise_interrupt(lua_State* state) {
   runner->push_stop(state, requested.load(std::memory_order_relaxed));
   lua_error(state);
-  __builtin_unreachable();
+  std::unreachable();
 }
 
 void interrupt_served(lua_State* state) noexcept {

@@ -116,7 +116,7 @@ Value map_to_value(lua_State* state, int index, Reading& reading) {
 Value table_to_value(lua_State* state, int index, Reading& reading) {
   auto& inside = reading.inside;
   const void* table = lua_topointer(state, index);
-  if (std::find(inside.begin(), inside.end(), table) != inside.end()) return cut(reading, "<contains itself>");
+  if (std::ranges::contains(inside, table)) return cut(reading, "<contains itself>");
   if (inside.size() >= kDeepest || lua_checkstack(state, 8) == 0) return cut(reading, "<nested too deeply>");
   lay_open(state, index);
   const auto count = lua_objlen(state, index);

@@ -111,7 +111,7 @@ Secret make_secret(std::string value, const std::string& origin) {
 }
 
 Secret secret_from_environment(const std::string& name) {
-  const char* value = name.find('\0') == std::string::npos ? std::getenv(name.c_str()) : nullptr;
+  const char* value = !name.contains('\0') ? std::getenv(name.c_str()) : nullptr;
   if (value == nullptr || *value == '\0') {
     throw Error("secret.not_found",
                 value == nullptr
@@ -122,11 +122,10 @@ Secret secret_from_environment(const std::string& name) {
 }
 
 Awaitable<Secret> secret_from_file(Call& call, std::string path) {
-  if (path.empty() || path.find('\0') != std::string::npos) {
+  if (path.empty() || path.contains('\0')) {
     throw Error("usage.argument", "argument 1 \"path\": " + describe(Value(path)) + " is not a path");
   }
   const std::string origin = "file " + printable(path);
-  // A local: g++ 12 destroys a closure within a co_await twice.
   auto work = [path = std::move(path)] { return read_private_file(in_home(path)); };
   auto text = co_await call.blocking().run_file_work(call, std::move(work));
   // Notepad and PowerShell write byte order marks. Bytes that cannot be decoded are kept: the secret is then binary.

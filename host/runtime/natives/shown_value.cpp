@@ -84,7 +84,7 @@ Unit unit_of(const Field& field) {
   if (type.kind == Kind::duration) return Unit::duration;
   if (type.kind == Kind::size) return Unit::size;
   if (type.kind != Kind::number && type.kind != Kind::integer) return Unit::none;
-  const auto says = [&field](std::string_view words) { return field.doc.find(words) != std::string::npos; };
+  const auto says = [&field](std::string_view words) { return field.doc.contains(words); };
   if (says("in seconds since 1970")) return Unit::time;
   if (says("in seconds")) return Unit::duration;
   return field.doc.starts_with("bytes") || says("in bytes") || says("number of bytes") ? Unit::size : Unit::none;

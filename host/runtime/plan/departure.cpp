@@ -75,7 +75,7 @@ std::string other_options(const ValueList& planned, const ValueList& sent) {
     if (known == before.end() || !fits(ValueMap{*known}, ValueMap{option})) add(option.first);
   }
   for (const auto& option : before) {
-    if (std::ranges::find(now, option.first, &ValueMap::value_type::first) == now.end()) add(option.first);
+    if (!std::ranges::contains(now, option.first, &ValueMap::value_type::first)) add(option.first);
   }
   return names;
 }

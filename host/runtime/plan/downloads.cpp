@@ -26,7 +26,7 @@ std::string resolved(const std::string& path) {
 
 /// nullptr: the path is not a destination.
 const std::string* copy_of(const std::string& path, const std::string& folder) {
-  if (copies().empty() || path.empty() || path.find('\0') != std::string::npos) return nullptr;
+  if (copies().empty() || path.empty() || path.contains('\0')) return nullptr;
   const auto found = copies().find(resolved((std::filesystem::path(folder) / path).string()));
   return found == copies().end() ? nullptr : &found->second.back();
 }

@@ -26,7 +26,7 @@ std::optional<std::string> repeated_name(const Value& value) {
     std::set<std::string_view> names;
     for (const auto& [name, element] : *map) {
       // Masking may have made two names equal.
-      if (!names.insert(name).second && name.find("***") == std::string::npos) return name;
+      if (!names.insert(name).second && !name.contains("***")) return name;
       if (auto inner = repeated_name(element)) return inner;
     }
   }
@@ -49,7 +49,7 @@ std::string damaged_fields(const Value& document) {
   std::set<std::string> names;
   const auto add_missing = [&names](const ValueMap& these, const ValueMap& others) {
     for (const auto& one : these) {
-      if (std::ranges::find(others, one) == others.end()) names.insert(one.first);
+      if (!std::ranges::contains(others, one)) names.insert(one.first);
     }
   };
   add_missing(present, *saved);

@@ -22,8 +22,7 @@ namespace {
 /// True for a text that a saved plan may have as it is. Scripts, settings and long texts of any kind may have a secret.
 bool may_be_shown(const std::string& safe) {
   constexpr std::size_t kLongest = 1024;
-  return safe.size() <= kLongest && safe.find('\n') == std::string::npos && without_credentials(safe) == safe &&
-         redact(safe) == safe;
+  return safe.size() <= kLongest && !safe.contains('\n') && without_credentials(safe) == safe && redact(safe) == safe;
 }
 
 Value unknown_mark(const std::vector<std::string>& names) {
@@ -52,7 +51,7 @@ Value PlannedForm::form_of_text(const std::string& text, Shown shown) {
     return parts;
   };
   // A secret may begin before an unknown value and end in it. Only kTextParts allows for that.
-  const bool may_have_times = (found.names.empty() || safe == text) && std::ranges::count(differing_, text) == 0;
+  const bool may_have_times = (found.names.empty() || safe == text) && !std::ranges::contains(differing_, text);
   if (auto timed = may_have_times ? texts_.find_with_times(safe, !is_shown) : std::nullopt) {
     has_times_ = true;
     return ValueMap{{std::string(kTimedText),

@@ -29,7 +29,7 @@ class Saver {
         diffs_(notes.diffs.begin(), notes.diffs.end()) {}
 
   [[nodiscard]] bool has_withheld(const std::string& text) const {
-    return std::ranges::any_of(withheld_, [&text](const auto& value) { return text.find(value) != std::string::npos; });
+    return std::ranges::any_of(withheld_, [&text](const auto& value) { return text.contains(value); });
   }
 
   ValueList changes() {
@@ -184,7 +184,7 @@ bool begins_as_plan(const std::string& path) {
   file.read(beginning.data(), static_cast<std::streamsize>(beginning.size()));
   std::erase(beginning, '\0');  // of UTF-16 and UTF-32
   // "changes" comes first if a formatter has sorted the keys.
-  return beginning.find(kPlanFormatName) != std::string::npos || beginning.find("\"changes\"") < 32;
+  return beginning.contains(kPlanFormatName) || beginning.find("\"changes\"") < 32;
 }
 
 ValueMap checksums_of(const ValueMap& fields) {

@@ -27,9 +27,7 @@ ValueList without_empty_options(ValueList arguments) {
 
 ValueList sent_arguments(ValueList arguments, const std::vector<std::string>& filled) {
   if (auto* options = arguments.empty() ? nullptr : arguments.back().get_if<ValueMap>()) {
-    std::erase_if(*options, [&filled](const auto& field) {
-      return std::find(filled.begin(), filled.end(), field.first) != filled.end();
-    });
+    std::erase_if(*options, [&filled](const auto& field) { return std::ranges::contains(filled, field.first); });
   }
   return without_empty_options(std::move(arguments));
 }

@@ -20,7 +20,7 @@ TextsOfRun::TextsOfRun(const std::vector<std::string>& unknowns, const std::vect
   for (const auto& text : differing) marks_.push_back({.text = text, .name = "a name that differs in each run"});
   std::sort(marks_.begin(), marks_.end(), [](const Mark& one, const Mark& other) { return one.text < other.text; });
   for (const auto& mark : marks_) {
-    if (beginnings_.find(mark.text.front()) == std::string::npos) beginnings_ += mark.text.front();
+    if (!beginnings_.contains(mark.text.front())) beginnings_ += mark.text.front();
   }
 }
 
@@ -40,8 +40,7 @@ const TextsOfRun::Mark* TextsOfRun::mark_at(std::string_view text) const {
 }
 
 TextsOfRun::Found TextsOfRun::find_in(std::string_view text, const std::vector<std::string>& whole) const {
-  if (std::find(whole.begin(), whole.end(), text) != whole.end())
-    return {.parts = {"", ""}, .names = {"a value that differs in each run"}};
+  if (std::ranges::contains(whole, text)) return {.parts = {"", ""}, .names = {"a value that differs in each run"}};
   Found found{.parts = {""}};
   for (std::size_t at = 0; at < text.size();) {
     const auto next = beginnings_.empty() ? text.size() : std::min(text.find_first_of(beginnings_, at), text.size());
@@ -88,7 +87,7 @@ std::optional<TextsOfRun::Found> TextsOfRun::find_with_times(std::string_view te
   Found found{.parts = {""}};
   std::size_t times = 0;
   for (std::size_t at = 0; at < text.size();) {
-    const auto* mark = beginnings_.find(text[at]) == std::string::npos ? nullptr : mark_at(text.substr(at));
+    const auto* mark = !beginnings_.contains(text[at]) ? nullptr : mark_at(text.substr(at));
     auto [size, form] = time_at(text, at, is_private);
     if (mark != nullptr && mark->text.size() >= size) {
       size = mark->text.size();

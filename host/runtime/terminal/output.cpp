@@ -145,7 +145,7 @@ void Output::keep_unfinished(std::size_t size) {
     const std::string safe = redact(text);
     transcribe(safe);
     // Bytes of an archive may look like "pw=x" by chance, and a mask would corrupt it.
-    const bool is_binary = text.find('\0') != std::string::npos && find_ill_formed(text) < text.size();
+    const bool is_binary = text.contains('\0') && find_ill_formed(text) < text.size();
     const bool masks = !is_unmasked_ && safe != text && (!is_binary || has_secrets());
     was_masked_ = was_masked_ || masks;
     kept_ += masks ? std::string_view(safe) : text;

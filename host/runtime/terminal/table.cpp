@@ -38,7 +38,7 @@ bool is_plain(std::string_view text) {
 /// Sentences and ids are known by their beginning, names of images, files and hosts by both ends.
 std::string shortened(std::string_view text, std::size_t width) {
   const std::string safe = redact(text);  // first, because half of a secret would not be recognized
-  const bool is_name = safe.find(' ') == std::string::npos;
+  const bool is_name = !safe.contains(' ');
   const bool is_id = safe.find_first_not_of("0123456789abcdef") == std::string::npos;
   return is_name && !is_id ? shorten_middle(safe, width) : shorten(safe, width);
 }

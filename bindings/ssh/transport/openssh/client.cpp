@@ -167,7 +167,7 @@ class OwnMaster {
     } else if (question.kind == "none") {  // "Confirm user presence for key ..."
       progress_.wait_for_person();
       log(Level::warn, progress_.name() + ": " + one_line(text, kShownPrompt));
-    } else if (question.kind == "confirm" || text.find("(yes/no") != std::string::npos) {
+    } else if (question.kind == "confirm" || text.contains("(yes/no")) {
       askpass_.answer("no");
     } else if (const auto secret = secret_for(text)) {
       askpass_.answer(*secret);

@@ -18,8 +18,6 @@ namespace {
 
 constexpr std::size_t kShownLogText = 200;
 
-bool mentions(std::string_view line, std::string_view text) { return line.find(text) != std::string_view::npos; }
-
 /// The rest of the line after the first `marker`, safe for a terminal.
 std::optional<std::string> text_after(std::string_view line, std::string_view marker) {
   const std::size_t at = line.find(marker);
@@ -64,12 +62,12 @@ bool ClientLog::is_for_users(std::string_view line) {
 }
 
 bool ClientLog::take(std::string_view line) {
-  if (mentions(line, "bad configuration options") || line.starts_with("command-line")) code_ = "ssh.config";
+  if (line.contains("bad configuration options") || line.starts_with("command-line")) code_ = "ssh.config";
   take_version(line);
   take_host_key(line);
   const bool is_understood = take_connection(line) || take_login(line) || take_disconnect(line);
   // A proxy may be an ssh too. What it prints to stdout appears as a "banner line".
-  if (has_proxy_ && stage_ <= Stage::key_exchange) return is_for_users(line) || mentions(line, ": banner line ");
+  if (has_proxy_ && stage_ <= Stage::key_exchange) return is_for_users(line) || line.contains(": banner line ");
   return !is_understood && is_for_users(line);
 }
 
@@ -77,7 +75,7 @@ bool ClientLog::take(std::string_view line) {
 void ClientLog::take_version(std::string_view line) {
   if (line.starts_with("command-line")) {
     if (line.ends_with(": knownhostscommand")) lacking_ = needs_newer_client("a pinned host_key", "8.5");
-    if (mentions(line, "\"accept-new\"")) lacking_ = needs_newer_client("host_key = \"accept-new\"", "7.6");
+    if (line.contains("\"accept-new\"")) lacking_ = needs_newer_client("host_key = \"accept-new\"", "7.6");
     if (line.ends_with(": identityagent")) lacking_ = needs_newer_client("the transport openssh", "7.4");
   }
   const auto text = text_after(line, "debug1: Local version string SSH-2.0-OpenSSH_");
@@ -95,8 +93,7 @@ bool ClientLog::take_connection(std::string_view line) {
   if (const auto rest = text_after(line, "debug1: connect to address ")) address_ = rest->substr(0, rest->find(' '));
   if (const auto text = text_after(line, ": banner line 0: ")) first_line_ = *text;
   if (const auto name = text_after(line, ", remote software version ")) server_ = "SSH-2.0-" + *name;
-  if (mentions(line, "Unable to negotiate") ||
-      (mentions(line, "banner exchange: ") && mentions(line, "invalid format")))
+  if (line.contains("Unable to negotiate") || (line.contains("banner exchange: ") && line.contains("invalid format")))
     code_ = "ssh.protocol";
   if (line.starts_with("ssh: connect to host ")) {
     connect_error_ = lower_case(one_line(line.substr(line.rfind(": ") + 2), kShownLogText));
@@ -106,7 +103,7 @@ bool ClientLog::take_connection(std::string_view line) {
     name_error_ = one_line(line.substr(line.rfind(": ") + 2), kShownLogText);
     return true;
   }
-  return line.starts_with("kex_exchange_identification: ") && mentions(line, ": Connection ");
+  return line.starts_with("kex_exchange_identification: ") && line.contains(": Connection ");
 }
 
 void ClientLog::take_host_key(std::string_view line) {
@@ -120,11 +117,11 @@ void ClientLog::take_host_key(std::string_view line) {
     code_.clear();  // ssh may have complained about one entry, and then trusted another
   }
   if (stage_ != Stage::host_key) return;
-  if (mentions(line, "IDENTIFICATION HAS CHANGED") || mentions(line, "REVOKED HOST KEY") ||
-      mentions(line, " revoked by file ")) {
+  if (line.contains("IDENTIFICATION HAS CHANGED") || line.contains("REVOKED HOST KEY") ||
+      line.contains(" revoked by file ")) {
     code_ = "ssh.host_key_changed";
   }
-  if (mentions(line, "Host key verification failed") && code_.empty()) code_ = "ssh.host_key_unknown";
+  if (line.contains("Host key verification failed") && code_.empty()) code_ = "ssh.host_key_unknown";
 }
 
 bool ClientLog::take_login(std::string_view line) {
@@ -135,21 +132,21 @@ bool ClientLog::take_login(std::string_view line) {
     trying_.clear();
   }
   if (const auto why = text_after(line, ": ssh_get_authentication_socket: ")) agent_error_ = *why;
-  if (line.starts_with("debug1: Will attempt key: ") && mentions(line, " explicit") && line.ends_with(" agent"))
+  if (line.starts_with("debug1: Will attempt key: ") && line.contains(" explicit") && line.ends_with(" agent"))
     agent_has_key_ = true;
   if (line.starts_with(kOffer)) trying_ = offered_key(line.substr(kOffer.size()));
   if (const auto file = text_after(line, "debug1: Trying private key: ")) trying_ = "key " + *file;
-  if (line.starts_with("Authenticated ") && mentions(line, " with partial success")) {
+  if (line.starts_with("Authenticated ") && line.contains(" with partial success")) {
     accepted_ += (accepted_.empty() ? "" : " and ") + (trying_.empty() ? method_ : trying_);
     trying_.clear();
     tried_.clear();
   }
-  if (mentions(line, ": signing failed")) note_refused();
+  if (line.contains(": signing failed")) note_refused();
   if (const auto list = text_after(line, "debug1: Authentications that can continue: ")) {
     methods_ = *list;
     note_refused();
   }
-  if (!mentions(line, ": Permission denied (")) return false;
+  if (!line.contains(": Permission denied (")) return false;
   code_ = "ssh.auth";
   return true;
 }
@@ -264,7 +261,7 @@ Error ClientLog::refusal(const ConnectOptions& options, const Progress& progress
                                              (agent_error_.empty() ? lacks : no_agent));
     }
   }
-  const char* const advice = mentions(methods_, "gssapi-with-mic") ? "; for Kerberos, check the ticket with klist" : "";
+  const char* const advice = methods_.contains("gssapi-with-mic") ? "; for Kerberos, check the ticket with klist" : "";
   std::string text = refusal_text(accepted_, tried_, methods_) + advice + note;
   if (has_proxy_ && is_older_than(8, 5) && !(options.password.empty() && options.passphrase.empty())) {
     text += "; " + needs_newer_client("a password or passphrase together with a ProxyCommand", "8.5");

@@ -23,10 +23,10 @@ constexpr auto kAccountMarks =
                                      "pdbedit", "kinit", "cryptsetup", "smbclient", "sudo -", "--password-stdin"});
 constexpr WordStarts kAccountStarts(kAccountMarks);
 
-bool is_among(char letter, std::string_view letters) { return letters.find(letter) != kNotFound; }
+bool is_among(char letter, std::string_view letters) { return letters.contains(letter); }
 
 bool is_among(std::string_view word, std::initializer_list<std::string_view> words) {
-  return std::ranges::find(words, word) != words.end();
+  return std::ranges::contains(words, word);
 }
 
 /// "chpasswd" of "/usr/sbin/chpasswd"; empty for a path such as /etc/passwd.
@@ -59,7 +59,7 @@ PasswordInput input_of(std::string_view command) {
     at += word.size();
     if (is_of_sudo && (has_short_option(word, 'S') || word == "--stdin")) return PasswordInput::lines;
     is_of_sudo = name == "sudo" || (is_of_sudo && (word.starts_with('-') || is_among(previous, {"-u", "-g"})));
-    const bool is_data = is_among(previous, {"getent", "grep", "tee", "cat"}) || name.find('.') != kNotFound;
+    const bool is_data = is_among(previous, {"getent", "grep", "tee", "cat"}) || name.contains('.');
     previous = word;
     if (is_data) continue;
     if (is_among(name, {"chpasswd", "chgpasswd", "newusers"})) {
@@ -184,7 +184,7 @@ class AccountFinder {
                          (std::isdigit(static_cast<unsigned char>(bare[1])) != 0 ||
                           is_among(bare.substr(1, second - 1), {"y", "gy", "apr1", "argon2id"}));
     const bool is_variable = bare.starts_with('$') && !is_hash && !is_literal;
-    if (is_variable || value.find("***") != kNotFound || is_secret_reference(value)) return;
+    if (is_variable || value.contains("***") || is_secret_reference(value)) return;
     const auto original = view_.original(range.begin, range.end);
     found_.push_back({offset_ + original.begin, offset_ + original.end});
   }
@@ -287,10 +287,10 @@ class AccountFinder {
       return;
     }
     const auto format = text_of(words[first]);
-    if (format.find("%s") == kNotFound) return add_input(words[first], input);
-    const bool has_names = input == PasswordInput::pairs && format.find("%s:%s") != kNotFound;
+    if (!format.contains("%s")) return add_input(words[first], input);
+    const bool has_names = input == PasswordInput::pairs && format.contains("%s:%s");
     for (auto i = first + (has_names ? 2 : 1); i < words.size(); i += has_names ? 2 : 1)
-      add_input(words[i], format.find(":%s") == kNotFound ? input : PasswordInput::lines);
+      add_input(words[i], format.contains(":%s") ? PasswordInput::lines : input);
   }
 
   /// `echo ... |`, and `(echo ...; echo ...) |`.
@@ -325,9 +325,9 @@ void find_account_passwords(std::string_view text, std::vector<TextRange>& found
     const auto offset = begin - std::min(begin, kAroundProgram);
     const auto part = text.substr(offset, begin - offset + kPart + 2 * kAroundProgram);
     if (kAccountStarts.next(part, 0) == part.size()) continue;
-    if (std::ranges::none_of(kAccountMarks, [part](auto mark) { return part.find(mark) != kNotFound; })) continue;
+    if (std::ranges::none_of(kAccountMarks, [part](auto mark) { return part.contains(mark); })) continue;
     const TextView raw{.text = std::string(part), .origin = {}};
-    const auto view = part.find('\\') == kNotFound ? raw : undo_backslashes(raw);
+    const auto view = part.contains('\\') ? undo_backslashes(raw) : raw;
     AccountFinder finder(view, offset, found);
     for (const auto mark : kAccountMarks) {
       for (auto at = view.text.find(mark); at != kNotFound; at = view.text.find(mark, at + 1)) {

@@ -19,11 +19,6 @@ constexpr auto kNowhere = std::string_view::npos;
 /// How far a pattern searches back for its program, or forward for its end. It keeps the total time linear.
 constexpr std::size_t kLongestCommand = 1024;
 
-template <std::size_t Count>
-bool is_one_of(std::string_view word, const std::array<std::string_view, Count>& words) {
-  return std::ranges::find(words, word) != words.end();
-}
-
 bool is_quote(char letter) { return letter == '"' || letter == '\''; }
 
 /// A word of a program's command line after which a password follows.
@@ -204,7 +199,8 @@ class CommandFinder {
       constexpr std::array<std::string_view, 6> kOfFind{"-print", "-print0", "-printf", "-path", "-perm", "-prune"};
       const bool is_attached =
           name.size() > 2 || (quote == 0 && rest.substr(2).find_first_of("'\"") == 0 && !ends_text(at + 3));
-      if (is_attached && !is_one_of(name, kOfFind) && (has_program(at, "mysql") || has_program(at, "mariadb")))
+      if (is_attached && !std::ranges::contains(kOfFind, name) &&
+          (has_program(at, "mysql") || has_program(at, "mariadb")))
         add(word_at(at + 2, quote));
     } else if ((name.starts_with("-u") || name == "--user" || name == "--proxy-user") &&
                (has_program(at, "curl") || has_tool(at, "etcdctl"))) {
@@ -282,14 +278,14 @@ class CommandFinder {
     const auto value = word_after(end_of_name);
     // In {"flag":"--password","kind":"string"} the next word is a key.
     if (text_.substr(end_of_name).starts_with("\",") && text_.substr(value.end).starts_with("\":")) return;
-    if (!text_of(value).starts_with('-') && !is_one_of(text_of(value), kNoValues)) add(value);
+    if (!text_of(value).starts_with('-') && !std::ranges::contains(kNoValues, text_of(value))) add(value);
   }
 
   void header(std::size_t at) {
     if (at < text_.size() && text_[at] == ' ') ++at;
     const auto scheme = word_at(at);
     constexpr std::array<std::string_view, 3> kSchemes{"bearer", "basic", "token"};
-    if (is_one_of(lower_case(text_of(scheme)), kSchemes) && text_.substr(scheme.end).starts_with(' '))
+    if (std::ranges::contains(kSchemes, lower_case(text_of(scheme))) && text_.substr(scheme.end).starts_with(' '))
       add(word_at(scheme.end + 1));
   }
 

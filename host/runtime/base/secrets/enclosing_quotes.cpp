@@ -17,12 +17,11 @@ EnclosingQuotes::Quote EnclosingQuotes::quote_at(std::size_t at) const {
 bool EnclosingQuotes::is_delimiter(std::size_t at) const {
   const auto rest = text_.substr(std::min(at, text_.size()));
   if (rest.empty() || rest.starts_with("\\n") || rest.starts_with("\\\"")) return true;
-  return std::string_view(" \t\r\n,;:.)}]<\"'`").find(rest.front()) != std::string_view::npos;
+  return std::string_view(" \t\r\n,;:.)}]<\"'`").contains(rest.front());
 }
 
 bool EnclosingQuotes::closes_open_quote(std::size_t at) const {
-  return (text_[at] == '"' || text_[at] == '\'') && std::ranges::find(open_, quote_at(at)) != open_.end() &&
-         is_delimiter(at + 1);
+  return (text_[at] == '"' || text_[at] == '\'') && std::ranges::contains(open_, quote_at(at)) && is_delimiter(at + 1);
 }
 
 void EnclosingQuotes::advance(std::size_t end) {

@@ -45,7 +45,7 @@ std::size_t after_line_breaks(std::string_view text, std::size_t at) {
 bool begins_as_key(std::string_view rest) {
   constexpr std::size_t kEnough = 5;
   return rest.size() >= kEnough && rest.front() != '-' && std::ranges::all_of(rest.substr(0, kEnough), [](char c) {
-           return is_letter_or_digit(c) || std::string_view("+/-:=").find(c) != std::string_view::npos;
+           return is_letter_or_digit(c) || std::string_view("+/-:=").contains(c);
          });
 }
 

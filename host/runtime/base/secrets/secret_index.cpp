@@ -86,7 +86,7 @@ void SecretIndex::add(const std::string& secret) {
     add_needle(inner, Form::raw);
     add_base64(inner);
   }
-  if (secret.find('\n') != std::string::npos) add_lines(secret);
+  if (secret.contains('\n')) add_lines(secret);
 }
 
 /// Adds each line of a key, because logs show keys line by line. Skips the "-----BEGIN" lines, which are not secret.
@@ -112,7 +112,7 @@ void SecretIndex::add_needle(std::string_view needle, Form form) {
   const auto [place, is_new] = needles_.try_emplace(std::string(needle), form);
   if (form == Form::base64) place->second = form;
   if (!is_new) return;
-  some_have_spaces_ = some_have_spaces_ || needle.find(' ') != std::string_view::npos;
+  some_have_spaces_ = some_have_spaces_ || needle.contains(' ');
   some_have_quotes_ = some_have_quotes_ || needle.find_first_of("'\"") != std::string_view::npos;
   constexpr std::size_t kBitsPerNeedle = 32;
   if (filter_.size() * 64 < needles_.size() * kBitsPerNeedle) {
@@ -171,17 +171,17 @@ void SecretIndex::find(const TextView& view, Search search, std::vector<TextRang
 
 void SecretIndex::find_unescaped(const TextView& view, int escapings_left, std::vector<TextRange>& found) const {
   find(view, Search::everything, found);
-  if (view.text.find('\n') != std::string::npos) find(undo_line_breaks(view), Search::base64_only, found);
+  if (view.text.contains('\n')) find(undo_line_breaks(view), Search::base64_only, found);
   if (escapings_left == 0) return;
   const auto look_into = [&](const TextView& unescaped) {
     if (unescaped.changed) find_unescaped(unescaped, escapings_left - 1, found);
   };
-  if (view.text.find('\\') != std::string::npos) look_into(undo_backslashes(view));
-  const bool has_doubled = view.text.find("''") != std::string::npos || view.text.find("\"\"") != std::string::npos;
+  if (view.text.contains('\\')) look_into(undo_backslashes(view));
+  const bool has_doubled = view.text.contains("''") || view.text.contains("\"\"");
   if (some_have_quotes_ && has_doubled) look_into(undo_doubled_quotes(view));
-  if (view.text.find('&') != std::string::npos) look_into(undo_entities(view));
-  if (view.text.find('%') != std::string::npos) look_into(undo_percent(view, false));
-  if (some_have_spaces_ && view.text.find('+') != std::string::npos) look_into(undo_percent(view, true));
+  if (view.text.contains('&')) look_into(undo_entities(view));
+  if (view.text.contains('%')) look_into(undo_percent(view, false));
+  if (some_have_spaces_ && view.text.contains('+')) look_into(undo_percent(view, true));
 }
 
 void SecretIndex::find(std::string_view text, std::vector<TextRange>& found) const {

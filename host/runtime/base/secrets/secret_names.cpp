@@ -64,7 +64,7 @@ constexpr std::string_view kPossibleEndings =
 
 template <const std::string_view& Text>
 bool is_listed(std::string_view word) {
-  return std::ranges::find(kListed<Text>, word) != kListed<Text>.end();
+  return std::ranges::contains(kListed<Text>, word);
 }
 
 template <const std::string_view& Text>
@@ -164,8 +164,7 @@ bool speaks_of_credentials(std::string_view text) {
     for (auto at = lower.find(name); at != std::string::npos; at = lower.find(name, at))
       lower.replace(at, name.size(), name.size(), ' ');
   }
-  return std::ranges::any_of(kListed<kStoredParts>,
-                             [&lower](std::string_view part) { return lower.find(part) != std::string::npos; });
+  return std::ranges::any_of(kListed<kStoredParts>, [&lower](std::string_view part) { return lower.contains(part); });
 }
 
 }  // namespace opshost

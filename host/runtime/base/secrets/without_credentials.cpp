@@ -23,7 +23,7 @@ std::size_t value_within(std::string_view word) {
 bool WordsInDoubt::may_be_secret(std::string_view word) {
   constexpr std::string_view kPasswordOption = "-p";  // of mysql and sshpass, with the password right behind it
   const bool is_option = word.starts_with(kPasswordOption) && word.size() > kPasswordOption.size();
-  const bool is_login = is_behind_user_ && word.find(':') != std::string_view::npos;
+  const bool is_login = is_behind_user_ && word.contains(':');
   const bool may_be = is_behind_credentials_ || is_option || is_login || recorded_line(word) != word;
   is_behind_user_ = word == "-u" || word == "--user";
   is_behind_credentials_ = is_behind_credentials_ || speaks_of_credentials(word);

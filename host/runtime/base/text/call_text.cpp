@@ -45,7 +45,7 @@ std::string call_text_of(const std::string& function, const ValueList& given, co
     text += (i == 0 ? "" : ", ") + describe(arguments[i], is_hidden ? 0 : max_string);
   }
   // A function's arguments name its subject, a method's do not.
-  const bool is_method = function.find(':') != std::string::npos;
+  const bool is_method = function.contains(':');
   return function + "(" + text + ")" + (is_method && !subject.empty() ? " on " + shown_subject(subject) : "");
 }
 

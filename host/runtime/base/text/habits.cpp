@@ -14,7 +14,7 @@ struct Habit {
 
 std::string_view find_habit(const std::vector<Habit>& habits, std::string_view word) {
   for (const auto& habit : habits) {
-    if (std::find(habit.words.begin(), habit.words.end(), word) != habit.words.end()) return habit.instead;
+    if (std::ranges::contains(habit.words, word)) return habit.instead;
   }
   return {};
 }

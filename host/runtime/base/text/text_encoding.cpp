@@ -86,7 +86,7 @@ std::optional<TextProblem> decode_text(std::string& text, OtherBytes other_bytes
     text = std::move(*decoded);
   }
   if (text.starts_with(kUtf8Mark)) text.erase(0, kUtf8Mark.size());
-  if (text.find('\n') == std::string::npos) std::ranges::replace(text, '\r', '\n');
+  if (!text.contains('\n')) std::ranges::replace(text, '\r', '\n');
   if (auto problem = raw_text_problem(text)) return problem;
   const std::size_t bad = other_bytes == OtherBytes::refuse ? find_ill_formed(text) : std::string::npos;
   if (bad == std::string::npos) return std::nullopt;

@@ -62,7 +62,7 @@ FetchedFiles receive_files(CopyLink& link, const std::string& id) {
     std::string word;
     std::size_t size = 0;
     std::string name;
-    const bool is_file = words >> word >> size >> name && word == "file" && name.find('\0') == std::string::npos;
+    const bool is_file = words >> word >> size >> name && word == "file" && !name.contains('\0');
     if (!is_file || !(name == kFetchedJournal || is_value_name(name) || is_private_name(name)))
       link.not_understood(line);
     files[name] = link.text(size);

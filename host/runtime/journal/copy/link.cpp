@@ -164,7 +164,7 @@ void CopyLink::fail_with_ssh() {
     if (ssh_ != 0) std::this_thread::sleep_for(std::chrono::milliseconds(5));
   }
   const bool is_missing = WIFEXITED(status) && WEXITSTATUS(status) == kNotFound;
-  const bool is_old = complaints().find("is not the id of a run") != std::string::npos;
+  const bool is_old = complaints().contains("is not the id of a run");
   if (greeting_ || (!is_missing && !is_old)) fail("cannot be reached");
   complaints_.reset();
   fail(std::string(is_old ? "needs a newer opshost there" : "needs opshost there") +

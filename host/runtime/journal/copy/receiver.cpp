@@ -64,7 +64,7 @@ class Requests {
     return text;
   }
   std::optional<std::string> line() {
-    while (kept_.find('\n') == std::string::npos) {
+    while (!kept_.contains('\n')) {
       if (!read_more()) return std::nullopt;
     }
     return text(kept_.find('\n') + 1);

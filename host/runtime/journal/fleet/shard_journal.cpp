@@ -39,7 +39,7 @@ std::uint64_t shard_count(const Record& start) {
 void mark_as_of_shard(Record& record, std::uint64_t number) {
   constexpr std::array<std::string_view, 7> kAboutProcess{"start", "session", "result", "rollback",
                                                           "file",  "target",  "skip"};
-  if (std::ranges::find(kAboutProcess, record.kind) != kAboutProcess.end()) record.kind.insert(0, "shard ");
+  if (std::ranges::contains(kAboutProcess, record.kind)) record.kind.insert(0, "shard ");
   const auto id = record.count("id");
   for (auto& [name, value] : record.fields) {
     if (name == "id") value = number * kIdsOfShard + id;

@@ -104,7 +104,7 @@ class Condenser {
 
   /// False for the first step that is left out, which tells the next reader so, and for the first one on each target.
   bool is_of_further_step(std::string_view kind, std::string_view line) {
-    if (std::ranges::find(kRecordsOfSteps, kind) == kRecordsOfSteps.end()) return false;
+    if (!std::ranges::contains(kRecordsOfSteps, kind)) return false;
     if (kind != "step") return true;
     if (may_be_undo(text_between(line, R"(,"path":)", R"(,")"))) return false;
     const auto subject = text_between(line, R"(,"subjects":[")", "\"");

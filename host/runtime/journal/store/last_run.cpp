@@ -42,7 +42,7 @@ std::optional<History> changes_of(const RunFolder& folder, const std::string& pr
   const auto start = read_first(folder);
   if (!start) read_run(folder);  // throws, unless the run was killed before its first record was written
   if (!start || start->text("procedure") != procedure) return std::nullopt;
-  if (!target.empty() && std::ranges::count(targets_of(*start), target) == 0) return std::nullopt;
+  if (!target.empty() && !std::ranges::contains(targets_of(*start), target)) return std::nullopt;
   auto history = read_run(folder).history;
   if (is_fleet(history)) history = history_with_shards(folder);
   return has_changed_hosts(history) ? std::optional(std::move(history)) : std::nullopt;

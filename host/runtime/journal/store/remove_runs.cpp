@@ -117,7 +117,7 @@ std::vector<std::string> hold_runs(const std::vector<OldRun>& runs) {
 void remove_runs(const std::vector<std::string>& ids) {
   std::vector<HeldRun> runs;
   for (auto& [id, run] : std::exchange(held_runs(), {})) {
-    if (std::ranges::find(ids, id) != ids.end()) runs.push_back(std::move(run));
+    if (std::ranges::contains(ids, id)) runs.push_back(std::move(run));
   }
   if (runs.empty()) return;
   const auto turn = lock_removal();

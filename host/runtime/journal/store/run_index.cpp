@@ -173,7 +173,7 @@ auto entry_filter(const RunQuery& query) {
     const bool has_ended = before == 0 || entry.last_time < before || entry.has(trait::kAheadOfClock);
     return (query.with == 0 || entry.has(query.with)) && is_active && has_ended &&
            (entry.targets & targets) == targets && (query.project.empty() || entry.project == project) &&
-           (procedures.empty() || std::ranges::find(procedures, entry.procedure) != procedures.end());
+           (procedures.empty() || std::ranges::contains(procedures, entry.procedure));
   };
 }
 

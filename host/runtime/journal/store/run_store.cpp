@@ -193,7 +193,7 @@ RunFolder new_run_folder() {
 std::string runs_folder() { return wanted_state_folder() + "/runs"; }
 
 std::optional<RunFolder> run_with_id(const std::string& id) {
-  if (id.empty() || id.find('/') != std::string::npos || id == "." || id == "..") return std::nullopt;
+  if (id.empty() || id.contains('/') || id == "." || id == "..") return std::nullopt;
   RunFolder folder{id, runs_folder() + "/" + id};
   // A run that this account cannot read counts: it may hold the lock of a host.
   std::error_code hidden;

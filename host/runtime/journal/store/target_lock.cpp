@@ -62,8 +62,6 @@ std::vector<std::string> holders_of(const Descriptor& file) {
   return ids;
 }
 
-bool has_id(const std::vector<std::string>& ids, const std::string& id) { return std::ranges::count(ids, id) > 0; }
-
 [[noreturn]] void throw_not_written(int number) {
   throw Error("journal.not_writable", "the lock of a target cannot be written (" + errno_text(number) +
                                           "); free space on the disk of the journal");
@@ -144,7 +142,8 @@ ValueList lock_holders(const std::vector<std::string>& targets, const std::strin
       if (holder == id) continue;
       if (!histories.contains(holder)) histories.emplace(holder, history_of_holder(holder));
       if (keeps_lock(histories.at(holder), target))
-        found.emplace_back(ValueMap{{"run", holder}, {"target", target}, {"is_shared", has_id(holders, id)}});
+        found.emplace_back(
+            ValueMap{{"run", holder}, {"target", target}, {"is_shared", std::ranges::contains(holders, id)}});
     }
   }
   return found;
@@ -163,10 +162,10 @@ bool TargetLocks::take(const std::string& target, const std::string& id, const s
   const auto holders = holders_of(file);
   std::vector<std::string> kept{id};
   for (const auto& holder : holders) {
-    if (has_id(kept, holder)) continue;
+    if (std::ranges::contains(kept, holder)) continue;
     const auto history = history_of_holder(holder);
     if (!keeps_lock(history, target)) continue;
-    const bool may_share = has_id(holders, id) || has_id(beside, holder);
+    const bool may_share = std::ranges::contains(holders, id) || std::ranges::contains(beside, holder);
     if (!may_share || excludes_run(history, id)) throw_unfinished(target, holder, history);
     kept.push_back(holder);
   }

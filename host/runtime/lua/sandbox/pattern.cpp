@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <cstring>
+#include <utility>
 
 #include "host/runtime/lua/interrupt.hpp"
 
@@ -171,7 +172,7 @@ const char* find_plain(lua_State* state, std::string_view text, std::string_view
 
 void PatternMatcher::fail(const char* message) const {
   luaL_error(state_, "%s", message);
-  __builtin_unreachable();
+  std::unreachable();
 }
 
 void PatternMatcher::poll() {

@@ -94,7 +94,7 @@ int read_undeclared(lua_State* state) {
   }
   const std::string undeclared = "variable \"" + name + "\" is not declared";
   const auto& bindings = Vm::of(state).bindings();
-  if (std::find(bindings.begin(), bindings.end(), name) != bindings.end()) {
+  if (std::ranges::contains(bindings, name)) {
     if (at_prompt) return require_for_prompt(state);
     push_error(state, undeclared_error(undeclared, "; write `local " + name + " = require \"" + name + "\"`"));
     return raise(state);

@@ -20,7 +20,7 @@ bool is_manifest(const std::filesystem::path& file) {
   std::ifstream text(file, std::ios::binary);
   for (std::string line; std::getline(text, line);) {
     const auto code = std::string_view(line).substr(0, line.find("--"));
-    const auto has = [code](std::string_view part) { return code.find(part) != std::string_view::npos; };
+    const auto has = [code](std::string_view part) { return code.contains(part); };
     if (has("require") && (has("\"ops.library\"") || has("'ops.library'"))) return true;
   }
   return false;
@@ -32,7 +32,7 @@ std::set<std::string> library_names_in(const std::string& folder) {
   std::error_code ignored;
   for (std::filesystem::directory_iterator entry(folder, ignored), end; entry != end; entry.increment(ignored)) {
     auto name = entry->path().filename().string();
-    if (name.find('.') == std::string::npos) names.insert(std::move(name));
+    if (!name.contains('.')) names.insert(std::move(name));
   }
   return names;
 }

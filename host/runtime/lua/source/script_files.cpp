@@ -117,7 +117,7 @@ std::optional<ScriptSource> find_in(const std::string& folder, const std::string
 /// An exported file that is run by its path has only its own directory as a script folder. The copies of its private
 /// modules (stdlib/internal/library/private.lua) are in the folder of the export, which is above that directory.
 std::optional<ScriptSource> find_private_copy_above(const std::string& folder, const std::string& module) {
-  if (module.find(".internal.copy_") == std::string::npos) return std::nullopt;
+  if (!module.contains(".internal.copy_")) return std::nullopt;
   std::error_code ignored;
   for (auto above = fs::absolute(folder, ignored).lexically_normal(); above.has_relative_path();
        above = above.parent_path()) {
@@ -170,7 +170,7 @@ void add_files_of(const std::vector<std::string>& folders, std::size_t order,
     const auto name = as_module(relative);
     // No name leads to files such as "v1.2.lua" and ".old/x.lua".
     const auto paths = candidates(name);
-    if (std::ranges::find(paths, relative) == paths.end()) continue;
+    if (!std::ranges::contains(paths, relative)) continue;
     found[name].push_back({.order = {order, is_whole_folder(relative)}, .path = entry->path().string()});
   }
 }
@@ -195,7 +195,7 @@ std::vector<std::string> stdlib_modules() {
 }
 
 ScriptSource read_script_file(const std::string& path) {
-  if (path.find('\0') != std::string::npos) cannot_read(path, "its name has a NUL byte, which is not allowed");
+  if (path.contains('\0')) cannot_read(path, "its name has a NUL byte, which is not allowed");
   struct stat status{};
   if (::stat(path.c_str(), &status) != 0) {
     const int error = errno;
@@ -222,7 +222,7 @@ ScriptSource read_script_from_stdin() {
 }
 
 std::optional<ScriptSource> find_script(const std::string& module, const std::vector<std::string>& folders) {
-  if (module.find('\0') != std::string::npos) return std::nullopt;
+  if (module.contains('\0')) return std::nullopt;
   for (const auto& folder : folders) {
     if (auto found = find_in(folder, module)) return found;
   }

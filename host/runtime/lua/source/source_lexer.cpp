@@ -95,7 +95,7 @@ Token SourceLexer::word() {
   std::size_t length = 1;
   while (continues_name(peek(length))) ++length;
   const std::string_view text = source_.substr(at_, length);
-  const bool is_keyword = std::find(kKeywords.begin(), kKeywords.end(), text) != kKeywords.end();
+  const bool is_keyword = std::ranges::contains(kKeywords, text);
   return token(is_keyword ? Token::Kind::keyword : Token::Kind::name, length);
 }
 
@@ -139,7 +139,7 @@ Token SourceLexer::symbol() {
   for (const std::string_view text : kLongSymbols) {
     if (at(text)) return token(Token::Kind::symbol, text.size());
   }
-  return kShortSymbols.find(peek()) == std::string_view::npos ? broken() : token(Token::Kind::symbol, 1);
+  return !kShortSymbols.contains(peek()) ? broken() : token(Token::Kind::symbol, 1);
 }
 
 Token SourceLexer::broken() {

@@ -86,8 +86,7 @@ void hide_secret(std::string& message, std::string_view line) {
   if (near == std::string::npos || !message.ends_with('\'')) return;
   const auto begin = near + kNear.size();
   const auto quoted = message.substr(begin, message.size() - 1 - begin);
-  if (line.find(quoted) == std::string_view::npos || redact(line, TextKind::lua).find(quoted) != std::string::npos)
-    return;
+  if (!line.contains(quoted) || redact(line, TextKind::lua).contains(quoted)) return;
   message.replace(begin, quoted.size(), "***");
 }
 

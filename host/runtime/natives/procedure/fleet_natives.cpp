@@ -21,7 +21,7 @@ namespace {
 std::string from_root(const std::string& path) { return std::filesystem::absolute(path).lexically_normal().string(); }
 
 bool may_name_module(std::string_view text) {
-  return !text.empty() && text.size() < 200 && text.front() != '.' && text.find("..") == std::string_view::npos &&
+  return !text.empty() && text.size() < 200 && text.front() != '.' && !text.contains("..") &&
          std::ranges::all_of(
              text,
              [](unsigned char letter) {

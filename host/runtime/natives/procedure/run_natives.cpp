@@ -175,7 +175,7 @@ Value locking_runs(const std::vector<std::string>& hosts) {
       const auto history = journal::condensed_history(folder);
       const auto targets = journal::targets_of(summary->start);
       const bool locks = std::ranges::any_of(hosts, [&](const std::string& host) {
-        return std::ranges::find(targets, host) != targets.end() && journal::keeps_lock(history, host);
+        return std::ranges::contains(targets, host) && journal::keeps_lock(history, host);
       });
       if (!locks) continue;
       found.emplace_back(
