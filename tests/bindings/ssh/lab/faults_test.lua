@@ -355,9 +355,19 @@ test("MaxStartups: who is turned away says so, and can come again", function()
   local known = machine.temp() .. "/known"
   local items = {}
   for i = 1, 60 do items[i] = "127.9.1." .. i end
-  local results = ops.each(items, { parallel = 60, on_error = "collect" }, function(address)
-    return lab.connect { host = address, port = port, host_key = "accept-new", known_hosts = known,
-      connect_timeout = "30s" }:read({ "echo", "in" }).stdout
+  -- On a busy machine the logins may not overlap. Beside ten idle clients, the server refuses at least 30 % anyway.
+  local hold = 'for _ in {1..10}; do exec {fd}<>"/dev/tcp/127.0.0.1/$0"; read -r <&$fd; done; echo $$; exec sleep 1000'
+  local holder, results
+  ops.group(function(group)
+    group:spawn(function()
+      pcall(machine.read, { "bash", "-c", hold, port }, { on_line = function(line) holder = line end })
+    end)
+    ops.wait_until(function() return holder ~= nil end, { every = "10ms" })
+    results = ops.each(items, { parallel = 60, on_error = "collect" }, function(address)
+      return lab.connect { host = address, port = port, host_key = "accept-new", known_hosts = known,
+        connect_timeout = "30s" }:read({ "echo", "in" }).stdout
+    end)
+    machine.run { "kill", holder }
   end)
   t.truthy(#results.failed > 0, "with 60 at once the server turns some away")
   for _, result in ipairs(results.failed) do
