@@ -35,6 +35,8 @@ opshost_headers(cli11 CLI/CLI.hpp)
 opshost_headers(rapidjson rapidjson/reader.h)
 if(OPSHOST_TESTS)
   opshost_headers(doctest doctest/doctest.h)
+  # Under clang, Debian's doctest includes <ciso646> and uses __COUNTER__.
+  target_compile_options(opshost_doctest INTERFACE "$<$<CXX_COMPILER_ID:Clang>:-Wno-#warnings;-Wno-c2y-extensions>")
 endif()
 target_link_libraries(opshost_boost INTERFACE Threads::Threads)
 # Otherwise each file compiles the scheduler and the reactor again. host/runtime/fiber/asio.cpp has them.
