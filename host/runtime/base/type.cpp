@@ -98,6 +98,7 @@ const Type& stream_type(const Type& element) { return interned(Kind::stream, ele
 
 const Type& optional_type(const Type& element) {
   const bool has_nil = element.kind == Kind::optional || element.kind == Kind::any || element.kind == Kind::nothing;
+  // NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): types live as long as the process
   return has_nil ? element : interned(Kind::optional, element);
 }
 

@@ -91,6 +91,7 @@ std::vector<Part> parts_of(const FunctionInfo& function) {
 
 // Arguments by their names
 
+// NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): types live as long as the process
 const Type& without_optional(const Type& type) { return type.kind == Kind::optional ? *type.element : type; }
 
 struct Argument {
