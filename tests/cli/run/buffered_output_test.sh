@@ -21,17 +21,6 @@ for ending in 'return:0' 'os.exit(3):3' 'error "no":1' 'local _ = ("x"):rep(2 ^ 
   prints $'one\ntwo'
 done
 
-for signal in INT:130 TERM:143 HUP:129 KILL:137; do
-  rm -f out
-  "${WITH_SIGINT[@]}" "$OPSHOST" eval "$TWO while true do end" >out 2>"$TMPDIR/stderr" &
-  wait_until grep -qs two out
-  kill -s "${signal%:*}" $!
-  status=0
-  wait $! 2>/dev/null || status=$?
-  exits "${signal#*:}" "SIG${signal%:*} to a script that never waits"
-  same "  its output" $'one\ntwo' "$(cat out)"
-done
-
 slowly() { while IFS= read -r line; do echo "$line"; done; }
 same "a slow reader gets every line" "$(seq 30000 | cksum)" "$("$OPSHOST" eval 'for i = 1, 30000 do print(i) end' | slowly | cksum)"
 

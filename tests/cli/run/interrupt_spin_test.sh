@@ -134,4 +134,15 @@ wait "$child" || status=$?
 exits 130 "Ctrl-C while the reader of stderr stands still"
 exec 8>&-
 
+# The second line waits in the buffer of stdout.
+for signal in INT:130 TERM:143 HUP:129 KILL:137; do
+  rm -f out
+  "${WITH_SIGINT[@]}" "$OPSHOST" eval 'print "one" print "two" while true do end' >out 2>"$TMPDIR/stderr" &
+  wait_until grep -qs two out
+  kill -s "${signal%:*}" $!
+  status=0
+  wait $! 2>/dev/null || status=$?
+  exits "${signal#*:}" "SIG${signal%:*} to a script that never waits"
+  same "  its output" $'one\ntwo' "$(cat out)"
+done
 finish
