@@ -87,4 +87,16 @@ has libaio1
 installs try-mysql "${as_user[@]}"
 exits 0 "with that library"
 same "the unpacked programs" "mariadb-server-core 10 mariadb-client-core 10" "$(unpacked)"
+
+mkdir toolchain
+for versions in 16.2.0:4.4.4:0 17.0.1:4.10.0:0 9.4.0:4.4.4:1 16.2.0:3.25.1:1 :4.4.4:1; do
+  IFS=: read -r gcc cmake expected <<<"$versions"
+  printf '#!/bin/sh\necho %s\n' "$gcc" >toolchain/g++
+  printf '#!/bin/sh\necho cmake version %s\n' "$cmake" >toolchain/cmake
+  chmod +x toolchain/*
+  status=0
+  PATH=$PWD/toolchain:$PATH "$OPSHOST_SOURCE/tools/install-toolchain" --check >"$TMPDIR/stdout" 2>"$TMPDIR/stderr" || status=$?
+  exits "$expected" "g++ $gcc and cmake $cmake"
+done
+holds "the refusal names what it has found" grep -qF "g++ is missing, cmake 4.4.4" "$TMPDIR/stderr"
 finish
