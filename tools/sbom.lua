@@ -1,7 +1,8 @@
 -- opshost run tools/sbom.lua BUILD_FOLDER PROGRAM: writes BUILD_FOLDER/opshost.cdx.json, the parts list (SBOM) of a
 -- static build, as CycloneDX. Run it in the Debian root of the build. All of it is read there: which files are in
 -- opshost from the linker's map and from ninja's list of headers, whose they are and which version from dpkg, licences
--- from the packages' copyright files. GCC's are from conda's records. PROGRAM is an opshost of the same commit that runs on this machine.
+-- from the packages' copyright files. GCC's are from conda's records.
+-- PROGRAM is an opshost of the same commit that runs on this machine.
 local data, machine, ops = require "data", require "local", require "ops"
 
 local folder = ops.args[1]
