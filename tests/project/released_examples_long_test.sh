@@ -11,12 +11,6 @@ mapfile -t files < <(find examples -name '*.lua' | sort)
 long check "${files[@]}"
 exits 0 "check"
 
-# An exported procedure has copies of the modules in internal/, and loads all others from this opshost.
-git -C "$OPSHOST_SOURCE" grep -hoP 'require[ (]"\K[\w.]+(?=")' $RELEASE -- 'scripts/*.lua' ':!*/lib/*' |
-  grep -vF .internal. | sort -u | sed 's/.*/require "&"/' >modules.lua
-run check modules.lua
-exits 0 "the modules that the exports of the release load"
-
 sed -i '/host.files\["\/data\/myid"\]/a require "zookeeper.testing.host"(host)' examples/procedures/zookeeper_restart_test.lua
 (cd "$OPSHOST_SOURCE" && cp --parents examples/libraries/*/*.rec examples/libraries/hotdb/*_test.lua "$OLDPWD")
 

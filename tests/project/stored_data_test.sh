@@ -224,4 +224,14 @@ mkdir -p home
 run run --scripts ../copies release.lua --key
 exits 0 "a procedure uses an exported module"
 same "its keys" 1 "$(grep -c deploy home/.ssh/authorized_keys)"
+
+run scripts migrate ../copies
+exits 1 "the exports migrate, with a conflict: the line below the edit has changed"
+same "without their private modules" "" "$(find ../copies/* -name 'copy_*')"
+holds "the edit is kept" grep -q '^+  summary = "Our copy: ' ../copies/mysql_ha/switchover.lua
+sed -i '/^<<<<<<</,/^>>>>>>>/d' ../copies/mysql_ha/switchover.lua
+run check ../copies
+exits 0 "the migrated exports pass the check"
+lists_backups 31f611a7 --scripts ../copies
+says_nothing
 finish

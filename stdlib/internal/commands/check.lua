@@ -112,7 +112,8 @@ end
 ---@return boolean is_fine
 local function check_file(file, all)
   local chunk, problem = native.load(file.text, file.name == "-" and "=stdin" or "@" .. file.name)
-  if not chunk then
+  problem = native.internal("library/overrides").conflict_in(file.text, file.name) or not chunk and problem
+  if problem then
     native.say(problem .. "\n")
     return false
   end

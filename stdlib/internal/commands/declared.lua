@@ -114,8 +114,9 @@ return {
   },
   {
     name = "scripts", after = "types",
-    summary = "list procedures, their settings and runbooks; show a site's changes, or export copies",
-    arguments = "[list | settings LIBRARY | runbook NAME | diff [NAME...] | merged NAME... | export FOLDER [NAME...]]",
+    summary = "list procedures, their settings and runbooks; export, compare or migrate a site's copies",
+    arguments = "[list | settings LIBRARY | runbook NAME | export FOLDER [NAME...] | diff [NAME...] | migrate FOLDER"
+      .. " | merged NAME...]",
     options = {
       { name = "--scripts", shared = true, repeated = true }, { name = "--project", shared = true },
       { name = "--all", doc = "list the built-in modules too" },

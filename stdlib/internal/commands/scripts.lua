@@ -175,7 +175,9 @@ function actions.diff(wanted, options)
     end
     if base ~= now then
       show(base, now, base_name, origin .. ", now")
-      native.say(("Apply the second diff to %s, then run `opshost scripts merged %s`.\n"):format(path, name))
+      local advice = not name:find("/") and not registry.section_of(name) and overrides.migration_advice(path, name)
+      native.say(("Apply the second diff to %s, then run `opshost scripts merged %s`.%s\n")
+        :format(path, name, advice and " Alternatively, " .. advice .. "." or ""))
     end
   end
 end
@@ -188,6 +190,18 @@ function actions.merged(wanted, options)
   for _, name in ipairs(chosen(wanted, paths, COPY)) do
     machine.write_file(overrides.base_path(assert(paths[name])), assert(original_of(name)).text)
   end
+end
+
+---@param arguments string[]
+---@return integer
+function actions.migrate(arguments)
+  if not native.path_exists(arguments[1] .. "/.") then
+    error(native.new_error("usage.arguments", native.printable(arguments[1]) .. " is not a folder; name the script"
+      .. " folder that has your copies"), 0)
+  end
+  native.internal("library/migration")(arguments[1])
+  -- A merged edit may use a name that its module no longer has.
+  return native.internal("commands/check")(arguments)
 end
 
 ---@param arguments string[]
@@ -261,17 +275,18 @@ end
 actions.steps = actions.runbook
 
 --- The least and the most arguments of each action.
-local COUNTS = { list = { 0, 0 }, diff = { 0 }, merged = { 1 }, export = { 1 }, settings = { 1, 1 },
-  runbook = { 1, 1 }, steps = { 1, 1 } }
+local COUNTS = { list = { 0, 0 }, diff = { 0 }, merged = { 1 }, export = { 1 }, migrate = { 1, 1 },
+  settings = { 1, 1 }, runbook = { 1, 1 }, steps = { 1, 1 } }
 
 ---@param arguments string[]
 ---@param options scripts.Options
+---@return integer? exit_code
 return function(arguments, options)
   local action = table.remove(arguments, 1) or "list"
   local counts = COUNTS[action]
   if not counts or #arguments < counts[1] or #arguments > (counts[2] or #arguments) then
     error(native.new_error("usage.arguments", "opshost scripts takes list, settings LIBRARY, runbook NAME,"
-      .. " export FOLDER [NAME...], diff [NAME...] or merged NAME..."), 0)
+      .. " export FOLDER [NAME...], diff [NAME...], migrate FOLDER or merged NAME..."), 0)
   end
-  actions[action](arguments, options)
+  return actions[action](arguments, options)
 end

@@ -1,6 +1,7 @@
 -- Recognises a site's copies of built-in modules that have moved into a library's lib/. Nothing loads such a copy.
 local native = ...
 
+local overrides = native.internal("library/overrides")
 local private = native.internal("library/private")
 local registry = native.internal("library/registry")
 local text = native.internal("front/text")
@@ -52,11 +53,12 @@ local SUCCESSORS = {
   ["ark.lib.recovery.rounds"] = "ark.steps.rounds",
   ["ark.lib.recovery.verdict"] = "ark.steps.verdict",
   ["ark.lib.site_hooks"] = "shared.site_hooks",
+  ["hotdb.internal.priority"] = "hotdb.steps.switch",
   ["hotdb.internal.sql_comments"] = "hotdb.lib.sql_text",
+  ["hotdb.internal.sql_verdicts"] = "hotdb.lib.checks.config_db",
   ["hotdb.lib.balancer"] = "hotdb.steps.balancer",
   ["hotdb.lib.config_steps"] = "hotdb.steps.config_db",
   ["hotdb.lib.folder_swap"] = "hotdb.steps.folder",
-  ["hotdb.lib.pair.priority"] = "hotdb.steps.switch",
   ["hotdb.lib.pair_steps"] = "hotdb.steps.pair",
   ["hotdb.lib.patience"] = "shared.patience",
   ["hotdb.lib.platform_page"] = "hotdb.lib.program.probes",
@@ -64,7 +66,6 @@ local SUCCESSORS = {
   ["hotdb.lib.program_steps"] = "hotdb.steps.program",
   ["hotdb.lib.recovery_room"] = "hotdb.steps.recovery_room",
   ["hotdb.lib.rooms"] = "hotdb.lib.checks.rooms",
-  ["hotdb.lib.sql.verdicts"] = "hotdb.lib.checks.config_db",
   ["hotdb.lib.switch_steps"] = "hotdb.steps.switch",
   ["tianqing.lib.access_point.images"] = "tianqing.lib.access_point",
   ["tianqing.lib.access_point.template"] = "tianqing.lib.access_point",
@@ -77,6 +78,8 @@ local SUCCESSORS = {
   ["tianqing.lib.package_steps"] = "tianqing.steps.package",
   ["tianqing.lib.unit_steps"] = "tianqing.lib.unit_state",
   ["tianqing.lib.verification"] = "tianqing.lib.checks.upgraded",
+  ["triage.internal.command_line"] = "triage.lib.plain_errors",
+  ["triage.internal.mysql_pair"] = "triage.checks.mysql.groups",
 }
 
 ---@type table<string, string?>?
@@ -117,6 +120,15 @@ function moved_modules.present_name(name)
   end
 end
 
+--- The present name of a module, or else a module that all procedures of the former one load.
+---@param name string
+---@return string?
+---@return boolean is_renamed  only its name has changed
+function moved_modules.successor(name)
+  local successor = SUCCESSORS[name] or WAS_FLAT[name:match("^[^.]*")] and SUCCESSORS[name_in_lib(name)]
+  return successor or moved_modules.present_name(name), not successor
+end
+
 --- The directories that can have copies of built-in modules.
 ---@param folders string[]  script folders
 ---@return { path: string, library: string }[]
@@ -138,14 +150,16 @@ function moved_modules.copies(folders)
   for _, directory in ipairs(moved_modules.directories(folders)) do
     for _, script in ipairs(native.script_listings { directory.path }) do
       local name = directory.library .. "." .. script.name
-      local successor = SUCCESSORS[name] or WAS_FLAT[directory.library] and SUCCESSORS[name_in_lib(name)]
-      local module = script.folder ~= "" and (successor or moved_modules.present_name(name))
-      local advice = module and (successor and "Make your changes again in the procedure's file or in %s.lua, "
-        .. "and delete the copy" or "Move the file to %s.lua in its script folder, or delete it")
-      copies[#copies + 1] = module and advice and { module = module,
-        message = ("%s replaces the built-in module %s, which has moved, so the library would run without your"
-          .. " changes. " .. advice .. ". If it is no copy, rename it")
-          :format(native.printable((script.path:gsub("^%./", ""))), name, (module:gsub("%.", "/"))) } or nil
+      local module, is_renamed = moved_modules.successor(name)
+      if module and script.folder ~= "" then
+        local by_hand = is_renamed and "Move the file to %s.lua in its script folder, or delete it"
+          or "Make your changes again in the procedure's file or in %s.lua, and delete the copy"
+        local advice = overrides.migration_advice(script.path, name)
+          or by_hand:format((module:gsub("%.", "/"))) .. ". If it is no copy, rename it"
+        local message = ("%s replaces the built-in module %s, which has moved, so the library would run without your"
+          .. " changes. %s"):format(native.printable((script.path:gsub("^%./", ""))), name, advice)
+        copies[#copies + 1] = { module = module, message = message }
+      end
     end
   end
   return copies

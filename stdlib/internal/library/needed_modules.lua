@@ -1,9 +1,10 @@
--- Refuses a script that needs a module which a library no longer has, or one whose copy is under a former path.
+-- Refuses a script that needs a module which a library no longer has, or a copy under a former path or with a conflict.
 -- It reads the sources of all modules that the script may load, because a `require` in a step would fail after changes.
 -- An outdated copy that the script cannot reach refuses nothing: the script may be a site's failover.
 local native = ...
 
 local moved_modules = native.internal("library/moved_modules")
+local overrides = native.internal("library/overrides")
 local registry = native.internal("library/registry")
 local text = native.internal("front/text")
 local tokens = native.internal("source/tokens")
@@ -12,6 +13,7 @@ local tokens = native.internal("source/tokens")
 ---@field text string
 ---@field file string
 ---@field is_built_in boolean?
+---@field module string?  nil: a run has named it by its path
 
 ---@class library.SearchPath
 ---@field has_copies boolean  false: built-in modules reach no file of the site
@@ -40,6 +42,7 @@ end
 ---@return boolean exists
 local function find(module)
   local ok, script = pcall(native.find_script, module)
+  if ok and script then script.module = module end
   return ok and script or nil, not ok or script ~= nil
 end
 
@@ -59,9 +62,11 @@ end
 ---@return string
 local function missing(script, module)
   local present = moved_modules.present_name(module)
+  local advice = overrides.migration_advice(script.file, script.module)
+    or present and ('Require "%s" instead'):format(present)
+    or "If the file is a copy, apply the changes that `opshost scripts diff` shows, or delete it"
   return ('%s requires the module "%s", which does not exist. %s'):format(native.printable(script.file),
-    native.printable(module), present and ('Require "%s" instead'):format(present)
-    or "If the file is a copy, apply the changes that `opshost scripts diff` shows, or delete it")
+    native.printable(module), advice)
 end
 
 --- The modules that a source names in strings other than those of `require`, or whose names it computes.
@@ -93,9 +98,14 @@ return function(start)
   end
   if type(start) == "string" then add(start) else queue[1] = start end
   for _, script in ipairs(queue) do
+    problems[#problems + 1] = not script.is_built_in and overrides.conflict_in(script.text, script.file) or nil
+    local has_missing = false
     for _, module in ipairs(script.is_built_in and {} or tokens.required(script.text)) do
       local is_missing = is_of_other_library(module, script.file) and not select(2, find(module))
-      if is_missing then problems[#problems + 1] = missing(script, module) else add(module) end
+      -- One command repairs all of an export.
+      local is_news = is_missing and not (has_missing and overrides.base_of(script.file))
+      if is_news then problems[#problems + 1], has_missing = missing(script, module), true end
+      if not is_missing then add(module) end
     end
     if path.has_copies or not script.is_built_in then
       for _, module in ipairs(named_modules(script.text)) do add(module) end

@@ -23,6 +23,34 @@ function overrides.base_of(file)
   return text and overrides.normalized(text)
 end
 
+--- A sentence with the command that migrates a file; nil: it is no export.
+---@param file string
+---@param name string?  of its module; nil if a run has named the file by its path
+---@return string?
+function overrides.migration_advice(file, name)
+  local stem = native.absolute_path(file):gsub("/init%.lua$", ".lua"):gsub("%.lua$", "")
+  for start in stem:gmatch(overrides.base_of(file) and "/()" or "%z") do
+    local module = stem:sub(start):gsub("/", ".")
+    if module == name or not name and module:find("^[%w_]+%.[%w_.]+$") and registry.original(module) then
+      return ("`opshost scripts migrate %s` moves your edits into the present library")
+        :format(native.shell_word(stem:sub(1, start - 2)))
+    end
+  end
+end
+
+--- Begins the block of an edit that `opshost scripts migrate` could not merge.
+overrides.CONFLICT = "<<<<<<< your edit of "
+
+--- The message about the first such block. Lua would accept one inside a long string or a comment.
+---@param source string
+---@param file string
+---@return string?
+function overrides.conflict_in(source, file)
+  local at = ("\n" .. source):find("\n" .. overrides.CONFLICT, 1, true)
+  return at and ("%s:%d: this edit was not merged. Make it by hand, and delete its block from <<<<<<< to >>>>>>>")
+    :format(native.printable(file), select(2, source:sub(1, at - 1):gsub("\n", "")) + 1)
+end
+
 local warned = {}
 
 ---@param name string

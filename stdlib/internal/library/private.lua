@@ -13,6 +13,11 @@ local private = {}
 ---@return boolean
 function private.is_exported_copy(name) return name:find("^[^.]+%.internal%.copy_%x+%.") ~= nil end
 
+--- A module's name or source, with the names of the originals in place of those of their copies.
+---@param source string
+---@return string
+function private.without_copies(source) return (source:gsub("(%.internal%.)copy_%x+%.", "%1")) end
+
 --- True also for a copy. A directory internal/ outside of a library has no special meaning.
 ---@param name string
 ---@return boolean
@@ -27,13 +32,12 @@ local warned = {}
 ---@param name string  of a copy
 ---@param file string
 function private.warn_if_outdated(name, file)
-  local library, version, rest = name:match("^([^.]+%.internal%.)([^.]+)%.(.*)")
-  local base, original = overrides.base_of(file), registry.original(library .. rest)
-  if warned[library .. version] or not base or original and base == overrides.normalized(original.text) then return end
-  warned[library .. version] = true
+  local directory = name:match("^[^.]+%.internal%.[^.]+")
+  local base, original = overrides.base_of(file), registry.original(private.without_copies(name))
+  if warned[directory] or not base or original and base == overrides.normalized(original.text) then return end
+  warned[directory] = true
   native.warn(("%s is an exported copy of a private module that has changed or moved since, so it lacks later fixes."
-    .. " Export the files that require it again, and repeat your edits; `opshost scripts diff` shows them")
-    :format(native.printable(file)))
+    .. " %s"):format(native.printable(file), overrides.migration_advice(file, name)))
 end
 
 return private

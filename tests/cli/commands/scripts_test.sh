@@ -58,7 +58,7 @@ exits 1 "no folder"
 run scripts remove
 exits 1 "no such word"
 says <<'END'
-opshost: opshost scripts takes list, settings LIBRARY, runbook NAME, export FOLDER [NAME...], diff [NAME...] or merged NAME...
+opshost: opshost scripts takes list, settings LIBRARY, runbook NAME, export FOLDER [NAME...], diff [NAME...], migrate FOLDER or merged NAME...
 `opshost scripts --help` shows the usage.
 END
 

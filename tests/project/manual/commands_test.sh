@@ -151,6 +151,7 @@ guide DIRECTORY ../scripts /etc/opshost/scripts ../scripts NAME ark.maintenance.
 0 opshost scripts runbook hotdb.upgrade.pair
 0 opshost scripts export DIRECTORY NAME
 0 opshost scripts diff
+0 opshost scripts migrate DIRECTORY
 0 opshost scripts merged NAME
 0 opshost check /etc/opshost/scripts
 END
