@@ -42,6 +42,8 @@ cp scripts/ark/lib/recovery/{broker_store.lua,.broker_store.lua.base} site/ark/l
 cp scripts/hotdb/lib/{folder_swap.lua,.folder_swap.lua.base} site/hotdb/lib
 sed -i 's/"chown", "-R"/"chown", "-hR"/' site/ark/lib/recovery/broker_store.lua
 sed -i 's/^chown -R/chown -hR/' site/hotdb/lib/folder_swap.lua
+run check site/ark/recovery/broker.lua
+holds "check advises the migration" grep -qF "is a copy from an earlier version. \`opshost scripts migrate $PWD/site\`" "$TMPDIR/stderr"
 run eval --scripts site 'require "ark.recovery.broker"'
 exits 1 "the copies are refused"
 advice=$(grep -m 1 -oP '`opshost \Kscripts migrate [^`]+' "$TMPDIR/stderr")

@@ -4,6 +4,7 @@ local native = ...
 local machine = native.globals.require("local")
 local declarations = native.internal("source/declarations").load()
 local findings = native.internal("check/findings")
+local overrides = native.internal("library/overrides")
 local own_modules = native.internal("check/own_modules")
 local registry = native.internal("library/registry")
 local tokens = native.internal("source/tokens")
@@ -112,7 +113,7 @@ end
 ---@return boolean is_fine
 local function check_file(file, all)
   local chunk, problem = native.load(file.text, file.name == "-" and "=stdin" or "@" .. file.name)
-  problem = native.internal("library/overrides").conflict_in(file.text, file.name) or not chunk and problem
+  problem = overrides.conflict_in(file.text, file.name) or not chunk and problem
   if problem then
     native.say(problem .. "\n")
     return false
@@ -134,6 +135,8 @@ local function check_file(file, all)
   if not file.is_built_in then lines = lines .. native.internal("check/private_use")(file) end
   native.say(lines)
   warnings = warnings + select(2, lines:gsub("\n", ""))
+  local advice = has_mistake and overrides.migration_advice(file.name)
+  if advice then native.say(("%s is a copy from an earlier version. %s\n"):format(file.name, advice)) end
   return not has_mistake
 end
 

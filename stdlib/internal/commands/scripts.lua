@@ -175,7 +175,7 @@ function actions.diff(wanted, options)
     end
     if base ~= now then
       show(base, now, base_name, origin .. ", now")
-      local advice = not name:find("/") and not registry.section_of(name) and overrides.migration_advice(path, name)
+      local advice = overrides.migration_advice(path, name)
       native.say(("Apply the second diff to %s, then run `opshost scripts merged %s`.%s\n")
         :format(path, name, advice and " Alternatively, " .. advice .. "." or ""))
     end
@@ -201,7 +201,8 @@ function actions.migrate(arguments)
   end
   native.internal("library/migration")(arguments[1])
   -- A merged edit may use a name that its module no longer has.
-  return native.internal("commands/check")(arguments)
+  local has_files = native.internal("front/text").find(native.script_listings(arguments), arguments[1], "folder")
+  return has_files and native.internal("commands/check")(arguments) or 0
 end
 
 ---@param arguments string[]

@@ -99,29 +99,20 @@ function edits.replacement(edit, source)
   return first and { first = first, after = first + #edit.removed, lines = edit.added }
 end
 
---- True if the source has made the same edit.
----@param edit library.Edit
----@param source string
----@return boolean
-function edits.is_in(edit, source)
-  local window = joined(edit.above, edit.added, edit.below)
-  return is_distinctive(window) and only_line(framed(source), window) ~= nil
-    and not framed(source):find(joined(edit.above, edit.removed, edit.below), 1, true)
-end
-
---- A guess where the edit belongs: the first of its lines or neighbours whose beginning one of the sources has.
+--- A guess where the edit belongs: all sources with the first of its lines or neighbours that any of them has.
 ---@param edit library.Edit
 ---@param sources { text: string }[]
----@return table? source
----@return integer? line
+---@return { source: table, line: integer }[]
 function edits.nearby(edit, sources)
+  local found = {}
   for _, line in ipairs(text.lines(joined(edit.removed, edit.below, edit.above))) do
     local wanted = line:match("^%s*(.*)"):sub(1, BEGINNING)
-    for _, source in ipairs(#wanted == BEGINNING and sources or {}) do
+    for _, source in ipairs(#wanted == BEGINNING and not found[1] and sources or {}) do
       local number = only_line(framed(source.text), wanted)
-      if number then return source, number end
+      found[#found + 1] = number and { source = source, line = number }
     end
   end
+  return found
 end
 
 --- The lines that show an edit to the operator, who has to make it by hand.

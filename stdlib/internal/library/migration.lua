@@ -8,7 +8,6 @@ local private = native.internal("library/private")
 local registry = native.internal("library/registry")
 local replace_files = native.internal("library/replace_files")
 local text = native.internal("front/text")
-local tokens = native.internal("source/tokens")
 
 ---@class library.ExportedCopy
 ---@field name string
@@ -29,103 +28,85 @@ local tokens = native.internal("source/tokens")
 ---@class library.MovedEdit
 ---@field origin string
 ---@field target library.Target
----@field replacement library.Replacement?  nil: the original has the edit now
+---@field replacement library.Replacement
 
 ---@param message string  a format
 ---@param ... string
 local function refuse(message, ...) text.fail("script.library", message .. ". Nothing was changed", ...) end
 
---- Settings need no migration, because they are merged over the defaults. Neither does a file that loads its original.
+--- The exported private modules are removed, so a file that is not migrated must not need them.
+---@param path string
+---@param source string
+local function check_independent(path, source)
+  local needed = source:match("[%w_]+%.internal%.copy_%x+%.[%w_.]+")
+  if not needed then return end
+  local original = private.without_copies(needed)
+  refuse('%s is no export, but requires "%s", which the migration removes. Require "%s" there, or copy the code that'
+    .. " it needs", path, needed, moved_modules.successor(original) or original)
+end
+
 ---@param script table  of native.script_listings
 ---@param prefix string
----@return library.ExportedCopy|false
+---@return library.ExportedCopy?
 local function exported_copy(script, prefix)
-  local base, library = script.folder ~= "" and overrides.base_of(script.path), script.name:match("^[^.]*")
-  if not base then return false end
-  if library ~= "shared" and not registry.locate(library) then
-    refuse("%s would be a copy from the library %s, which is in no script folder. Give the folder that you have"
-      .. " exported to, and that of the library with --scripts", script.path, library)
+  local base, library = overrides.base_of(script.path), script.name:match("^[^.]*")
+  if base and library ~= "shared" and not registry.locate(library) then
+    refuse("%s is an export, but there is no library %s. %s", script.path, library,
+      overrides.migration_advice(script.path) or "Give the folder that you have exported to, and that of the library"
+      .. " with --scripts")
   end
   local own, name = overrides.normalized(native.text_if_exists(script.path)), private.without_copies(script.name)
-  if registry.section_of(script.name) or text.find(tokens.required(own), script.name) then return false end
-  local original = registry.original(name)
+  if not base or not overrides.is_whole_copy(script.name, own) then return check_independent(script.path, own) end
+  local original, plain = registry.original(name), private.without_copies(own)
+  local is_plain = plain == own and name == script.name
   return { name = script.name, path = script.path, relative = script.path:sub(#prefix + 1),
-    edits = edits.between(base, private.without_copies(own)),
-    home = original and name or moved_modules.successor(name),
-    is_current = original ~= nil and overrides.normalized(original.text) == base and not own:find("%.internal%.copy_")
-      and name == script.name }
-end
-
---- The modules to which code of a copy can have moved: its home first, then the rest of its library.
----@param copy library.ExportedCopy
----@param targets table<string, library.Target>
----@return library.Target[]
-local function candidates(copy, targets)
-  local found, library = { targets[copy.home] }, copy.name:match("^[^.]*%.")
-  for _, name in ipairs(text.keys(targets)) do
-    if name ~= copy.home and text.starts(name, library) then found[#found + 1] = targets[name] end
-  end
-  return found
-end
-
---- The one position at which an edit has the effect that it had. The edit of a procedure or of a private copy has no
---- such position in a shared module, which other procedures load too. That of a helper may follow its code to a caller.
----@param edit library.Edit
----@param copy library.ExportedCopy
----@param modules library.Target[]
----@return library.Target?
----@return library.Replacement?
-local function position(edit, copy, modules)
-  if private.is_exported_copy(copy.name) then return nil end
-  local is_helper, matches = copy.name ~= copy.home or copy.name:find("%.lib%."), {}
-  for index, module in ipairs(modules) do
-    local may_have_it = index == 1 or is_helper and module.text:find('"' .. copy.home .. '"', 1, true)
-    local replacement = may_have_it and edits.replacement(edit, module.text)
-    if replacement and index == 1 then return module, replacement end
-    if replacement then matches[#matches + 1] = { module, replacement } end
-  end
-  if #matches == 1 then return matches[1][1], matches[1][2] end
+    edits = edits.between(base, plain), home = original and name or moved_modules.successor(name),
+    is_current = is_plain and original ~= nil and overrides.normalized(original.text) == base }
 end
 
 --- A conflict is always in the home, so that it stops each procedure that had the edit.
 ---@param edit library.Edit
 ---@param origin string
----@param modules library.Target[]
----@param folder string
+---@param home library.Target
+---@param library library.Target[]
 ---@return library.Replacement
-local function conflict(edit, origin, modules, folder)
-  local module, line = edits.nearby(edit, modules)
-  local advice = "make this edit in the code, and delete this block"
-  if module and module ~= modules[1] then
-    advice = ("%s. Its code seems to be in %s now, near line %d; `opshost scripts export %s %s` copies that file")
-      :format(advice, module.relative, line, native.shell_word(folder), module.name)
+local function conflict(edit, origin, home, library)
+  local line, others, advice = 1, {}, "make this edit in the code, and delete this block"
+  for _, near in ipairs(edits.nearby(edit, library)) do
+    if near.source == home then
+      line = near.line
+    else
+      others[#others + 1] = ("%s (line %d)"):format(near.source.name, near.line)
+    end
   end
-  line = module == modules[1] and line or 1
+  if others[1] then
+    advice = ("%s. Similar code is in %s; export a module to edit it"):format(advice, table.concat(others, ", "))
+  end
   return { first = line, after = line, lines = edits.conflict(edit, origin, advice), is_conflict = true }
 end
 
+--- An edit is merged only in the home. Elsewhere, and from a private copy, it would affect other procedures.
 ---@param copy library.ExportedCopy
 ---@param targets table<string, library.Target>
----@param folder string
 ---@return library.MovedEdit[]
-local function move_edits(copy, targets, folder)
+local function move_edits(copy, targets)
   if not copy.home then
-    refuse("%s has edits, but its library has dropped that module without a successor. Move the file out of %s, and"
-      .. " migrate again", copy.path, folder)
+    refuse("%s has edits, but its library has dropped that module without a successor. Move the file out of its script"
+      .. " folder, and migrate again", copy.path)
   end
-  local modules = candidates(copy, targets)
+  local home, library, prefix = targets[copy.home], {}, copy.name:match("^[^.]*%.")
+  for _, name in ipairs(text.keys(targets)) do
+    if name == copy.home or text.starts(name, prefix) then library[#library + 1] = targets[name] end
+  end
+  if not copy.is_current then home.source = home.source or copy end
   return text.map(copy.edits, function(edit)
-    local moved = { origin = ("%s:%d"):format(copy.relative, edit.line), target = modules[1] }
-    if edits.is_in(edit, modules[1].text) then return moved end
-    local target, replacement = position(edit, copy, modules)
-    if target and replacement and not edits.collides(replacement, target.replacements) then
-      moved.target, moved.replacement = target, replacement
-    else
-      moved.replacement = conflict(edit, moved.origin, modules, folder)
+    local origin = ("%s:%d"):format(copy.relative, edit.line)
+    local replacement = not private.is_exported_copy(copy.name) and edits.replacement(edit, home.text)
+    if not replacement or edits.collides(replacement, home.replacements) then
+      replacement = conflict(edit, origin, home, library)
     end
-    table.insert(moved.target.replacements, moved.replacement)
-    if not copy.is_current then moved.target.source = moved.target.source or copy end
-    return moved
+    table.insert(home.replacements, replacement)
+    return { origin = origin, target = home, replacement = replacement }
   end)
 end
 
@@ -161,22 +142,24 @@ local function new_files(copies, targets)
   return files
 end
 
+--- The edits of current copies are listed only if their file is written again.
 ---@param moved library.MovedEdit[]
----@return string[][] rows
+---@param copies library.ExportedCopy[]
 ---@return integer conflicts
-local function report(moved)
+local function report(moved, copies)
   local rows, conflicts = {}, 0
   for _, edit in ipairs(moved) do
-    local replacement = edit.replacement
-    if not replacement then
-      rows[#rows + 1] = { edit.origin, "already in the library", edit.target.relative }
-    elseif replacement.new_line then
-      rows[#rows + 1] = { edit.origin, replacement.is_conflict and "CONFLICT" or "merged",
-        edit.target.relative .. ":" .. replacement.new_line }
-      conflicts = conflicts + (replacement.is_conflict and 1 or 0)
-    end
+    local line, is_conflict = edit.replacement.new_line, edit.replacement.is_conflict
+    local result = is_conflict and "CONFLICT" or "merged"
+    if line then rows[#rows + 1] = { edit.origin, result, edit.target.relative .. ":" .. line } end
+    if is_conflict then conflicts = conflicts + 1 end
   end
-  return rows, conflicts
+  for _, copy in ipairs(copies) do
+    local is_removed = copy.home ~= copy.name and not copy.edits[1] and not private.is_exported_copy(copy.name)
+    if is_removed then rows[#rows + 1] = { copy.relative, "removed", "no edits, and its original is gone" } end
+  end
+  if rows[1] then native.write(native.table_text({ "your edit", "result", "now at" }, rows)) end
+  return conflicts
 end
 
 --- Raises Error("script.library") if conflicts remain.
@@ -190,22 +173,21 @@ return function(folder)
       text = overrides.normalized(assert(registry.original(name)).text) }
   end
   for _, script in ipairs(native.script_listings { folder }) do
-    copies[#copies + 1] = exported_copy(script, prefix) or nil
+    copies[#copies + 1] = script.folder ~= "" and exported_copy(script, prefix) or nil
   end
   -- Current copies first: each of their edits has a position, and must not collide.
   for _, is_current in ipairs { true, false } do
     for _, copy in ipairs(copies) do
-      if copy.is_current == is_current and copy.edits[1] then text.append(moved, move_edits(copy, targets, folder)) end
+      if copy.is_current == is_current and copy.edits[1] then text.append(moved, move_edits(copy, targets)) end
     end
   end
   local files = new_files(copies, targets)
+  local conflicts = report(moved, copies)
   backup = files[1] and replace_files.replace(prefix, files) or backup
   if not backup then
     native.write(native.printable(folder) .. " has no exported module to migrate\n")
     return
   end
-  local rows, conflicts = report(moved)
-  if rows[1] then native.write(native.table_text({ "your edit", "result", "now at" }, rows)) end
   native.write(("The copies now match the present libraries. The former files are in %s.\n")
     :format(native.printable(backup)))
   if conflicts > 0 then

@@ -30,6 +30,12 @@ local function search_path()
   local key = table.concat(folders, "\0")
   if not search_paths[key] then
     local moved = {}
+    for _, folder in ipairs(folders) do
+      if native.path_exists(folder .. "/" .. overrides.UNFINISHED) then
+        text.fail("script.library", "the migration of %s was interrupted, so its copies may lack your edits. Finish it"
+          .. " with `opshost scripts migrate %s`", folder, native.shell_word(folder))
+      end
+    end
     for _, copy in ipairs(moved_modules.copies(folders)) do moved[copy.module] = copy.message end
     search_paths[key] = { has_copies = moved_modules.directories(folders)[1] ~= nil, moved = moved, is_checked = {} }
   end

@@ -2,6 +2,7 @@
 local native = ...
 
 local registry = native.internal("library/registry")
+local text = native.internal("front/text")
 
 local overrides = {}
 
@@ -11,32 +12,46 @@ local overrides = {}
 function overrides.base_path(file) return (file:gsub("([^/]*)$", ".%1.base", 1)) end
 
 --- A text without what editors and Git add on Windows.
----@param text string
+---@param saved string
 ---@return string
-function overrides.normalized(text) return ((native.decode_text(text, true).text or text):gsub("\r\n", "\n")) end
+function overrides.normalized(saved) return ((native.decode_text(saved, true).text or saved):gsub("\r\n", "\n")) end
 
 --- The text of the original that the copy began as; nil: unknown.
 ---@param file string
 ---@return string?
 function overrides.base_of(file)
-  local text = native.text_if_exists(overrides.base_path(file))
-  return text and overrides.normalized(text)
+  local base = native.text_if_exists(overrides.base_path(file))
+  return base and overrides.normalized(base)
 end
 
---- A sentence with the command that migrates a file; nil: it is no export.
+--- False for settings, which are merged over the defaults, and for a file that loads its original.
+---@param name string
+---@param source string  of the site's file
+---@return boolean
+function overrides.is_whole_copy(name, source)
+  return not registry.section_of(name) and not text.find(native.internal("source/tokens").required(source), name)
+end
+
+--- A sentence with the command that migrates a file; nil: that command would leave the file as it is.
 ---@param file string
----@param name string?  of its module; nil if a run has named the file by its path
+---@param name string?  of its module; nil if only the path is known
 ---@return string?
 function overrides.migration_advice(file, name)
-  local stem = native.absolute_path(file):gsub("/init%.lua$", ".lua"):gsub("%.lua$", "")
-  for start in stem:gmatch(overrides.base_of(file) and "/()" or "%z") do
+  local base, stem = overrides.base_of(file), native.absolute_path(file):gsub("/init%.lua$", ".lua"):gsub("%.lua$", "")
+  for start in stem:gmatch(base and "/()" or "%z") do
     local module = stem:sub(start):gsub("/", ".")
-    if module == name or not name and module:find("^[%w_]+%.[%w_.]+$") and registry.original(module) then
+    local original = module:find("^[%w_]+%.[%w_.]+$") and registry.original(module)
+    if module == name or not name and original then
+      local is_current = original and overrides.normalized(original.text) == base
+      if is_current or not overrides.is_whole_copy(module, native.text_if_exists(file)) then return nil end
       return ("`opshost scripts migrate %s` moves your edits into the present library")
         :format(native.shell_word(stem:sub(1, start - 2)))
     end
   end
 end
+
+--- Exists in a script folder while only some of its files are migrated.
+overrides.UNFINISHED = ".unfinished-migration"
 
 --- Begins the block of an edit that `opshost scripts migrate` could not merge.
 overrides.CONFLICT = "<<<<<<< your edit of "

@@ -37,7 +37,7 @@ function private.warn_if_outdated(name, file)
   if warned[directory] or not base or original and base == overrides.normalized(original.text) then return end
   warned[directory] = true
   native.warn(("%s is an exported copy of a private module that has changed or moved since, so it lacks later fixes."
-    .. " %s"):format(native.printable(file), overrides.migration_advice(file, name)))
+    .. " %s"):format(native.printable(file), overrides.migration_advice(file, name) or "Export its users again"))
 end
 
 return private

@@ -4,6 +4,8 @@
 local native = ...
 
 local machine = native.globals.require("local")
+local overrides = native.internal("library/overrides")
+local text = native.internal("front/text")
 
 ---@class library.NewFile
 ---@field relative string  to the directory
@@ -12,7 +14,7 @@ local machine = native.globals.require("local")
 
 local replace_files = {}
 
-local DRAFT, STAGE, BACKUP = ".migration-draft", ".unfinished-migration", ".before-migration-"
+local DRAFT, STAGE, BACKUP = ".migration-draft", overrides.UNFINISHED, ".before-migration-"
 --- Inside the stage, beside the former files. An empty file in it stands for a deletion.
 local NEW = "/.new/"
 
@@ -26,15 +28,22 @@ local function delete_with_empty_parents(prefix, relative)
   end
 end
 
+---@param path string
+---@return string?
+local function content_of(path) return machine.exists(path) and machine.read_file(path) or nil end
+
 ---@param prefix string
----@param staged { name: string, path: string, size: integer, mode: string }
+---@param staged { name: string, path: string, mode: string }
 local function install(prefix, staged)
-  local path = prefix .. staged.name
-  if staged.size == 0 then
+  local path, wanted = prefix .. staged.name, machine.read_file(staged.path)
+  local present = content_of(path)
+  if present and present ~= wanted and present ~= content_of(prefix .. STAGE .. "/" .. staged.name) then
+    text.fail("script.library", "%s has changed since the migration began. Move it away, and repeat its latest edits"
+      .. " after the migration", path)
+  elseif wanted == "" then
     delete_with_empty_parents(prefix, staged.name)
   else
-    local mode = not machine.exists(path) and staged.mode or nil
-    machine.write_file(path, machine.read_file(staged.path), { parents = true, mode = mode })
+    machine.write_file(path, wanted, { parents = true, mode = not present and staged.mode or nil })
   end
   machine.delete(staged.path)
 end
@@ -47,7 +56,13 @@ function replace_files.finish(prefix)
   if not machine.exists(stage) then return nil end
   if machine.exists(stage .. NEW) then
     for _, staged in ipairs(machine.list(stage .. NEW, { recursive = true })) do
-      if staged.type == "file" then install(prefix, staged) end
+      local ok, failure = true, nil
+      if staged.type == "file" then ok, failure = native.pcall(install, prefix, staged) end
+      if not ok and native.is_stop(failure) then error(failure, 0) end
+      if not ok then
+        text.fail("script.library", "%s. Until you repeat this command, the libraries refuse to run with %s",
+          native.to_error(failure).message, prefix)
+      end
     end
     machine.delete(stage .. NEW:sub(1, -2), { recursive = true })
   end

@@ -79,14 +79,6 @@ for saved in 's/$/\r/' '1s/^/\xef\xbb\xbf/'; do
 done
 
 exported
-ours '/stop the workers/a print("wait for the workers")'
-theirs '/stop the workers/a print("wait for the workers")
-1i -- Version 2.'
-migrate
-printed "already in the library"
-holds "an edit that the library has adopted is not made twice" cmp vendor/shop/deploy.lua team/shop/deploy.lua
-
-exported
 ours '/start the workers/a print(greeting)'
 theirs 's/greeting/banner/'
 migrate
@@ -126,12 +118,33 @@ exits 1 "the edited lines exist twice now"
 printed CONFLICT
 
 exported
+ours '/stop the workers/d'
+theirs '/stop the workers/d; 1a print("stop the workers")'
+migrate
+exits 1 "the library has only moved a line that the site has deleted"
+printed CONFLICT
+
+exported
+ours 's/the shop is opening/we are opening/'
+for name in open reopen; do cp vendor/shop/{deploy,$name}.lua; done
+theirs '1,2d'
+migrate
+exits 1 "the edited lines have moved to other modules"
+holds "the block names them all" grep -qF "Similar code is in shop.open (line 1), shop.reopen (line 1);" team/shop/deploy.lua
+
+exported
 put vendor/shop/internal/ports.lua <<<$'local ports = { http = 80, https = 443 }\nreturn ports'
 put team/shop/internal/copy_1f0c9e2a/.ports.lua.base <vendor/shop/internal/ports.lua
 sed s/80/8080/ vendor/shop/internal/ports.lua >team/shop/internal/copy_1f0c9e2a/ports.lua
 theirs '1i require "shop.internal.ports"'
 cp vendor/shop/deploy.lua team/shop/.deploy.lua.base
 ours '1i require "shop.internal.copy_1f0c9e2a.ports"'
+cp team/shop/deploy.lua team/mine.lua
+migrate
+exits 1 "a script of the site needs a private copy"
+said 'team/mine.lua is no export, but requires "shop.internal.copy_1f0c9e2a.ports", which the migration removes.'
+holds "nothing has changed" is_unchanged
+rm team/mine.lua
 migrate
 exits 1 "the edit of a private copy would now affect the whole library"
 printed "shop/internal/copy_1f0c9e2a/ports.lua:1  CONFLICT  shop/internal/ports.lua:1"
@@ -158,6 +171,13 @@ same "its files" ".flags.lua.base flags.lua" "$(find team/mysql_ha -type f -prin
 same "its edit and its mode" "-- Ours. 600" "$(sed -n 2p team/mysql_ha/lib/flags.lua) $(stat -c %a team/mysql_ha/lib/flags.lua)"
 
 moved
+rm -r team/shop
+cp team/mysql_ha/internal/{.flags.lua.base,flags.lua}
+migrate
+exits 0 "the same without edits"
+printed "mysql_ha/internal/flags.lua  removed"
+
+moved
 put team/mysql_ha/lib/flags.lua <<<'return require "mysql_ha.lib.flags"'
 migrate
 exits 1 "the site replaces the new module already"
@@ -179,7 +199,17 @@ theirs '1i -- Version 2.'
 ln -s missing team/mysql_ha/lib
 migrate
 exits 1 "a directory cannot be created"
+said "Until you repeat this command, the libraries refuse to run with team/"
 rm team/mysql_ha/lib
+run run shop.deploy
+exits 1 "a run in between"
+said "was interrupted, so its copies may lack your edits"
+ours '$a -- Later.'
+run scripts migrate team
+exits 1 "an edit in between"
+said "team/shop/deploy.lua has changed since the migration began"
+holds "is kept" grep -q Later team/shop/deploy.lua
+mv team/shop/deploy.lua later.lua
 run scripts migrate team
 exits 0 "the same command finishes the migration"
 same "each edit is there once" "1 1" "$(grep -c 'wait for' team/shop/deploy.lua) $(grep -c Ours team/mysql_ha/lib/flags.lua)"
@@ -194,9 +224,16 @@ put team/ark/lib/guards.lua <<<'return require "ark.lib.guards"'
 migrate
 exits 0 "settings, and a file that loads its original"
 holds "stay as they are" is_unchanged
+run scripts diff
+holds "and no migration is advised" test "$(grep -c migrate "$TMPDIR/stderr")" = 0
 run scripts migrate team/ark
 exits 1 "the directory of a library"
 said "Give the folder that you have exported to"
+exported
+theirs '1i -- Version 2.'
+run scripts migrate .
+exits 1 "the directory above the script folder"
+said '`opshost scripts migrate '"$PWD"'/team`'
 run scripts migrate nowhere
 exits 1 "a missing folder"
 said "nowhere is not a folder"
