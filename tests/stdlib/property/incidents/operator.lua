@@ -14,6 +14,9 @@ operator.__index = operator
 
 local RESUME, ROLLBACK = "opshost resume $run", "opshost resume $run --rollback"
 
+-- The answer to whether the run may pass its point of no return while hosts are skipped.
+local WITHOUT_HOSTS = "%-%-answer '[^'\n]+ without [^'\n]+=yes'"
+
 -- A resume or a rollback, then a clean-up. Answers, and commands after the repair of a file, do not count.
 local MOST_FINAL_COMMANDS = 2
 
@@ -41,7 +44,7 @@ function operator:parse(line)
     skip_host = line:match("%-%-skip%-host (%w+)"), skip_step = line:match("%-%-skip%-step '(.-)'"),
     in_doubt = line:match("%-%-in%-doubt=(%l+)"), reopened = answers_about_cleanups(line),
     obstacles = line:match("%-%-obstacles[= ](%l+)"), ignores_later_runs = has "--ignore-later-runs",
-    lacks_backups = self.lacks_backups }
+    lacks_backups = self.lacks_backups, passes_without_hosts = line:find(WITHOUT_HOSTS) ~= nil }
 end
 
 -- The option that a question or a refusal names. "skip" is a claim that the change is there, so it has to be true.
@@ -60,7 +63,7 @@ function operator:answer(result, pick, fault)
       return option
     end
   end
-  local options = {}
+  local options = { not result.line:find(WITHOUT_HOSTS) and result.text:match(WITHOUT_HOSTS) or nil }
   for _, question in ipairs(oracle.asks(result) and questions.printed_in(result.text) or {}) do
     -- Any other question is about something that has changed meanwhile, and the operator accepts that.
     local word = questions.first_of(question,

@@ -234,7 +234,8 @@ function oracle.judge(run, command, result, site, case)
     run.has_skipped = run.has_skipped or command.skip_host or command.skip_step
     run.has_skipped_step = run.has_skipped_step or command.skip_step
   end
-  if run.is_final and not was_final and command.skip_host and not command.yes and run:find(function(step)
+  local is_unasked = command.skip_host and not command.passes_without_hosts
+  if run.is_final and not was_final and is_unasked and run:find(function(step)
     return step.host == command.skip_host and step.kind == "own"
       and not (step.is_final or step.hook_of or step.apply.sent)
   end) then
