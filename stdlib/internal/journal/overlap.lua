@@ -67,8 +67,9 @@ end
 --- The later changes to these subjects of the run.
 ---@param own_subjects history.Subject[]
 ---@param rolls_back boolean  an undo may remove a directory that the run has created, with its content
+---@param with_unchanged boolean?  a ready step that had nothing to do counts, too
 ---@return table[]
-function Overlap:on_subjects(own_subjects, rolls_back)
+function Overlap:on_subjects(own_subjects, rolls_back, with_unchanged)
   if self:is_large_and_elsewhere(text.map(own_subjects, function(subject) return subject.place end)) then return {} end
   local by_key, shares_machine = {}, self.own.targets[1] and self.later.targets[1]
   for _, subject in ipairs(own_subjects) do
@@ -96,9 +97,9 @@ function Overlap:on_subjects(own_subjects, rolls_back)
       and not (is_mere(own) and not is_removed and own.name ~= later.name and subjects.is_within(later.name, own.name))
   end
   return text.unique(text.map(self.later.subjects, function(later)
-    for _, key in ipairs(later.call and self.aliases:keys(later.place, false) or {}) do
+    for _, key in ipairs((later.call or with_unchanged) and self.aliases:keys(later.place, false) or {}) do
       for _, own in ipairs(by_key[key] or {}) do
-        if meets(own, later) then return later.call end
+        if meets(own, later) then return later.call or { call = later.name, is_unchanged = true } end
       end
     end
   end))

@@ -122,6 +122,33 @@ said "the step \"conf\" would overwrite a change of the later run $later: write 
 said "opshost resume $id --ignore-later-runs"
 serves "newer old old"
 
+scenario "ctx:each({ 'a', 'b' }, {}, deploy)"
+sed -i '/params =/d' p.lua
+dies b
+run run p.lua
+id=$(last_id)
+run resume "$id" --skip-host b
+returns b
+echo newer >b/conf
+TEXT=newer run run p.lua
+later=$(last_id)
+run resume "$id"
+exits 5 "a resume stops before a file that a later run of its procedure has found as it wanted"
+said "the step \"b/conf\" would overwrite the wanted state of the later run $later: $PWD/b/conf"
+same "the file" newer "$(cat b/conf)"
+run resume "$id" --ignore-later-runs
+exits 0 "the override"
+
+scenario "on:file('a/etc/conf', 'new')"
+sed -i '/params =/d' p.lua
+run run p.lua
+id=$(last_id)
+mkdir a/etc
+run run p.lua
+run resume "$id"
+exits 5 "a run that has failed before its first change"
+said "To continue anyway: opshost resume $id --ignore-later-runs"
+
 scenario "ctx:each(p.hosts, {}, deploy) ctx:step('check', { run = function() machine.run { 'true' } end })"
 run run p.lua --hosts a
 id=$(last_id)

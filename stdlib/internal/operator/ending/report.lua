@@ -412,7 +412,8 @@ function LINES.refusal(run, facts)
         ("The run %s is %s."):format(run.id, facts.unfinished and "not finished" or "still done"), commands)
     elseif detail.later_runs then
       local anyway = command.with(command.with(facts.own, "--ignore-later-runs", true), "--edited", detail.needs_edited)
-      lines[#lines + 1] = "To roll back anyway: " .. command.line(anyway)
+      local purpose = command.has(anyway, "--rollback") and "roll back" or "continue"
+      lines[#lines + 1] = ("To %s anyway: %s"):format(purpose, command.line(anyway))
     end
   end
   return lines
