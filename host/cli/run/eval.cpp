@@ -3,6 +3,9 @@
 
 #include <unistd.h>
 
+#include <algorithm>
+#include <span>
+
 #include "host/cli/commands.hpp"
 #include "host/cli/repl/consent.hpp"
 #include "host/cli/repl/natives.hpp"
@@ -11,6 +14,7 @@
 #include "host/cli/run/print_values.hpp"
 #include "host/cli/stdout_damage.hpp"
 #include "host/runtime/base/os/terminal.hpp"
+#include "host/runtime/base/text/utf8.hpp"
 #include "host/runtime/natives/natives.hpp"
 
 namespace opshost::cli {
@@ -77,6 +81,20 @@ Outcome evaluate_and_print(const SessionOptions& options, Runtime& runtime, cons
   return values.print(runtime, run_with_names(options, runtime, source, "=eval", arguments, keeper));
 }
 
+/// The words after the code. An option there would be ignored, even --observe-only, so it needs "--" before it.
+std::vector<std::string> arguments_of_code(const std::vector<std::string>& arguments) {
+  const auto dashes = std::ranges::find(arguments.begin() + 1, arguments.end(), "--");
+  for (const auto& word : std::span(arguments.begin() + 1, dashes)) {
+    const bool is_option = word.size() > 1 && word.front() == '-' && (word[1] < '0' || word[1] > '9');
+    if (!is_option) continue;
+    throw Error("usage.option", "eval would pass " + printable(word.substr(0, word.find('='))) +
+                                    " to the Lua code, and not follow it; put the option before the code. If the code "
+                                    "reads it, write -- directly after the code");
+  }
+  const bool begins_with_dashes = dashes != arguments.end() && dashes == arguments.begin() + 1;
+  return {arguments.begin() + (begins_with_dashes ? 2 : 1), arguments.end()};
+}
+
 }  // namespace
 
 Outcome evaluate(Runtime& runtime, const std::string& text, const std::string& chunk_name,
@@ -103,9 +121,9 @@ Command eval_command(const Modules& modules) {
   command.options.push_back(
       {"--yes", "", "do not ask before a change in production", [yes](const std::string&) { *yes = true; }});
   command.run = [options, yes, modules](const std::vector<std::string>& arguments) {
+    const auto its_own = arguments_of_code(arguments);
     const auto runtime = open_session(*options, modules);
     if (const auto failed = read_inventory(*options, *runtime)) return *failed;
-    const std::vector<std::string> its_own(arguments.begin() + 1, arguments.end());
     const auto journal = PromptJournal::attach(*runtime, "eval");
     const ScriptOutput output(OutputKind::data, [&journal] { return !journal->has_changes(); });
     const OneLinerConsent consent(*options, *runtime, *yes);

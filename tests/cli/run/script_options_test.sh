@@ -119,6 +119,20 @@ run plan --save own.json reads.lua -- x --limit 5
 run run --as-planned own.json
 exits 0 "a saved plan keeps the --"
 
+for option in --observe-only --limit=prod1 -i --dry-run; do
+  run eval 'require("local").write_file("evaluated", "")' x "$option"
+  exits 1 "$option after the code of eval"
+  says <<END
+opshost: eval would pass ${option%=*} to the Lua code, and not follow it; put the option before the code. If the code reads it, write -- directly after the code
+\`opshost eval --help\` shows the usage.
+END
+done
+holds "none of them has made a change" test ! -e evaluated
+run eval 'table.concat({ ... }, " ")' -- --limit 5
+prints "--limit 5"
+run eval 'table.concat({ ... }, " ")' -5 - -- -i
+prints "-5 - -- -i"
+
 printf '\xff\xfep\0r\0' >wide.lua
 run run wide.lua
 holds "UTF-16 is named" grep -q 'cannot run wide.lua:1:1: the text is UTF-16; save it as UTF-8' "$TMPDIR/stderr"
