@@ -4,7 +4,8 @@ local k8s = require "k8s"
 local support = require "bindings.k8s.lab.support"
 
 local login = { kubeconfig = support.kubeconfig, context = "admin", namespace = "reads" }
-local cluster = call("k8s", k8s, { { "connect", login }, { "contexts", { kubeconfig = login.kubeconfig } } }).connect
+local cluster = call("k8s", k8s, { { "connect", login }, { "contexts", { kubeconfig = login.kubeconfig } },
+  { "quantity", "250m" } }).connect
 local pod_name = cluster:pods({ labels = "app=web" })[1].name
 local node_name = cluster:pod(pod_name):status().node
 

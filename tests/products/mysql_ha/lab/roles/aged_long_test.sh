@@ -180,8 +180,12 @@ failed_log_and_restart() {
   exits 0 "the old primary starts"
   same "writable" "" "$(writers)"
   follows "the primary db1 is read-only"
-  exits 3 "the abandoned failover has stopped the applier of db2"
-  long resume last --yes --answer "start db2=start it"
+  # MySQL's gap is refused before the failover stops an applier.
+  if is_mariadb; then
+    exits 3 "the abandoned failover has stopped the applier of db2"
+    long resume last --yes --answer "start db2=start it"
+  fi
+  exits 0 "the printed repair"
   same "writable" db1 "$(writers)"
   same "its rows" 1,2,3 "$(rows db1)"
   refuses "a start beside a primary" "rejoin --target db2" start --target db2

@@ -14,8 +14,10 @@ t.test("its log is the evidence, without the password, and the next command show
     inventory = tools.inventory "ctl ansible_connection=local k8s_context=admin k8s_kubeconfig=$LAB_K8S_KUBECONFIG" }
   CRASH.make()
   local finding = site:await { CRASH }.findings[1]
-  local shown = machine.run { "sh", "-c", (finding.command:gsub("^opshost", catalogue.OPSHOST)) }.stdout
+  -- Unlike a terminal, a pipe has to accept the mask.
+  local command = finding.command:gsub("^opshost eval", catalogue.OPSHOST .. " eval --masked")
+  local shown = machine.run { "sh", "-c", command }.stdout
   CRASH.repair()
   t.equal(table.concat(finding.evidence):find("hunter22"), nil)
-  t.truthy(shown:find("cannot connect to"), shown)
+  t.equal(shown, "cannot connect to smtp://mail:***@relay:25\n")
 end)
