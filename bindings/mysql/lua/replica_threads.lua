@@ -122,6 +122,21 @@ local function may_kill(id)
 end
 
 local AT_END = "has read all relay log"
+--- The seconds that an applier gets for the events after the last complete transaction.
+local LAST_EVENTS = 2
+
+--- True if the applier has finished all complete transactions, and may yet begin a partial one.
+---@param db table
+---@param server table
+---@param status table?
+---@param options table
+---@return boolean
+local function may_begin_partial(db, server, status, options)
+  if not status or not status.applier_state or status.applier == "stopped" or status.io == "running" then
+    return false
+  end
+  return not relay_log.unapplied(db, server, status, options)
+end
 
 --- STOP makes MySQL's coordinator wait 60 s for the rest of a transaction, also if the primary is dead. KILL has the
 --- same result at once: the workers roll that part back, and the relay log stays.
@@ -129,14 +144,15 @@ local AT_END = "has read all relay log"
 ---@param server table
 ---@param options table
 local function end_partial_transaction(db, server, options)
-  local ops, is_stuck = native.globals.require("ops"), false
+  local ops, is_stuck, settled_at = native.globals.require("ops"), false, native.now() + LAST_EVENTS
   local obstacle = "Its thread cannot be identified in the process list, which needs the privilege PROCESS and a "
     .. "single channel"
   local _, failure = ops.try(function()
     ops.wait_until(function()
       local status = try_status(db, server, options)
       is_stuck = has_partial_transaction(db, server, status, options)
-      return not is_stuck or (status and status.applier_state or ""):find(AT_END) ~= nil
+      if (status and status.applier_state or ""):find(AT_END) then return true end
+      return not is_stuck and (native.now() >= settled_at or not may_begin_partial(db, server, status, options))
     end, { timeout = options.timeout or 60, every = 0.05, what = "the applier to read its relay log" })
     if not is_stuck then return end
     -- Without the performance schema, only its state identifies the coordinator.
