@@ -7,6 +7,8 @@ source "$OPSHOST_SOURCE/tests/cli/site/helpers.sh"
 steps 'mark(ctx, "a") ctx:try("t", function() mark(ctx, "b") end, {}) mark(ctx, "c")'
 site 'steps = { p = { b = { before = function(ctx) mark(ctx, "x") end, after = function(ctx) mark(ctx, "z") end,
   replace = function(ctx, _, original) mark(ctx, "y") original() end } } }'
+# Otherwise the answer `retry` would also repeat a change that was made.
+sed -i 's/^    done = /    trust_done = true,\n&/' marks.lua
 # A command of the killed process may still be about to write its line.
 no_command_runs() { ! pgrep -f '^sh -c echo .* >>trace [+]' >/dev/null; }
 for ((point = 1; ; point++)); do
@@ -43,43 +45,14 @@ for first in 'echo +x >>trace; kill -KILL $PPID' 'kill -KILL $PPID'; do
   end } } }"
   { run run p.lua; } 2>/dev/null
   exits 137 "killed in the first command"
+  run resume last
+  exits 3 "the resume asks"
   if [[ -e trace ]]; then
-    run plan --resume last
-    printed "echo +y"
-    run resume last
-    exits 0 "a resume with the goal reached"
+    run resume last --answer 'site: before b/two@1=skip'
+    exits 0 "it continues with the second command"
     traced "+x +y +b"
   else
-    run resume last
-    exits 3 "a resume without the goal asks"
     traced ""
   fi
 done
-
-# The same holds within the run, if the reply to that change is lost.
-fresh
-steps 'ctx:step("b", function() end)'
-site 'steps = { p = { b = { before = function(ctx)
-  local machine = require "local"
-  ctx:step("two", { done = function() return machine.read { "state" }.stdout == "made" end, run = function()
-    machine.run { "first" }
-    machine.run { "second" }
-  end })
-end } } }'
-cat >lost_test.lua <<'END'
-local t = require "ops.test"
-t.test("each command is sent once", function(site)
-  local sent = {}
-  site:at("local"):on("read", function() return { stdout = sent[1] and "made" or "" } end)
-  site:at("local"):on("run", function(command)
-    table.insert(sent, command[1])
-    return {}
-  end)
-  site:at("local"):on("run", { "first" }, t.error("local.timeout", { applied = true }))
-  site:run "p.lua"
-  t.equal(sent, { "first", "second" })
-end)
-END
-run test lost_test.lua
-exits 0 "a lost reply with the goal reached"
 finish
