@@ -70,7 +70,8 @@ offers "runs --st" --state
 offers "tri" triage
 offers "triage --on" --only
 offers "triage -i site.yml w" web1 web2
-offers "scripts " list settings runbook diff merged export
+offers "scripts " list settings runbook export diff migrate merged
+offers "scripts migrate " :folders
 offers "scripts export " :folders
 offers "completion z" zsh
 offers "plan --inv" --inventory

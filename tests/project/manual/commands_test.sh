@@ -37,7 +37,7 @@ guide RUN last <<'END'
 0 opshost resume last --rollback
 0 opshost repl -i hosts.ini
 0 opshost types .
-0 opshost check .
+0 opshost scripts migrate .
 0 opshost test
 0 opshost check . && opshost test
 0 opshost test --junit junit.xml --coverage lcov.info
