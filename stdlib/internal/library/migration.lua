@@ -51,9 +51,9 @@ end
 local function exported_copy(script, prefix)
   local base, library = overrides.base_of(script.path), script.name:match("^[^.]*")
   if base and library ~= "shared" and not registry.locate(library) then
-    refuse("%s is an export, but there is no library %s. %s", script.path, library,
-      overrides.migration_advice(script.path) or "Give the folder that you have exported to, and that of the library"
-      .. " with --scripts")
+    local advice = overrides.migration_advice(script.path)
+      or "Give the folder that you have exported to, and that of the library with --scripts"
+    refuse("%s is an export, but there is no library %s. %s", script.path, library, advice)
   end
   local own, name = overrides.normalized(native.text_if_exists(script.path)), private.without_copies(script.name)
   if not base or not overrides.is_whole_copy(script.name, own) then return check_independent(script.path, own) end
@@ -101,8 +101,8 @@ local function move_edits(copy, targets)
   if not copy.is_current then home.source = home.source or copy end
   return text.map(copy.edits, function(edit)
     local origin = ("%s:%d"):format(copy.relative, edit.line)
-    local replacement = not private.is_exported_copy(copy.name) and edits.replacement(edit, home.text)
-    if not replacement or edits.collides(replacement, home.replacements) then
+    local replacement = edits.replacement(edit, home.text)
+    if not replacement or private.is_exported_copy(copy.name) or edits.collides(replacement, home.replacements) then
       replacement = conflict(edit, origin, home, library)
     end
     table.insert(home.replacements, replacement)
