@@ -118,6 +118,13 @@ exits 1 "the edited lines exist twice now"
 printed CONFLICT
 
 exported
+ours 's/stop the workers/stop them gently/'
+sed -i 's/$/\r\r/' team/shop/deploy.lua team/shop/.deploy.lua.base
+run_at_most 10 scripts migrate team
+exits 1 "line breaks that were converted twice"
+holds "the edit is kept" grep -q '^+.*stop them gently' team/shop/deploy.lua
+
+exported
 ours '/stop the workers/d'
 theirs '/stop the workers/d; 1a print("stop the workers")'
 migrate

@@ -48,6 +48,8 @@ for first in 'echo +x >>trace; kill -KILL $PPID' 'kill -KILL $PPID'; do
   run resume last
   exits 3 "the resume asks"
   if [[ -e trace ]]; then
+    run plan --resume last --answer 'site: before b/two@1=skip'
+    printed "echo +y"
     run resume last --answer 'site: before b/two@1=skip'
     exits 0 "it continues with the second command"
     traced "+x +y +b"
@@ -55,4 +57,31 @@ for first in 'echo +x >>trace; kill -KILL $PPID' 'kill -KILL $PPID'; do
     traced ""
   fi
 done
+
+# If the reply to that change is lost, the run stops, and sends nothing more.
+fresh
+steps 'ctx:step("b", function() end)'
+site 'steps = { p = { b = { before = function(ctx)
+  local machine = require "local"
+  ctx:step("two", { done = function() return machine.read { "state" }.stdout == "made" end, run = function()
+    machine.run { "first" }
+    machine.run { "second" }
+  end })
+end } } }'
+cat >lost_test.lua <<'END'
+local t = require "ops.test"
+t.test("the first command is sent once", function(site)
+  local sent = {}
+  site:at("local"):on("read", function() return { stdout = sent[1] and "made" or "" } end)
+  site:at("local"):on("run", function(command)
+    table.insert(sent, command[1])
+    return {}
+  end)
+  site:at("local"):on("run", { "first" }, t.error("local.timeout", { applied = true }))
+  site:run("p.lua", { fails = "local.timeout" })
+  t.equal(sent, { "first" })
+end)
+END
+run test lost_test.lua
+exits 0 "a lost reply with the goal reached"
 finish
