@@ -96,11 +96,15 @@ function ask_first.ask(list)
   if missing then run.abort(missing) end
 end
 
+local records_at_start = native.journal_length()
+
+--- A change of this process is no question: a parallel host is waiting for it, or has dealt with its failure.
 ---@param current string?  the path of the step that is about to run, and has had its question
 ---@return procedure.EarlyQuestion[]
 local function about_forward_steps(current)
   return ask_first.about_steps(function(recorded)
     return recorded.path ~= current and not step_kind.is_undo(recorded.path) and not recorded.ever_finished
+      and native.step_state(recorded.path).last_change <= records_at_start
   end)
 end
 

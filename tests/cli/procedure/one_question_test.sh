@@ -110,6 +110,25 @@ procedure_2 'ctx:step("s", function() machine.run { "sh", "-c", "test -e second 
 on_terminal run p.lua --on-failure ask <<<retry
 exits 0 "--on-failure ask can retry"
 
+echo "== a host enters its block again after another has sent a change"
+procedure_2 'ctx:rolling({ "x", "y" }, { serial = 2, max_fail = 1 }, function(name)
+  local function active()
+    local function has_left() return machine.exists("x-has-left") ~= nil end
+    if name == "y" and machine.exists("fail-x2") then ops.wait_until(has_left) end
+    return false
+  end
+  ctx:during("out", { active = active, on_failure = "leave", enter = function() sh(name .. "-out") end,
+    leave = function() machine.write_file(name .. "-has-left", "") end }, function()
+    ctx:step("s", function() sh(name .. 1) end)
+    ctx:step("t", function() sh(name .. 2) end)
+  end)
+end)'
+touch fail-y1 && fails_at x1 && rm fail-y1 x-has-left
+touch fail-x2
+run resume last --answer x/out/s@1=retry --answer y/out/s@1=retry
+exits 2 "the work of this process is no early question"
+sorted_log "x-out x-out x1 y-out y-out y1 y2"
+
 echo "== a hung command"
 # The journal has the command too, so the pattern must not match itself.
 # shellcheck disable=SC2016  # the variable is for the shell of the step
