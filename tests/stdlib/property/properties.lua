@@ -251,7 +251,8 @@ end
 local function add_answers(w, answers)
   local has_answer = false
   for _, question in ipairs(questions.printed_in(w.last.stderr)) do
-    answers[question.key] = answers[question.key] or operator_says(w, question)
+    -- After "skip", the same key can ask whether the change has survived a clean-up.
+    answers[question.key] = questions.first_of(question, { answers[question.key] }) or operator_says(w, question)
     has_answer = has_answer or answers[question.key] ~= nil
   end
   return has_answer
