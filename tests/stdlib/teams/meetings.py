@@ -38,6 +38,14 @@ def a_refusal_stops_the_whole_first_batch(site):
 
 
 @situation
+def so_does_one_on_a_host_that_is_out_of_the_pool(site):
+    site.deploy("ann", 2, fault="web1 start fail")
+    site.slow_down("web1", 1)
+    expect(site.deploy("bob", 3, "--serial", "3"), 5, "has changed nothing")
+    assert site.out() == {"web1"}
+
+
+@situation
 def two_applications(site):
     site.style = "apps"
     expect_silence(site.deploy("ann", 2))

@@ -91,11 +91,15 @@ end
 ---@return nil
 local function check(block, has_body_ended)
   if block:is_harmless() or run.shard or native.is_plan() then return end
-  if not has_body_ended then read_records(block) end
-  local other, record = find_owner(block)
-  if not other or not record then return end
   local goes_forward = run.mode == "run"
-  if goes_forward and not foreign_runs.allow(record) then return check(block, has_body_ended) end
+  local other, record = host_records.as_first_check(block, function()
+    while true do
+      if not has_body_ended then read_records(block) end
+      local owner, its_record = find_owner(block)
+      if not its_record or not goes_forward or foreign_runs.allow(its_record) then return owner, its_record end
+    end
+  end)
+  if not other then return end
   if foreign_runs.replaces(record, other) and can_take_over(block) then
     local name = host_records.block_name(block, record)
     notes.taken_block(block.path):set()

@@ -190,14 +190,26 @@ function host_records.block_name(block, record)
   return from and to and (path:sub(1, from) .. "*" .. path:sub(to)):sub(2) or block.path
 end
 
---- The hosts whose first check has begun before the first change of this process, and has not ended.
----@type table<others.HostRecord, userdata?>
+--- The checks that have begun before the first change of this process, and have not ended.
+---@type table<others.HostRecord|procedure.Block, userdata?>
 local first_checks = {}
 
----@param record others.HostRecord
-local function end_first_check(record)
-  if first_checks[record] then native.open_latch(first_checks[record]) end
-  first_checks[record] = nil
+---@param subject others.HostRecord|procedure.Block
+local function end_first_check(subject)
+  if first_checks[subject] then native.open_latch(first_checks[subject]) end
+  first_checks[subject] = nil
+end
+
+--- Calls a function that may refuse the run. The first changes of parallel hosts wait for it.
+---@param subject others.HostRecord|procedure.Block
+---@param fn function
+---@return any, any  its results
+function host_records.as_first_check(subject, fn)
+  first_checks[subject] = not foreign_runs.has_claimed_host and not run.shard and native.latch() or nil
+  local ok, first, second = native.pcall(fn)
+  end_first_check(subject)
+  if not ok then error(first, 0) end
+  return first, second
 end
 
 --- Hosts that begin together wait for each other, so that a refusal on one of them comes before any change.
@@ -259,15 +271,13 @@ local function check_host(record, blocks, change, is_reachable)
   local is_written = record.is_claimed and locks == record.locks and not lacks_block and not lacks_subject
   local latch = native.latch()
   record.latch, record.locks = latch, locks
-  first_checks[record] = not foreign_runs.has_claimed_host and not run.shard and native.latch() or nil
-  local ok, failure = native.pcall(function()
+  local ok, failure = native.pcall(host_records.as_first_check, record, function()
     if is_written then return check_again(record) end
     record.is_claimed = nil
     return is_reachable() and claim(record, blocks, change.timeout and math.max(change.timeout, SHORT_WAIT)) or nil
   end)
   record.latch = nil
   native.open_latch(latch)
-  end_first_check(record)
   if not ok then error(failure, 0) end
   return failure
 end
