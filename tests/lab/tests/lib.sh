@@ -161,12 +161,12 @@ is_of_other_lab() {
 }
 
 # still_there NAMESPACE...: prints processes that are in one of these. The kernel gives the number of a namespace that
-# has ended to a new one, also of a lab that runs beside this one.
+# has ended to a new one, also of a lab that runs beside this one. A process that ends meanwhile has no parent to tell.
 still_there() {
   local pid
   for pid in /proc/[0-9]*; do
     if readlink "$pid"/ns/{pid,net,mnt,ipc,uts} 2>/dev/null | grep -xFf <(printf '%s\n' "$@") >/dev/null &&
-      ! is_of_other_lab "${pid#/proc/}"; then
+      ! is_of_other_lab "${pid#/proc/}" && [[ -e $pid ]]; then
       echo "${pid#/proc/} $(tr '\0' ' ' <"$pid/cmdline" 2>/dev/null)"
     fi
   done
