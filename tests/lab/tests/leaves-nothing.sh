@@ -104,6 +104,7 @@ for sign in supervisor.pid world-ready servers/mysql-primary/pid servers/dockerd
   bringing_up=$!
   until [[ -s $LAB_ROOT/$LAB_NAME/$sign || -e $LAB_ROOT/$LAB_NAME/$sign && $sign == world-ready ]] ||
     ! kill -0 "$bringing_up" 2>/dev/null; do :; done
+  remember_starting_lab
   kill -KILL "$(lab_supervisor_pid)"
   code=0
   wait "$bringing_up" || code=$?

@@ -178,6 +178,11 @@ lab_cgroups_left() { find /sys/fs/cgroup -type d -name "opshost-lab-$LAB_NAME"; 
 # remember_lab: call it while the lab is up, before check_nothing_left. STATE_BEFORE is set before "up".
 remember_lab() { mapfile -t NAMESPACES < <(lab_namespaces); }
 
+# remember_starting_lab: only the outermost namespaces, because the start would finish during a walk through all processes.
+remember_starting_lab() {
+  mapfile -t NAMESPACES < <(readlink /proc/"$(lab_supervisor_pid)"/ns/{pid_for_children,net,mnt,ipc,uts} | grep -vxFf <(readlink /proc/1/ns/*))
+}
+
 # lab_is_gone: the keeper removes the lab's directory last.
 lab_is_gone() { [[ ! -e $LAB_ROOT/$LAB_NAME ]]; }
 await_gone() { await 20 lab_is_gone; }
