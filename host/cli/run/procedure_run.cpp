@@ -122,6 +122,8 @@ int finish(Runtime& runtime, const Outcome& outcome, const Value& returned, std:
     if (!end.returned) report(end, session, runtime);
     return end.exit_code;
   }
+  // A second interrupt unwinds nothing, so a rollback may still be in the dry run of its undos.
+  run->set_destination(journal::Destination::file);
   if (run->history().last_number() == records_before && !session.is_shard) {
     report_refusal(outcome, run->folder(), session, runtime);
     return outcome.exit_code;
