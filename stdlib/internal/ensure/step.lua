@@ -141,7 +141,7 @@ return function(target, default_name, given, ...)
   function ready.wanted_before() return records.read(step.path).wanted end
   if run.resuming and run.mode == "run" then native.internal("ensure/resume/recheck")(ready) end
   if frames.rechecks(ready.frame) then native.internal("ensure/resume/first_comparison")(ready) end
-  if not native.is_plan() and not ready.frame.is_left_out then table.insert(ready_steps.all, ready) end
+  if not native.is_plan() then table.insert(ready_steps[ready.frame.is_left_out and "left_out" or "all"], ready) end
   local options = options_of(ready)
   options.key, options.sensitive, options.kind = key, given.sensitive, ready.kind
   options.host, options.subject = target.name, goals[#goals].subject

@@ -103,7 +103,8 @@ local RULES = {
   -- A handler that a caught failure has left out is named.
   { "locks/due_handlers", when = has_handlers_to_check },
   -- A resume ends by comparing its ready steps with their targets.
-  { "ensure/resume/comparison", when = function() return resumes() and ready_steps.all[1] end },
+  { "ensure/resume/comparison",
+    when = function() return resumes() and (ready_steps.all[1] or ready_steps.left_out[1]) end },
   -- A block that a run of another machine has left in effect is taken over or named.
   { "locks/other_runs/foreign_blocks", when = has_host_records },
 }

@@ -2,6 +2,8 @@
 return {
   ---@type ensure.Ready[]  without those of a plan and of skipped hosts
   all = {},
+  ---@type ensure.Ready[]  those of skipped hosts
+  left_out = {},
   ---@type table<string, string?>  by host: the account of its ready steps
   accounts = {},
 }

@@ -126,8 +126,14 @@ differ "file b/conf"
 
 fails_after "ctx:each(p.hosts, {}, function(host) on:file(host .. '/conf', 'new') end)"
 echo other >b/conf
-run resume last --skip-host b
+run resume last --skip-host b --json
 exits 0 "a skipped host is left out"
+json '[.state, (.not_checked[] | .path, .reason)]' '["done","b/file b/conf","skipped with --skip-host"]'
+said "b/file b/conf: skipped with --skip-host"
+
+fails_after "ctx:each(p.hosts, {}, function(host) on:file(host .. '/conf', 'new') end)"
+run resume last --skip-host a,b,c --json
+json '.not_checked | length' 3
 
 fails_after "local thing = $THING thing(ctx, machine, 'c/conf', { value = 'new' }, { name = 'thing' })"
 rm c/conf

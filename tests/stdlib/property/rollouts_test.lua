@@ -11,3 +11,7 @@ t.test("random rollouts", function() search.sample(1, os.getenv "OPSHOST_TEST_SA
 t.test("a second later run has found the files of a skipped host as it wanted them", function()
   t.equal(play(generate.case(11028598, sites.DIRECTORIES), {}), nil)
 end)
+
+t.test("a finished host that is reverted and then skipped is named", function()
+  t.equal(play(generate.case(16271439, sites.DIRECTORIES), {}), nil)
+end)

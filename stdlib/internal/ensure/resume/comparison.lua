@@ -13,6 +13,7 @@ local ready_steps = native.internal("process/ready_steps")
 local records = native.internal("ensure/resume/record")
 local results = native.internal("journal/last_comparison")
 local run = native.internal("process/run")
+local skips = native.internal("operator/questions/skips")
 local step_kind = native.internal("step_kind")
 local subjects = native.internal("journal/subjects")
 local text = native.internal("front/text")
@@ -144,15 +145,20 @@ local function probe(one)
   return reverted.seen and reverted or found
 end
 
+---@param one procedure.Compared
+---@return history.ComparedSubject
+local function entry_of(one)
+  return { path = one.ready.step.path, host = one.ready.target.name,
+    subject = native.redact_as_stored(one.goal.subject) }
+end
+
 ---@param goals procedure.Compared[]  of one target
 ---@param is_strict boolean?  see explanation.lua
 ---@return history.Comparison
 local function compare_target(goals, is_strict)
   local result, outage = { differences = {}, not_checked = {} }, nil
   for _, one in ipairs(goals) do
-    local ready = one.ready
-    local entry = { path = ready.step.path, host = ready.target.name,
-      subject = native.redact_as_stored(one.goal.subject) }
+    local entry = entry_of(one)
     local found = one.recorded and (outage or comparison.as_step(probe, one))
     local code = found and found.failure and found.failure.code or ""
     -- Each further probe would wait for its timeout again.
@@ -213,6 +219,13 @@ end
 ---@param with_old_content table<string, true?>  the paths of the steps that are already named for it
 function comparison.at_end(with_old_content)
   local all = comparison.of(ready_steps.all, with_old_content)
+  -- A skipped host that has finished leaves no pending work, so no later resume would look at it.
+  local is_last_resume = run.mode == "run" and not skips.has_pending
+  for _, one in ipairs(is_last_resume and finished_goals(ready_steps.left_out, {}) or {}) do
+    local entry = entry_of(one)
+    entry.reason, entry.is_warning = "skipped with --skip-host", true
+    table.insert(all.not_checked, entry)
+  end
   local fact = notes.comparison(run.shard and native.run_folder().id)
   if all.differences[1] or all.not_checked[1] or fact:read() then fact:record_value(all, true) end
   report(all)

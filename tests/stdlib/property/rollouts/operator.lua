@@ -51,7 +51,7 @@ function operator:is_excused(host, kind, seen)
     or self.report.state == "rolled_back" and not self.changed[host .. kind]
 end
 
-function operator:check_end(result)
+function operator:check_end(result, skipped_host)
   local wanted = self.report.state == "rolled_back" and FIRST_RELEASE or self.site.release
   local differs = false
   self:each_subject(function(host, kind, disk, loaded)
@@ -65,7 +65,7 @@ function operator:check_end(result)
       -- Without its backup, opshost cannot recognise the old state. Then a restart may have made the difference.
       local is_recognised = self:has_only_paths()
         or not (self.lacks_backups or self.has_later_run or subjects[kind].fails_midway) and self.changed[host .. kind]
-      if result.exit_code ~= DIFFERENCE and disk == FIRST_RELEASE and is_recognised then
+      if result.exit_code ~= DIFFERENCE and disk == FIRST_RELEASE and is_recognised and host ~= skipped_host then
         violation(1, "%s is back at the old %s, but the exit code is 0", host, kind)
       end
       self:reach(result.exit_code == DIFFERENCE and "difference with exit code 2" or "difference as a warning")
@@ -102,7 +102,7 @@ function operator:command(line)
     if self.is_broken and self:catches() and self.report.state == "done" then
       self.caught[self.case.fault.host] = true
     end
-    self:check_end(result)
+    self:check_end(result, line:match "%-%-skip%-host (%S+)")
   end
   for _, answer in ipairs((result.exit_code == QUESTION or result.exit_code == REFUSED) and ANSWERS or {}) do
     if names(result, (answer[1]:gsub("=", ""))) and not line:find(answer[1], 1, true) then
