@@ -15,6 +15,7 @@ for _, case in ipairs {
   { 7000430, "a clean-up that fails after its change reopens the steps" },
   { 7002140, "a handler follows the undos of a host that is skipped again" },
   { 11028682, "the printed answer passes a point of no return without a skipped host" },
+  { 20270638, "a clean-up is the only change behind a point of no return" },
 } do
   t.test(case[2], function() t.equal(play(generate.case(case[1]), {}), nil) end)
 end

@@ -42,6 +42,7 @@ function model.steps(case)
       local step = new_step(node, scope)
       if node.kind == "no_return" then
         is_final = true
+        for _, flag in ipairs(scope.flags) do flag.encloses_point = true end
       elseif node.width then
         for _, host in ipairs(case.hosts) do
           walk(node.body, with(scope, { host = host, prefix = step.name .. "/" .. host .. "/",

@@ -153,7 +153,9 @@ end
 local function obstacle(run, command, case)
   if run.state == "rolled_back" or run.state == "done" and not command.rolls_back then return "the end of the run" end
   if case.forbid_skips and (command.skip_host or command.skip_step) then return "forbid_skips" end
-  if command.rolls_back and run.is_final then return "the point of no return" end
+  -- A clean-up at the normal end of its group passes the point, also if no step behind the point had anything to do.
+  local is_final = run.is_final or run.state == "done" and run:find(function(step) return step.encloses_point end)
+  if command.rolls_back and is_final then return "the point of no return" end
   if command.rolls_back and not command.ignores_later_runs and (not run.rolls_back or run.state == "partial")
     and (run.later.procedure or run.later.script and run.state == "done") then
     return "a later run"
