@@ -1,5 +1,7 @@
 #include "bindings/net/forward.hpp"
 
+#include <sys/socket.h>
+
 #include <utility>
 
 #include "bindings/net/accept_loop.hpp"
@@ -8,6 +10,41 @@
 #include "bindings/net/relay.hpp"
 
 namespace opshost::net {
+
+namespace {
+
+/// Closes with a reset unless the server has ended its side. Otherwise the client would take the loss of the tunnel for
+/// the end of the data.
+class ClientStream final : public ByteStream {
+ public:
+  explicit ClientStream(TcpSocket socket)
+      : descriptor_(socket.native_handle()), stream_(make_stream(std::move(socket))) {
+    set_resets(true);
+  }
+
+  asio::any_io_executor executor() override { return stream_->executor(); }
+  void read_some(asio::mutable_buffer into, Done done) override { stream_->read_some(into, std::move(done)); }
+  void write_some(asio::const_buffer from, Done done) override { stream_->write_some(from, std::move(done)); }
+  void end_writing() override {
+    set_resets(false);
+    stream_->end_writing();
+  }
+  void close() noexcept override {
+    descriptor_ = -1;
+    stream_->close();
+  }
+
+ private:
+  void set_resets(bool resets) const {
+    const linger option{.l_onoff = resets ? 1 : 0, .l_linger = 0};
+    if (descriptor_ >= 0) setsockopt(descriptor_, SOL_SOCKET, SO_LINGER, &option, sizeof option);
+  }
+
+  int descriptor_;
+  std::unique_ptr<ByteStream> stream_;
+};
+
+}  // namespace
 
 struct Forward::State : std::enable_shared_from_this<State> {
   State(Call& begun_by, std::shared_ptr<Route> way, ForwardedPort target)
@@ -44,7 +81,7 @@ struct Forward::State : std::enable_shared_from_this<State> {
     accept_each(acceptor, weak, [weak](TcpSocket socket) {
       const auto self = weak.lock();
       if (!self) return;
-      begin_later(self->call.executor(), carry(self, make_stream(std::move(socket))));
+      begin_later(self->call.executor(), carry(self, std::make_unique<ClientStream>(std::move(socket))));
     });
   }
 

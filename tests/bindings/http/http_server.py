@@ -78,6 +78,15 @@ class Handler(http.server.BaseHTTPRequestHandler):
                 piece = b"x" * min(left, 65536)
                 self.wfile.write(piece)
                 left -= len(piece)
+        elif url.path in ("/chunked", "/until-close"):
+            # `pieces` times 10,000 bytes, without a length.
+            is_chunked, piece = url.path == "/chunked", b"x" * 10000
+            self.send_response(200)
+            self.send_header(*("Transfer-Encoding", "chunked") if is_chunked else ("Connection", "close"))
+            self.end_headers()
+            for _ in range(int(query["pieces"])):
+                self.wfile.write(b"2710\r\n%s\r\n" % piece if is_chunked else piece)
+            self.wfile.write(b"0\r\n\r\n" if is_chunked else b"")
         elif url.path in ("/gzip", "/release.tar.gz"):
             # `members` times a JSON list of `zeros` zeros, or as many bytes; without the last `cut` bytes.
             text = json.dumps([0] * int(query["zeros"])).encode() if "zeros" in query else b"x" * int(query["bytes"])

@@ -67,28 +67,16 @@ function lab.with_agent(keys, fn)
   if not ok then error(failure, 0) end
 end
 
---- Runs fn(way, connections) with a way to the server that takes `seconds` in each direction. `way` has host, port and
---- known_hosts; connections() counts those that were made.
+--- Runs fn(way, link) with a relay to the server that takes `seconds` in each direction. `way` has host, port and
+--- known_hosts.
 function lab.with_relay(seconds, fn)
-  local folder = machine.temp()
-  local command = { "python3", require("testing").path("bindings/ssh/lab/relay.py"), folder, "127.9.0.1",
-    lab.env "LAB_SSH_PORT", tostring(seconds) }
-  local function connections() return select(2, machine.read_file(folder .. "/connections"):gsub("\n", "")) end
-  local ok, failure
-  local _, ended = pcall(ops.group, function(group)
-    group:spawn(function() machine.read(command, { timeout = "10m", grace = 0 }) end)
-    group:spawn(function()
-      ops.wait_until(function() return machine.exists(folder .. "/port") ~= nil, "no port yet" end,
-        { timeout = "30s", every = "20ms" })
-      local way = { host = "127.0.0.1", port = tonumber(machine.read_file(folder .. "/port")),
-        known_hosts = folder .. "/known_hosts" }
-      machine.write_file(way.known_hosts, "[127.0.0.1]:" .. way.port .. " "
-        .. machine.read_file(lab.key "host_ed25519.pub"))
-      ok, failure = pcall(fn, way, connections)
-      error("that ends the relay", 0)
-    end)
+  require("support.relay").to("127.9.0.1:" .. lab.env "LAB_SSH_PORT", function(link)
+    if seconds > 0 then link:set { delay = seconds } end
+    local way = { host = "127.0.0.1", port = link.port, known_hosts = machine.temp() .. "/known_hosts" }
+    machine.write_file(way.known_hosts, "[127.0.0.1]:" .. way.port .. " "
+      .. machine.read_file(lab.key "host_ed25519.pub"))
+    fn(way, link)
   end)
-  if not ok then error(failure or ended, 0) end
 end
 
 --- Breaks or mends the lab: lab.lab("freeze", "sshd").
